@@ -1,11 +1,11 @@
-import { LRUCache } from 'lru-cache'
+import { boundedMap } from './bounded-map.ts'
 
 /** Caches the `max` latest results of the pure function `compute`. Callers must not use long keys. */
 export function memoize<T extends object>(
   max: number,
   compute: (key: string) => T,
 ): (key: string) => T {
-  const results = new LRUCache<string, T>({ max })
+  const results = boundedMap<string, T>(max)
   return (key) => {
     const known = results.get(key)
     if (known !== undefined) return known

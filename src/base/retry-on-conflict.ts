@@ -4,16 +4,22 @@
  */
 const ATTEMPTS_MAX = 64
 
+/** The `contended` result for callers that refuse with `Unavailable`. */
+export const CONTENDED = {
+  ok: false,
+  error: { kind: 'unavailable', reason: 'many others are changing it at the same time' },
+} as const
+
 /**
  * The loop of a compare-and-swap. `attempt` reads, writes on the condition that nothing has changed,
  * and resolves with `'conflict'` to be called again; its argument counts the conflicts so far.
  * Resolves with its first other result, or with `contended` after too many conflicts.
  */
-export async function retryOnConflict<T>(
-  contended: NoInfer<T>,
+export async function retryOnConflict<T, Contended>(
+  contended: Contended,
   attempt: (conflicts: number) => Promise<T | 'conflict'>,
   attemptsMax = ATTEMPTS_MAX,
-): Promise<T> {
+): Promise<T | Contended> {
   for (let conflicts = 0; conflicts < attemptsMax; conflicts++) {
     const result = await attempt(conflicts)
     if (result !== 'conflict') return result

@@ -7,6 +7,7 @@ import type { NodeId, PartitionId } from '../base/ids.ts'
 import type { Jobs } from '../base/jobs.ts'
 import type { BlobStore, ControlStore, DistributedMap } from '../base/port.ts'
 import { systemClock, systemJobs } from '../base/system-clock.driver.ts'
+import { errorMessage } from '../base/text.ts'
 import { ChunkCache } from '../storage/chunk-cache.disk.ts'
 import { localDisk } from '../storage/disk.ts'
 import { DiskWatch } from '../storage/disk-watch.disk.ts'
@@ -413,7 +414,7 @@ async function start(member: ClusterMember, listen: string | undefined): Promise
   } catch (cause) {
     throw new AetherError(
       'listen-refused',
-      `this node cannot listen for the others on ${listen}: ${(cause as Error).message}`,
+      `this node cannot listen for the others on ${listen}: ${errorMessage(cause)}`,
       'Stop the other program that does, or set `listen` in [cluster] to an address of this machine.',
       cause,
     )

@@ -1,16 +1,12 @@
 /** How numbers and times are shown on all pages. */
 export { showBytes } from '../base/quantity.ts'
+export { showCount } from '../base/text.ts'
 
 const NUMBER = new Intl.NumberFormat('en', { maximumFractionDigits: 2 })
 
 /** `12,345`. */
 export function showNumber(value: number): string {
   return NUMBER.format(value)
-}
-
-/** `1 file`, `12,345 files`. */
-export function showCount(count: number, one: string, many = `${one}s`): string {
-  return `${showNumber(count)} ${count === 1 ? one : many}`
 }
 
 const UNITS = [

@@ -2,6 +2,7 @@ import { addAbortListener, setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Feed } from 'aether/slice'
 import { ok } from '../base/result.ts'
+import { errorMessage } from '../base/text.ts'
 import { PURGE_PATH } from './api/admin-methods.ts'
 import { done } from './api/consuming.ts'
 import type { Answer } from './api/operation.ts'
@@ -174,7 +175,7 @@ function parseBody(body: Uint8Array | undefined): Outcome<unknown> {
   try {
     return ok(body?.length ? JSON.parse(decoder.decode(body)) : {})
   } catch (cause) {
-    return refuse('invalid', `The body is not JSON in UTF-8: ${(cause as Error).message}`)
+    return refuse('invalid', `The body is not JSON in UTF-8: ${errorMessage(cause)}`)
   }
 }
 

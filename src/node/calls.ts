@@ -1,3 +1,4 @@
+import { errorMessage } from '../base/text.ts'
 import type { HostedSlice } from '../bootstrap/hosted-slice.driver.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import { PlatformCalls } from '../platform/calls/calls.driver.ts'
@@ -50,7 +51,7 @@ async function ask(
     return { ok: false, error, mayRepeat: false }
   } catch (cause) {
     if (cause instanceof SyntaxError) return unsent('refused-input', 'the input is not JSON')
-    return unsent('no-instance', (cause as Error).message)
+    return unsent('no-instance', errorMessage(cause))
   }
 }
 

@@ -4,6 +4,7 @@ import { Agent as HttpsAgent } from 'node:https'
 import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls'
 import got, { type Got, type Request, RequestError, type Response } from 'got'
 import { err, ok, type Result } from '../base/result.ts'
+import { errorMessage } from '../base/text.ts'
 import type { Remote, RemoteAnswer, RemoteFailure, Remotes } from '../slice/index.ts'
 import { isExemptFromProxy } from './no-proxy.ts'
 import { RedirectGate } from './redirect-gate.ts'
@@ -160,7 +161,7 @@ async function authorityOf(
     const own = given.includes('-----BEGIN') ? given : await readFile(given, 'utf8')
     return ok(createSecureContext({ ca: [...rootCertificates, own] }))
   } catch (cause) {
-    return noAnswer(`its certificate_authority cannot be read: ${(cause as Error).message}`)
+    return noAnswer(`its certificate_authority cannot be read: ${errorMessage(cause)}`)
   }
 }
 
@@ -210,7 +211,7 @@ async function passwordOf(
     // Editors end a file with a new line, and some begin it with a byte order mark.
     return ok((await readFile(file, 'utf8')).replace(/^\uFEFF|[\r\n]+$/g, ''))
   } catch (cause) {
-    return noAnswer(`its password cannot be read: ${(cause as Error).message}`)
+    return noAnswer(`its password cannot be read: ${errorMessage(cause)}`)
   }
 }
 

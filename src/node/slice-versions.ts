@@ -2,6 +2,7 @@ import { createReadStream } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from 'pino'
 import type { Digest, NodeId } from '../base/ids.ts'
+import { errorMessage } from '../base/text.ts'
 import type { HostedSlice, SlicePlatform } from '../bootstrap/hosted-slice.driver.ts'
 import { type ServiceRecord, taken, takenBack } from '../platform/index.ts'
 import type { Platform } from '../platform/platform.driver.ts'
@@ -91,7 +92,7 @@ export class SliceVersions {
       await this.#note(name, (record) => taken(record, self))
       return true
     } catch (cause) {
-      const reason = (cause as Error).message
+      const reason = errorMessage(cause)
       log.error({ slice: name, reason }, TAKEN_BACK)
       await this.#note(name, (record) => takenBack(record, self, reason))
       loaded.remember(name, { good })

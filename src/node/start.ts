@@ -2,6 +2,7 @@ import { setFlagsFromString } from 'node:v8'
 import type { Logger } from 'pino'
 import { EXIT_RESTART } from '../base/exit-code.ts'
 import { AetherError } from '../base/fault.ts'
+import { errorMessage } from '../base/text.ts'
 import {
   ownIdentity,
   recordNode,
@@ -102,7 +103,7 @@ function keep(url: string, token: string, { keepToken }: StartOptions, logger: L
   try {
     keepToken?.(url, token)
   } catch (cause) {
-    logger.warn({ reason: (cause as Error).message }, 'the token could not be stored for this user')
+    logger.warn({ reason: errorMessage(cause) }, 'the token could not be stored for this user')
   }
 }
 

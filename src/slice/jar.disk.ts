@@ -6,6 +6,7 @@ import { crc32 } from 'node:zlib'
 import { type Entry, fromBufferPromise, type ZipFile } from 'yauzl'
 import { AetherError } from '../base/fault.ts'
 import { err, ok, type Result } from '../base/result.ts'
+import { errorMessage } from '../base/text.ts'
 import type { Slice } from './definition.ts'
 import { MANIFEST_PATH, parseManifest, type SliceManifest } from './manifest.ts'
 import { DESCRIPTOR_PATH, parseDescriptor, type ServiceDescriptor } from './service/index.ts'
@@ -58,7 +59,7 @@ export async function readSliceJar(path: string): Promise<Result<SliceJar, JarRe
     const digest = createHash('sha256').update(bytes).digest('hex')
     return ok({ manifest: manifest.value, digest, module })
   } catch (cause) {
-    return err({ kind: 'malformed', detail: (cause as Error).message })
+    return err({ kind: 'malformed', detail: errorMessage(cause) })
   }
 }
 
@@ -78,7 +79,7 @@ export async function readServiceJar(path: string): Promise<Result<ServiceJar, J
     if (descriptor?.ok === false) return err({ kind: 'malformed', detail: descriptor.error.detail })
     return ok({ manifest: manifest.ok ? manifest.value : undefined, descriptor: descriptor?.value })
   } catch (cause) {
-    return err({ kind: 'malformed', detail: (cause as Error).message })
+    return err({ kind: 'malformed', detail: errorMessage(cause) })
   } finally {
     zip?.close()
   }
@@ -115,7 +116,7 @@ async function importModule(file: string, manifest: SliceManifest): Promise<unkn
     const { groupId, artifactId, version, main } = manifest
     throw new AetherError(
       'slice-refused',
-      `${main} of ${groupId}:${artifactId}:${version} cannot be loaded: ${(cause as Error).message}`,
+      `${main} of ${groupId}:${artifactId}:${version} cannot be loaded: ${errorMessage(cause)}`,
       INSTALL_AGAIN,
       cause,
     )

@@ -2,6 +2,7 @@ import { createReadStream } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
 import { fromRandomAccessReaderPromise, openPromise, RandomAccessReader, type ZipFile } from 'yauzl'
+import { locateDirectory, TAIL_BYTES } from '../base/zip-directory.ts'
 
 /**
  * Opens a jar as Java does: also one with a shell script in front of it, such as a "fully
@@ -28,23 +29,10 @@ const OPTIONS = { autoClose: false, lazyEntries: true }
 
 /** How far the central directory lies behind the offset that the archive records for it. */
 async function prefixLengthOf(file: FileHandle, size: number): Promise<number> {
-  const tail = Buffer.alloc(Math.min(size, END_BYTES + COMMENT_BYTES_MAX))
+  const tail = Buffer.alloc(Math.min(size, TAIL_BYTES))
   await file.read(tail, 0, tail.length, size - tail.length)
-  const at = tail.lastIndexOf(END_SIGNATURE, -END_BYTES)
-  if (at < 0 || tail.length < END_BYTES) return 0
-  const start = size - tail.length + at - tail.readUInt32LE(at + 12)
-  const prefix = start - tail.readUInt32LE(at + 16)
-  if (prefix <= 0) return 0
-  // In zip64 further records lie between the directory and its end.
-  const { buffer } = await file.read(Buffer.alloc(4), 0, 4, start)
-  return buffer.equals(DIRECTORY_SIGNATURE) ? prefix : 0
+  return locateDirectory(tail, size)?.prefix ?? 0
 }
-
-/** The "end of central directory" record of the zip format, and a record of that directory. */
-const END_SIGNATURE = Buffer.from([0x50, 0x4b, 5, 6])
-const DIRECTORY_SIGNATURE = Buffer.from([0x50, 0x4b, 1, 2])
-const END_BYTES = 22
-const COMMENT_BYTES_MAX = 0xffff
 
 /** Reads a file as if it began at `offset`. */
 class OffsetReader extends RandomAccessReader {

@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts'
+import { boundedMap } from '../base/bounded-map.ts'
 import type { Digest } from '../base/ids.ts'
 
 /**
@@ -34,7 +35,7 @@ type Entry = { readonly bytes: Uint8Array; isVisited: boolean; pinCount: number 
 export class BlobCache {
   readonly #capacityBytes: number
   readonly #entries = new Map<Digest, Entry>()
-  readonly #readOnce = new Set<Digest>()
+  readonly #readOnce = boundedMap<Digest, true>(READ_ONCE_MAX)
   /** A live iterator: it sees entries that are added later and skips removed ones. */
   #hand = this.#entries.entries()
   #usedBytes = 0
@@ -75,11 +76,7 @@ export class BlobCache {
   wantsRead(digest: Digest, sizeBytes: number): boolean {
     if (!this.#fits(sizeBytes)) return false
     if (this.#readOnce.delete(digest)) return true
-    this.#readOnce.add(digest)
-    if (this.#readOnce.size > READ_ONCE_MAX) {
-      const oldest = this.#readOnce.values().next()
-      if (!oldest.done) this.#readOnce.delete(oldest.value)
-    }
+    this.#readOnce.set(digest, true)
     return false
   }
 

@@ -1,4 +1,5 @@
 import { AetherError, isDamage } from '../base/fault.ts'
+import { errorMessage } from '../base/text.ts'
 
 /**
  * Knows whether the data directory can still be trusted. After a failed write or sync nobody knows
@@ -28,7 +29,7 @@ export class FailStop {
     if (isDamage(cause)) this.#error ??= cause
     this.#error ??= new AetherError(
       'disk-failed',
-      `a write to the data directory failed: ${cause instanceof Error ? cause.message : String(cause)}`,
+      `a write to the data directory failed: ${errorMessage(cause)}`,
       'check the disk and the kernel log, then start the node again: it recovers what is durable',
       cause,
     )

@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache'
 import type { DiskFile } from './file-system.ts'
 
 type Handle = { readonly file: Promise<DiskFile>; users: number; isDropped: boolean }
@@ -5,22 +6,22 @@ type Handle = { readonly file: Promise<DiskFile>; users: number; isDropped: bool
 /** Files that stay open between reads: the least recently used are closed beyond a limit. */
 export class FileHandles {
   readonly #open: (path: string) => Promise<DiskFile>
-  readonly #limit: number
-  /** In the order of their last use. */
-  readonly #handles = new Map<string, Handle>()
+  readonly #handles: LRUCache<string, Handle>
 
   constructor(open: (path: string) => Promise<DiskFile>, limit: number) {
     this.#open = open
-    this.#limit = limit
+    const dispose = (handle: Handle) => {
+      handle.isDropped = true
+      close(handle)
+    }
+    this.#handles = new LRUCache({ max: limit, dispose })
   }
 
   /** Runs `body` with the file at `path`. `body` neither closes nor keeps it. */
   async use<T>(path: string, body: (file: DiskFile) => Promise<T>): Promise<T> {
     const handle = this.#handles.get(path) ?? this.#opening(path)
     handle.users++
-    this.#handles.delete(path)
     this.#handles.set(path, handle)
-    this.#evict()
     try {
       return await body(await handle.file)
     } finally {
@@ -31,30 +32,20 @@ export class FileHandles {
 
   /** Forgets the file at `path`, after it was replaced or removed. */
   drop(path: string): void {
-    const handle = this.#handles.get(path)
-    if (handle === undefined) return
     this.#handles.delete(path)
-    handle.isDropped = true
-    close(handle)
   }
 
   /** Closes all files, those in use as soon as they are not. */
   clear(): void {
-    for (const path of [...this.#handles.keys()]) this.drop(path)
+    this.#handles.clear()
   }
 
   #opening(path: string): Handle {
     const handle = { file: this.#open(path), users: 0, isDropped: false }
     handle.file.catch(() => {
-      if (this.#handles.get(path) === handle) this.#handles.delete(path)
+      if (this.#handles.peek(path) === handle) this.#handles.delete(path)
     })
     return handle
-  }
-
-  #evict(): void {
-    if (this.#handles.size <= this.#limit) return
-    const oldest = this.#handles.keys().next()
-    if (!oldest.done) this.drop(oldest.value)
   }
 }
 

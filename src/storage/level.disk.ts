@@ -1,5 +1,6 @@
 import { Level } from 'level'
 import { AetherError } from '../base/fault.ts'
+import { errorMessage } from '../base/text.ts'
 import type { EngineEntry, EngineOperation, EngineRange } from './engine.ts'
 import { errorCode, type TimeSync, UNTIMED } from './file-system.ts'
 import type { LevelStore } from './level-store.ts'
@@ -168,15 +169,11 @@ function openFault(directory: string, error: unknown): AetherError {
 }
 
 function readFault(cause: unknown): AetherError {
-  const message = `LevelDB cannot read its files: ${messageOf(cause)}`
+  const message = `LevelDB cannot read its files: ${errorMessage(cause)}`
   if (errorCode(cause) === 'LEVEL_CORRUPTION') {
     const next = 'check the disk; restore this node from its peers or from a backup'
     return new AetherError('data-damaged', message, next, cause)
   }
   const next = 'check that the disk has room and the files belong to this user and are readable'
   return new AetherError('disk-failed', message, next, cause)
-}
-
-function messageOf(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause)
 }

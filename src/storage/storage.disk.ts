@@ -1,6 +1,7 @@
 import type { MonotonicClock } from '../base/clock.ts'
 import { closeInOrder } from '../base/closing.ts'
 import { AetherError } from '../base/fault.ts'
+import { errorMessage } from '../base/text.ts'
 import { openChunkFiles } from './chunk-files.disk.ts'
 import type { ChunkStore } from './chunk-store.ts'
 import type { Engine } from './engine.ts'
@@ -92,7 +93,7 @@ async function makeDirectories(
 
 function openFault(directory: string, error: unknown): AetherError {
   if (error instanceof AetherError) return error
-  const message = `cannot open ${directory}: ${error instanceof Error ? error.message : String(error)}`
+  const message = `cannot open ${directory}: ${errorMessage(error)}`
   if (isNoSpace(error)) {
     return new AetherError(
       'no-space',

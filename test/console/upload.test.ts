@@ -43,6 +43,18 @@ test('reads what an archive was made of', async () => {
   await fc.assert(property, { numRuns: 20 })
 })
 
+test.each([
+  ['ZIP64', '', true],
+  ['a launch script', '#!/bin/sh\nexec java -jar "$0"\n', false],
+  ['both', '#!/bin/sh\n', true],
+])('reads a jar with %s', async (_, script, forceZip64Format) => {
+  const zip = new ZipFile()
+  zip.addBuffer(Buffer.from('version=1'), 'a/pom.properties', { forceZip64Format })
+  zip.end({ forceZip64Format })
+  const jar = Buffer.concat([Buffer.from(script), await buffer(zip.outputStream)])
+  expect(await contentsOf(jar)).toEqual({ 'a/pom.properties': 'version=1' })
+})
+
 test('never rejects for a damaged archive', async () => {
   const archive = await zipOf({ 'a/pom.xml': '<project/>', 'b/c': 'text' })
   const place = fc.nat(archive.length - 1)

@@ -169,9 +169,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   jose: { in: ['node'] },
   ldapts: { in: ['node'], doesIo: true },
   level: { in: ['storage'], doesIo: true },
-  'lru-cache': {
-    in: ['base', 'storage', 'cluster', 'maven', 'cache', 'messaging', 'files', 'platform', 'node'],
-  },
+  'lru-cache': { in: ['base', 'storage'] },
   msgpackr: { in: ['storage', 'cluster', 'maven', 'cache'] },
   'openid-client': { in: ['node'], doesIo: true },
   pino: { in: ['node'], doesIo: true },

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cache, CacheOptions, CacheStats, Duration, TtlOption } from 'aether/slice'
+import { backOffMs } from '../../base/back-off.ts'
 import { parseDuration } from '../../base/quantity.ts'
 import { contextError } from '../../slice/context-error.ts'
 import type { Argument, ReplyValue } from '../redis/index.ts'
@@ -133,11 +134,11 @@ export class SliceCache<Value> implements Cache<Value> {
     options: TtlOption | undefined,
   ): Promise<Value> {
     const owner = randomUUID()
-    for (let waitMs = WAIT_MS_MIN; ; waitMs = Math.min(2 * waitMs, WAIT_MS_MAX)) {
+    for (let claims = 1; ; claims++) {
       const reply = await this.#ask('aether.claim', key, owner)
       if (reply === 1) return this.#load(key, load, options, owner)
       if (reply !== 0) return valueIn<Value>(reply) as Value
-      await sleep(waitMs)
+      await sleep(backOffMs(CLAIM_BACK_OFF, claims))
     }
   }
 
@@ -184,8 +185,7 @@ return 1`
 
 /** A claim ends after ten seconds, of which another node may need eight to take over. */
 const RENEW_MS = 1_000
-const WAIT_MS_MIN = 5
-const WAIT_MS_MAX = 50
+const CLAIM_BACK_OFF = { firstMs: 5, maxMs: 50 }
 
 function jsonOf(value: unknown): string {
   const text = JSON.stringify(value)

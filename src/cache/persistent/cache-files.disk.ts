@@ -1,5 +1,6 @@
 import fs from 'node:fs'
 import { join } from 'node:path'
+import { errorMessage } from '../../base/text.ts'
 import type { Caches, Journals } from '../caches.ts'
 import type { NamedCache } from '../named-cache.ts'
 import type { Opened } from '../settings-registry.ts'
@@ -41,7 +42,7 @@ export class CacheFiles implements Journals {
     try {
       writeSettings(join(this.#directory, `${fileOf(name)}${SETTINGS}`), name, opened)
     } catch (cause) {
-      this.#warn(`${name}: ${(cause as Error).message}`)
+      this.#warn(`${name}: ${errorMessage(cause)}`)
     }
   }
 
@@ -54,7 +55,7 @@ export class CacheFiles implements Journals {
         else if (isSettings(path)) this.#restoreSettings(path, caches)
         else this.#restore(path, caches)
       } catch (cause) {
-        this.#warn((cause as Error).message)
+        this.#warn(errorMessage(cause))
       }
     }
   }

@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
+import { Mutex } from '../../base/mutex.ts'
 import { FRAME_BYTES_MAX, frameBytes, HEAD_BYTES, isWhole } from './frame.ts'
 
 const read = promisify(fs.read)
@@ -16,8 +17,7 @@ export class FrameFile {
   sizeBytes = 0
   #syncedBytes = 0
   #isSyncing = false
-  /** Syncs take turns. */
-  #lastSync: Promise<unknown> = Promise.resolve()
+  readonly #syncs = new Mutex()
   #isClosed = false
 
   private constructor(path: string, flags: 'r+' | 'wx+') {
@@ -78,9 +78,7 @@ export class FrameFile {
    * once more: Node's permission model allows no `fdatasync`.
    */
   sync(): Promise<void> {
-    const synced = this.#lastSync.then(() => this.#writeAgain())
-    this.#lastSync = synced.catch(() => {})
-    return synced
+    return this.#syncs.run(() => this.#writeAgain())
   }
 
   async #writeAgain(): Promise<void> {

@@ -5,6 +5,7 @@ import { text as readText } from 'node:stream/consumers'
 import got, { type Got, HTTPError, type Request, RequestError, type Response } from 'got'
 import { AdminEvent } from '../../api-types/admin.ts'
 import { JSON_LINES } from '../../api-types/endpoint.ts'
+import { backOffMs } from '../../base/back-off.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { encodePath } from '../../maven/index.ts'
 import type { AdminProgress, HttpMethod } from '../../slice/index.ts'
@@ -41,8 +42,8 @@ type Stat = {
  */
 const RETRIES_MAX = 3
 
-/** The delay before the first retry; each further one is twice as long. */
-const RETRY_DELAY_MS = 250
+/** The delay before a retry, unless the server names one. */
+const BACK_OFF = { firstMs: 250, maxMs: 60_000 }
 
 /** A longer `Retry-After` is reported as a failure. */
 const RETRY_AFTER_MAX_MS = 60_000
@@ -101,7 +102,7 @@ export class Server {
         maxRetryAfter: RETRY_AFTER_MAX_MS,
         calculateDelay: ({ attemptCount, computedValue, retryAfter, error }) => {
           if (computedValue === 0) return 0
-          const delayMs = retryAfter ?? RETRY_DELAY_MS * 2 ** (attemptCount - 1)
+          const delayMs = retryAfter ?? backOffMs(BACK_OFF, attemptCount)
           if (error.response !== undefined) {
             notice(`the server cannot answer now (${error.response.statusCode}), trying again`)
           }

@@ -1,13 +1,14 @@
 import http, { type IncomingMessage } from 'node:http'
 import https from 'node:https'
 import { setTimeout } from 'node:timers/promises'
+import { backOffMs } from '../../base/back-off.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Failure } from '../output/failure.ts'
 import { connectionFailure, refusal } from './server-failure.ts'
 
 /** Attempts in all. With these pauses a cluster has time to replace a node that is lost. */
 const ATTEMPTS_MAX = 6
-const PAUSE_MS = 250
+const BACK_OFF = { firstMs: 250, maxMs: 60_000 }
 
 /** A longer `Retry-After` is reported as a failure. */
 const RETRY_AFTER_S_MAX = 60
@@ -56,7 +57,7 @@ export class SmallUploads {
       )
       const { pauseMs, result } = this.#judge(url, answer)
       if (pauseMs === undefined || attempt === ATTEMPTS_MAX) return result
-      await setTimeout(Math.max(pauseMs, PAUSE_MS * 2 ** (attempt - 1)))
+      await setTimeout(Math.max(pauseMs, backOffMs(BACK_OFF, attempt)))
     }
   }
 

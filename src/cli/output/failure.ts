@@ -1,3 +1,5 @@
+import { errorMessage } from '../../base/text.ts'
+
 /**
  * Why a command has failed. `message` says what was wrong and what exists, `next` what to do; both
  * are shown to the user and never contain a token.
@@ -48,6 +50,6 @@ export function fileFailure(path: string, error: unknown): Failure {
     ENOSPC: 'the disk is full',
     EROFS: 'the file system is read-only',
   }
-  const reason = error instanceof Error ? error.message : String(error)
+  const reason = errorMessage(error)
   return refused(`${path}: ${known[code] ?? reason}`)
 }

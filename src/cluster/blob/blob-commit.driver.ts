@@ -11,12 +11,7 @@ import type { Blob } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { BlobUpload } from './blob-upload.driver.ts'
 import { type ChunkEntry, distinctEntries } from './manifest.ts'
-import {
-  ATTEMPTS_MAX,
-  CONTENDED,
-  type ManifestRefusal,
-  type Manifests,
-} from './manifests.driver.ts'
+import { type ManifestRefusal, type Manifests, retryOnSharing } from './manifests.driver.ts'
 import { type ChunkIndex, newGeneration } from './references/chunk-index.driver.ts'
 
 export type BlobCommit = {
@@ -38,16 +33,16 @@ type Attempt = Promise<Result<boolean, ManifestRefusal>>
 export async function commitBlob(commit: BlobCommit): Promise<Result<void, ManifestRefusal>> {
   const { manifests, index, blob, pages } = commit
   const chunks = distinctEntries(pages)
-  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+  return retryOnSharing(async (conflicts) => {
     let isDone: Awaited<Attempt>
     if (index === undefined || chunks.length === 0) isDone = await storeUnindexed(commit)
     else if (!index.isEnabled) isDone = await storeDuringUpgrade(commit, index)
-    else if (attempt === 0 && manifests.seemsIndexed(blob.digest)) isDone = await storeAgain(commit)
+    else if (conflicts === 0 && manifests.seemsIndexed(blob.digest))
+      isDone = await storeAgain(commit)
     else isDone = await storeIndexed(commit, index, chunks)
     if (!isDone.ok) return isDone
-    if (isDone.value) return ok(undefined)
-  }
-  return err(CONTENDED)
+    return isDone.value ? ok(undefined) : 'conflict'
+  })
 }
 
 async function storeIndexed(

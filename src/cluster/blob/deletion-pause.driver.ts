@@ -8,12 +8,15 @@
  * A lease counts until it is removed, and its holder then fails to renew it. So a wrong clock can
  * fail a backup, but cannot make one inconsistent.
  */
+
 import { randomUUID } from 'node:crypto'
 import { text, utf8 } from '../../base/bytes.ts'
 import type { DeletionClock } from '../../base/deletion-clock.ts'
 import type { BlobReference, Digest, RequestId } from '../../base/ids.ts'
 import { type MapOperation, type MapSpace, OPERATIONS_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { CONTENDED, retryOnConflict } from '../../base/retry-on-conflict.ts'
+import { scanPages } from '../../base/scan.ts'
 import type { ManifestRefusal } from './manifests.driver.ts'
 
 /** The space of the leases and the deferred releases. Not part of a backup. */
@@ -30,9 +33,6 @@ const LEASE_MS = 300_000
 
 /** How long after the end of a lease the space of deleted blobs may still be in use. */
 const CHECK_MS = 30_000
-
-/** Each round means that another backup has changed its lease at the same moment. */
-const ATTEMPTS_MAX = 32
 
 export type DeletionPauseOptions = {
   readonly space: MapSpace
@@ -123,30 +123,28 @@ export class DeletionPause {
   /** Resolves with whether neither a lease nor a deferred release is left. */
   async #releaseDeferred(): Promise<boolean> {
     const { space, release, clock } = this.#options
-    for (let after = DEFERRED; !this.#isClosed; ) {
-      // Scanned before the leases are read: a backup that begins later cannot see these records.
-      const page = await space.scan(PARTITION_KEY, DEFERRED, { after, limit: OPERATIONS_MAX })
+    // Scanned before the leases are read: a backup that begins later cannot see these records.
+    for await (const page of scanPages(space, PARTITION_KEY, DEFERRED, { limit: OPERATIONS_MAX })) {
       if (!page.ok) return false
       const leases = await this.#change((all) => {
         for (const [id, expiryMs] of all) if (expiryMs < clock.reachedMs()) all.delete(id)
       })
       if (!leases.ok || leases.value.size > 0) return false
-      const keys = page.value.entries.map(({ sortKey }) => sortKey)
+      const keys = page.value.map(({ sortKey }) => sortKey)
       for (const key of keys) {
         const [, digest, reference] = key.split('/')
         if (!(await release(digest as Digest, reference as BlobReference)).ok) return false
       }
       const deletions = keys.map((sortKey) => ({ kind: 'delete', sortKey }) as const)
       if (keys.length > 0 && !(await this.#write(deletions)).ok) return false
-      if (page.value.next === undefined) return true
-      after = page.value.next
+      if (this.#isClosed) break
     }
     return true
   }
 
   /** Lets `edit` change the leases, and resolves with them. Writes only if they differ. */
   async #change(edit: (leases: Map<string, number>) => void): Outcome<ReadonlyMap<string, number>> {
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    return retryOnConflict(CONTENDED, async () => {
       const found = await this.#options.space.get(PARTITION_KEY, LEASES)
       if (!found.ok) return found
       const before = found.value === undefined ? '{}' : text(found.value.value)
@@ -161,9 +159,8 @@ export class DeletionPause {
           : { kind: 'put', sortKey: LEASES, value: utf8(after), condition },
       ])
       if (!written.ok) return written
-      if (written.value) return ok(leases)
-    }
-    return err({ kind: 'unavailable', reason: 'too many backups begin or end at the same time' })
+      return written.value ? ok(leases) : 'conflict'
+    })
   }
 
   /** False when a condition did not hold. */

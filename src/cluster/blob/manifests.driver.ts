@@ -11,6 +11,7 @@ import type {
   Version,
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import {
   decodeFirstPage,
   decodeGeneration,
@@ -141,14 +142,13 @@ export class Manifests {
     digest: Digest,
     references: readonly BlobReference[],
   ): Promise<Result<boolean, ManifestRefusal>> {
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    return retryOnSharing(async () => {
       const first = await this.#space.get(digest, pageKey(0))
       if (!first.ok) return first
       if (first.value === undefined) return ok(false)
       const joined = await this.#join(digest, references)
-      if (joined !== 'changed') return joined.ok ? ok(true) : joined
-    }
-    return err(CONTENDED)
+      return joined !== 'conflict' && joined.ok ? ok(true) : joined
+    })
   }
 
   /** Resolves with the manifest if the blob is gone with these references. */
@@ -156,7 +156,7 @@ export class Manifests {
     digest: Digest,
     released: readonly BlobReference[],
   ): Promise<Result<StoredManifest | undefined, ManifestRefusal>> {
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    return retryOnSharing(async () => {
       const found = await this.#space.get(digest, REFERENCES_KEY)
       if (!found.ok) return found
       if (found.value === undefined) return ok(undefined)
@@ -165,19 +165,17 @@ export class Manifests {
       const left = references.filter((each) => !released.includes(each))
       if (left.length === references.length) return ok(undefined)
       const isLast = left.length === 0
-      const written = isLast
+      return isLast
         ? await this.#remove(digest, condition)
         : await this.#write(digest, [{ ...putReferences(left), condition }])
-      if (written !== 'changed') return written
-    }
-    return err(CONTENDED)
+    })
   }
 
   /** On the condition that its references have this version. */
   async #remove(digest: Digest, condition: Version): Promise<Outcome<StoredManifest>> {
     const found = await this.read(digest)
     if (!found.ok) return found
-    if (found.value === undefined) return 'changed'
+    if (found.value === undefined) return 'conflict'
     const { pages, generation, generationCondition } = found.value
     const kind = generation === undefined ? 'check' : 'delete'
     const written = await this.#write(digest, [
@@ -185,7 +183,7 @@ export class Manifests {
       ...pages.map((_, index) => ({ kind: 'delete', sortKey: pageKey(index) }) as const),
       { kind, sortKey: GENERATION_KEY, condition: generationCondition },
     ])
-    return written !== 'changed' && written.ok ? ok({ pages, generation }) : written
+    return written !== 'conflict' && written.ok ? ok({ pages, generation }) : written
   }
 
   /** Adds references to an existing manifest. */
@@ -206,7 +204,7 @@ export class Manifests {
   async #stays(digest: Digest): Promise<Outcome> {
     const first = await this.#space.get(digest, pageKey(0))
     if (!first.ok) return first
-    if (first.value === undefined) return 'changed'
+    if (first.value === undefined) return 'conflict'
     return this.#write(digest, [
       { kind: 'check', sortKey: pageKey(0), condition: first.value.version },
       { kind: 'check', sortKey: REFERENCES_KEY, condition: 'absent' },
@@ -218,30 +216,32 @@ export class Manifests {
     const written = await this.#space.write(digest, operations, { requestId })
     if (written.ok) return ok(undefined)
     const { error } = written
-    return error.kind === 'conflict' ? 'changed' : err(error)
+    return error.kind === 'conflict' ? 'conflict' : err(error)
   }
 }
 
-/** `changed`: a condition did not hold, and nothing was written. */
-type Outcome<T = undefined> = Result<T, ManifestRefusal> | 'changed'
+/** `conflict`: a condition did not hold, and nothing was written. */
+type Outcome<T = undefined> = Result<T, ManifestRefusal> | 'conflict'
 
 type ReadManifest = StoredManifest & { readonly generationCondition: Condition }
 
 function wasWritten(outcome: Outcome): Result<boolean, ManifestRefusal> {
-  if (outcome === 'changed') return ok(false)
+  if (outcome === 'conflict') return ok(false)
   return outcome.ok ? ok(true) : outcome
 }
 
-/**
- * Each round means that another upload or release of the same bytes was first. There are fewer
- * uploads on three nodes.
- */
-export const ATTEMPTS_MAX = 1_024
+/** More uploads and releases of the same bytes than three nodes can have under way. */
+const SHARERS_MAX = 1_024
+
+/** Retries a conditional write that all uploads and releases of the same bytes compete for. */
+export function retryOnSharing<T>(attempt: (conflicts: number) => Promise<T | 'conflict'>) {
+  return retryOnConflict(err(CONTENDED), attempt, SHARERS_MAX)
+}
 
 /** 16 KiB of them. Blobs that this many artifacts share stay for good. */
 const REFERENCES_MAX = 1_024
 
-export const CONTENDED: Unavailable = {
+const CONTENDED: Unavailable = {
   kind: 'unavailable',
   reason: 'too many requests store or delete the same bytes at the same time',
 }

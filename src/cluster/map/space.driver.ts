@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts'
+import { boundedMap } from '../../base/bounded-map.ts'
 import {
   type MapOperation,
   type MapSpace,
@@ -26,7 +27,7 @@ export class Space implements MapSpace {
   readonly #name: string
   readonly #parts: SpaceParts
   /** Cached, since finding a location takes a hash and few keys are in use at a time. */
-  readonly #locations = new Map<string, KeyLocation>()
+  readonly #locations = boundedMap<string, KeyLocation>(LOCATIONS_MAX)
 
   constructor(name: string, consistency: Consistency, parts: SpaceParts) {
     this.#name = name
@@ -115,7 +116,6 @@ export class Space implements MapSpace {
     const known = this.#locations.get(partitionKey)
     if (known !== undefined) return known
     const location = locationOf(this.#name, partitionKey, this.consistency)
-    if (this.#locations.size >= LOCATIONS_MAX) this.#locations.clear()
     this.#locations.set(partitionKey, location)
     return location
   }

@@ -1,6 +1,7 @@
 import { text, utf8 } from '../../base/bytes.ts'
 import { AetherError } from '../../base/fault.ts'
 import type { NodeId } from '../../base/ids.ts'
+import { Mutex } from '../../base/mutex.ts'
 import { SnapshotFile, type SnapshotFileOptions } from '../../storage/snapshot.disk.ts'
 
 /**
@@ -29,7 +30,7 @@ export class IdentityFile {
   #hasJoined = false
   #isRolledBack = false
   #identity: Identity | undefined
-  #lastSave: Promise<unknown> = Promise.resolve()
+  readonly #saves = new Mutex()
 
   /** Rejects with `data-damaged` or `data-format-newer`. */
   static async open(options: SnapshotFileOptions): Promise<IdentityFile> {
@@ -111,7 +112,7 @@ export class IdentityFile {
   }
 
   #save(): Promise<boolean> {
-    const saved = this.#lastSave.then(async () => {
+    return this.#saves.run(async () => {
       const content = {
         ...this.#identity,
         hasJoined: this.#hasJoined,
@@ -120,8 +121,6 @@ export class IdentityFile {
       }
       return (await this.#file.save(utf8(JSON.stringify(content)))).ok
     })
-    this.#lastSave = saved.catch(() => {})
-    return saved
   }
 }
 

@@ -1,3 +1,4 @@
+import { boundedMap } from '../../base/bounded-map.ts'
 import type { NodeId } from '../../base/ids.ts'
 
 /** A node that asks to become a member. */
@@ -12,17 +13,14 @@ export type Applicant = {
  * counted in ticks.
  */
 export class WaitingList {
-  readonly #waiting = new Map<NodeId, Applicant & { readonly lastTick: number }>()
+  readonly #waiting = boundedMap<NodeId, Applicant & { readonly lastTick: number }>(WAITING_MAX)
 
   /**
    * Notes that `applicant` has asked. With another incarnation it is another node of that name, and
    * replaces the earlier one.
    */
   note(applicant: Applicant, tick: number): void {
-    this.#waiting.delete(applicant.id)
     this.#waiting.set(applicant.id, { ...applicant, lastTick: tick })
-    const [oldest] = this.#waiting.keys()
-    if (oldest !== undefined && this.#waiting.size > WAITING_MAX) this.#waiting.delete(oldest)
   }
 
   /** This disk was admitted. Left here, it could be added again after it is lost and removed. */
@@ -32,7 +30,7 @@ export class WaitingList {
 
   /** The nodes that have asked recently, ascending. */
   list(tick: number): readonly Applicant[] {
-    for (const [id, { lastTick }] of this.#waiting) {
+    for (const [id, { lastTick }] of [...this.#waiting]) {
       if (tick - lastTick > FORGET_TICKS) this.#waiting.delete(id)
     }
     return [...this.#waiting.values()]

@@ -7,9 +7,11 @@
  * each further one after waiting half a second longer. A write fails if the table has changed since
  * it was decided. Primaries return once a second at most.
  */
+
 import { randomUUID } from 'node:crypto'
 import type { NodeId, PartitionId, RequestId } from '../../base/ids.ts'
 import type { ControlEntry, ControlStore, Revision } from '../../base/port.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import type { Report } from '../report.ts'
 import {
   type MemberConditions,
@@ -152,7 +154,7 @@ export class PartitionDirectory {
    * returns undefined. False when that could not be done.
    */
   async change(change: (table: PartitionTable) => PartitionTable | undefined): Promise<boolean> {
-    for (let attempt = 0; attempt < CHANGE_ATTEMPTS_MAX; attempt++) {
+    return retryOnConflict(false, async () => {
       const table = this.#table
       if (table === undefined) return false
       const revision = this.#revision
@@ -161,9 +163,8 @@ export class PartitionDirectory {
       const text = encodeTable({ ...next, version: table.version + 1 })
       const isDone = await this.#put(TABLE_KEY, text, revision)
       this.refresh()
-      if (isDone || this.#revision === revision) return isDone
-    }
-    return false
+      return isDone || this.#revision === revision ? isDone : 'conflict'
+    })
   }
 
   #review(situation: Situation, rank: number): void {
@@ -338,9 +339,6 @@ const CALM_TICKS = Math.ceil(1_000 / ROLES_TICK_MS)
  * that could not write.
  */
 const FULL_TICKS = Math.ceil(5_000 / ROLES_TICK_MS)
-
-/** During moves the table changes several times a second, so a write may well come too late. */
-const CHANGE_ATTEMPTS_MAX = 10
 
 /** The time for the first members to report their zones. Later ones count as having none. */
 const FORMING_TICKS_MAX = Math.ceil(3_000 / ROLES_TICK_MS)

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { concurrently } from '../../base/concurrently.ts'
 import type { PartitionId } from '../../base/ids.ts'
+import { errorMessage } from '../../base/text.ts'
 import type { ChunkMaintenance } from '../blob/chunk-maintenance.driver.ts'
 import { type ChunkPlacement, PARTITIONS } from '../blob/index.ts'
 import { describeFailure } from '../blob/offload/chunk-objects.driver.ts'
@@ -162,7 +163,7 @@ export class LocalCheck {
   }
 
   #addProblem(cause: unknown): void {
-    const reason = (cause instanceof Error ? cause.message : `${cause}`).slice(0, 1_000)
+    const reason = errorMessage(cause).slice(0, 1_000)
     const problems = new Set([...this.#progress.problems, reason])
     this.#progress.problems = [...problems].slice(0, PROBLEMS_MAX)
   }

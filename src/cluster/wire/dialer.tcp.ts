@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { backOffMs } from '../../base/back-off.ts'
 import { parseAddress } from './address.ts'
 import { Connection } from './connection.tcp.ts'
 import { DialingHandshake, NONCE_BYTES } from './handshake.ts'
@@ -252,9 +253,8 @@ export class Dialer {
 
   #retryLater(): void {
     if (this.#isStopped) return
-    const { backOffMs, backOffMaxMs } = this.#options.limits
-    const pauseMs = Math.min(backOffMaxMs, backOffMs * 2 ** this.#failures)
-    this.#failures++
+    const { backOffMs: firstMs, backOffMaxMs: maxMs } = this.#options.limits
+    const pauseMs = backOffMs({ firstMs, maxMs }, ++this.#failures)
     // Between half and all of it, so that nodes that lost each other together do not return
     // together.
     this.#retry = setTimeout(() => this.#dial(), pauseMs * (0.5 + Math.random() / 2))

@@ -1,4 +1,5 @@
 import type { Infer, ProblemBody } from '../../api-types/endpoint.ts'
+import { errorMessage } from '../../base/text.ts'
 
 export type Problem = Omit<Infer<typeof ProblemBody>, 'type'>
 
@@ -31,5 +32,5 @@ export function refusalOf(status: number, body: string): ApiError {
 /** Whatever was thrown, as something to show. */
 export function problemOf(cause: unknown): Problem {
   if (cause instanceof ApiError) return cause.problem
-  return { status: 0, title: '', detail: cause instanceof Error ? cause.message : `${cause}` }
+  return { status: 0, title: '', detail: errorMessage(cause) }
 }

@@ -1,6 +1,8 @@
 import { assert } from '../../base/assert.ts'
+import { backOffMs } from '../../base/back-off.ts'
 import type { MapOperation, MapSpace, Unavailable } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { type Outcome, refuse, storeFailure } from '../refusal.ts'
 import type { Host } from './host.ts'
 import { Transaction } from './transaction.ts'
@@ -21,9 +23,8 @@ const GROUP_SIZE_MAX = 31
 /** Some seconds of work. */
 const QUEUE_LENGTH_MAX = 16_384
 
-/** Each conflict means that another node's write has succeeded. */
-const ATTEMPTS_MAX = 50
-const BACK_OFF_MS_MAX = 100
+/** The longest random pause after a conflict with another node's write. */
+const BACK_OFF = { firstMs: 2, maxMs: 100 }
 
 /** An unconfirmed write is sent again this often. Each attempt waits for a failover by itself. */
 const REPEATS_MAX = 2
@@ -84,14 +85,14 @@ export class GroupCommit {
 
   /** The outcomes of the first transactions, as many as fit into one write. */
   async #commit(group: readonly Queued[]): Promise<Outcome<Outcome<unknown>[]>> {
-    for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+    return retryOnConflict(BUSY, async (conflicts) => {
       const prepared = await this.#prepare(group)
       if (!prepared.ok) return prepared
       const written = await this.#write(prepared.value.operations)
       if (written !== 'conflict') return written.ok ? ok(prepared.value.outcomes) : written
-      await this.#host.backOff(Math.min(2 ** attempt, BACK_OFF_MS_MAX))
-    }
-    return BUSY
+      await this.#host.backOff(backOffMs(BACK_OFF, conflicts + 1))
+      return 'conflict'
+    })
   }
 
   async #prepare(group: readonly Queued[]) {

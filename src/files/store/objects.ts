@@ -1,4 +1,5 @@
 import { ok } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { NO_SUCH_KEY, noSuchBucket, type Outcome, refuse } from '../refusal.ts'
 import { addUse, giveUpBlobInBackground, putBlob, removeContent, takeBlob } from './contents.ts'
 import type { OpenObject } from './object-reader.ts'
@@ -38,9 +39,6 @@ export type CopyOptions = {
  */
 export const INLINE_BYTES_MAX = 16 * 1_024
 
-/** Each further attempt means that the object was replaced between two reads. */
-const OPEN_ATTEMPTS_MAX = 20
-
 /** The objects of a blueprint. */
 export class Objects {
   readonly #partition: Partition
@@ -60,7 +58,11 @@ export class Objects {
   }
 
   async open(name: ObjectName): Promise<Outcome<OpenObject>> {
-    for (let attempt = 0; attempt < OPEN_ATTEMPTS_MAX; attempt++) {
+    const contended = refuse(
+      'SlowDown',
+      'The object is replaced faster than it can be read. Try again.',
+    )
+    return retryOnConflict(contended, async () => {
       const found = await this.head(name)
       if (!found.ok) return found
       const record = found.value
@@ -75,8 +77,9 @@ export class Objects {
         if (!content.ok) return content
         if (content.value?.kind === 'parts') return ok({ record, layout: content.value.layout })
       }
-    }
-    return refuse('SlowDown', 'The object is replaced faster than it can be read. Try again.')
+      // The object was replaced between the two reads.
+      return 'conflict'
+    })
   }
 
   /** A large source is not read when the write is known to be refused. */

@@ -1,8 +1,10 @@
+import { boundedMap } from '../../base/bounded-map.ts'
 import { text, utf8 } from '../../base/bytes.ts'
 import type { Digest, RequestId } from '../../base/ids.ts'
 import type { DistributedMap, MapOperation, MapSpace } from '../../base/port.ts'
 import { OPERATIONS_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { scanPages } from '../../base/scan.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 
 export type SiteStoreParts = {
@@ -42,7 +44,7 @@ const SITES = 'sites'
 export class SiteStore {
   readonly #space: MapSpace
   readonly #newRequestId: () => RequestId
-  readonly #recordings = new Map<string, Recording>()
+  readonly #recordings = boundedMap<string, Recording>(RECORDINGS_MAX)
 
   constructor({ map, newRequestId }: SiteStoreParts) {
     this.#space = map.space('mirror')
@@ -68,8 +70,6 @@ export class SiteStore {
   note(site: string, recording: string, name: string): Promise<Result<void, Refusal>> {
     let known = this.#recordings.get(recording)
     if (known === undefined) {
-      const [oldest] = this.#recordings.keys()
-      if (this.#recordings.size >= RECORDINGS_MAX && oldest) this.#recordings.delete(oldest)
       known = new Recording((names) => this.#want(site, names))
       this.#recordings.set(recording, known)
     }
@@ -204,12 +204,9 @@ export async function eachEntry(
   partitionKey: string,
   visit: (sortKey: string, value: Uint8Array) => void,
 ): Promise<Result<void, Refusal>> {
-  let after: string | undefined
-  do {
-    const page = await space.scan(partitionKey, '', after === undefined ? {} : { after })
+  for await (const page of scanPages(space, partitionKey)) {
     if (!page.ok) return err(storeRefusal(page.error))
-    for (const { sortKey, value } of page.value.entries) visit(sortKey, value)
-    after = page.value.next
-  } while (after !== undefined)
+    for (const { sortKey, value } of page.value) visit(sortKey, value)
+  }
   return ok(undefined)
 }

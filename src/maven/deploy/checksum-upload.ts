@@ -1,20 +1,19 @@
 import { text } from '../../base/bytes.ts'
 import type { Condition, MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { isNamed } from '../metadata/metadata.ts'
 import { literalUploads } from '../metadata/snapshot-builds.ts'
 import { CHECKSUM_FILE_BYTES_MAX, parseChecksumFile } from '../model/checksum.ts'
 import type { ArtifactPath, ChecksumPath, OtherPath } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
-import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { checksumOf } from '../store/content.ts'
 import { claimsKey, encodeClaims, encodeRecord, type FileRecord } from '../store/record.ts'
 import type { RecordKey, StoredFile } from '../store/store.ts'
 import { isRecent } from './replacement.ts'
 import { readBody } from './request-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
-
-const ATTEMPTS_MAX = 20
 
 /**
  * The most uploads of one literal SNAPSHOT name that are compared; each may need a checksum to be
@@ -44,12 +43,11 @@ export class ChecksumUpload implements Upload {
     if (target.kind === 'metadata') return ok({ outcome: 'unchanged', path: target.path })
     const claimed = parseChecksumFile(textOf(bytes.value), algorithm)
     if (!claimed.ok) return err(refusal('invalid', claimed.error.detail))
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    return retryOnConflict(FILE_CONTENDED, async () => {
       const done = await this.#apply(target, claimed.value)
       if (!done.ok) return done
-      if (done.value !== 'changed') return ok(done.value)
-    }
-    return err(refusal('unavailable', 'Many requests are changing this file. Try again.'))
+      return done.value === 'changed' ? 'conflict' : ok(done.value)
+    })
   }
 
   async #apply(

@@ -1,6 +1,7 @@
 import type { Digest } from '../../base/ids.ts'
 import type { Condition, MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { isSameVersion } from '../../base/write-version.ts'
 import { isAmbiguous } from '../metadata/file-kind.ts'
 import { newestTimeMs } from '../metadata/metadata.ts'
@@ -10,7 +11,7 @@ import { artifactPath } from '../model/coordinates.ts'
 import type { ArtifactPath, OtherPath } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { POM_BYTES_MAX, parsePom } from '../model/pom.ts'
-import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { FILE_CONTENDED, type Refusal, storeRefusal } from '../model/refusal.ts'
 import { artifactChange } from '../store/artifact-change.ts'
 import { bytesOf, checksumOf, type Source } from '../store/content.ts'
 import { checkPrecondition } from '../store/precondition.ts'
@@ -27,12 +28,6 @@ import { isBlobLost, restoreBody } from './redeploy-repair.ts'
 import { checkReplacement, existsRefusal } from './replacement.ts'
 import { type Content, receiveBody, tooLarge } from './request-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
-
-/**
- * Writers of one key conflict only for as long as they overlap; more rounds than this mean that
- * something is wrong.
- */
-const ATTEMPTS_MAX = 64
 
 /** The path under which a file is stored, and its time. */
 type Target = { readonly path: string; readonly timeMs: number }
@@ -171,12 +166,12 @@ export class FileUpload implements Upload {
     const packaging = await this.#packagingOf(content)
     const claimed = placeOf(this.#request, this.#request.path)
     let wanted = build
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    return retryOnConflict(FILE_CONTENDED, async (conflicts) => {
       const target = await this.#target(wanted)
       if (!target.ok) return target
       const { path, timeMs } = target.value
       const place = placeOf(this.#request, path)
-      const isNew = attempt === 0 && this.#before === undefined
+      const isNew = conflicts === 0 && this.#before === undefined
       const found = isNew ? ok(undefined) : await fileAt(this.#parts.store, this.#request, path)
       if (!found.ok) return found
       const existing = found.value
@@ -185,23 +180,21 @@ export class FileUpload implements Upload {
       // next.
       if (isAssigned && existing !== undefined) {
         wanted = undefined
-        continue
+        return 'conflict'
       }
       const allowed = await this.#replace(existing, content.sums.sha256)
       if (!allowed.ok) return allowed
       if (allowed.value === 'unchanged') return ok({ outcome: 'unchanged', path })
       // Most files come before their checksums. A write that finds some changes nothing, and they
       // are read then.
-      const claims = attempt === 0 ? ok(NO_CLAIMS) : await this.#parts.store.claims(claimed)
+      const claims = conflicts === 0 ? ok(NO_CLAIMS) : await this.#parts.store.claims(claimed)
       if (!claims.ok) return claims
       const decided = { existing, checks: allowed.value, held: claims.value, timeMs }
       const written = await this.#write(place, content, packaging, decided)
       if (!written.ok) return written
-      if (written.value === 'written') {
-        return ok({ outcome: existing === undefined ? 'created' : 'replaced', path })
-      }
-    }
-    return err(refusal('unavailable', 'Many requests are changing this file. Try again.'))
+      if (written.value !== 'written') return 'conflict'
+      return ok({ outcome: existing === undefined ? 'created' : 'replaced', path })
+    })
   }
 
   /**

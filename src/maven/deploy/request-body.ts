@@ -3,6 +3,7 @@ import { concat } from '../../base/bytes.ts'
 import type { BlobReference } from '../../base/ids.ts'
 import type { BlobStore, PartialBlob } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { errorMessage } from '../../base/text.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { type Source, sumsOf } from '../store/content.ts'
 import { INLINE_BODY_BYTES_MAX, type Sums } from '../store/record.ts'
@@ -143,7 +144,7 @@ async function* rejoin(
 
 /** The client has disconnected, or its body ended too early. */
 export function interrupted(cause: unknown): Refusal {
-  const reason = cause instanceof Error ? cause.message : String(cause)
+  const reason = errorMessage(cause)
   return refusal('interrupted', `The upload ended early (${reason}); nothing was stored.`)
 }
 

@@ -1,6 +1,7 @@
 /**
  * The directories of the jars that people are reading: a page of Javadoc makes a dozen requests.
  */
+import { boundedMap } from '../../base/bounded-map.ts'
 import type { Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { FoundFile } from '../store/found-file.ts'
@@ -13,8 +14,8 @@ const KEPT_MS = 60_000
 export class OpenJars {
   readonly #jars: JarReader
   readonly #sleep: (ms: number) => Promise<void>
-  /** Keyed by SHA-256, the oldest first. */
-  readonly #open = new Map<string, Promise<Result<StoredJar, Refusal>>>()
+  /** Keyed by SHA-256. */
+  readonly #open = boundedMap<string, Promise<Result<StoredJar, Refusal>>>(JARS_MAX)
 
   constructor(jars: JarReader, sleep: (ms: number) => Promise<void>) {
     this.#jars = jars
@@ -27,8 +28,6 @@ export class OpenJars {
     if (known !== undefined) return known
     const reading = this.#jars.read(file)
     this.#open.set(sha256, reading)
-    const [oldest = ''] = this.#open.keys()
-    if (this.#open.size > JARS_MAX) this.#open.delete(oldest)
     void this.#forgetLater(sha256)
     const jar = await reading
     if (!jar.ok) this.#open.delete(sha256)

@@ -1,3 +1,4 @@
+import { boundedMap } from '../../base/bounded-map.ts'
 import type { MapOperation, Version, Written } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { isSameVersion } from '../../base/write-version.ts'
@@ -32,8 +33,10 @@ const REMEMBERED_MAX = 50_000
  */
 export class FactSource {
   readonly #store: ArtifactStore
-  readonly #remembered = new Map<string, Remembered>()
-  #rememberedSize = 0
+  /** An artifact that is larger than the cache still stays, alone. */
+  readonly #remembered = boundedMap<string, Remembered>(REMEMBERED_MAX, (read) =>
+    Math.min(sizeOf(read), REMEMBERED_MAX),
+  )
 
   constructor(store: ArtifactStore) {
     this.#store = store
@@ -66,8 +69,7 @@ export class FactSource {
       facts: undefined,
     }
     for (const entry of entries) take(read, entry)
-    this.#forget(partitionKey)
-    this.#remember(partitionKey, read)
+    this.#remembered.set(partitionKey, read)
     return ok(factsOf(read))
   }
 
@@ -78,7 +80,7 @@ export class FactSource {
   ): void {
     const known = this.#remembered.get(partitionKey)
     if (known === undefined) return
-    this.#forget(partitionKey)
+    this.#remembered.delete(partitionKey)
     if (!isSameVersion(known.version, previous)) return
     for (const operation of operations) {
       if (
@@ -90,23 +92,7 @@ export class FactSource {
         take(known, interpret(known.artifactDirectory, { ...operation, version }))
       else drop(known, operation.sortKey)
     }
-    this.#remember(partitionKey, { ...known, version, facts: undefined })
-  }
-
-  #remember(partitionKey: string, read: Remembered): void {
-    this.#remembered.set(partitionKey, read)
-    this.#rememberedSize += sizeOf(read)
-    for (const oldest of this.#remembered.keys()) {
-      if (this.#rememberedSize <= REMEMBERED_MAX || oldest === partitionKey) break
-      this.#forget(oldest)
-    }
-  }
-
-  #forget(partitionKey: string): void {
-    const known = this.#remembered.get(partitionKey)
-    if (known === undefined) return
-    this.#remembered.delete(partitionKey)
-    this.#rememberedSize -= sizeOf(known)
+    this.#remembered.set(partitionKey, { ...known, version, facts: undefined })
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Conflict, NoSpace, OutcomeUnknown, Unavailable } from '../../base/port.ts'
+import { err } from '../../base/result.ts'
 import type { Permission } from '../../slice/index.ts'
 
 /** Why the repository refuses a request. `detail` is a sentence for the user. */
@@ -88,3 +89,8 @@ export function storeRefusal(
       return refusal('unavailable', 'Other requests are changing this file. Try again.')
   }
 }
+
+/** After too many conflicts with other writes of the same file. */
+export const FILE_CONTENDED = err(
+  refusal('unavailable', 'Many requests are changing this file. Try again.'),
+)

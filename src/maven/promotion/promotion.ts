@@ -1,5 +1,6 @@
 import { concurrently } from '../../base/concurrently.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import type { Blocks } from '../blocks/blocks.ts'
 import { factsIn } from '../metadata/facts.ts'
 import { listedVersions } from '../metadata/metadata.ts'
@@ -47,9 +48,6 @@ type Plan = {
   /** The module is only a POM, which others may need. */
   readonly isParent: boolean
 }
-
-/** Each round means that a deploy or another promotion has written the same version. */
-const ATTEMPTS_MAX = 8
 
 /** They share their syncs, which keeps the time short in which only a part of a build is there. */
 const MODULES_AT_ONCE = 8
@@ -170,16 +168,18 @@ export class Promotion {
       otherFiles.length > 0 ? `${artifactDirectory}/${version}` : artifactDirectory,
     )
     if (!listed.ok) return listed
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      const plan = attempt === 0 ? ok(first) : await this.#plan(request, artifactDirectory)
+    const contended = err(
+      refusal('unavailable', 'Other requests are writing this version. Try again.'),
+    )
+    return retryOnConflict(contended, async (conflicts) => {
+      const plan = conflicts === 0 ? ok(first) : await this.#plan(request, artifactDirectory)
       const written = plan.ok ? await this.#write(request, plan.value) : plan
       if (!written.ok) return written
-      if (!written.value) continue
+      if (!written.value) return 'conflict'
       const plugin = await tree.plugin(from.name, artifactDirectory)
       if (!plugin.ok || plugin.value === undefined) return plugin.ok ? ok(undefined) : plugin
       return tree.addPlugin(to.name, parentOf(artifactDirectory), plugin.value)
-    }
-    return err(refusal('unavailable', 'Other requests are writing this version. Try again.'))
+    })
   }
 
   /** The last write has the POM, the main file and the mark. False after a conflict. */

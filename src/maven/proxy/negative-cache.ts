@@ -1,8 +1,9 @@
 /** The negative cache of proxy repositories: the files that an upstream answered with 404. */
+import { backOffMs } from '../../base/back-off.ts'
+import { boundedMap } from '../../base/bounded-map.ts'
 
 /** How long a missing file is remembered: this, and twice as long after each confirmation. */
-const BELIEVED_MS = 60_000
-const BELIEVED_MS_MAX = 6 * 60 * 60_000
+const BELIEVED = { firstMs: 60_000, maxMs: 6 * 60 * 60_000 }
 
 /** Each takes a few hundred bytes. */
 const KNOWN_MAX = 50_000
@@ -11,13 +12,13 @@ type CachedMiss = { readonly sinceMs: number; readonly misses: number }
 
 /** Each node has its own, in memory. */
 export class NegativeCache {
-  readonly #known = new Map<string, CachedMiss>()
+  readonly #known = boundedMap<string, CachedMiss>(KNOWN_MAX)
 
   /** How many times in a row the remote did not have the file; 0 when that is too long ago. */
   countMiss(key: string, nowMs: number): number {
     const known = this.#known.get(key)
     if (known === undefined) return 0
-    const believedMs = Math.min(BELIEVED_MS * 2 ** (known.misses - 1), BELIEVED_MS_MAX)
+    const believedMs = backOffMs(BELIEVED, known.misses)
     const passedMs = nowMs - known.sinceMs
     return passedMs >= 0 && passedMs < believedMs ? known.misses : 0
   }
@@ -25,13 +26,7 @@ export class NegativeCache {
   /** Records that the remote does not have the file. Returns how many times in a row. */
   add(key: string, nowMs: number): number {
     const misses = (this.#known.get(key)?.misses ?? 0) + 1
-    // Moves it to the end: the entry confirmed last is forgotten last.
-    this.#known.delete(key)
     this.#known.set(key, { sinceMs: nowMs, misses })
-    for (const oldest of this.#known.keys()) {
-      if (this.#known.size <= KNOWN_MAX) break
-      this.#known.delete(oldest)
-    }
     return misses
   }
 
@@ -41,14 +36,14 @@ export class NegativeCache {
 
   /** Forgets the missing files of an artifact, whichever remote did not have them. */
   forgetArtifact(artifactDirectory: string): void {
-    for (const key of this.#known.keys())
+    for (const key of [...this.#known.keys()])
       if (key.includes(`/${artifactDirectory}/`)) this.#known.delete(key)
   }
 
   /** Forgets the missing files in these directories. */
   forgetBelow(directories: ReadonlySet<string>): void {
     if (directories.size === 0) return
-    for (const key of this.#known.keys()) {
+    for (const key of [...this.#known.keys()]) {
       if (directories.has(key.slice(0, key.lastIndexOf('/')))) this.#known.delete(key)
     }
   }

@@ -1,4 +1,5 @@
 /** The guard against dependency confusion: our own groups are never fetched from an upstream. */
+import { boundedMap } from '../../base/bounded-map.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { FactSource } from '../metadata/facts.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
@@ -49,7 +50,7 @@ const SHARED_MAX = 10_000
  */
 export class Ownership {
   readonly #parts: OwnershipParts
-  #shared = new Set<string>()
+  readonly #shared = boundedMap<string, true>(SHARED_MAX)
 
   constructor(parts: OwnershipParts) {
     this.#parts = parts
@@ -127,8 +128,7 @@ export class Ownership {
       const isFetched = await tree.has(name, group)
       if (!isFetched.ok) return isFetched
       if (!isFetched.value) continue
-      if (this.#shared.size >= SHARED_MAX) this.#shared = new Set()
-      this.#shared.add(group)
+      this.#shared.set(group, true)
       return ok(undefined)
     }
     for (const { name } of repositories.hosted()) {

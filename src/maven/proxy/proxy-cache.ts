@@ -1,3 +1,4 @@
+import { boundedMap } from '../../base/bounded-map.ts'
 import { concat } from '../../base/bytes.ts'
 import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -52,7 +53,7 @@ export class ProxyCache {
   readonly #report: RemoteReport
   readonly #offline: OfflineAnswers
   readonly #minimumAge: MinimumAge
-  readonly #parsed = new Map<string, Parsed>()
+  readonly #parsed = boundedMap<string, Parsed>(PARSED_MAX)
   readonly #builds = new WeakMap<Metadata, ArtifactFacts>()
 
   constructor(parts: ProxyCacheParts) {
@@ -303,10 +304,7 @@ export class ProxyCache {
     const before = new Set(known?.metadata.versions)
     const fresh = parsed.value.versions.filter((version) => !before.has(version))
     this.#copies.expect(proxy, layout.artifactDirectory, fresh)
-    this.#parsed.delete(key)
     this.#parsed.set(key, { sha256, metadata: parsed.value })
-    const [oldest] = this.#parsed.keys()
-    if (this.#parsed.size > PARSED_MAX && oldest !== undefined) this.#parsed.delete(oldest)
     return parsed
   }
 }

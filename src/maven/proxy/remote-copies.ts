@@ -1,3 +1,4 @@
+import { boundedMap } from '../../base/bounded-map.ts'
 import type { Clock } from '../../base/clock.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
@@ -54,7 +55,7 @@ export class RemoteCopies {
   /** Fetches in progress, shared by all requests for the same file. */
   readonly #underWay = new Map<string, SharedFetch>()
   /** Checksums of files that reached clients while the disk was full. */
-  readonly #passedOn = new Map<string, Sums>()
+  readonly #passedOn = boundedMap<string, Sums>(PASSED_ON_MAX)
 
   constructor(parts: RemoteCopiesParts) {
     this.#parts = parts
@@ -226,7 +227,7 @@ export class RemoteCopies {
       existing,
       begin,
       fail,
-      passedOn: (sums: Sums) => this.#notePassedOn(keyOf(proxy, layout), sums),
+      passedOn: (sums: Sums) => this.#passedOn.set(keyOf(proxy, layout), sums),
     }
     return upstream.fetch(request, async (answer) => {
       const body = new Interruptible(answer.body)
@@ -249,11 +250,6 @@ export class RemoteCopies {
       this.#upstreams.set(key, known)
     }
     return known
-  }
-
-  #notePassedOn(key: string, sums: Sums): void {
-    if (this.#passedOn.size >= PASSED_ON_MAX) this.#passedOn.clear()
-    this.#passedOn.set(key, sums)
   }
 }
 

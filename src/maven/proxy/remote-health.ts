@@ -1,11 +1,12 @@
+import { backOffMs } from '../../base/back-off.ts'
+
 /** After this many failures in a row the remote is blocked. */
 const FAILURES_MAX = 3
 
 /**
  * How long a failing remote gets no requests: this, and twice as long after each further failure.
  */
-const BLOCK_MS = 10_000
-const BLOCK_MS_MAX = 10 * 60_000
+const BLOCKED = { firstMs: 10_000, maxMs: 10 * 60_000 }
 
 /** For a remote that asks for fewer requests without saying how long. */
 const REST_MS = 10_000
@@ -57,7 +58,7 @@ export class RemoteHealth {
     this.#failures += 1
     if (this.#failures < FAILURES_MAX) return false
     const isNew = this.#blocked === undefined
-    const blockMs = Math.min(BLOCK_MS * 2 ** (this.#failures - FAILURES_MAX), BLOCK_MS_MAX)
+    const blockMs = backOffMs(BLOCKED, this.#failures - FAILURES_MAX + 1)
     // Jitter from the clock's last digits, so that nodes do not all retry at once.
     this.#blocked = { sinceMs: nowMs, ms: blockMs * (1 + (nowMs % 100) / 400) }
     return isNew

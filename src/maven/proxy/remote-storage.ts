@@ -1,10 +1,11 @@
 import { text, utf8 } from '../../base/bytes.ts'
 import type { Condition } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import { parseLayout } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
-import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 import { evictedKey, type FileRecord, isFileKey } from '../store/record.ts'
 import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
@@ -256,14 +257,14 @@ export class RemoteStorage {
     name: string,
     change: (usage: KnownUsage) => KnownUsage,
   ): Promise<Result<KnownUsage, Refusal>> {
-    for (;;) {
+    return retryOnConflict(FILE_CONTENDED, async () => {
       const known = await this.#known(name)
       if (!known.ok) return known
       const changed = change(known.value.usage)
       const written = await this.#write(name, changed, known.value.condition)
       if (written.ok) return ok(changed)
-      if (written.error.kind !== 'conflict') return err(storeRefusal(written.error))
-    }
+      return written.error.kind === 'conflict' ? 'conflict' : err(storeRefusal(written.error))
+    })
   }
 
   #write(name: string, usage: KnownUsage, condition: Condition) {

@@ -1,4 +1,5 @@
 /** Writes the entries of one artifact, so that two nodes never mix their changes. */
+
 import {
   type Condition,
   type MapOperation,
@@ -7,6 +8,7 @@ import {
   WRITE_BYTES_MAX,
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { ArtifactKey } from '../stored/scope.ts'
@@ -33,9 +35,6 @@ const LEASE_MS = 10_000
 /** The last write also has the head and the shard of the catalog. */
 const BATCH_OPERATIONS_MAX = OPERATIONS_MAX - 2
 const BATCH_BYTES_MAX = WRITE_BYTES_MAX / 2
-
-/** Each round means that another artifact of the same shard was written. */
-const SHARD_ATTEMPTS_MAX = 20
 
 /** Another node writes this artifact. It takes milliseconds, unless the artifact is huge. */
 export const BUSY = refusal('unavailable', 'Another node is indexing this artifact. Try again.')
@@ -91,7 +90,7 @@ export class IndexWriter {
     lines: readonly CatalogEntry[],
   ): Promise<Result<void, Refusal>> {
     const sortKey = shardKey(this.#key.artifactDirectory)
-    for (let attempt = 0; attempt < SHARD_ATTEMPTS_MAX; attempt++) {
+    return retryOnConflict(err(BUSY), async () => {
       const shard = await this.#parts.space.get(bucketOf(this.#key.artifactDirectory), sortKey)
       if (!shard.ok) return err(storeRefusal(shard.error))
       const value = withLines(shard.value?.value, this.#key, lines)
@@ -101,9 +100,8 @@ export class IndexWriter {
       const written = await this.#write(head, [{ kind: 'put', sortKey, value, condition }])
       if (written.ok) return ok(undefined)
       const { error } = written
-      if (error.kind !== 'conflict' || error.key !== sortKey) return err(refusalOf(error))
-    }
-    return err(BUSY)
+      return error.kind === 'conflict' && error.key === sortKey ? 'conflict' : err(refusalOf(error))
+    })
   }
 
   async #write(head: Head | undefined, further: readonly MapOperation[]) {

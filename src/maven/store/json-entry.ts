@@ -33,7 +33,7 @@ export class JsonEntry<T> {
    */
   update(change: (value: T | undefined) => T | undefined): Promise<Result<T | undefined, Refusal>> {
     const sortKey = this.#sortKey
-    return retryOnConflict<Result<T | undefined, Refusal>>(CONTENDED, async () => {
+    return retryOnConflict(CONTENDED, async () => {
       const found = await this.#space.get(this.#partitionKey, sortKey)
       if (!found.ok) return err(storeRefusal(found.error))
       const before = found.value && (JSON.parse(text(found.value.value)) as T)

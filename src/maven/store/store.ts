@@ -16,9 +16,10 @@ import type {
   Written,
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { compareWriteVersions } from '../../base/write-version.ts'
 import type { VersionMark } from '../model/file-fact.ts'
-import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { Source } from './content.ts'
 import {
   bodyKey,
@@ -31,12 +32,6 @@ import {
   encodeRecord,
   type FileRecord,
 } from './record.ts'
-
-/**
- * Each round means that another request has changed the file; more than this mean that something is
- * wrong.
- */
-const ATTEMPTS_MAX = 20
 
 export type StoreParts = {
   readonly map: DistributedMap
@@ -164,7 +159,7 @@ export class ArtifactStore {
     place: RecordKey,
     change: (record: FileRecord) => FileRecord | undefined,
   ): Promise<Result<void, Refusal>> {
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    return retryOnConflict(FILE_CONTENDED, async () => {
       const found = await this.file(place)
       if (!found.ok) return found
       const changed = found.value && change(found.value.record)
@@ -174,9 +169,8 @@ export class ArtifactStore {
         { kind: 'put', sortKey: place.path, value: encodeRecord(changed), condition },
       ])
       if (written.ok) return ok(undefined)
-      if (written.error.kind !== 'conflict') return err(storeRefusal(written.error))
-    }
-    return err(refusal('unavailable', 'Many requests are changing this file. Try again.'))
+      return written.error.kind === 'conflict' ? 'conflict' : err(storeRefusal(written.error))
+    })
   }
 
   /**

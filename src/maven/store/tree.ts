@@ -1,6 +1,8 @@
+import { boundedMap } from '../../base/bounded-map.ts'
 import { text, utf8 } from '../../base/bytes.ts'
 import type { Version } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { scanPages } from '../../base/scan.ts'
 import { compareWriteVersions, isSameVersion } from '../../base/write-version.ts'
 import type { PluginPrefix } from '../model/file-fact.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
@@ -30,9 +32,9 @@ const NOTHING = new Uint8Array()
  */
 export class Tree {
   readonly #store: ArtifactStore
-  #known = new Set<string>()
+  readonly #known = boundedMap<string, true>(KNOWN_MAX)
   /** Most directories have none, and every request for metadata needs to know. */
-  readonly #plugins = new Map<string, { version: Version; plugins: readonly PluginPrefix[] }>()
+  readonly #plugins = boundedMap<string, KnownPlugins>(KNOWN_MAX)
 
   constructor(store: ArtifactStore) {
     this.#store = store
@@ -102,7 +104,6 @@ export class Tree {
       }),
     )
     const plugins = [...byPrefix.values()]
-    if (this.#plugins.size >= KNOWN_MAX) this.#plugins.clear()
     this.#plugins.set(partitionKey, { version: version.value, plugins })
     return ok(plugins)
   }
@@ -152,8 +153,7 @@ export class Tree {
       const added = await this.#put(partitionKey, sortKey, NOTHING)
       if (!added.ok) return added
     }
-    if (this.#known.size >= KNOWN_MAX) this.#known = new Set()
-    this.#known.add(partitionKey + sortKey)
+    this.#known.set(partitionKey + sortKey, true)
     return ok(undefined)
   }
 
@@ -173,17 +173,16 @@ export class Tree {
     prefix: string,
     visit: (entry: Entry) => boolean | undefined,
   ): Promise<Result<void, Refusal>> {
-    let after: string | undefined
-    do {
-      const options = { limit: PAGE_ENTRIES, ...(after === undefined ? {} : { after }) }
-      const page = await this.#store.tree.scan(partitionKey, prefix, options)
+    const options = { limit: PAGE_ENTRIES }
+    for await (const page of scanPages(this.#store.tree, partitionKey, prefix, options)) {
       if (!page.ok) return err(storeRefusal(page.error))
-      for (const entry of page.value.entries) if (visit(entry)) return ok(undefined)
-      after = page.value.next
-    } while (after !== undefined)
+      if (page.value.some(visit)) break
+    }
     return ok(undefined)
   }
 }
+
+type KnownPlugins = { readonly version: Version; readonly plugins: readonly PluginPrefix[] }
 
 function pluginKeyOf(repository: string, artifactDirectory: string) {
   const sortKey = PLUGIN_PREFIX + artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)

@@ -1,5 +1,7 @@
 /** The writes that take the entries of one version out of a repository. */
+
 import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { Member } from '../repositories/repository.ts'
 import {
@@ -36,9 +38,6 @@ type Discarded = {
   readonly trashAs?: Pick<TrashItem, 'deletion' | 'version' | 'path' | 'plugin'> | undefined
   readonly precondition?: Precondition | undefined
 }
-
-/** Each round means that another request has changed a file. More mean that something is wrong. */
-const ATTEMPTS_MAX = 20
 
 /** Moves the entries to the trash. On full disks they are deleted for good, which frees space. */
 export async function discard(
@@ -92,13 +91,14 @@ async function discardBatch(
   const partitionKey = `${repository.name}/${artifactDirectory}`
   let entries = batch
   let prefix = trashPrefix
-  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+  const contended = err(refusal('unavailable', 'Many requests are changing this file. Try again.'))
+  return retryOnConflict(contended, async () => {
     const moves = entries.map((entry) => ({ entry, to: prefix && prefix + entry.sortKey }))
     const moved = moves.length > 0 ? await moveEntries(store, partitionKey, moves) : ok(undefined)
     if (moved.ok) return ok({ amount: amountIn(entries), isTrashed: prefix !== undefined })
     if (moved.error.kind === 'no-space' && prefix !== undefined && (await isShortOfSpace())) {
       prefix = undefined
-      continue
+      return 'conflict'
     }
     if (moved.error.kind !== 'conflict') return err(storeRefusal(moved.error))
     const keys = entries.map(({ sortKey }) => sortKey)
@@ -111,9 +111,8 @@ async function discardBatch(
     entries = current.value
     const record = entries.map(recordIn).find((each) => each !== undefined)
     const allowed = precondition && checkPrecondition(precondition, record)
-    if (allowed?.ok === false) return allowed
-  }
-  return err(refusal('unavailable', 'Many requests are changing this file. Try again.'))
+    return allowed?.ok === false ? allowed : 'conflict'
+  })
 }
 
 /** Whether a file was stored again since `before` was read. */

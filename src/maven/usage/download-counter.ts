@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts'
+import { Mutex } from '../../base/mutex.ts'
 import type { ArtifactPath } from '../model/layout.ts'
 import type { CountGaps } from './count-gaps.ts'
 import { type Counted, type DownloadStore, sortKeyOf } from './download-store.ts'
@@ -32,7 +33,7 @@ export class DownloadCounter {
   #since: 'unused' | 'due' | 'written' = 'unused'
   /** When a download last went uncounted, for want of room. */
   #droppedMs: number | undefined
-  #flushed: Promise<boolean> = Promise.resolve(true)
+  readonly #flushes = new Mutex()
 
   constructor(store: DownloadStore, clock: Clock, gaps: CountGaps) {
     this.#gaps = gaps
@@ -67,9 +68,7 @@ export class DownloadCounter {
    * fails is written with the next one.
    */
   flush(): Promise<boolean> {
-    const write = () => this.#write()
-    this.#flushed = this.#flushed.then(write, write)
-    return this.#flushed
+    return this.#flushes.run(() => this.#write())
   }
 
   #newTally(partitionKey: string, version: string): Tally | undefined {

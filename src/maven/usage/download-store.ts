@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib'
 import { text, utf8 } from '../../base/bytes.ts'
 import { type DistributedMap, type MapSpace, OPERATIONS_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { JsonEntry } from '../store/json-entry.ts'
 import type { ArtifactStore, WriteError } from '../store/store.ts'
@@ -25,9 +26,6 @@ export type Counted = VersionKey & { readonly counts: Downloads }
  * metadata of all other partitions valid.
  */
 const BUCKETS = 16
-
-/** Each round means that another node has written one of the same versions. */
-const ATTEMPTS_MAX = 8
 
 /** The download counts of all nodes, in the space `downloads`. They outlive their versions. */
 export class DownloadStore {
@@ -85,13 +83,12 @@ export class DownloadStore {
   }
 
   async #addBatch(bucket: string, batch: readonly Counted[]): Promise<readonly Counted[]> {
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    return retryOnConflict(batch, async () => {
       const written = await this.#write(bucket, batch)
       if (written.ok) return []
       if (written.error.kind === 'outcome-unknown') return batch.map(withTimesOnly)
-      if (written.error.kind !== 'conflict') break
-    }
-    return batch
+      return written.error.kind === 'conflict' ? 'conflict' : batch
+    })
   }
 
   async #write(bucket: string, batch: readonly Counted[]): Promise<Result<unknown, WriteError>> {

@@ -1,4 +1,5 @@
 /** What queues, subscriptions and consumer groups have in common. */
+import { backOffMs } from '../../base/back-off.ts'
 import type { Outcome } from '../broker.ts'
 import type { StoredRecord } from '../records/index.ts'
 import type { Caller } from './long-poll.ts'
@@ -46,6 +47,5 @@ export interface Consumable {
 }
 
 export function backoffMsAfter(attempts: number, { backoffMs }: RetryPolicy): number {
-  const doubled = backoffMs * 2 ** Math.min(attempts - 1, 30)
-  return Math.min(doubled, Math.max(backoffMs, BACKOFF_MS_MAX))
+  return backOffMs({ firstMs: backoffMs, maxMs: Math.max(backoffMs, BACKOFF_MS_MAX) }, attempts)
 }

@@ -1,3 +1,4 @@
+import { boundedMap } from '../../base/bounded-map.ts'
 import type { StoredRecord } from '../records/index.ts'
 
 /** Two of the largest batches unpacked, or thirty of those that clients build by default. */
@@ -15,29 +16,23 @@ export type Unpacked = {
 
 /** The records that readers have unpacked and not given out yet. The longest unused are dropped. */
 export class ReadAhead {
-  readonly #kept = new Map<symbol, Unpacked>()
-  #sizeBytes = 0
+  /** The newest stays whatever its size, or its batch would be unpacked for every read. */
+  readonly #kept = boundedMap<symbol, Unpacked>(READ_AHEAD_BYTES_MAX, ({ sizeBytes }) =>
+    Math.min(sizeBytes, READ_AHEAD_BYTES_MAX),
+  )
 
   get sizeBytes(): number {
-    return this.#sizeBytes
+    return this.#kept.calculatedSize
   }
 
   take(reader: symbol): Unpacked | undefined {
     const unpacked = this.#kept.get(reader)
     this.#kept.delete(reader)
-    this.#sizeBytes -= unpacked?.sizeBytes ?? 0
     return unpacked
   }
 
-  /** The newest stays whatever its size, or its batch would be unpacked for every read. */
   keep(reader: symbol, unpacked: Unpacked): void {
-    this.take(reader)
-    for (const oldest of this.#kept.keys()) {
-      if (this.#sizeBytes + unpacked.sizeBytes <= READ_AHEAD_BYTES_MAX) break
-      this.take(oldest)
-    }
     this.#kept.set(reader, unpacked)
-    this.#sizeBytes += unpacked.sizeBytes
   }
 }
 

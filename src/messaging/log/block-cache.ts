@@ -1,4 +1,5 @@
 import type { BlobStore, Digest } from 'aether/slice'
+import { boundedMap } from '../../base/bounded-map.ts'
 import type { Outcome } from '../broker.ts'
 import { type Block, readBlock } from './segment.ts'
 
@@ -10,8 +11,7 @@ type Cached = { readonly sizeBytes: number; readonly read: Promise<Outcome<Uint8
 /** The blocks that were read last. Concurrent readers of a block share one read. */
 export class BlockCache {
   readonly #blobs: BlobStore
-  readonly #cached = new Map<string, Cached>()
-  #sizeBytes = 0
+  readonly #cached = boundedMap<string, Cached>(CACHE_BYTES_MAX, ({ sizeBytes }) => sizeBytes)
 
   constructor(blobs: BlobStore) {
     this.#blobs = blobs
@@ -23,20 +23,9 @@ export class BlockCache {
       sizeBytes: block.end - block.start,
       read: readBlock(this.#blobs, digest, block),
     }
-    this.#forget(key)
     this.#cached.set(key, cached)
-    this.#sizeBytes += cached.sizeBytes
-    for (const oldest of this.#cached.keys()) {
-      if (this.#sizeBytes <= CACHE_BYTES_MAX) break
-      this.#forget(oldest)
-    }
     const read = await cached.read
-    if (!read.ok) this.#forget(key)
+    if (!read.ok) this.#cached.delete(key)
     return read
-  }
-
-  #forget(key: string): void {
-    this.#sizeBytes -= this.#cached.get(key)?.sizeBytes ?? 0
-    this.#cached.delete(key)
   }
 }

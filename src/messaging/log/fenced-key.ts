@@ -1,6 +1,7 @@
-import type { MapOperation, Page, Unavailable, Version } from 'aether/slice'
+import type { MapOperation, MapSpace, Page, Unavailable, Version } from 'aether/slice'
 import { compareBytes, utf8 } from '../../base/bytes.ts'
 import { ok, type Result } from '../../base/result.ts'
+import { scanAll } from '../../base/scan.ts'
 import { isSameVersion } from '../../base/write-version.ts'
 import type { Outcome } from '../broker.ts'
 import { NOT_OWNER, refuse } from '../refusal.ts'
@@ -84,17 +85,10 @@ export class FencedKey {
   }
 
   /** All entries with this prefix, or those after a sort key. */
-  async scan(prefix: string, from?: string): Promise<Outcome<Page['entries']>> {
-    const entries: Page['entries'][number][] = []
-    let after = from
-    do {
-      const options = after ? { after } : {}
-      const page = await this.#read(() => this.#stores.space.scan(this.#key, prefix, options))
-      if (!page.ok) return page
-      entries.push(...page.value.entries)
-      after = page.value.next
-    } while (after !== undefined)
-    return ok(entries)
+  scan(prefix: string, from?: string): Promise<Outcome<Page['entries']>> {
+    const scan = (...call: Parameters<MapSpace['scan']>) =>
+      this.#read(() => this.#stores.space.scan(...call))
+    return scanAll({ scan }, this.#key, prefix, from ? { after: from } : {})
   }
 
   /** Takes note of a write that has succeeded. */

@@ -1,8 +1,9 @@
+import { backOffMs } from '../../base/back-off.ts'
 import type { MonotonicClock } from '../../base/clock.ts'
 import type { Term, Waiting } from './stores.ts'
 
 /** The pauses double, so that repetitions do not add to the load of a busy map. */
-const PAUSE_MS = { first: 50, max: 500 }
+const BACK_OFF = { firstMs: 50, maxMs: 500 }
 
 /** From then on a write that fails also reads, to tell a slow map from one that is out of reach. */
 const LONG_MS = 1_000
@@ -22,7 +23,7 @@ export class MapWait implements Waiting {
   reason = 'it has not answered yet'
   readonly #timers: MonotonicClock
   readonly #term: Term
-  #pauseMs = PAUSE_MS.first
+  #failures = 0
   #unreadableSinceMs: number | undefined
 
   constructor(timers: MonotonicClock, term: Term) {
@@ -53,8 +54,8 @@ export class MapWait implements Waiting {
     } else if (nowMs - this.sinceMs > WAIT_MS_MAX) {
       this.#term.close(`the map takes no writes: ${reason}`)
     } else {
-      await new Promise<void>((resolve) => this.#timers.after(this.#pauseMs, resolve))
-      this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS.max)
+      const pauseMs = backOffMs(BACK_OFF, ++this.#failures)
+      await new Promise<void>((resolve) => this.#timers.after(pauseMs, resolve))
     }
   }
 

@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Socket } from 'node:net'
+import { boundedMap } from '../../base/bounded-map.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { createPrincipal, type Principal, type Problem } from '../../slice/index.ts'
 import {
@@ -51,7 +52,7 @@ export class Authenticator {
   #instances: Instances | undefined
   #isOutdated = () => false
   /** Both caches are replaced with the state, so a verification under way cannot fill the new. */
-  #byDigest = new Map<string, Credential>()
+  #byDigest = boundedMap<string, Credential>(CACHED_MAX)
   #byConnection = new WeakMap<object, ConnectionCredential>()
   readonly #byBlueprint = new Map<string, Principal>()
 
@@ -77,7 +78,7 @@ export class Authenticator {
     this.#policy = state.policy ?? new AccessPolicy()
     this.#anonymous = this.#anonymousPrincipals()
     this.#tokens = new Map(state.tokens.map((token) => [token.sha256, token]))
-    this.#byDigest = new Map()
+    this.#byDigest = boundedMap(CACHED_MAX)
     this.#byConnection = new WeakMap()
     this.#byBlueprint.clear()
   }
@@ -125,7 +126,7 @@ export class Authenticator {
     const cache = this.#byDigest
     const verifier = this.#state.verifiers?.find((each) => each.recognises(token))
     const verified = (await verifier?.verify(token)) ?? ok(undefined)
-    if (verified.ok && verified.value !== undefined) remember(cache, sha256, verified.value)
+    if (verified.ok && verified.value !== undefined) cache.set(sha256, verified.value)
     const isUnknown = verified.ok && verified.value === undefined
     return isUnknown && this.#isOutdated() ? err(NO_QUORUM) : verified
   }
@@ -150,7 +151,9 @@ export class Authenticator {
     const validUntilMs = Math.min(token.expiresMs ?? Infinity, nowMs + LOOKUP_INTERVAL_MS)
     const principal = cached?.principal ?? tokenPrincipal(token, this.#policy)
     this.#state?.onUse?.(sha256)
-    return remember(this.#byDigest, sha256, { principal, validUntilMs })
+    const credential = { principal, validUntilMs }
+    this.#byDigest.set(sha256, credential)
+    return credential
   }
 
   /** An instance keeps its connections for as long as it runs, so its rights are never copied. */
@@ -213,16 +216,6 @@ function tokenPrincipal(token: TokenRecord, policy: AccessPolicy): Principal {
     releases: role === 'release' ? blueprint : undefined,
     records,
   })
-}
-
-function remember(
-  cache: Map<string, Credential>,
-  sha256: string,
-  credential: Credential,
-): Credential {
-  if (cache.size >= CACHED_MAX) cache.clear()
-  cache.set(sha256, credential)
-  return credential
 }
 
 /** Whether a proxy has forwarded the request (RFC 7239, RFC 9110 §7.6.3), from anywhere. */

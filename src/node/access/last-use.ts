@@ -1,3 +1,4 @@
+import { boundedMap } from '../../base/bounded-map.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { DistributedMap, MapOperation, Unavailable } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
@@ -24,7 +25,7 @@ const REMEMBERED_MAX = 10_000
 /** When each token was last used, by its digest. Written in the background: no request waits. */
 export class LastUse {
   readonly #options: LastUseOptions
-  readonly #writtenMs = new Map<string, number>()
+  readonly #writtenMs = boundedMap<string, number>(REMEMBERED_MAX)
 
   constructor(options: LastUseOptions) {
     this.#options = options
@@ -34,7 +35,6 @@ export class LastUse {
     const nowMs = Date.now()
     const isRecent = nowMs - (this.#writtenMs.get(sha256) ?? 0) < PRECISION_MS
     if (isRecent || !this.#options.canWrite()) return
-    if (this.#writtenMs.size >= REMEMBERED_MAX) this.#writtenMs.clear()
     this.#writtenMs.set(sha256, nowMs)
     this.#write({ kind: 'put', sortKey: sha256, value: Buffer.from(String(nowMs)) })
   }

@@ -1,6 +1,7 @@
 import type { Token } from '../../api-types/tokens.ts'
 import type { ControlPrecondition, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { CONTENDED, retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { type ControlAccess, ControlTable, type NoAnswer, type Row } from './control-table.ts'
 import { digestOf } from './credential.ts'
 import { formatToken, makeTokenText, parseToken, type TokenRecord } from './token.ts'
@@ -84,7 +85,7 @@ export class TokenStore {
   async revoke(
     name: string,
   ): Promise<Result<TokenRecord, UnknownToken | LastAdministrator | NoAnswer>> {
-    for (;;) {
+    return retryOnConflict(CONTENDED, async () => {
       const rows = await this.#table.read()
       if (!rows.ok) return rows
       const found = rows.value.find(({ value }) => value.name === name)
@@ -97,8 +98,8 @@ export class TokenStore {
       const preconditions = [found, administrator].map(({ key, revision }) => ({ key, revision }))
       const written = await this.#table.write([{ kind: 'delete', key: found.key }], preconditions)
       if (written.ok) return ok(found.value)
-      if (written.error.kind !== 'conflict') return err(written.error)
-    }
+      return written.error.kind === 'conflict' ? 'conflict' : err(written.error)
+    })
   }
 
   async #makeAdministrator(

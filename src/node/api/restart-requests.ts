@@ -3,6 +3,7 @@ import { ControlFollower, type FollowerOptions } from '../../base/control-follow
 import type { NodeId, RequestId } from '../../base/ids.ts'
 import type { ControlEntry, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { CONTENDED, retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { sleep } from '../../base/system-clock.driver.ts'
 
 /**
@@ -36,7 +37,7 @@ export class RestartRequests {
     members: readonly NodeId[],
   ): Promise<Result<void, OtherRestart | Unavailable | OutcomeUnknown>> {
     const { control, newRequestId } = this.#options
-    for (;;) {
+    return retryOnConflict(CONTENDED, async () => {
       const found = await control.get(KEY)
       if (!found.ok) return found
       const pending = requestOf(found.value)
@@ -49,9 +50,8 @@ export class RestartRequests {
         requestId: newRequestId(),
       })
       if (written.ok) return ok(undefined)
-      if (written.error.kind !== 'conflict') return err(written.error)
-      // Another request was made or fulfilled meanwhile: checks again.
-    }
+      return written.error.kind === 'conflict' ? 'conflict' : err(written.error)
+    })
   }
 
   /** Reads the requests for this node until `close`; resolves when the earlier ones are known. */

@@ -6,6 +6,7 @@ import {
   type Unavailable,
 } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
+import { scanAll, scanPages } from '../../base/scan.ts'
 import {
   type AuditEntry,
   type AuditFilter,
@@ -96,16 +97,13 @@ export class AuditLog {
     let count = 0
     for (let back = MONTHS_KEPT; back < MONTHS_KEPT + MONTHS_SWEPT; back++) {
       const month = monthOf(nowMs, back)
-      for (let after: string | undefined = ''; after !== undefined && !signal.aborted; ) {
-        const page = await this.#space.scan(month, '', { after, limit: OPERATIONS_MAX })
-        if (!page.ok) return count
-        const { entries, next }: typeof page.value = page.value
-        const deletes = entries.map(({ sortKey }) => ({ kind: 'delete' as const, sortKey }))
+      for await (const page of scanPages(this.#space, month, '', { limit: OPERATIONS_MAX })) {
+        if (!page.ok || signal.aborted) return count
+        const deletes = page.value.map(({ sortKey }) => ({ kind: 'delete' as const, sortKey }))
         const requestId = this.#options.newRequestId()
         if (deletes.length === 0) break
         const written = await this.#space.write(month, deletes, { requestId })
         if (written.ok) count += deletes.length
-        after = next
       }
     }
     return count
@@ -139,15 +137,9 @@ export class AuditLog {
 
   /** A month in the format of 0.2.0, which recorded no deploys and so has few entries. */
   async #releasedEntries(month: string): Promise<Result<Keyed[], Unavailable>> {
-    const found: Keyed[] = []
-    for (let after: string | undefined = ''; after !== undefined; ) {
-      const page = await this.#releasedSpace.scan(`audit ${month}`, '', { after })
-      if (!page.ok) return page
-      const { entries, next }: typeof page.value = page.value
-      for (const { sortKey, value } of entries) found.push(...keyedOf(invertKey(sortKey), value))
-      after = next
-    }
-    return ok(found)
+    const entries = await scanAll(this.#releasedSpace, `audit ${month}`)
+    if (!entries.ok) return entries
+    return ok(entries.value.flatMap(({ sortKey, value }) => keyedOf(invertKey(sortKey), value)))
   }
 }
 

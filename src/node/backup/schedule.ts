@@ -8,6 +8,7 @@ import { countUnreadable } from '../../backup/index.ts'
 import { DirectoryBusy } from '../../backup/lock.disk.ts'
 import { openBackups } from '../../backup/open.driver.ts'
 import { AetherError } from '../../base/fault.ts'
+import { errorMessage } from '../../base/text.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
 import type { BackupParts } from './cluster-access.ts'
 import { ClusterSource } from './cluster-source.ts'
@@ -45,7 +46,7 @@ export async function runSchedule(options: ScheduleOptions): Promise<void> {
       if (signal.aborted) return
       waitMs = schedule.every
       const next = error instanceof AetherError ? error.next : undefined
-      const detail = { directory: schedule.directory, reason: (error as Error).message, next }
+      const detail = { directory: schedule.directory, reason: errorMessage(error), next }
       if (error instanceof DirectoryBusy) log.info(detail, 'the scheduled backup waits')
       else {
         options.onOutcome(detail.reason)

@@ -4,6 +4,7 @@ import { dirname, resolve } from 'node:path'
 import * as z from 'zod'
 import type { NodeId } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { errorMessage } from '../../base/text.ts'
 import type { Peering } from '../../cluster/cluster.driver.ts'
 import { BOTH_PURPOSES, parseAddress, SECRET_BYTES_MIN } from '../../cluster/wire/index.ts'
 import { durationWithUnit } from '../../slice/index.ts'
@@ -173,6 +174,6 @@ function readFile(setting: string, path: string): Result<Buffer, string> {
   try {
     return ok(readFileSync(path))
   } catch (cause) {
-    return err(`${setting}: ${(cause as Error).message}`)
+    return err(`${setting}: ${errorMessage(cause)}`)
   }
 }

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { err, ok, type Result } from '../../base/result.ts'
+import { errorMessage } from '../../base/text.ts'
 import { TomlFile } from '../../base/toml.ts'
 import { isSameName, type SchemaIssue, SETTINGS_VENDOR, suggestion } from '../../slice/index.ts'
 
@@ -109,7 +110,7 @@ function fromFile(path: string | undefined): Result<readonly Given[], ConfigRefu
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') {
       return path === undefined ? ok([]) : refuse(`the configuration file ${name} does not exist`)
     }
-    return refuse(`${name} cannot be read: ${(cause as Error).message}`)
+    return refuse(`${name} cannot be read: ${errorMessage(cause)}`)
   }
 }
 

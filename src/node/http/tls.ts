@@ -2,6 +2,7 @@ import { readFileSync, unwatchFile, watchFile } from 'node:fs'
 import { createSecureContext } from 'node:tls'
 import type { Logger } from 'pino'
 import { AetherError } from '../../base/fault.ts'
+import { errorMessage } from '../../base/text.ts'
 
 /** How often the files are checked. Certificates are renewed weeks before they expire. */
 const POLL_INTERVAL_MS = 60_000
@@ -54,7 +55,7 @@ export class TlsIdentity {
       this.#follower()
       this.#logger.info({ certificate }, 'the renewed certificate is in use')
     } catch (cause) {
-      const reason = (cause as Error).message
+      const reason = errorMessage(cause)
       this.#logger.warn({ reason }, 'the changed certificate is unusable; the old one stays in use')
     }
   }
@@ -68,7 +69,7 @@ function read({ certificate, key }: TlsFiles): Tls {
   } catch (cause) {
     throw new AetherError(
       'tls-refused',
-      `tls_certificate ${certificate} and tls_key ${key} cannot be used: ${(cause as Error).message}`,
+      `tls_certificate ${certificate} and tls_key ${key} cannot be used: ${errorMessage(cause)}`,
       'Name a PEM file with the certificate chain and one with its key, without a passphrase.',
       cause,
     )

@@ -3,6 +3,7 @@ import type { Stats } from 'node:fs'
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { createSecureContext } from 'node:tls'
+import { errorMessage } from '../../base/text.ts'
 import type { Certificate } from '../../slice/service/index.ts'
 
 /** A certificate with its key, as they were found. */
@@ -66,7 +67,7 @@ export async function readCertificates(files: readonly PemFile[]): Promise<Found
       if (typeof found === 'string') faults.set(path, found)
       else if (found !== undefined) certificates.push(found)
     } catch (cause) {
-      faults.set(path, `it cannot be used: ${(cause as Error).message}`)
+      faults.set(path, `it cannot be used: ${errorMessage(cause)}`)
     }
   }
   return { certificates, faults }

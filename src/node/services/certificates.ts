@@ -1,5 +1,6 @@
 import { sep } from 'node:path'
 import { AetherError } from '../../base/fault.ts'
+import { errorMessage } from '../../base/text.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { Certificate } from '../../slice/service/index.ts'
 import {
@@ -85,7 +86,7 @@ export class Certificates {
       if (version === this.#version) this.#warnOnce(this.#faults)
       else if (isSettled) await this.#renew(files, version)
     } catch (cause) {
-      this.#warnOnce(new Map([[this.#paths.join(), (cause as Error).message]]))
+      this.#warnOnce(new Map([[this.#paths.join(), errorMessage(cause)]]))
     }
   }
 

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import { AetherError } from '../../base/fault.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { errorMessage } from '../../base/text.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { ServiceHost, ServiceSetup } from '../../platform/index.ts'
 import type { Bundled } from '../../platform/services/catalog.driver.ts'
@@ -75,7 +76,7 @@ export class NodeServices implements ServiceHost {
       // While two versions run, each finds its own settings.
       this.#reloaded.set(service, { ...this.#reloaded.get(service), ...reloaded })
     } catch (cause) {
-      return err({ detail: (cause as Error).message })
+      return err({ detail: errorMessage(cause) })
     }
     const node = { host: config.host, httpPort: this.#http.port(), cluster: config.cluster }
     const { listeners, listen } = bindListeners(descriptor, values, node)

@@ -8,6 +8,7 @@ import type { Digest } from '../../base/ids.ts'
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
+import { errorMessage } from '../../base/text.ts'
 import type { Library } from '../launch/index.ts'
 import { decodeClassPathList } from '../state/class-path-list.ts'
 import type { Jar } from '../state/records.ts'
@@ -95,7 +96,7 @@ export class JarFiles {
       return ok(path)
     } catch (cause) {
       await rm(part, { force: true })
-      return err({ detail: `its jar cannot be fetched: ${(cause as Error).message}` })
+      return err({ detail: `its jar cannot be fetched: ${errorMessage(cause)}` })
     }
   }
 

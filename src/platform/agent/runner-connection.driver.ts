@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { errorMessage } from '../../base/text.ts'
 import type { Report } from '../../cluster/index.ts'
 import { Runner } from '../runner/client.driver.ts'
 import type { InstanceSpec, InstanceStatus } from '../runner/index.ts'
@@ -37,7 +38,7 @@ export class RunnerConnection {
       const runner = await this.#connect()
       runner.run(specs)
     } catch (cause) {
-      this.#warn((cause as Error).message)
+      this.#warn(errorMessage(cause))
     }
   }
 

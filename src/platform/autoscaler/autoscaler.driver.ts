@@ -2,6 +2,7 @@ import type { Clock, MonotonicClock, Timer } from '../../base/clock.ts'
 import type { NodeId, RequestId } from '../../base/ids.ts'
 import type { ControlStore } from '../../base/port.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
+import { errorMessage } from '../../base/text.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
@@ -75,7 +76,7 @@ export class Autoscaler {
       try {
         await this.#poll()
       } catch (cause) {
-        this.#options.report('warn', NOT_SCALED, { reason: (cause as Error).message })
+        this.#options.report('warn', NOT_SCALED, { reason: errorMessage(cause) })
       }
       this.#timer = undefined
       this.#schedule()

@@ -8,6 +8,7 @@
  *     otherwise                                     nothing
  */
 
+import { backOffMs } from '../../base/back-off.ts'
 import type { Autoscaling } from '../blueprint/index.ts'
 import type { ScalingDecision } from '../state/records.ts'
 import type { Sample } from './sample.ts'
@@ -127,7 +128,7 @@ export function coolDownMsOf(
     const isSoon = atMs - before.atMs <= autoscaling.coolDownMs + autoscaling.warmUpMs
     return isSoon && nowMs - atMs <= 4 * longestMs
   })
-  return Math.min(longestMs, autoscaling.coolDownMs * 2 ** reversals.length)
+  return backOffMs({ firstMs: autoscaling.coolDownMs, maxMs: longestMs }, reversals.length + 1)
 }
 
 function longestCoolDownMs({ coolDownMs }: Autoscaling): number {

@@ -13,6 +13,7 @@ import {
   type Versioned,
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { scanPages } from '../../base/scan.ts'
 
 /** The maps of one owner hold more than they may. */
 export type Full = { readonly kind: 'full'; readonly detail: string }
@@ -106,14 +107,11 @@ export class SliceMaps {
 
   async #count(owner: string): Promise<number> {
     let bytes = 0
-    let after: string | undefined
-    do {
-      const page = await this.#space.scan(owner, '', after === undefined ? {} : { after })
+    for await (const page of scanPages(this.#space, owner)) {
       // Unknown is not full.
       if (!page.ok) return 0
-      for (const { sortKey, value } of page.value.entries) bytes += sortKey.length + value.length
-      after = page.value.next
-    } while (after !== undefined)
+      for (const { sortKey, value } of page.value) bytes += sortKey.length + value.length
+    }
     return bytes
   }
 }

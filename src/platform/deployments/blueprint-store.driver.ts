@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlOperation, ControlPrecondition, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { type PlatformRefusal, unavailable } from '../refusal.ts'
 import { takenRoutes } from '../routes/owned-routes.ts'
 import {
@@ -46,7 +47,7 @@ export class BlueprintStore {
   ): Promise<Result<Changed, PlatformRefusal>> {
     const { control, state, newRequestId } = this.#options
     const key = BLUEPRINTS + name
-    for (let attempt = 1; ; attempt++) {
+    return retryOnConflict(err(CONTENDED), async () => {
       const read = await state.read()
       if (!read.ok) return err(unavailable(read.error.reason))
       const found = read.value.blueprints.get(name)
@@ -77,9 +78,11 @@ export class BlueprintStore {
       const written = await control.write(operations, { preconditions, requestId: newRequestId() })
       await state.read()
       if (written.ok) return ok({ before: found?.record, after })
-      const isLate = written.error.kind === 'conflict' && attempt < ATTEMPTS_MAX
-      if (!isLate) return err(refusalOf(written.error))
-    }
+      const { error } = written
+      return error.kind === 'conflict'
+        ? 'conflict'
+        : err({ kind: error.kind, detail: error.reason })
+    })
   }
 }
 
@@ -98,20 +101,7 @@ function routesIn(record: BlueprintRecord | undefined): string {
   return JSON.stringify(record?.desired.routes ?? [])
 }
 
-/**
- * The reconciler changes a record a few times in the course of a change, and slices that start
- * register routes.
- */
-const ATTEMPTS_MAX = 10
-
-function refusalOf(
-  error:
-    | { readonly kind: 'conflict' }
-    | { readonly kind: 'unavailable' | 'outcome-unknown'; readonly reason: string },
-): PlatformRefusal {
-  if (error.kind !== 'conflict') return { kind: error.kind, detail: error.reason }
-  return {
-    kind: 'conflict',
-    detail: 'somebody else has changed it at the same time: check its state and try again',
-  }
+const CONTENDED: PlatformRefusal = {
+  kind: 'conflict',
+  detail: 'somebody else has changed it at the same time: check its state and try again',
 }

@@ -1,6 +1,7 @@
 import type { RequestId } from '../../base/ids.ts'
 import type { DistributedMap, MapSpace, Unavailable } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
+import { scanAll } from '../../base/scan.ts'
 import type { Deployment } from '../state/records.ts'
 
 /** A version of a blueprint that was applied, with its text as it was written. */
@@ -44,17 +45,12 @@ export class PlatformHistory {
   }
 
   async #all<T>(partitionKey: string): Promise<Result<readonly T[], Unavailable>> {
-    const found: T[] = []
-    let after: string | undefined
-    do {
-      const page = await this.#space.scan(partitionKey, '', after === undefined ? {} : { after })
-      if (!page.ok) return page
-      for (const { value } of page.value.entries) {
-        const { format, ...entry } = JSON.parse(Buffer.from(value).toString())
-        if (format === 1) found.push(entry as T)
-      }
-      after = page.value.next
-    } while (after !== undefined)
+    const entries = await scanAll(this.#space, partitionKey)
+    if (!entries.ok) return entries
+    const found = entries.value.flatMap(({ value }) => {
+      const { format, ...entry } = JSON.parse(Buffer.from(value).toString())
+      return format === 1 ? [entry as T] : []
+    })
     return ok(found)
   }
 }

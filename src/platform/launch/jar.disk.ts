@@ -2,6 +2,7 @@ import { stat } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
 import type { Entry, ZipFile } from 'yauzl'
 import { err, ok, type Result } from '../../base/result.ts'
+import { errorMessage } from '../../base/text.ts'
 import { MANIFEST_PATH, parseAttributes, parseManifest } from '../../slice/index.ts'
 import { openZip } from '../../slice/zip.disk.ts'
 import {
@@ -24,7 +25,7 @@ export async function inspectJar(
   try {
     return await withJar(path, (zip, entries) => inspect(zip, entries, isThin))
   } catch (cause) {
-    const reason = (cause as Error).message
+    const reason = errorMessage(cause)
     return err({ detail: `it is not a jar, or damaged (${reason}): build or upload it again` })
   }
 }

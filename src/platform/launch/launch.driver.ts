@@ -4,6 +4,7 @@ import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { err, ok, type Result } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
+import { errorMessage } from '../../base/text.ts'
 import { extractAll, extractNested, linkClassPath } from './extraction.disk.ts'
 import { inspectJar } from './jar.disk.ts'
 import { findJavas, type Java } from './javas.process.ts'
@@ -106,7 +107,7 @@ async function startOf(
       ? await startJava(program, options, paths)
       : await startModule(program, options, paths)
   } catch (cause) {
-    return err({ detail: `its jar cannot be unpacked: ${(cause as Error).message}` })
+    return err({ detail: `its jar cannot be unpacked: ${errorMessage(cause)}` })
   }
 }
 

@@ -1,6 +1,7 @@
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { Semaphore } from '../../base/semaphore.ts'
 import { type RegisteredRoute, registeredRoutes } from '../blueprint/index.ts'
 import type { PlatformRefusal } from '../refusal.ts'
@@ -75,7 +76,7 @@ export class RouteRegistry {
     const name = `${blueprint}/${slice}/${build}`
     const key = ROUTES + name
     const value = encodeRecord({ routes })
-    for (let attempt = 1; ; attempt++) {
+    return retryOnConflict(err(BUSY), async () => {
       const read = await state.read()
       if (!read.ok) return err({ kind: 'unavailable', detail: read.error.reason })
       const records = read.value
@@ -109,13 +110,10 @@ export class RouteRegistry {
         return err({ kind: 'unavailable', detail: written.error.reason })
       }
       // Where the outcome is unknown, the records show it.
-      if (attempt >= ATTEMPTS_MAX) return err(BUSY)
-    }
+      return 'conflict'
+    })
   }
 }
-
-/** Each attempt that fails is one of another node that has succeeded. */
-const ATTEMPTS_MAX = 20
 
 /** A machine has room for fewer instances. */
 const WAITING_MAX = 1_000

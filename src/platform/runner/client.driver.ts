@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { systemClock } from '../../base/system-clock.driver.ts'
+import { errorMessage } from '../../base/text.ts'
 import { HealthyTimes } from './healthy-times.ts'
 import { LeaseRenewal, type NodeLease } from './lease-renewal.ts'
 import { receiveMessages, sendMessage } from './messages.tcp.ts'
@@ -165,7 +166,7 @@ export class Runner {
     try {
       startRunner(this.#options.directory, ended)
     } catch (error) {
-      ended((error as Error).message)
+      ended(errorMessage(error))
     }
   }
 }

@@ -1,3 +1,4 @@
+import { backOffMs } from '../../base/back-off.ts'
 import type { After, Phase } from './instance-phase.ts'
 import type { InstanceSpec, InstanceState, InstanceStatus } from './protocol.ts'
 import type { Health, InstanceInput, RunnerEffect, Usage } from './supervisor-messages.ts'
@@ -294,8 +295,7 @@ export class Instance {
   }
 
   #pause({ nowMs }: Turn): void {
-    const pauseMs = Math.min(PAUSE_MIN_MS * 2 ** (this.#crashes - 1), PAUSE_MAX_MS)
-    this.#phase = { kind: 'pausing', untilMs: nowMs + pauseMs }
+    this.#phase = { kind: 'pausing', untilMs: nowMs + backOffMs(BACK_OFF, this.#crashes) }
   }
 
   /** Handles a probe; returns whether the status has changed. */
@@ -345,8 +345,7 @@ export class Instance {
 const NEVER = Number.POSITIVE_INFINITY
 const NO_USAGE: Usage = { memoryBytes: 0, cpuMs: 0 }
 
-const PAUSE_MIN_MS = 1_000
-const PAUSE_MAX_MS = 60_000
+const BACK_OFF = { firstMs: 1_000, maxMs: 60_000 }
 
 /**
  * The first restarts take 15 s plus the time of the starts; a program that still crashes will

@@ -2,6 +2,7 @@ import type { MonotonicClock, Timer } from '../../base/clock.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlOperation, ControlPrecondition, ControlStore } from '../../base/port.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
+import { errorMessage } from '../../base/text.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
@@ -100,7 +101,7 @@ export class Reconciler {
         await this.#carryOut(decision, world)
         this.#faults.delete(name)
       } catch (cause) {
-        const reason = (cause as Error).message
+        const reason = errorMessage(cause)
         if (this.#faults.get(name) !== reason) {
           this.#options.report('warn', NOT_CARRIED_OUT, { blueprint: name, reason })
         }

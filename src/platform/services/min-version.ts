@@ -6,6 +6,7 @@
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlStore, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { CONTENDED, retryOnConflict } from '../../base/retry-on-conflict.ts'
 import type { VersionRefusal } from '../../slice/index.ts'
 import { decodeRecord, PLATFORM, SERVICES, type ServiceRecord } from '../state/records.ts'
 
@@ -34,7 +35,8 @@ export async function setMinVersion(
   version: string | undefined,
 ): Promise<Result<void, VersionRefusal>> {
   const key = MIN_VERSIONS + service
-  for (;;) {
+  const contended = err(unavailable(CONTENDED.error.reason))
+  return retryOnConflict(contended, async () => {
     const known = await readMinVersion(control, service)
     if (!known.ok) return err(unavailable(known.error.reason))
     const found = await control.get(SERVICES + service)
@@ -55,8 +57,8 @@ export async function setMinVersion(
       },
     )
     if (written.ok) return ok(undefined)
-    if (written.error.kind !== 'conflict') return err(unavailable(written.error.reason))
-  }
+    return written.error.kind === 'conflict' ? 'conflict' : err(unavailable(written.error.reason))
+  })
 }
 
 function unavailable(reason: string): VersionRefusal {

@@ -1,6 +1,7 @@
 import type { RequestId } from '../../base/ids.ts'
 import type { BlobStore, ControlStore, OutcomeUnknown, Unavailable } from '../../base/port.ts'
-import { ok, type Result } from '../../base/result.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { CONTENDED, retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { decodeRecord, encodeRecord, SERVICES, type ServiceRecord } from '../state/records.ts'
 import { readMinVersion } from './min-version.ts'
 import { jarsIn } from './service-change.ts'
@@ -48,7 +49,7 @@ export class ServiceStore {
   ): Promise<Result<ServiceRecord | undefined, Unavailable | OutcomeUnknown>> {
     const { control, blobs, newRequestId } = this.#options
     const key = SERVICES + name
-    for (;;) {
+    return retryOnConflict(CONTENDED, async () => {
       const read = await control.get(key)
       if (!read.ok) return read
       const found = read.value && decodeRecord<ServiceRecord>(read.value.value)
@@ -67,7 +68,7 @@ export class ServiceStore {
         }
         return ok(changed)
       }
-      if (written.error.kind !== 'conflict') return written as Result<never, typeof written.error>
-    }
+      return written.error.kind === 'conflict' ? 'conflict' : err(written.error)
+    })
   }
 }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CallError, type CallOptions } from 'aether/slice'
+import { backOffMs } from '../../base/back-off.ts'
 import { callOneOf } from './attempts.driver.ts'
 import { cachedNowMs } from './cached-time.driver.ts'
 import { currentCall } from './callee.driver.ts'
@@ -157,13 +158,9 @@ class Node {
 
   /** Reconnects at once, since the node reports which instances exist. */
   async #lost(): Promise<void> {
-    for (
-      let pauseMs = RETRY_MS;
-      !this.#link?.isOpen;
-      pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)
-    ) {
+    for (let failures = 1; !this.#link?.isOpen; failures++) {
       this.#connecting ??= this.#connect()
-      if ((await this.#connecting) !== undefined) await sleep(pauseMs)
+      if ((await this.#connecting) !== undefined) await sleep(backOffMs(BACK_OFF, failures))
     }
   }
 }
@@ -182,4 +179,4 @@ const UNKNOWN_TOKEN = { kind: 'forbidden', detail: 'the node does not know the t
 
 /** A restarted node listens again after less than a second. */
 const RETRY_MS = 50
-const PAUSE_MS_MAX = 1_000
+const BACK_OFF = { firstMs: RETRY_MS, maxMs: 1_000 }

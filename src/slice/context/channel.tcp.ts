@@ -2,8 +2,10 @@
  * Calls in both directions over one socket, in the frames of `calls/frames.driver.ts`. A frame's
  * body is JSON of `detail` bytes and then raw bytes. A call with the number 0 gets no reply.
  */
+
 import type { Socket } from 'node:net'
 import { assert } from '../../base/assert.ts'
+import { errorMessage } from '../../base/text.ts'
 import { giveBack } from '../../base/transient.ts'
 import { FRAME, type Frame, FrameReader, frameStart } from '../calls/frames.driver.ts'
 import { MESSAGE_BYTES_MAX } from './protocol.ts'
@@ -152,7 +154,7 @@ export class Channel {
       const reply = (await this.#events.serve(name, message, body.length)) ?? { json: null }
       if (number !== NOTIFICATION) this.#send(FRAME.result, number, '', encode(reply))
     } catch (cause) {
-      const json = cause instanceof Error ? cause.message : String(cause)
+      const json = errorMessage(cause)
       if (number !== NOTIFICATION) this.#send(FRAME.failure, number, '', encode({ json }))
     }
   }

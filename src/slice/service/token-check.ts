@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import type { Feed, ServiceView, TokenOwner } from 'aether/slice'
+import { boundedMap } from '../../base/bounded-map.ts'
 import type { Clock, MonotonicClock } from '../../base/clock.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 
@@ -48,7 +49,7 @@ export class TokenCheck {
   readonly #parts: TokenCheckParts
   /** All three are by the token's digest, so that the time of a look-up reveals nothing. */
   #listed: ReadonlyMap<string, Listed> | undefined
-  readonly #answers = new Map<string, Answer>()
+  readonly #answers = boundedMap<string, Answer>(ANSWERS_MAX)
   readonly #asking = new Map<string, Promise<void>>()
   #isAlone = false
 
@@ -105,7 +106,6 @@ export class TokenCheck {
     )
     const verdict = await promise
     timer.cancel()
-    if (this.#answers.size >= ANSWERS_MAX) this.#answers.clear()
     this.#answers.set(digest, { verdict, untilMs: timers.nowMs() + ANSWER_MS })
     this.#asking.delete(digest)
   }

@@ -1,18 +1,16 @@
+import { boundedMap } from '../../../base/bounded-map.ts'
+
 /**
  * Where scans of large collections go on. Items have no numbers that stay the same, so the last one
  * is remembered under a random one.
  */
 export class Cursors {
-  readonly #last = new Map<string, Uint8Array>()
+  readonly #last = boundedMap<string, Uint8Array>(CURSORS_MAX)
 
   /** `random` is below 2^32. */
   keep(last: Uint8Array, random: number): string {
     const cursor = `${random + 1}`
     this.#last.set(cursor, last)
-    if (this.#last.size > CURSORS_MAX) {
-      const [oldest = ''] = this.#last.keys()
-      this.#last.delete(oldest)
-    }
     return cursor
   }
 

@@ -14,6 +14,7 @@ import {
   type SliceChange,
 } from '../../../api-types/blueprints.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
 import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, type Failure, fileFailure } from '../../output/failure.ts'
@@ -171,7 +172,7 @@ function settingsText({ settings }: Applied): readonly string[] {
 }
 
 function changeText({ slice, kind, instances, from, to }: SliceChange): string {
-  const times = `${instances} ${instances === 1 ? 'instance' : 'instances'}`
+  const times = showCount(instances, 'instance')
   const versions = kind === 'replaced' && from !== to ? `${from} → ${to}` : (to ?? from ?? '')
   return plain(`  ${kind.padEnd(9)} ${slice}: ${versions}${kind === 'removed' ? '' : `, ${times}`}`)
 }

@@ -2,6 +2,7 @@ import { type CacheSummary, clearCache, getCache, listCaches } from '../../../ap
 import type { Infer } from '../../../api-types/endpoint.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { plain } from '../../output/plain.ts'
@@ -48,7 +49,7 @@ export async function cacheClear(name: string, session: Session): Outcome {
   const { cleared: count, name: whole } = cleared.value
   return ok({
     data: cleared.value,
-    text: `Removed ${count} ${count === 1 ? 'entry' : 'entries'} of ${whole}.`,
+    text: `Removed ${showCount(count, 'entry', 'entries')} of ${whole}.`,
   })
 }
 

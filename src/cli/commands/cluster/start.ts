@@ -1,6 +1,7 @@
 import { createServer } from 'node:net'
 import { relative } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { errorMessage } from '../../../base/text.ts'
 import { keepToken } from '../../client/kept-tokens.ts'
 import type { CliEnvironment } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
@@ -96,7 +97,7 @@ class TrialRun {
     try {
       for (const { url } of nodes) keepToken(url, token, env)
     } catch (cause) {
-      stderr.write(`aether: the token could not be kept: ${(cause as Error).message}\n`)
+      stderr.write(`aether: the token could not be kept: ${errorMessage(cause)}\n`)
     }
   }
 }

@@ -1,5 +1,6 @@
 import type { Entry, ZipFile } from 'yauzl'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { errorMessage } from '../../../base/text.ts'
 import { POM_BYTES_MAX, parsePom } from '../../../maven/index.ts'
 import { openZip } from '../../../slice/zip.disk.ts'
 import { type Failure, fileFailure, refused } from '../../output/failure.ts'
@@ -35,12 +36,12 @@ export async function readEmbeddedProjects(
     zip = await openZip(path)
   } catch (error) {
     if (error instanceof Error && 'code' in error) return err(fileFailure(path, error))
-    return err(refused(`${path} is not a jar: ${reasonOf(error)}`))
+    return err(refused(`${path} is not a jar: ${errorMessage(error)}`))
   }
   try {
     return await readProjects(zip, path)
   } catch (error) {
-    return err(refused(`${path} is damaged: ${reasonOf(error)}`))
+    return err(refused(`${path} is damaged: ${errorMessage(error)}`))
   } finally {
     zip.close()
   }
@@ -123,8 +124,4 @@ function parseProperties(text: string): Map<string, string> {
     return value === '' ? [] : [[key, value] as const]
   })
   return new Map(lines)
-}
-
-function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

@@ -2,6 +2,7 @@ import http from 'node:http'
 import https from 'node:https'
 import got, { type Got, HTTPError, type Request, type Response } from 'got'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { errorMessage } from '../../../base/text.ts'
 import { loginFor } from '../../client/netrc.ts'
 import { badUsage, type Failure, refused } from '../../output/failure.ts'
 import { CATALOGS, itemsOf } from './catalog.ts'
@@ -228,7 +229,7 @@ function moved(statusCode: number): string {
 
 function reasonIn(error: unknown): string {
   if (error instanceof HTTPError) return `the server answers ${error.response.statusCode}`
-  return error instanceof Error ? error.message : String(error)
+  return errorMessage(error)
 }
 
 async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {

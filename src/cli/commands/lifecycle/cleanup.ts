@@ -3,11 +3,11 @@ import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { TRASH_DAYS } from '../../../api-types/trash-retention.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
-import { counted } from './format.ts'
 
 type CleanupRequest = {
   readonly repository: string
@@ -32,7 +32,7 @@ export async function cleanup(request: CleanupRequest, session: Session): Outcom
     ...firstRows(['version', 'size'], sizes, versions),
     ...firstRows(['stays', 'because it is needed as'], reasons, neededVersions),
   ]
-  const taken = `${counted(versions, 'version')} (${counted(files, 'file')}, ${showBytes(bytes)})`
+  const taken = `${showCount(versions, 'version')} (${showCount(files, 'file')}, ${showBytes(bytes)})`
   const kept = keptVersions.toLocaleString('en')
   lines.push(
     dryRun

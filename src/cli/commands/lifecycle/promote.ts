@@ -2,11 +2,11 @@ import { promote } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { plain } from '../../output/plain.ts'
 import { warn } from '../../output/warn.ts'
-import { counted } from './format.ts'
 
 export type PromoteFlags = {
   readonly from: string
@@ -26,7 +26,7 @@ export async function promoteBuild(
   const { from, to, dryRun, artifacts, leftBehind = [], warnings = [] } = promoted.value
   for (const warning of warnings) warn(session, warning)
   const lines = artifacts.map(({ artifact, files, bytes, isNew }) => {
-    const amount = `${counted(files, 'file')}, ${showBytes(bytes)}`
+    const amount = `${showCount(files, 'file')}, ${showBytes(bytes)}`
     return `  ${artifact} (${amount})${isNew ? '' : ` is in ${to} already`}`
   })
   if (leftBehind.length > 0) {

@@ -8,13 +8,14 @@ import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { TRASH_DAYS } from '../../../api-types/trash-retention.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
 import { callAdmin } from '../../client/api.ts'
 import { warnUnlessHosted } from '../../client/hosted-repository.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
-import { counted, showTime } from './format.ts'
+import { showTime } from './format.ts'
 
 export type TrashFlags = {
   readonly deletion?: string
@@ -30,7 +31,7 @@ export async function remove(target: string, purge: true | undefined, session: S
   const { repository, purgedFiles, deletion } = deleted.value
   const lines = [`Deleted ${target} from ${repository}: ${showAmount(deleted.value)}.`]
   if (!purge && purgedFiles > 0) {
-    lines.push(`The disk is full, so ${counted(purgedFiles, 'file')} did not go to the trash.`)
+    lines.push(`The disk is full, so ${showCount(purgedFiles, 'file')} did not go to the trash.`)
   }
   if (deletion !== undefined)
     lines.push(`To undo it within ${TRASH_DAYS} days: aether trash restore ${target}`)
@@ -62,7 +63,7 @@ export async function list(
   ])
   const table = plainTable(['what', 'repository', 'size', 'deleted (UTC)', 'by', 'deletion'], rows)
   const shown = items.length < total.items ? ` The latest ${items.length} are shown.` : ''
-  const summary = `${counted(total.items, 'item')}: ${showAmount(total)}.${shown}`
+  const summary = `${showCount(total.items, 'item')}: ${showAmount(total)}.${shown}`
   return ok({ data: listed.value, text: `${table}\n${summary}` })
 }
 
@@ -79,8 +80,8 @@ export async function restore(
   const restored = await callAdmin(session, ARTIFACT_REPO, restoreFromTrash, input)
   if (!restored.ok) return restored
   const { items, skipped, skippedItems, hasEarlier } = restored.value
-  const lines = [`Restored ${counted(items, 'item')}: ${showAmount(restored.value)}.`]
-  if (skippedItems > 0) lines.push(`Still in the trash: ${counted(skippedItems, 'item')}.`)
+  const lines = [`Restored ${showCount(items, 'item')}: ${showAmount(restored.value)}.`]
+  if (skippedItems > 0) lines.push(`Still in the trash: ${showCount(skippedItems, 'item')}.`)
   lines.push(...skipped.map(({ name, reason }) => `  ${name}: ${reason}`))
   if (hasEarlier) lines.push(`Earlier deletions have more of it: aether trash list ${target}`)
   const text = lines.map(plain).join('\n')
@@ -100,10 +101,10 @@ export async function purge(
   const purged = await callAdmin(session, ARTIFACT_REPO, purgeTrash, input)
   if (!purged.ok) return purged
   if (purged.value.items === 0) await warnUnlessHosted(session)
-  const text = `Purged ${counted(purged.value.items, 'item')}: ${showAmount(purged.value)}.`
+  const text = `Purged ${showCount(purged.value.items, 'item')}: ${showAmount(purged.value)}.`
   return ok({ data: purged.value, text })
 }
 
 function showAmount({ files, bytes }: { readonly files: number; readonly bytes: number }): string {
-  return `${counted(files, 'file')}, ${showBytes(bytes)}`
+  return `${showCount(files, 'file')}, ${showBytes(bytes)}`
 }

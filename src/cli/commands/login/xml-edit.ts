@@ -1,6 +1,8 @@
 /** Changes an XML document in its text, so that comments, order and white space stay. */
+
 import sax from 'sax'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { errorMessage } from '../../../base/text.ts'
 
 export type XmlElement = {
   readonly name: string
@@ -38,7 +40,7 @@ export function parseXml(xml: string): Result<XmlElement, string> {
     // The text is Latin-1, in which the byte order mark of UTF-8 is three characters.
     parser.write(xml.replace(/^\xef\xbb\xbf/, '   ')).close()
   } catch (cause) {
-    return err(`line ${parser.line + 1}: ${(cause as Error).message.split('\n')[0]}`)
+    return err(`line ${parser.line + 1}: ${errorMessage(cause).split('\n')[0]}`)
   }
   const [root] = document.children
   return root === undefined ? err('it has no element') : ok(root)

@@ -14,6 +14,7 @@ import {
 } from '../../../api-types/messaging.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
 import { decodeUserText } from '../../../base/user-text.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -56,7 +57,7 @@ export async function stats(name: string, flags: KindFlag, session: Session): Ou
   })
   const consumer = { queue: 'consumers', topic: 'subscription', stream: 'group' }[kind]
   const parts = [
-    `${title} has ${counted(depth, 'message')} in ${showBytes(sizeBytes)}.`,
+    `${title} has ${showCount(depth, 'message')} in ${showBytes(sizeBytes)}.`,
     readers.length === 0
       ? 'Nobody consumes it yet.'
       : plainTable([consumer, 'blueprint', 'lag', 'in flight', 'dead letters'], readers),
@@ -122,7 +123,7 @@ export async function deadLetters(
 export async function redrive(name: string, flags: SubscriptionFlags, session: Session): Outcome {
   const done = await callAdmin(session, MESSAGING, redriveDeadLetters, { name, ...flags })
   if (!done.ok) return done
-  const text = `Delivering ${counted(done.value.count, 'dead letter')} of ${done.value.name} again.`
+  const text = `Delivering ${showCount(done.value.count, 'dead letter')} of ${done.value.name} again.`
   return ok({ data: done.value, text })
 }
 
@@ -142,8 +143,4 @@ function lineOf(message: Infer<typeof StoredMessage>): string {
     value ?? '(null)',
   ]
   return plain(fields.filter(Boolean).join('  '))
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`
 }

@@ -1,6 +1,7 @@
 import { type FileHandle, open } from 'node:fs/promises'
 import { type Entry, openPromise } from 'yauzl'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { errorMessage } from '../../../base/text.ts'
 import type { ZipEntry } from '../../../maven/bundle-format/index.ts'
 import { type Failure, fileFailure, refused } from '../../output/failure.ts'
 
@@ -97,7 +98,7 @@ async function entriesOf(path: string): Promise<Result<ReadonlyMap<string, ZipEn
     }
   } catch (cause) {
     if (cause instanceof Error && 'code' in cause) return err(fileFailure(path, cause))
-    return damaged(path, cause instanceof Error ? cause.message : String(cause))
+    return damaged(path, errorMessage(cause))
   }
 }
 

@@ -1,8 +1,8 @@
 import { showBytes } from '../../../base/quantity.ts'
+import { showCount } from '../../../base/text.ts'
 import { type CheckedFiles, fileOfEntry } from '../../../maven/index.ts'
 import type { EntryName, Salvage } from '../../../node/index.ts'
 import { plain } from '../../output/plain.ts'
-import { counted } from '../lifecycle/format.ts'
 
 /** What a salvage has found, by the names that users know. */
 export type Losses = {
@@ -41,7 +41,7 @@ export function describeLosses(losses: Losses, linesMax: number): string {
     const shown = [...lines.slice(0, linesMax), ...more].map((line) => `  ${plain(line)}`)
     return [[heading, ...shown].join('\n')]
   }
-  const writes = `LOST: the last ${counted(lostWrites, 'write')}, of which not even the names are left. Repeat the latest deploys and deletes.`
+  const writes = `LOST: the last ${showCount(lostWrites, 'write')}, of which not even the names are left. Repeat the latest deploys and deletes.`
   const findings = [
     ...list('LOST files; deploy them again:', losses.lostFiles),
     ...list('LOST other data, such as of the trash, the search or services:', losses.lostOthers),
@@ -51,7 +51,7 @@ export function describeLosses(losses: Losses, linesMax: number): string {
     ...list(UNREADABLE, losses.unreadable),
   ]
   const newest = intactFiles > 0 ? `, the newest from ${new Date(newestFileMs).toISOString()}` : ''
-  const copied = `Copied ${counted(intactFiles, 'intact file')}${newest}.`
+  const copied = `Copied ${showCount(intactFiles, 'intact file')}${newest}.`
   return [copied, ...(findings.length > 0 ? findings : ['No damage was found.'])].join('\n\n')
 }
 

@@ -1,11 +1,12 @@
 import { findArtifacts, reindex, type SearchHit } from '../../../api-types/catalog.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { ok } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
-import { counted, showTime } from '../lifecycle/format.ts'
+import { showTime } from '../lifecycle/format.ts'
 
 export type SearchFlags = { readonly limit?: number; readonly reindex?: true }
 
@@ -24,7 +25,7 @@ export async function search(
     }
     const done = await callAdmin(session, ARTIFACT_REPO, reindex, {})
     if (!done.ok) return done
-    const text = `Indexed ${counted(done.value.artifacts, 'artifact')}.`
+    const text = `Indexed ${showCount(done.value.artifacts, 'artifact')}.`
     if (words.length === 0) return ok({ data: done.value, text })
   }
   const input = { q: words.join(' '), repository: session.repository, limit: flags.limit }

@@ -1,6 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { BUILT_WITHOUT_JDK, JAVA_LIBRARY, libraryFileNames } from '../../../base/java-library.ts'
+import { errorMessage } from '../../../base/text.ts'
 import { parseXml, textOf } from '../../../maven/index.ts'
 import { BUNDLED_JAVA_LIBRARY } from '../../../node/java-library.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -46,7 +47,7 @@ async function installLibrary(env: Variables): Promise<string> {
     }
     return `${library} is in ${repository}; other machines get it from the node.`
   } catch (cause) {
-    return `The build needs a running node for ${library}: ${(cause as Error).message}`
+    return `The build needs a running node for ${library}: ${errorMessage(cause)}`
   }
 }
 

@@ -7,12 +7,14 @@
  * hit a new upload of the same bytes. The installation is a random name that backups leave out, so
  * a restored cluster with the same settings touches no object of the original.
  */
+
 import { randomBytes, randomUUID, subtle } from 'node:crypto'
 import { hex } from '../../../base/bytes.ts'
 import { AetherError } from '../../../base/fault.ts'
 import type { Digest, RequestId } from '../../../base/ids.ts'
 import type { ControlOperation, ControlStore, Revision, Unavailable } from '../../../base/port.ts'
 import type { Result } from '../../../base/result.ts'
+import { errorMessage } from '../../../base/text.ts'
 import { CHUNK_BYTES } from '../../../storage/index.ts'
 import type { ObjectStore } from '../../../storage/s3-client/index.ts'
 import type { ReferenceName } from '../references/chunk-index.driver.ts'
@@ -157,7 +159,7 @@ export async function writeIf(
 /** An error and its advice as one line of a status. */
 export function describeFailure(cause: unknown): string {
   const next = cause instanceof AetherError ? `. ${cause.next}` : ''
-  return `${(cause as Error).message}${next}`
+  return `${errorMessage(cause)}${next}`
 }
 
 /** The value of an answer of the cluster. Throws when there is none. */

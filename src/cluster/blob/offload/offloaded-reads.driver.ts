@@ -2,6 +2,7 @@ import type { Digest } from '../../../base/ids.ts'
 import type { Corrupt, Unavailable } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
+import { errorMessage } from '../../../base/text.ts'
 import type { ChunkCache } from '../../../storage/chunk-cache.disk.ts'
 import type { Report } from '../../report.ts'
 import type { ChunkIndex, ReferenceName } from '../references/chunk-index.driver.ts'
@@ -171,5 +172,5 @@ export class OffloadedReads {
 }
 
 function unavailable(cause: unknown): Result<never, Unavailable> {
-  return err({ kind: 'unavailable', reason: (cause as Error).message })
+  return err({ kind: 'unavailable', reason: errorMessage(cause) })
 }

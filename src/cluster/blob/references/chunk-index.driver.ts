@@ -3,6 +3,7 @@ import { concurrently } from '../../../base/concurrently.ts'
 import type { Digest, RequestId } from '../../../base/ids.ts'
 import type { MapOperation, MapSpace, Unavailable } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { scanAll } from '../../../base/scan.ts'
 import {
   type ChunkReference,
   decodeReference,
@@ -13,7 +14,7 @@ import {
   withOffloaded,
 } from '../chunk-reference.ts'
 import { type ChunkEntry, distinctEntries, type Generation } from '../manifest.ts'
-import { ATTEMPTS_MAX, type ManifestRefusal, type Manifests } from '../manifests.driver.ts'
+import { type ManifestRefusal, type Manifests, retryOnSharing } from '../manifests.driver.ts'
 
 /** The references of one generation of a blob. */
 export type ReferenceSet = {
@@ -131,17 +132,10 @@ export class ChunkIndex {
 
   /** The chunk's references as its partition's primary knows them, or those of one blob. */
   async referencesOf(chunk: Digest, blob = ''): Promise<Result<ChunkReference[], Unavailable>> {
-    const references: ChunkReference[] = []
-    let after: string | undefined
-    do {
-      const page = await this.#options.references.scan(chunk, blob, after ? { after } : {})
-      if (!page.ok) return page
-      for (const { sortKey, value } of page.value.entries) {
-        references.push(...decodeReference({ partitionKey: chunk, sortKey, value }).references)
-      }
-      after = page.value.next
-    } while (after !== undefined)
-    return ok(references)
+    const entries = await scanAll(this.#options.references, chunk, blob)
+    if (!entries.ok) return entries
+    const decoded = entries.value.map((entry) => decodeReference({ ...entry, partitionKey: chunk }))
+    return ok(decoded.flatMap(({ references }) => references))
   }
 
   /** Whether the mark is as wanted now, or the reference is gone. It never brings one back. */
@@ -152,7 +146,7 @@ export class ChunkIndex {
     const { references } = this.#options
     const sortKey = referenceKey(blob, generation)
     // Uploads of the same bytes, and the offloader, may change it at the same time.
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    const isSet = await retryOnSharing(async () => {
       const found = await references.get(chunk, sortKey)
       if (!found.ok || found.value === undefined) return found.ok
       if (isOffloadedValue(found.value.value) === isOffloaded) return true
@@ -160,9 +154,9 @@ export class ChunkIndex {
       const operation = { kind: 'put', sortKey, value, condition: found.value.version } as const
       const requestId = `chunk-${randomUUID()}` as RequestId
       const written = await references.write(chunk, [operation], { requestId })
-      if (written.ok || written.error.kind !== 'conflict') return written.ok
-    }
-    return false
+      return written.ok || (written.error.kind === 'conflict' && 'conflict')
+    })
+    return isSet === true
   }
 
   /** Clears the marks of a blob's references, so that its chunks are kept and offloaded again. */

@@ -1,3 +1,4 @@
+import { backOffMs } from '../../../base/back-off.ts'
 import type { Digest } from '../../../base/ids.ts'
 import type { Unavailable } from '../../../base/port.ts'
 import { ok, type Result } from '../../../base/result.ts'
@@ -61,7 +62,8 @@ export class ChunkSweeper {
     const { chunks, placement, report, pauseMs = PAUSE_MS } = this.#options
     if (!chunks.needsSweep || !placement.hasTable) return
     const nowMs = performance.now()
-    this.#dueMs ??= nowMs + Math.min(pauseMs * 2 ** this.#fruitlessSweeps, PAUSE_MAX_MS)
+    this.#dueMs ??=
+      nowMs + backOffMs({ firstMs: pauseMs, maxMs: PAUSE_MAX_MS }, this.#fruitlessSweeps + 1)
     if (nowMs < Math.max(this.#dueMs, this.#notBeforeMs)) return
     this.#dueMs = undefined
     this.#fruitlessSweeps++

@@ -1,3 +1,4 @@
+import { backOffMs } from '../../../base/back-off.ts'
 import type { Digest } from '../../../base/ids.ts'
 
 /** What a pass over the chunks of a partition has found. */
@@ -19,8 +20,7 @@ export function emptyTally(): Tally {
 const EXPECTED_MAX = 64
 
 /** The pause doubles between fetches that leave chunks missing. */
-const BACK_OFF_MS = 1_000
-const BACK_OFF_MAX_MS = 300_000
+const BACK_OFF = { firstMs: 1_000, maxMs: 300_000 }
 
 /** What this node knows of the chunks of one partition, and what it has to do about them. */
 export class ChunkInventory {
@@ -91,10 +91,11 @@ export class ChunkInventory {
 
   /** `isDone`: no chunk is left to try again. */
   fetched(tally: Tally, isDone: boolean, nowMs: number): void {
-    const backOffMs = Math.min(BACK_OFF_MS * 2 ** this.#failedFetches, BACK_OFF_MAX_MS)
     this.tally = tally
     this.#failedFetches = isDone ? 0 : this.#failedFetches + 1
-    this.#fetchAtMs = isDone ? Number.POSITIVE_INFINITY : nowMs + backOffMs
+    this.#fetchAtMs = isDone
+      ? Number.POSITIVE_INFINITY
+      : nowMs + backOffMs(BACK_OFF, this.#failedFetches)
   }
 
   /** Ends the back-off, since another node has come back. */

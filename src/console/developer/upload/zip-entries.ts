@@ -1,61 +1,46 @@
-/** Reads small files of a jar in the browser, without reading the jar (APPNOTE.TXT, 4.3). */
+/** Reads small files of a jar in the browser, without reading the jar. */
+import {
+  LOCAL_HEADER,
+  localHeaderLength,
+  locateDirectory,
+  parseDirectory,
+  TAIL_BYTES,
+  type ZipEntry,
+} from '../../../base/zip-directory.ts'
 
-export type ZipEntry = {
+type ZippedFile = {
   readonly name: string
   /** Undefined when it is damaged, or larger than any POM. */
   readonly read: () => Promise<Blob | undefined>
 }
 
-const END_SIGNATURE = 0x06054b50
-const END_BYTES = 22
-const COMMENT_BYTES_MAX = 0xffff
-const ENTRY_SIGNATURE = 0x02014b50
-const ENTRY_BYTES = 46
-const LOCAL_HEADER_BYTES = 30
-const DEFLATED = 8
-
-/** Enough for the 65,535 entries that an archive without ZIP64 can have. */
+/** Enough for some 150,000 entries. */
 const DIRECTORY_BYTES_MAX = 16 * 1_024 ** 2
 const CONTENT_BYTES_MAX = 4 * 1_024 ** 2
 
-/** The entries whose names match. None for anything that is no plain ZIP archive. */
-export async function zipEntries(archive: Blob, pattern: RegExp): Promise<ZipEntry[]> {
-  const directory = await directoryOf(archive)
-  const decoder = new TextDecoder()
-  const entries: ZipEntry[] = []
-  let at = 0
-  const u16 = (offset: number) => directory.getUint16(at + offset, true)
-  const u32 = (offset: number) => directory.getUint32(at + offset, true)
-  while (at + ENTRY_BYTES <= directory.byteLength && u32(0) === ENTRY_SIGNATURE) {
-    const nameAt = at + ENTRY_BYTES
-    const name = decoder.decode(directory.buffer.slice(nameAt, nameAt + u16(28)))
-    const place = { method: u16(10), packedBytes: u32(20), headerAt: u32(42) }
-    if (pattern.test(name))
-      entries.push({ name, read: () => contentOf(archive, place).catch(() => undefined) })
-    at = nameAt + u16(28) + u16(30) + u16(32)
-  }
-  return entries
+/** The entries whose names match. None for anything that is no ZIP archive. */
+export async function zipEntries(archive: Blob, pattern: RegExp): Promise<ZippedFile[]> {
+  const place = locateDirectory(await bytesOf(archive.slice(-TAIL_BYTES)), archive.size)
+  if (place === undefined) return []
+  const { start, end, prefix } = place
+  const directory = await bytesOf(archive.slice(start, Math.min(end, start + DIRECTORY_BYTES_MAX)))
+  return [...parseDirectory(directory, prefix)]
+    .filter(([name]) => pattern.test(name))
+    .map(([name, entry]) => ({
+      name,
+      read: () => contentOf(archive, entry).catch(() => undefined),
+    }))
 }
 
-async function directoryOf(archive: Blob): Promise<DataView<ArrayBuffer>> {
-  const tail = await viewOf(archive.slice(-(END_BYTES + COMMENT_BYTES_MAX)))
-  let at = tail.byteLength - END_BYTES
-  while (at >= 0 && tail.getUint32(at, true) !== END_SIGNATURE) at -= 1
-  if (at < 0) return new DataView(new ArrayBuffer(0))
-  const start = tail.getUint32(at + 16, true)
-  const sizeBytes = Math.min(tail.getUint32(at + 12, true), DIRECTORY_BYTES_MAX)
-  return viewOf(archive.slice(start, start + sizeBytes))
-}
-
-type Place = { readonly method: number; readonly packedBytes: number; readonly headerAt: number }
-
-async function contentOf(archive: Blob, { method, packedBytes, headerAt }: Place): Promise<Blob> {
-  const header = await viewOf(archive.slice(headerAt, headerAt + LOCAL_HEADER_BYTES))
-  const start =
-    headerAt + LOCAL_HEADER_BYTES + header.getUint16(26, true) + header.getUint16(28, true)
-  const packed = archive.slice(start, start + packedBytes).stream()
+async function contentOf(archive: Blob, entry: ZipEntry): Promise<Blob | undefined> {
+  const { offset, storedBytes, method } = entry
+  const length = localHeaderLength(
+    await bytesOf(archive.slice(offset, offset + LOCAL_HEADER.bytes)),
+  )
+  if (length === undefined || method === 'other') return undefined
+  const packed = archive.slice(offset + length, offset + length + storedBytes).stream()
   const content =
-    method === DEFLATED ? packed.pipeThrough(new DecompressionStream('deflate-raw')) : packed
+    method === 'deflated' ? packed.pipeThrough(new DecompressionStream('deflate-raw')) : packed
   let sizeBytes = 0
   const limit = new TransformStream<Uint8Array, Uint8Array>({
     transform(piece, controller) {
@@ -67,6 +52,6 @@ async function contentOf(archive: Blob, { method, packedBytes, headerAt }: Place
   return new Response(content.pipeThrough(limit)).blob()
 }
 
-async function viewOf(part: Blob): Promise<DataView<ArrayBuffer>> {
-  return new DataView(await part.arrayBuffer())
+async function bytesOf(part: Blob): Promise<Uint8Array> {
+  return new Uint8Array(await part.arrayBuffer())
 }

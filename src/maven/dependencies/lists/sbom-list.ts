@@ -1,4 +1,5 @@
 import { err, ok, type Result } from '../../../base/result.ts'
+import { errorMessage } from '../../../base/text.ts'
 import { parseCoordinates } from '../../model/coordinates.ts'
 import { type Listing, type ListRefusal, ofType, type Wanted } from './wanted.ts'
 
@@ -49,7 +50,7 @@ function partsOfJson(text: string, isRuntimeOnly: boolean): Result<Parts, ListRe
     )
     return ok({ subject: JSON.stringify(subject), components })
   } catch (cause) {
-    const detail = `it begins like JSON, and is none: ${(cause as Error).message}`
+    const detail = `it begins like JSON, and is none: ${errorMessage(cause)}`
     return err({ kind: 'no-coordinates', detail })
   }
 }

@@ -1,7 +1,9 @@
+import { boundedMap } from '../../../base/bounded-map.ts'
+
 /** Failures count for this long after the first one. */
 const WINDOW_MS = 5 * 60_000
 
-/** Some megabytes. Beyond that the oldest key is forgotten. */
+/** Some megabytes. Beyond that the least recently used key is forgotten. */
 const KEYS_MAX = 10_000
 
 type Window = { readonly endMs: number; attempts: number }
@@ -12,7 +14,7 @@ type Window = { readonly endMs: number; attempts: number }
  */
 export class FailureLimit {
   readonly #failuresMax: number
-  readonly #windows = new Map<string, Window>()
+  readonly #windows = boundedMap<string, Window>(KEYS_MAX)
 
   constructor(failuresMax: number) {
     this.#failuresMax = failuresMax
@@ -36,9 +38,6 @@ export class FailureLimit {
   }
 
   #open(key: string, nowMs: number): Window {
-    this.#windows.delete(key)
-    const [oldest] = this.#windows.keys()
-    if (oldest !== undefined && this.#windows.size >= KEYS_MAX) this.#windows.delete(oldest)
     const window = { endMs: nowMs + WINDOW_MS, attempts: 0 }
     this.#windows.set(key, window)
     return window

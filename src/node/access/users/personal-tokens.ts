@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PERSONAL_TOKEN } from '../../../api-types/tokens.ts'
+import { boundedMap } from '../../../base/bounded-map.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { createPrincipal, type Principal, type Problem } from '../../../slice/index.ts'
 import { type Credential, digestOf, expiredToken, type TokenVerifier } from '../credential.ts'
@@ -36,7 +37,7 @@ export function makePersonalTokenText(user: string): string {
 /** Verifies personal tokens by their owner's record. It never asks the identity provider. */
 export class PersonalTokens implements TokenVerifier {
   readonly #options: PersonalTokensOptions
-  readonly #lastKnown = new Map<string, UserRecord>()
+  readonly #lastKnown = boundedMap<string, UserRecord>(KNOWN_MAX)
 
   constructor(options: PersonalTokensOptions) {
     this.#options = options
@@ -71,7 +72,6 @@ export class PersonalTokens implements TokenVerifier {
     const timeout = sleep(READ_TIMEOUT_MS, undefined, { ref: false })
     const read = await Promise.race([users.get(id), timeout])
     if (!read?.ok) return { user: this.#lastKnown.get(id) ?? users.peek(id), isCurrent: false }
-    if (this.#lastKnown.size >= KNOWN_MAX) this.#lastKnown.clear()
     if (read.value === undefined) this.#lastKnown.delete(id)
     else this.#lastKnown.set(id, read.value)
     return { user: read.value, isCurrent: true }

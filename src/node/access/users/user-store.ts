@@ -13,6 +13,7 @@ import {
   VALUE_BYTES_MAX,
 } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { CONTENDED, retryOnConflict } from '../../../base/retry-on-conflict.ts'
 import { scanAll } from '../../../base/scan.ts'
 
 const Tokens = z.array(z.strictObject({ ...Token.shape, sha256: z.string() }))
@@ -91,7 +92,7 @@ export class UserStore {
   ): Promise<Result<UserChange, E | Unavailable | OutcomeUnknown>> {
     const { newRequestId, onChange } = this.#options
     const sortKey = userIdOf(name)
-    for (;;) {
+    return retryOnConflict(CONTENDED, async () => {
       const entry = await this.#space.get(PARTITION_KEY, sortKey)
       if (!entry.ok) return entry
       const before = entry.value && decode(entry.value.value)
@@ -113,8 +114,8 @@ export class UserStore {
         return ok(change)
       }
       if (written.error.kind === 'no-space') return err(DISK_FULL)
-      if (written.error.kind !== 'conflict') return err(written.error)
-    }
+      return written.error.kind === 'conflict' ? 'conflict' : err(written.error)
+    })
   }
 
   get #space(): MapSpace {

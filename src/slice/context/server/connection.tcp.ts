@@ -3,6 +3,7 @@ import type { DeletionClock, LoadFigure } from 'aether/slice'
 import { AssertionError, assert } from '../../../base/assert.ts'
 import type { BlobStore, DistributedMap } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { errorMessage } from '../../../base/text.ts'
 import type { AdminCall, AdminRefusal, Log, Principal, Problem } from '../../index.ts'
 import { Channel, encode, type Incoming, type Outgoing } from '../channel.tcp.ts'
 import { costOf, METHODS, type Method, type MethodTraits, WINDOW_BYTES } from '../protocol.ts'
@@ -161,7 +162,7 @@ export class ServiceConnection {
     } catch (cause) {
       // The caller learns of its own mistakes from the reply, if there is one.
       if (!hasReply || !(cause instanceof AssertionError)) {
-        const fields = { service: this.service, method, reason: (cause as Error).message }
+        const fields = { service: this.service, method, reason: errorMessage(cause) }
         this.#parts.log.warn(fields, 'a request of a service has failed')
       }
       throw cause
