@@ -36,6 +36,10 @@ export const Repository = z.looseObject({
   /** The repository is declared in aether.toml, and can be changed only there. */
   isDeclared: z.optional(z.boolean()),
   ...listedSettings,
+  /** The certificates of a `certificateAuthority` that is stored, in PEM. */
+  certificates: z.optional(z.string()),
+  /** It is offline only because all remote repositories are. */
+  isOfflineWithAll: z.optional(z.boolean()),
   usedBytes: z.optional(z.number()),
   /** Sentences on settings that probably do not do what was meant. */
   warnings: z.optional(Texts),
@@ -68,7 +72,9 @@ export const addRepository = adminSpec({
   description: 'Add a repository; further fields are its settings',
   right: 'administer',
   audit: { action: 'add', subject: 'repository {name}' },
-  input: z.looseObject({ name: z.string() }).check(fitsControlState),
+  input: z
+    .looseObject({ name: z.string(), joinsPublic: z.optional(z.boolean()) })
+    .check(fitsControlState),
   usage: 'The body names the repository and its settings: {"name":"central","url":"https://…"}.',
   output: z.extend(Repository, { deployed: z.optional(Deployed) }),
   aliases: [{ method: 'POST', path: '/repositories', status: 201 }],

@@ -9,6 +9,8 @@ const Webhook = z.object({
   name: Word,
   /** Without the rest of the URL, which may be a secret. */
   origin: z.string(),
+  /** In hex, so that whoever knows a URL can tell whether it is this one. */
+  urlSha256: z.optional(z.string()),
   events: z.array(WebhookEvent),
   repository: z.optional(z.string()),
   groupId: z.optional(z.string()),

@@ -47,6 +47,7 @@ export class TomlFile {
       if (isHeader) header = isArray ? '' : text
       const depth = depthOf(parse(arrays + header + (isHeader ? '' : text)), path)
       if (depth > found.depth) found = { depth, line }
+      if (depth === path.length) break
     }
     return found.line
   }

@@ -10,6 +10,7 @@ import { defineBackup } from './commands/backup/command.ts'
 import { definePlatform } from './commands/blueprint/blueprint.ts'
 import { defineCache } from './commands/cache/cache.ts'
 import { defineCluster } from './commands/cluster/command.ts'
+import { defineConfig } from './commands/config/command.ts'
 import type { DeployFlags } from './commands/deploy/deploy.ts'
 import { defineFiles } from './commands/files/files.ts'
 import { defineLifecycle } from './commands/lifecycle/command.ts'
@@ -111,6 +112,7 @@ export function defineProgram(environment: CliEnvironment, exit: (code: number) 
   defineAudit(program, run)
   defineWebhook(program, run)
   defineRepo(program, run)
+  defineConfig(program, run)
   defineMirror(program, run)
   defineCache(program, run)
   defineMessaging(program, run)

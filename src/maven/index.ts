@@ -5,6 +5,7 @@
 
 export { groupIdOfDirectory, groupIdOfFile } from './access/group-id.ts'
 export type { Backend } from './admin/backend.ts'
+export { blockReason, parseBlockTarget } from './blocks/blocks.ts'
 export { EffectivePoms } from './dependencies/effective-poms.ts'
 export { parseArtifactList } from './dependencies/lists/list.ts'
 export { ofType, type Project, type Wanted } from './dependencies/lists/wanted.ts'
@@ -30,4 +31,6 @@ export { escapeXml, POM_BYTES_MAX, type PomFacts, parsePom, synthesizePom } from
 export { baseVersionOf, isSnapshot, sortVersions } from './model/version.ts'
 export { parseVersionRange, type VersionRange } from './model/version-range.ts'
 export { childrenOf, decodeXml, parseXml, textOf, textsOf, type XmlElement } from './model/xml.ts'
+export { hasRules } from './repositories/cleanup-rules.ts'
+export { faultOfRepository, RepositorySchema } from './repositories/settings.ts'
 export { type CheckedFiles, checkSalvagedFiles, fileOfEntry } from './store/salvage.ts'

@@ -76,5 +76,6 @@ export {
   readSettings,
   SETTINGS_VENDOR,
   settingsSchema,
+  snakeCase,
   suggestion,
 } from './settings.ts'

@@ -8,7 +8,7 @@ import { type VersionGuard, WITH_BLOCKS } from '../repositories/version-guard.ts
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import type { BlockStore } from './block-store.ts'
-import { type Block, parseBlockTarget } from './blocks.ts'
+import { type Block, blockReason, parseBlockTarget } from './blocks.ts'
 
 type Parts = {
   readonly blockStore: BlockStore
@@ -22,9 +22,12 @@ export function blockMethods(parts: () => Parts): readonly AdminMethod[] {
   return [
     defineAdminMethod(addBlock, ({ target, reason }, { principal }) => {
       const { blockStore, guard, store } = parts()
-      // The reason becomes part of status lines.
-      const line = reason.replace(/[\s\p{Cc}]+/gu, ' ').replace(/\.$/, '')
-      const block = { target, reason: line, by: principal.name, timeMs: store.nowMs() }
+      const block = {
+        target,
+        reason: blockReason(reason),
+        by: principal.name,
+        timeMs: store.nowMs(),
+      }
       return guard.change(WITH_BLOCKS, () => blockStore.add(block))
     }),
     defineAdminMethod(removeBlock, ({ target }) => {

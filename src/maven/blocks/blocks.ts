@@ -55,6 +55,11 @@ export function parseBlockTarget(given: string): Result<BlockTarget, Refusal> {
   })
 }
 
+/** A reason as it is stored: it becomes part of status lines. */
+export function blockReason(given: string): string {
+  return given.replace(/[\s\p{Cc}]+/gu, ' ').replace(/[. ]+$/, '') || given
+}
+
 /** Whatever only looks like a range is refused: it would block nothing. */
 function parseVersions(text: string): VersionRange | undefined {
   if (/^[[(]/.test(text)) return parseVersionRange(text)

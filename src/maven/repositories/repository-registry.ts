@@ -1,6 +1,7 @@
 import type { Repository as Listed } from '../../api-types/repositories.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
 import type { RequestId } from '../../base/ids.ts'
+import { certificatesIn } from '../../base/pem.ts'
 import type { ControlOperation, ControlStore, Revision } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
@@ -98,10 +99,10 @@ export class RepositoryRegistry {
   }
 
   /**
-   * Adds a repository; hosted and remote ones are in `public` from then on. When this resolves this
-   * node serves it; the others follow as soon as they see the change.
+   * Adds a repository; hosted and remote ones are in `public` from then on, unless `joinsPublic` is
+   * false. When this resolves this node serves it; the others follow when they see the change.
    */
-  async add(name: string, given: Given): Promise<Result<Listed, Refusal>> {
+  async add(name: string, { joinsPublic, ...given }: Given): Promise<Result<Listed, Refusal>> {
     const { repositories } = this.#parts
     const read = await this.#read()
     if (!read.ok) return read
@@ -110,8 +111,10 @@ export class RepositoryRegistry {
     const whole = { type: 'proxy', ...versions, ...given }
     const checked = checkAdded(name, whole, repositories.settings)
     if (!checked.ok) return err(refusal('invalid', checked.error))
+    // `public` takes in only what is newer than its list of members.
+    const since = joinsPublic === false ? (0 as Revision) : undefined
     const written = await this.#parts.hooks.apply(name, complete(checked.value), () =>
-      this.#write(put(name, checked.value), 'absent'),
+      this.#write(put(name, checked.value, since), 'absent'),
     )
     if (!written.ok) return written.error.kind === 'exists' ? err(taken(name)) : written
     return this.#found(name)
@@ -237,7 +240,9 @@ export class RepositoryRegistry {
     const isDeclared = repositories.isDeclared(name)
     const isAdded = !isDeclared && !repositories.isBuiltIn(name)
     const { type } = found.value
-    const offline = found.value.type === 'proxy' ? { offline: found.value.offline } : {}
+    const isOffline = found.value.type === 'proxy' && found.value.offline
+    const isWithAll = isOffline && settings.type === 'proxy' && !settings.offline
+    const offline = isWithAll ? { offline: true, isOfflineWithAll: true } : {}
     // Members of `public` may have been removed; it has them again when they are added again.
     const isThere = (member: string) => repositories.find(member).ok
     const members = settings.type === 'group' ? { members: settings.members.filter(isThere) } : {}
@@ -327,11 +332,9 @@ function shown(settings: RepositorySettings[string]): Given {
     metadataMaxAgeMinutes: metadataAgeMsMax / 60_000,
     ...(timeoutMs !== undefined && { timeoutSeconds: timeoutMs / 1_000 }),
     ...(httpProxy !== undefined && { httpProxy: httpProxy.replace(/\/\/.*@/, '//') }),
-    ...(certificateAuthority !== undefined && {
-      certificateAuthority: certificateAuthority.includes('-----BEGIN')
-        ? 'stored'
-        : certificateAuthority,
-    }),
+    ...(certificateAuthority?.includes('-----BEGIN')
+      ? { certificateAuthority: 'stored', certificates: certificatesIn(certificateAuthority) }
+      : certificateAuthority !== undefined && { certificateAuthority }),
     ...(password !== undefined && { password: 'stored' }),
   }
 }

@@ -43,7 +43,7 @@ const Declared = repositorySchema({})
  * The cluster can keep the password too. In a file it would be readable by whoever reads the other
  * settings.
  */
-const Added = repositorySchema({ password: z.exactOptional(z.string()) })
+export const RepositorySchema = repositorySchema({ password: z.exactOptional(z.string()) })
 
 const RepositoryName = z
   .string()
@@ -107,7 +107,7 @@ export function checkAdded(
   const named = z.safeParse(RepositoryName, name)
   if (!named.success)
     return err(`"${name}" is not a valid name: ${named.error.issues[0]?.message}.`)
-  const read = readSettings(Added, given)
+  const read = readSettings(RepositorySchema, given)
   if (read.issues !== undefined)
     return err(`${read.issues.map((each) => each.message).join('; ')}.`)
   const fault = faultOf(name, { ...others, [name]: complete(read.value) })
@@ -129,7 +129,15 @@ export function complete(given: GivenRepository): RepositorySettings[string] {
   })
 }
 
-/** What is wrong with a repository among the others. */
+/** What is wrong with a repository among all that there would be. */
+export function faultOfRepository(
+  name: string,
+  all: ReadonlyMap<string, Pick<GivenRepository, 'type'>>,
+): string | undefined {
+  const settings = [...all].map(([each, given]) => [each, complete(given as GivenRepository)])
+  return faultOf(name, Object.fromEntries(settings))
+}
+
 function faultOf(name: string, all: RepositorySettings): string | undefined {
   const repository = all[name]
   if (repository?.type === 'group') return refuseGroup(name, repository.members, all)

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { ALL_SETTINGS } from '../../../api-types/repository-settings.ts'
+import { certificatesIn } from '../../../base/pem.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { CliEnvironment } from '../../client/session.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
@@ -41,7 +42,7 @@ export async function settingsOf(
     else settings[key] = LISTS.includes(key) ? String(value).split(',').map(trimmed) : value
   }
   if (certificateAuthority !== undefined) {
-    const text = await certificatesIn(certificateAuthority, environment.cwd)
+    const text = await readCertificates(certificateAuthority, environment.cwd)
     if (!text.ok) return text
     settings['certificateAuthority'] = text.value
   }
@@ -73,12 +74,15 @@ function trimmed(text: string): string {
 }
 
 /** The nodes get the certificates themselves, since the file is on this machine. */
-async function certificatesIn(file: string, cwd: string): Promise<Result<string | null, Failure>> {
+async function readCertificates(
+  file: string,
+  cwd: string,
+): Promise<Result<string | null, Failure>> {
   if (file === '') return ok(null)
   try {
     const text = await readFile(resolve(cwd, file), 'utf8')
-    const certificates = text.match(CERTIFICATE)
-    if (certificates !== null) return ok(`${certificates.join('\n')}\n`)
+    const certificates = certificatesIn(text)
+    if (certificates !== undefined) return ok(certificates)
     return err(
       refused(`${file} has no certificate in PEM`, 'It begins with -----BEGIN CERTIFICATE-----.'),
     )
@@ -86,6 +90,3 @@ async function certificatesIn(file: string, cwd: string): Promise<Result<string 
     return err(fileFailure(file, error))
   }
 }
-
-/** A key beside it, and the comments that tools write, stay here. */
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import {
   addWebhook,
   listWebhooks,
@@ -39,7 +40,7 @@ export function webhookRoutes(webhooks: Webhooks): Route[] {
 }
 
 function withoutSecrets<T extends Webhook>({ url, secret: _secret, ...rest }: T) {
-  return { ...rest, origin: new URL(url).origin }
+  return { ...rest, origin: new URL(url).origin, urlSha256: hash('sha256', url) }
 }
 
 function refusalOf(refusal: WebhookRefusal): ApiRefusal {

@@ -6,6 +6,7 @@ import type { Feature } from '../../../../cluster/index.ts'
 import type { Platform } from '../../../../platform/platform.driver.ts'
 import { waitForFeature } from '../../../../platform/state/wait-for-feature.driver.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
+import { faultOfRole } from '../../../access/rule-faults.ts'
 import { type InlineService, readMethod } from '../../admin/read-method.ts'
 import { type ApiRefusal, badRequest, notFound, unanswered } from '../../api-refusal.ts'
 
@@ -26,20 +27,12 @@ export async function requireUpgrade(
 }
 
 export function checkRole(scoped: ScopedRole): ApiRefusal | undefined {
-  const { role, blueprint, repositories, groupIds } = scoped
-  if ((role === 'release') !== (blueprint !== undefined)) return NOT_BOUND
-  return role === 'admin' && (repositories ?? groupIds) !== undefined ? ADMIN_IS_GLOBAL : undefined
+  return refusalFor(faultOfRole(scoped))
 }
 
-const NOT_BOUND = badRequest(
-  'A token with the role release, and no other, names the blueprint that it may update: ' +
-    '"blueprint":"shop".',
-)
-
-export const ADMIN_IS_GLOBAL = badRequest(
-  'An administrator may do everything everywhere. To allow deleting in a repository or a group: ' +
-    'aether grant <who> delete --repository <name> --group <groupId>',
-)
+export function refusalFor(fault: string | undefined): ApiRefusal | undefined {
+  return fault === undefined ? undefined : badRequest(fault)
+}
 
 /** Rights name repositories that exist and hold files. Any other name would allow nothing. */
 export async function checkRepositories(

@@ -15,14 +15,15 @@ import {
   targetOf,
 } from '../../../../slice/index.ts'
 import { GRANTS_MAX } from '../../../access/grant-store.ts'
+import { faultOfGrant } from '../../../access/rule-faults.ts'
 import { normalUserName } from '../../../access/users/identity-provider.ts'
-import { type ApiRefusal, badRequest, conflict, notFound, unanswered } from '../../api-refusal.ts'
+import { type ApiRefusal, conflict, notFound, unanswered } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import {
   type AccessRouteParts,
-  ADMIN_IS_GLOBAL,
   checkRepositories,
   membersOf,
+  refusalFor,
   requireUpgrade,
 } from './checks.ts'
 import { rightsOf, splitSubject } from './subjects.ts'
@@ -99,11 +100,6 @@ const TOO_MANY = conflict(
   'Grant to groups instead of users, and on a common groupId.',
 )
 
-const ONLY_PEOPLE = badRequest(
-  'Only user:<name> and group:<name> become administrators by a grant. For a token: ' +
-    'aether token create <name> --role admin',
-)
-
 /** The released versions of the repository before grants on one artifact. */
 const WITHOUT_ARTIFACT_GRANTS = /^0\.[1-3]\./
 
@@ -130,11 +126,6 @@ function normalGrant(grant: Grant): Grant {
 }
 
 async function checkGrant(parts: AccessRouteParts, grant: Grant): Promise<ApiRefusal | undefined> {
-  const { subject, action, repository, groupId } = grant
-  const { kind } = splitSubject(subject)
-  if (action === 'administer') {
-    if ((repository ?? groupId) !== undefined) return ADMIN_IS_GLOBAL
-    if (kind !== 'user' && kind !== 'group') return ONLY_PEOPLE
-  }
-  return checkRepositories(parts, repository === undefined ? [] : [repository])
+  const named = grant.repository === undefined ? [] : [grant.repository]
+  return refusalFor(faultOfGrant(grant)) ?? checkRepositories(parts, named)
 }

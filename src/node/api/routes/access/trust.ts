@@ -4,15 +4,14 @@ import {
   exchangeJobToken,
   listTrustRules,
   removeTrustRule,
-  type TrustRule,
 } from '../../../../api-types/trust.ts'
 import { err, ok } from '../../../../base/result.ts'
 import { tokenOf } from '../../../access/credential.ts'
-import { isSecureUrl } from '../../../access/secure-url.ts'
-import { warningOn, whyOpenToStrangers } from '../../../access/trust/open-rules.ts'
-import { type ApiRefusal, badRequest, conflict, notFound, unanswered } from '../../api-refusal.ts'
+import { faultOfTrustRule } from '../../../access/rule-faults.ts'
+import { warningOn } from '../../../access/trust/open-rules.ts'
+import { badRequest, conflict, notFound, unanswered } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
-import { type AccessRouteParts, checkRepositories, checkRole, requireUpgrade } from './checks.ts'
+import { type AccessRouteParts, checkRepositories, refusalFor, requireUpgrade } from './checks.ts'
 
 export function trustRoutes(parts: AccessRouteParts): Route[] {
   const { access } = parts
@@ -29,7 +28,7 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
 
     route(addTrustRule, async ({ body: rule, audit }) => {
       const refusal =
-        checkRule(rule) ??
+        refusalFor(faultOfTrustRule(rule)) ??
         (await checkRepositories(parts, rule.repositories)) ??
         (await requireUpgrade(access))
       if (refusal !== undefined) return err(refusal)
@@ -70,17 +69,6 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
 }
 
 const SEE_RULES = 'See the rules: aether trust list'
-
-function checkRule(rule: TrustRule): ApiRefusal | undefined {
-  if (rule.keys === undefined && !isSecureUrl(rule.issuer)) return NO_HTTPS
-  const reason = whyOpenToStrangers(rule)
-  return reason === undefined ? checkRole(rule) : badRequest(`This would trust ${reason}.`)
-}
-
-const NO_HTTPS = badRequest(
-  'The issuer must be an https URL, since its keys are fetched from there. ' +
-    'Otherwise give them with --keys.',
-)
 
 const NOT_OF_ISSUER = badRequest(
   'Only the OIDC token that a CI job has from its issuer can be exchanged, and this is none. ' +

@@ -1,0 +1,151 @@
+/** `aether config export`, `plan` and `apply`: one more client of the management API. */
+import { readFile } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
+import { TomlFile } from '../../../base/toml.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { type Failure, fileFailure, refused } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { warn } from '../../output/warn.ts'
+import { applyChanges, signingSecretLines } from './apply.ts'
+import { type CheckOptions, PlanCheck } from './check.ts'
+import { resolveSecret, type Section, type ServerState } from './configuration.ts'
+import { type Change, planChanges, unnamedIn } from './plan.ts'
+import { ConfigurationFile, type FileFault } from './read-file.ts'
+import { readServerState } from './server-state.ts'
+import { headingOf, linesOf, NOUNS, showChanges } from './show-plan.ts'
+import { tablesOf, writeConfiguration } from './write-file.ts'
+
+export type ConfigFlags = { readonly prune?: boolean }
+
+export type Plan = {
+  readonly file: ConfigurationFile
+  readonly state: ServerState
+  readonly changes: readonly Change[]
+}
+
+/** 1 to 3 are failures. */
+const DRIFT_EXIT_CODE = 4
+
+const HEADER =
+  '# The configuration of an Aether server. See what differs: aether config plan <file>'
+
+export async function configExport({ server }: Session): Outcome {
+  const state = await readServerState(server)
+  if (!state.ok) return state
+  const { repositories, declared } = state.value
+  const undeclared = new Map([...repositories].filter(([name]) => !declared.has(name)))
+  const configuration = { ...state.value, repositories: undeclared }
+  const text = `${HEADER}\n\n${writeConfiguration(configuration)}`
+  return ok({ data: tablesOf(configuration), text })
+}
+
+export async function configPlan(path: string, flags: ConfigFlags, session: Session): Outcome {
+  const prune = flags.prune === true
+  const plan = await planFile(path, { prune, needsSecrets: false }, session)
+  if (!plan.ok) return plan
+  const shown = await showChanges(plan.value, session)
+  if (!shown.ok) return shown
+  const changes = shown.value
+  const apply = `aether config apply ${path}${prune ? ' --prune' : ''}`
+  const summary =
+    changes.length === 0
+      ? `The server matches ${path}.`
+      : `${showCount(changes.length, 'change')}. To make ${changes.length === 1 ? 'it' : 'them'}: ${apply}`
+  const lines = [...linesOf(changes), summary, ...notesOn(plan.value, prune, session)]
+  const exitCode = changes.length === 0 ? 0 : DRIFT_EXIT_CODE
+  return ok({ data: { changes }, text: lines.join('\n'), exitCode })
+}
+
+export async function configApply(path: string, flags: ConfigFlags, session: Session): Outcome {
+  const options = { prune: flags.prune === true, needsSecrets: true }
+  const plan = await planFile(path, options, session)
+  if (!plan.ok) return plan
+  const shown = await showChanges(plan.value, session)
+  if (!shown.ok) return shown
+  const applied = await applyChanges(plan.value.changes, session)
+  if (!applied.ok) return applied
+  const { warnings, signingSecrets } = applied.value
+  for (const warning of warnings) warn(session, warning)
+  const changes = shown.value
+  const lines = [...linesOf(changes), ...signingSecretLines(signingSecrets)]
+  const data = { changes, signingSecrets }
+  const after = changes.length === 0 ? plan : await planFile(path, options, session)
+  if (!after.ok)
+    return err({ ...after.error, lines: [...lines, ...(after.error.lines ?? [])], data })
+  const [left] = after.value.changes
+  if (left !== undefined) {
+    const message = `the server still differs from ${path}: ${headingOf(left)}`
+    const next = 'Somebody else may be changing it. Run the command again.'
+    return err({ ...refused(message, next), lines, data })
+  }
+  const made = changes.length === 0 ? '' : `Made ${showCount(changes.length, 'change')}. `
+  lines.push(`${made}The server matches ${path}.`, ...notesOn(after.value, options.prune, session))
+  return ok({ data, text: lines.join('\n') })
+}
+
+/** Reads the file and the server. The failure has all faults of the file, with their lines. */
+export async function planFile(
+  path: string,
+  { prune, needsSecrets }: Omit<CheckOptions, 'variables'>,
+  { server, environment }: Session,
+): Promise<Result<Plan, Failure>> {
+  const bytes = await readFile(resolve(environment.cwd, path)).then(ok, err)
+  if (!bytes.ok) return err(fileFailure(path, bytes.error))
+  const toml = TomlFile.read(bytes.value)
+  if (!toml.ok) {
+    // The parser quotes the lines around the fault, which may have a secret.
+    const [detail] = toml.error.detail.split('\n')
+    return err(refused(`${path}:${toml.error.line}: ${detail}`, UNCHANGED))
+  }
+  const file = new ConfigurationFile(toml.value.table)
+  const state = await readServerState(server)
+  if (!state.ok) return state
+  // A section that was not understood is no reason to name all that --prune would remove.
+  const isUnderstood = file.faults.every((fault) => fault.path.length > 1)
+  const options = { prune: prune && isUnderstood, needsSecrets, variables: environment.env }
+  const changes = planChanges(file, state.value, options)
+  const faults = [...file.faults, ...new PlanCheck(file, state.value, options).faultsOf(changes)]
+  if (faults.length === 0) return ok({ file, state: state.value, changes })
+  const lines = faultLines(path, toml.value, faults)
+  return err({ ...refused(`${path} has ${showCount(lines.length, 'fault')}`, UNCHANGED), lines })
+}
+
+const UNCHANGED = 'Nothing was changed.'
+
+function faultLines(path: string, toml: TomlFile, faults: readonly FileFault[]): readonly string[] {
+  const placed = faults.map(({ path: place, message }) => {
+    return { line: place.length === 0 ? 0 : toml.lineOf(place), message: plain(message) }
+  })
+  const lines = placed
+    .sort((a, b) => a.line - b.line)
+    .map(({ line, message }) => `  ${path}${line === 0 ? '' : `:${line}`}: ${message}`)
+  return [...new Set(lines)]
+}
+
+/** What "matches" does not say. */
+function notesOn({ file, state }: Plan, prune: boolean, session: Session): readonly string[] {
+  const unnamed = (Object.keys(NOUNS) as Section[]).flatMap((section) => {
+    const { length } = prune ? [] : unnamedIn(section, file, state)
+    const plural = section === 'repositories' ? section : undefined
+    return length === 0 ? [] : [showCount(length, NOUNS[section], plural)]
+  })
+  const stored = [...file.repositories]
+    .filter(([name, { password }]) => password && state.repositories.get(name)?.password)
+    .map(([name]) => `the password of ${name}`)
+  const urls = [...file.webhooks]
+    .filter(([name]) => state.webhooks.has(name))
+    .filter(
+      ([name, { url }]) =>
+        !state.webhookDigests.get(name) || !resolveSecret(url, session.environment.env),
+    )
+    .map(([name]) => `the URL of the webhook ${name}`)
+  const secrets = [...stored, ...urls]
+  return [
+    ...(unnamed.length > 0
+      ? [`Not in the file, and kept without --prune: ${unnamed.join(', ')}.`]
+      : []),
+    ...(secrets.length > 0 ? [`Not compared: ${secrets.join(', ')}.`] : []),
+  ]
+}

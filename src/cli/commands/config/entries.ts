@@ -1,0 +1,23 @@
+/** The one form of an entry, so that a file and a server can be compared field by field. */
+import { customSettings } from '../../../api-types/repository-settings.ts'
+import { certificatesIn } from '../../../base/pem.ts'
+import type { RepositoryEntry, WebhookEntry } from './configuration.ts'
+
+/** Leaves out defaults, and all that is no setting. A hosted one always names its versions. */
+export function repositoryEntry(given: RepositoryEntry): RepositoryEntry {
+  const { type, versions, password } = given
+  const custom = customSettings(given).map(({ name }) => [name, given[name]])
+  const certificates = certificatesIn(given.certificateAuthority ?? '')
+  return {
+    type,
+    ...(type === 'hosted' && { versions }),
+    ...Object.fromEntries(custom),
+    ...(certificates !== undefined && { certificateAuthority: certificates }),
+    ...(password !== undefined && { password }),
+  }
+}
+
+export function webhookEntry({ url, events, repository, groupId }: WebhookEntry): WebhookEntry {
+  const named = [...new Set(events)]
+  return { url, events: named.length === 1 ? named : undefined, repository, groupId }
+}

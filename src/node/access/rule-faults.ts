@@ -1,0 +1,40 @@
+/** What is wrong with a role, a grant or a trust rule in itself, as sentences. */
+import type { Grant } from '../../api-types/grants.ts'
+import type { ScopedRole } from '../../api-types/tokens.ts'
+import type { TrustRule } from '../../api-types/trust.ts'
+import { isSecureUrl } from './secure-url.ts'
+import { whyOpenToStrangers } from './trust/open-rules.ts'
+
+export function faultOfRole(scoped: ScopedRole): string | undefined {
+  const { role, blueprint, repositories, groupIds } = scoped
+  if ((role === 'release') !== (blueprint !== undefined)) return NOT_BOUND
+  return role === 'admin' && (repositories ?? groupIds) !== undefined ? ADMIN_IS_GLOBAL : undefined
+}
+
+export function faultOfGrant({ subject, action, repository, groupId }: Grant): string | undefined {
+  if (action !== 'administer') return undefined
+  if ((repository ?? groupId) !== undefined) return ADMIN_IS_GLOBAL
+  return /^(?:user|group):/.test(subject) ? undefined : ONLY_PEOPLE
+}
+
+export function faultOfTrustRule(rule: TrustRule): string | undefined {
+  if (rule.keys === undefined && !isSecureUrl(rule.issuer)) return NO_HTTPS
+  const reason = whyOpenToStrangers(rule)
+  return reason === undefined ? faultOfRole(rule) : `This would trust ${reason}.`
+}
+
+const NOT_BOUND =
+  'A token with the role release, and no other, names the blueprint that it may update: ' +
+  '"blueprint":"shop".'
+
+const ADMIN_IS_GLOBAL =
+  'An administrator may do everything everywhere. To allow deleting in a repository or a group: ' +
+  'aether grant <who> delete --repository <name> --group <groupId>'
+
+const ONLY_PEOPLE =
+  'Only user:<name> and group:<name> become administrators by a grant. For a token: ' +
+  'aether token create <name> --role admin'
+
+const NO_HTTPS =
+  'The issuer must be an https URL, since its keys are fetched from there. ' +
+  'Otherwise give them with --keys.'

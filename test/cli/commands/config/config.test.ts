@@ -1,0 +1,150 @@
+/** `aether config` against real nodes. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { temporaryDirectory } from '../../../fixture/server.ts'
+import { metadataNaming } from '../../../maven/protocol/client.ts'
+import { Side } from '../mirror/sides.ts'
+
+const cwd = temporaryDirectory()
+const SECRETS = { VENDOR_PASSWORD: 'open sesame', CHAT_WEBHOOK: 'http://127.0.0.1:9/t0ken' }
+
+let node: Side
+let empty: string
+
+beforeAll(async () => {
+  node = await Side.start()
+  empty = await exported()
+})
+
+afterAll(() => node.stop())
+
+async function exported() {
+  return (await node.run(['config', 'export'])).stdout
+}
+
+function config(command: string, text: string | Buffer, env = {}) {
+  writeFileSync(join(cwd, 'a.toml'), text)
+  return node.run(['config', ...command.split(' '), 'a.toml'], { cwd, env })
+}
+
+async function reset() {
+  expect(await config('apply --prune', empty)).toMatchObject({ exitCode: 0 })
+  expect(await exported()).toBe(empty)
+}
+
+async function run(line: string, stdin?: string) {
+  const { exitCode, stderr } = await node.run(line.split(' '), { stdin, cwd })
+  expect(exitCode, stderr).toBe(0)
+}
+
+const TRUST =
+  'trust add shop --issuer https://ci.example.com --claim project_path=acme/shop --role deploy'
+
+test('an export without secrets, applied to an empty server, exports the same text', async () => {
+  await reset()
+  writeFileSync(join(cwd, 'ca.pem'), readFileSync('test/fixture/tls/authority.pem'))
+  await run('repo add staging --type hosted --quota 50GB --keep-versions 3 --keep-used 4w')
+  const login = '--username me --password --certificate-authority ca.pem'
+  await run(`repo add vendor --url http://127.0.0.1:9/m2 --deny com.acme ${login}`, 'open sesame')
+  await run('repo add inner --members staging,vendor')
+  await run('repo add all --members inner,releases')
+  await run('repo set public --members releases,vendor')
+  await run('repo set snapshots --snapshot-builds-max 5')
+  await run('block org.lib:lib:[1,2) --reason CVE-2024-1')
+  await run(`${TRUST} --repository staging --group com.acme`)
+  await run('grant trust:shop read --repository vendor')
+  await run('grant trust:shop read --repository releases')
+  await run('grant group:ops admin')
+  await run('grant anonymous read --artifact com.acme:parent')
+  await run(`webhook add chat ${SECRETS.CHAT_WEBHOOK} --event deploy`)
+  const text = await exported()
+  expect(text).not.toMatch(/sesame|t0ken|whsec/)
+  expect(text).toContain('quota = "50GB"')
+  expect(text).toContain('BEGIN CERTIFICATE')
+  expect(await config('plan --prune', text, SECRETS)).toMatchObject({ exitCode: 0 })
+  const moved = await config('plan', text, { CHAT_WEBHOOK: 'http://127.0.0.1:9/other' })
+  expect(moved).toMatchObject({ exitCode: 4, stdout: expect.stringContaining('webhook chat') })
+
+  await reset()
+  expect((await config('plan', text)).exitCode).toBe(4)
+  const withoutSecrets = await config('apply', text)
+  expect(withoutSecrets.stderr).toMatch(/VENDOR_PASSWORD is not set\n.*CHAT_WEBHOOK is not set/)
+  expect(await exported()).toBe(empty)
+  const applied = await config('apply', text, SECRETS)
+  expect(applied.stdout).toContain('webhook chat, shown this once: whsec_')
+  expect(applied.stdout + applied.stderr).not.toMatch(/sesame|t0ken/)
+  expect(await exported()).toBe(text)
+  expect((await node.run(['audit'])).stdout).toMatch(/admin .*add .*repository vendor/)
+
+  await run('repo set --all --offline')
+  expect(await exported()).toBe(text)
+  await run('repo set --all --no-offline')
+  const asSavedOnWindows = Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')
+  expect((await config('plan', asSavedOnWindows)).exitCode).toBe(0)
+})
+
+test('names all faults with their lines, and changes nothing', async () => {
+  await reset()
+  const lines = [
+    '[repositories.fine]\ntype = "hosted"\nversions = "any"',
+    '[repositories.a]\ntype = "hosted"\nversions = "any"\nkeep_version = 3\nquota = "much"',
+    '[repositories.b]\ntype = "group"\nmembers = ["a", "nowhere"]',
+    '[repositories.c]\ntype = "proxy"\nurl = "http://me:hunter2@127.0.0.1:9"\npassword = "hunter2"',
+    '[repositories.releases]\ntype = "group"\nmembers = ["fine"]',
+    '[blocks]\n"org.lib" = "why"',
+    '[[grants]]\nsubject = "token:gone"\naction = "read"',
+    '[[grants]]\nsubject = "anonymous"\naction = "admin"',
+    '[[grants]]\nsubject = "anonymous"\naction = "read"\nrepositories = ["public"]',
+    '[trust.all]\nissuer = "https://gitlab.com"\naudience = "a"\nrole = "read"\nclaims = {ref = "a"}',
+    '[webhoks.a]',
+  ]
+  const { exitCode, stderr } = await config('apply', lines.join('\n'))
+  expect(exitCode).toBe(1)
+  const found = [...stderr.matchAll(/a\.toml:(\d+): (.*)/g)].map(([, at, text]) => `${at} ${text}`)
+  const expected = [
+    /^7 .*did you mean keep_versions/,
+    /^8 .*must be a size/,
+    /^9 .*member nowhere/,
+    /^14 .*without user/,
+    /^15 .*password does not belong/,
+    /^16 .*cannot become another/,
+    /^20 .*cannot be blocked/,
+    /^21 .*aether token create gone/,
+    /^24 .*become administrators/,
+    /^27 .*public is a group/,
+    /^31 .*perhaps of strangers/,
+    /^36 .*did you mean webhooks/,
+  ]
+  expect(found).toEqual(expected.map((pattern) => expect.stringMatching(pattern)))
+  expect(stderr).not.toContain('hunter2')
+  expect(await exported()).toBe(empty)
+  expect((await config('apply --prune', '# nothing')).stderr).toContain('it names nothing')
+})
+
+test('shows what a rule would take, and deletes no artifact', async () => {
+  await reset()
+  await run('repo add old --type hosted')
+  for (const version of ['1', '2', '3']) {
+    await node.client.put(`old/g/a/${version}/a-${version}.pom`, '<project/>')
+    await node.client.put('old/g/a/maven-metadata.xml', metadataNaming(version))
+  }
+  const rule = '[repositories.old]\ntype = "hosted"\nversions = "any"\nkeep_versions = 2'
+  for (const command of ['plan', 'apply']) {
+    expect((await config(command, rule)).stdout).toMatch(/would move 1 version .*\n +g:a:1\n/)
+  }
+  expect((await config('apply --prune', empty)).stderr).toContain('old has artifacts')
+  expect(await node.get('g/a/1/a-1.pom', 'old')).toBe('<project/>')
+  await run('delete g:a --repository old --purge')
+})
+
+test('a changed trust rule keeps its grants, and only --prune counts others as drift', async () => {
+  await reset()
+  await run(TRUST)
+  const text = (await exported()).replace('acme/shop', 'acme/web')
+  await run('grant trust:shop read --repository releases')
+  expect((await config('apply', text)).stdout).toContain('kept without --prune: 1 grant')
+  expect((await node.json('access', 'list')).grants).toHaveLength(1)
+  expect((await config('plan', text)).exitCode).toBe(0)
+  expect((await config('plan --prune', text)).exitCode).toBe(4)
+})
