@@ -30,6 +30,9 @@ declare class URL {
   readonly hostname: string
   readonly origin: string
   readonly pathname: string
+  readonly search: string
+  readonly username: string
+  readonly password: string
 }
 
 declare module 'node:crypto' {
@@ -72,6 +75,7 @@ declare module 'node:zlib' {
   function crc32(bytes: Uint8Array, previous?: number): number
   function gzipSync(bytes: Uint8Array): Uint8Array
   function gunzipSync(bytes: Uint8Array, options: { maxOutputLength: number }): Uint8Array
+  function inflateRawSync(bytes: Uint8Array, options: { maxOutputLength: number }): Uint8Array
   function zstdCompressSync(bytes: Uint8Array): Uint8Array
   function zstdDecompressSync(bytes: Uint8Array, options: { maxOutputLength: number }): Uint8Array
 }

@@ -60,6 +60,9 @@ const ARTIFACT_PATTERNS = {
   example: 'com.acme:app',
 }
 
+/** The severities of advisories that a repository can refuse, worst first. */
+export const REFUSABLE = ['malicious', 'critical', 'high', 'moderate', 'low'] as const
+
 const MINUTES_OF_A_YEAR = 365 * 24 * 60
 
 export const REPOSITORY_SETTINGS = {
@@ -215,6 +218,19 @@ export const REPOSITORY_SETTINGS = {
     argument: 'g:a:v',
     help: 'serve these urgent fixes at once, such as org.lib:*:1.0.1; the flag adds to them',
     field: { label: 'Exempt from the minimum age', form: 'edit' },
+    enforcedSince: '0.4.0',
+  },
+  refuse: {
+    type: 'list',
+    of: ['proxy'],
+    format: {
+      pattern: new RegExp(`^(?:${REFUSABLE.join('|')})$`),
+      rule: `must be some of ${REFUSABLE.join(', ')}`,
+      example: 'malicious',
+    },
+    argument: 'severities',
+    help: 'refuse jars with advisories this severe or worse: malicious, critical, high, moderate, low',
+    field: { label: 'Refuse jars with advisories', form: 'edit' },
     enforcedSince: '0.4.0',
   },
   adminOnly: {

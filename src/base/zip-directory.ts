@@ -5,6 +5,7 @@ export type ZipEntry = {
   readonly offset: number
   readonly storedBytes: number
   readonly sizeBytes: number
+  readonly crc32: number
   /** `other`: encrypted, or compressed in a way that no jar is. */
   readonly method: 'stored' | 'deflated' | 'other'
 }
@@ -43,8 +44,11 @@ export function locateDirectory(tail: Uint8Array, sizeBytes: number): DirectoryP
   return undefined
 }
 
-/** The files with their names, up to the first record that is damaged. */
-export function* parseDirectory(bytes: Uint8Array, prefix: number): Generator<[string, ZipEntry]> {
+/** The files with their names, up to the first record that is damaged. Returns true if none is. */
+export function* parseDirectory(
+  bytes: Uint8Array,
+  prefix: number,
+): Generator<[string, ZipEntry], boolean> {
   const view = viewOf(bytes)
   const decoder = new TextDecoder('utf-8')
   let at = 0
@@ -59,10 +63,12 @@ export function* parseDirectory(bytes: Uint8Array, prefix: number): Generator<[s
       value === IN_ZIP_64 ? (large.shift() ?? value) : value,
     )
     const method = methodOf(view.getUint16(at + 8, true), view.getUint16(at + 10, true))
-    const entry = { offset: offset + prefix, storedBytes, sizeBytes, method }
+    const crc32 = view.getUint32(at + 16, true)
+    const entry = { offset: offset + prefix, storedBytes, sizeBytes, crc32, method }
     if (!name.endsWith('/')) yield [name, entry]
     at = comment + view.getUint16(at + 32, true)
   }
+  return at === bytes.length
 }
 
 /** How far an entry's data lies behind its local header; undefined when this is none. */

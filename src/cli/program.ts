@@ -5,6 +5,7 @@ import { keptLogin, keptToken } from './client/kept-tokens.ts'
 import type { CliEnvironment, Outcome, Report, Session, StartFlags } from './client/session.ts'
 import { defineAccess } from './commands/access/command.ts'
 import { defineAdmin } from './commands/admin/command.ts'
+import { defineAdvisories } from './commands/advisories/command.ts'
 import { defineAudit } from './commands/audit/command.ts'
 import { defineBackup } from './commands/backup/command.ts'
 import { definePlatform } from './commands/blueprint/blueprint.ts'
@@ -126,6 +127,7 @@ export function defineProgram(environment: CliEnvironment, exit: (code: number) 
   defineArtifacts(program, run)
   defineSearch(program, run)
   defineLifecycle(program, run)
+  defineAdvisories(program, run)
   program
     .command('version')
     .description('print the version')

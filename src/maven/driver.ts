@@ -17,6 +17,9 @@ import {
 } from '../slice/index.ts'
 import { RepositoryAdmin } from './admin/admin.driver.ts'
 import { createBackend, methodsForOlderNodes } from './admin/backend.ts'
+import { advisoryMethods } from './advisories/advisory-admin.ts'
+import { AdvisoryUpdates } from './advisories/advisory-updates.ts'
+import { Refusals } from './advisories/refusals.ts'
 import { Mirror } from './bundles/index.ts'
 import { ArtifactCatalog, catalogMethods } from './catalog.driver.ts'
 import { BundledLibrary } from './deploy/bundled-library.ts'
@@ -62,6 +65,7 @@ let registry: RepositoryRegistry | undefined
 let sources: ArtifactSources | undefined
 let lifecycle: Lifecycle | undefined
 let catalog: ArtifactCatalog | undefined
+let advisoryUpdates: AdvisoryUpdates | undefined
 
 /**
  * The artifact repository: Maven's protocol below `/repository/`, and methods for other slices and
@@ -77,6 +81,10 @@ export const slice = defineSlice({
       () => active(registry),
     ),
     ...catalogMethods(() => active(catalog)),
+    ...advisoryMethods(
+      () => active(lifecycle),
+      () => active(advisoryUpdates),
+    ),
     defineAdminMethod(listPublicProxies, async (_, { principal }) => {
       const mayRead = (repository: string) => principal.may('read', { repository })
       return ok(publicProxies(active(lifecycle).repositories, mayRead))
@@ -158,7 +166,7 @@ export const slice = defineSlice({
       jobs,
       sleep,
     })
-    const { hooks, blocks, quotas, remover, counter: downloads } = lifecycle
+    const { hooks, advisories, blocks, quotas, remover, counter: downloads } = lifecycle
     registry = new RepositoryRegistry({ ...context, repositories, sleep, refresh, anyIn, hooks })
     await Promise.all([registry.open(), lifecycle.open()])
     void storage.run()
@@ -177,7 +185,8 @@ export const slice = defineSlice({
     })
     const { javaLibrary: library } = context
     const bundled = library && new BundledLibrary({ library, repositories, store, deployer, audit })
-    const reader = new Reader({ store, tree, facts, proxies, blocks, bundled })
+    const refusals = new Refusals(repositories, advisories)
+    const reader = new Reader({ store, tree, facts, proxies, blocks, bundled, refusals })
     service = new ArtifactService({ repositories, reader, deployer, store, tree })
     jsonService = new JsonService(service, repositories)
     const cacheImport = new CacheImport({ repositories, store, storage, tree, uploadBytesMax })
@@ -187,6 +196,8 @@ export const slice = defineSlice({
     const mirror = new Mirror({ ...context, ...carried, privateGroups, uploadBytesMax })
     catalog = new ArtifactCatalog({ context, serverId, sleep, ...carried })
     catalog.open()
+    advisoryUpdates = new AdvisoryUpdates({ context, advisories, store, audit, jobs, sleep })
+    advisoryUpdates.open()
     admin.open(context, createBackend({ registry, sources, catalog, proxies, mirror }))
     context.http.mount('/repository/', recorded(http.handle, mirror))
     context.http.mount('/service/', new ComponentHttp({ ...catalog.nexus, deployer, store }).handle)

@@ -1,9 +1,11 @@
 /** Connects what decides which artifacts stay: trash, clean-up, quotas, blocks, download counts. */
 
+import { NO_ADVISORIES } from '../api-types/advisories.ts'
 import { bytesToFree } from '../base/disk-shortage.ts'
 import type { Jobs } from '../base/jobs.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import type { AdminMethod, AuditRecorder, InlineContext, WriteAudit } from '../slice/index.ts'
+import { AdvisoryStore } from './advisories/advisory-store.ts'
 import { blockMethods } from './blocks/block-admin.ts'
 import { BlockStore } from './blocks/block-store.ts'
 import { Blocks } from './blocks/blocks.ts'
@@ -69,6 +71,7 @@ export class Lifecycle {
   readonly repositories: Repositories
   readonly blocks = new Blocks()
   readonly blockStore: BlockStore
+  readonly advisories: AdvisoryStore
   readonly guard: VersionGuard
   readonly quotas: Quotas
   readonly remover: Remover
@@ -90,6 +93,7 @@ export class Lifecycle {
     this.tree = tree
     this.repositories = repositories
     this.blockStore = new BlockStore({ control, blocks: this.blocks, newRequestId, sleep })
+    this.advisories = new AdvisoryStore({ control, store, jobs: parts.jobs, sleep })
     this.guard = new VersionGuard({ hosting, neededVersion: () => this.#neededVersion() })
     this.quotas = new Quotas({ store, tree })
     this.remover = new Remover({
@@ -115,7 +119,7 @@ export class Lifecycle {
   async open(): Promise<void> {
     const { context, store, repositories, jobs } = this.#parts
     const { log, hosting } = context
-    await this.blockStore.open()
+    await Promise.all([this.blockStore.open(), this.advisories.open()])
     for (const [repository, settings] of Object.entries(repositories.settings)) {
       for (const warning of warningsOn(settings)) log.warn({ repository }, warning)
     }
@@ -152,6 +156,7 @@ export class Lifecycle {
   /** Writes the last counts. When this resolves nothing more is written. */
   async close(): Promise<void> {
     this.blockStore.close()
+    this.advisories.close()
     await Promise.all([this.quotas.close(), this.counter.flush()])
   }
 
@@ -172,6 +177,9 @@ export class Lifecycle {
       return written
     },
     check: async (name) => {
+      const settings = this.repositories.settings[name]
+      const refuses = settings?.type === 'proxy' && settings.refuse?.length
+      if (refuses && this.advisories.records.set === undefined) return [NO_ADVISORIES]
       const repository = this.#hosted(name)
       return repository === undefined ? [] : checkLimits(this.store, this.tree, repository)
     },

@@ -9,7 +9,14 @@ const PURE_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     ...['createPrivateKey', 'createPublicKey', 'sign', 'verify'],
   ],
   'node:http': ['IncomingMessage', 'ServerResponse'],
-  'node:zlib': ['crc32', 'gunzipSync', 'gzipSync', 'zstdCompressSync', 'zstdDecompressSync'],
+  'node:zlib': [
+    'crc32',
+    'gunzipSync',
+    'gzipSync',
+    'inflateRawSync',
+    'zstdCompressSync',
+    'zstdDecompressSync',
+  ],
 }
 
 /** Time, randomness and the outside world, as they are reached without an import. */

@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { utf8 } from '../../src/base/bytes.ts'
 import type { NodeId, RequestId } from '../../src/base/ids.ts'
 import type { BlobStore } from '../../src/base/port.ts'
+import { sleep, systemJobs } from '../../src/base/system-clock.driver.ts'
 import { createBlobStore } from '../../src/cluster/blob/blob-store.driver.ts'
 import { openReplicatedMap } from '../../src/cluster/map/map.driver.ts'
 import { Deployer } from '../../src/maven/deploy/deployer.ts'
@@ -65,6 +66,8 @@ export async function openRepository(
     ...stores,
     context: { map, control: consensus.tenant },
     audit,
+    jobs: systemJobs(() => {}),
+    sleep,
     repositories: new Repositories({ r: repository }),
   })
   const { blocks, quotas, remover, counter } = lifecycle

@@ -180,12 +180,19 @@ export class Server {
   }
 
   /** Stores a small file. */
-  put(url: string, body: string | Uint8Array): Promise<Result<void, Failure>> {
-    return this.#settle(this.#client.put(url, { body }))
+  async put(url: string, body: string | Uint8Array): Promise<Result<void, Failure>> {
+    const answer = await this.#settle(this.#client.put(url, { body }))
+    return answer.ok ? ok(undefined) : answer
   }
 
   /** Stores a file of any size. The body is sent only when the server has agreed to take it. */
   async upload(url: string, upload: Upload): Promise<Result<void, Failure>> {
+    const answer = await this.uploadForAnswer(url, upload)
+    return answer.ok ? ok(undefined) : answer
+  }
+
+  /** The same, and resolves with the text of the server's answer. */
+  async uploadForAnswer(url: string, upload: Upload): Promise<Result<string, Failure>> {
     let body = new AgreedBody(upload)
     const request = this.#client.put(url, {
       body: body.stream,
@@ -266,10 +273,10 @@ export class Server {
     }
   }
 
-  async #settle(request: Promise<Response<string>>): Promise<Result<void, Failure>> {
+  async #settle(request: Promise<Response<string>>): Promise<Result<string, Failure>> {
     try {
       const answer = await request
-      return isRedirect(answer) ? err(moved(answer)) : ok(undefined)
+      return isRedirect(answer) ? err(moved(answer)) : ok(answer.body)
     } catch (error) {
       return err(this.#failure(error))
     }

@@ -1,4 +1,5 @@
 import { err, ok, type Result } from '../../base/result.ts'
+import type { Refusals } from '../advisories/refusals.ts'
 import type { Blocks } from '../blocks/blocks.ts'
 import type { BundledLibrary } from '../deploy/bundled-library.ts'
 import { Derived } from '../metadata/derived.ts'
@@ -25,8 +26,9 @@ export type ReaderParts = {
   readonly facts: FactSource
   readonly tree: Tree
   readonly blocks: Blocks
-  /** Absent where there are no `proxy` repositories. */
+  /** These two are absent where there are no `proxy` repositories. */
   readonly proxies?: ProxyCache
+  readonly refusals?: Refusals
   /** Absent on nodes that bring no Java library. */
   readonly bundled?: BundledLibrary | undefined
 }

@@ -60,26 +60,30 @@ export class Reader {
     )
     if (!found.ok) return found
     if ('place' in found.value) return this.#admit(layout, found.value)
-    const { blocks, proxies } = this.#parts
+    const { blocks, proxies, refusals } = this.#parts
     const { sums, repository: name } = found.value
     // No byte leaves before it is known that the file is not blocked.
     if (!blocks.canClear(sums)) return this.file(repository, layout)
     const refused =
-      blocks.check(layout, sums) ?? (await proxies?.checkAge(name, layout, found.value))
+      blocks.check(layout, sums) ??
+      refusals?.check(name, layout) ??
+      (await proxies?.checkAge(name, layout, found.value))
     return refused === undefined ? found : err(refused)
   }
 
-  /** The file, unless it is blocked or too new. It may be of a build that `layout` stands for. */
+  /** The file, unless it is blocked, refused or too new. It may be of a build that `layout` stands for. */
   async #admit(
     layout: ArtifactPath | OtherPath,
     found: FoundFile,
   ): Promise<Result<FoundFile, Refusal>> {
-    const { blocks, proxies } = this.#parts
+    const { blocks, proxies, refusals } = this.#parts
     const { partitionKey, path } = found.place
     const { sums, timeMs, origin } = found.stored.record
     const blocked = blocks.check(path === layout.path ? layout : parseLayout(path), sums)
     if (blocked !== undefined || origin === undefined) return blocked ? err(blocked) : ok(found)
     const name = partitionKey.slice(0, partitionKey.indexOf('/'))
+    const refused = refusals?.check(name, layout)
+    if (refused !== undefined) return err(refused)
     const { lastModified } = origin
     const tooNew = await proxies?.checkAge(name, layout, { timeMs, lastModified })
     return tooNew === undefined ? ok(found) : err(tooNew)
@@ -96,7 +100,7 @@ export class Reader {
   ): Promise<Result<FoundFile | Arriving, Refusal>> {
     const blocked = this.#parts.blocks.check(layout)
     if (blocked !== undefined) return err(blocked)
-    const { proxies, bundled } = this.#parts
+    const { proxies, bundled, refusals } = this.#parts
     const supplied = bundled?.has(repository, layout.path) ? await bundled.supply() : undefined
     const found = await this.#search(repository, layout)
     if (!found.ok) return found
@@ -108,6 +112,8 @@ export class Reader {
       return again.ok ? ok('place' in again.value ? again.value : found.value) : again
     }
     const { lacking } = found.value
+    const refused = refusals?.checkBeforeFetch(repository, lacking)
+    if (refused !== undefined) return err(refused)
     const got = proxies === undefined ? ok(false) : await get(proxies, lacking)
     if (!got.ok) return got
     if (typeof got.value !== 'boolean') return ok(got.value)
@@ -149,9 +155,10 @@ export class Reader {
     if (first.type === 'proxy' && first.minAge !== undefined) return undefined
     const found = this.#known(first, layout)
     if (found === undefined) return undefined
-    const { store, blocks } = this.#parts
+    const { store, blocks, refusals } = this.#parts
     const { inline, sums } = found.stored.record
     if (blocks.check(layout, sums) !== undefined) return undefined
+    if (first.type === 'proxy' && refusals?.check(first.name, layout)) return undefined
     const bytes = inline
       ? store.knownBody(found.place, found.stored)
       : store.blobs.cached(sums.sha256)

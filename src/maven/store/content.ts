@@ -106,14 +106,15 @@ class ReadFailure extends Error {
   }
 }
 
-async function eachPiece(
+/** Waits for each visit before it reads on. */
+export async function eachPiece(
   blobs: BlobStore,
   source: Source,
-  visit: (piece: Uint8Array) => void,
+  visit: (piece: Uint8Array) => unknown,
   range?: ByteRange,
 ): Promise<Result<void, Refusal>> {
   try {
-    for await (const piece of pieces(blobs, source, range)) visit(piece)
+    for await (const piece of pieces(blobs, source, range)) await visit(piece)
     return ok(undefined)
   } catch (cause) {
     if (cause instanceof ReadFailure) return err(cause.refusal)

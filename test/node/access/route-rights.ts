@@ -24,6 +24,7 @@ const ANYONE = [...READ_PART, 'user without grants', 'instance', 'anonymous']
 /** By method and path below `/api/v1`. */
 export const ROUTES = {
   'GET /access': ADMIN,
+  'PUT /advisories': ADMIN,
   'GET /artifacts/{artifact}': READ_PART,
   'GET /artifacts/{artifact}/dependents': READ_PART,
   'POST /artifacts/{artifact}/refresh': DEPLOY_PART,
@@ -150,10 +151,17 @@ export const ROUTES = {
 /** The admin methods of services by `<service>/<method>`, whether by GET or by POST. */
 export const ADMIN_METHODS = {
   'artifact-repo/add-repository': ADMIN,
+  'artifact-repo/advisory': READ_PART,
+  'artifact-repo/advisory-status': READ_PART,
   'artifact-repo/block': ADMIN,
   'artifact-repo/blocks': READ_PART,
   'artifact-repo/change-repository': ADMIN,
   'artifact-repo/clean-up': ADMIN,
+  'artifact-repo/dismiss': ADMIN,
+  'artifact-repo/dismissals': READ_PART,
+  'artifact-repo/download-advisories': ADMIN,
+  'artifact-repo/preview-refusal': ADMIN,
+  'artifact-repo/stop-daily-advisories': ADMIN,
   'artifact-repo/confirm-part': ADMIN,
   'artifact-repo/delete': DELETE_PART,
   'artifact-repo/end-recording': DEPLOY,
@@ -188,7 +196,10 @@ export const ADMIN_METHODS = {
   'artifact-repo/trust-key': ADMIN,
   'artifact-repo/unblock': ADMIN,
   'artifact-repo/upstream-checksum': DEPLOY,
+  'artifact-repo/undismiss': ADMIN,
+  'artifact-repo/upload-advisories': ADMIN,
   'artifact-repo/usage': READ_PART,
+  'artifact-repo/vex': READ_PART,
   'caching/clear': ADMIN,
   'caching/list': ADMIN,
   'caching/stats': ADMIN,

@@ -17,6 +17,7 @@ import { badUsage, type Failure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
+import { refusalPreview } from '../advisories/refusal-preview.ts'
 import { cleanup } from '../lifecycle/cleanup.ts'
 import { type RepoFlags, settingsOf } from './repo-settings.ts'
 
@@ -52,6 +53,9 @@ export async function repoSet(
   if (!isName(name)) return err(notAName(name))
   const settings = await settingsOf(flags, name, environment)
   if (!settings.ok) return settings
+  if (flags.dryRun && 'refuse' in settings.value) {
+    return refusalPreview(name, settings.value, session)
+  }
   if (flags.dryRun) {
     return cleanup({ repository: name, dryRun: true, settings: settings.value }, session)
   }

@@ -24,7 +24,10 @@ export function defineRepo(
     .command('set [name]')
     .description('change settings of a repository; an empty value restores the default')
     .option('--all', 'all remote repositories, with --offline or --no-offline')
-    .option('--dry-run', 'change nothing, and show what a clean-up with these rules would take')
+    .option(
+      '--dry-run',
+      'change nothing; show what clean-up would take, or whom --refuse would hit',
+    )
   withSettings(set).action((name: string | undefined, flags: RepoFlags) =>
     run(async (session) => (await admin()).repoSet(name, flags, session)),
   )

@@ -1,0 +1,180 @@
+/** The admin methods of `artifact-repo` for advisories, their updates and dismissals. */
+import * as z from 'zod/mini'
+import { adminSpec } from '../slice/index.ts'
+import { AdvisorySummary, Dismissal, JUSTIFICATIONS, SetStatus } from './advisories.ts'
+import type { Infer } from './endpoint.ts'
+import { REFUSABLE } from './repository-settings.ts'
+
+const Texts = z.array(z.string())
+
+/** Coordinates, or the name of an advisory. */
+const Name = z.string().check(z.trim(), z.minLength(1), z.maxLength(1_024))
+
+/** OSV's export of all advisories for Maven. Only an administrator's request makes a node ask it. */
+export const OSV_EXPORT_URL = 'https://storage.googleapis.com/osv-vulnerabilities/Maven/all.zip'
+
+export const Updated = z.object({
+  advisories: SetStatus,
+  isChanged: z.boolean(),
+  /** Of the set before. */
+  previousRecords: z.optional(z.int()),
+  /** Files of the export that do not follow OSV's schema, and were left out. */
+  unreadable: z.int(),
+})
+export type Updated = Infer<typeof Updated>
+
+/** Takes a set even if it has less than half the records of the current one. */
+const Force = z.optional(z.boolean())
+
+export const downloadAdvisories = adminSpec({
+  name: 'download-advisories',
+  description: 'Replace the advisories with an export of OSV at a URL',
+  right: 'administer',
+  audit: { action: 'update' },
+  input: z.strictObject({
+    url: z.url({ protocol: /^https?$/ }).check(z.maxLength(2_000)),
+    /** Whether to repeat it every day. By default that stays as it is. */
+    daily: z.optional(z.boolean()),
+    force: Force,
+  }),
+  usage: 'The url begins with http:// or https:// and names a zip file of OSV records.',
+  output: Updated,
+})
+
+export const uploadAdvisories = adminSpec({
+  name: 'upload-advisories',
+  description: 'Replace the advisories with the export of OSV in the body, a zip file',
+  right: 'administer',
+  audit: { action: 'update' },
+  streams: 'request',
+  input: z.strictObject({
+    name: z._default(z.string().check(z.maxLength(255)), 'all.zip'),
+    force: Force,
+  }),
+  output: Updated,
+  aliases: [{ method: 'PUT', path: '/advisories' }],
+})
+
+export const stopDailyAdvisories = adminSpec({
+  name: 'stop-daily-advisories',
+  description: 'Stop downloading the advisories every day',
+  right: 'administer',
+  audit: { action: 'stop', subject: 'daily update of advisories' },
+  input: z.strictObject({}),
+  output: z.object({ wasDaily: z.boolean() }),
+})
+
+export const getAdvisoryStatus = adminSpec({
+  name: 'advisory-status',
+  description: 'Say which advisories are loaded, and how old they are',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({}),
+  output: z.object({
+    advisories: z.optional(SetStatus),
+    /** Of the last download. Only for administrators. */
+    url: z.optional(z.string()),
+  }),
+})
+
+export const AdvisoryDetails = z.extend(AdvisorySummary, {
+  /** Markdown by its authors. Show it as text. */
+  details: z.string(),
+  publishedMs: z.optional(z.number()),
+  modifiedMs: z.optional(z.number()),
+  /** CVSS vectors. */
+  scores: Texts,
+  /** Only those of http and https. */
+  references: Texts,
+  packages: z.array(z.object({ name: z.string(), affected: Texts, fixedIn: Texts })),
+  attribution: z.string(),
+})
+export type AdvisoryDetails = Infer<typeof AdvisoryDetails>
+
+export const getAdvisory = adminSpec({
+  name: 'advisory',
+  description: 'Show the records of a flaw, by an id or an alias such as a CVE',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({ name: Name }),
+  output: z.object({ records: z.array(AdvisoryDetails), advisories: z.optional(SetStatus) }),
+})
+
+export const dismissFinding = adminSpec({
+  name: 'dismiss',
+  description: 'Dismiss an advisory for an artifact, for a time',
+  right: 'administer',
+  audit: { action: 'dismiss' },
+  input: z.strictObject({
+    advisory: Name,
+    artifact: Name,
+    reason: z.string().check(z.trim(), z.minLength(1), z.maxLength(500)),
+    /** A time such as `90d`, or a last day such as `2030-01-31`, in UTC. */
+    until: Name,
+    justification: z.optional(z.enum(JUSTIFICATIONS)),
+  }),
+  output: z.object({
+    dismissal: Dismissal,
+    /** The artifact is the affected library, so the dismissal holds wherever that is. */
+    isLibrary: z.boolean(),
+    warnings: Texts,
+  }),
+})
+
+export const undismissFinding = adminSpec({
+  name: 'undismiss',
+  description: 'Take a dismissal back',
+  right: 'administer',
+  audit: { action: 'undismiss' },
+  input: z.strictObject({ advisory: Name, artifact: Name }),
+  output: z.object({ dismissals: z.array(Dismissal) }),
+})
+
+export const listDismissals = adminSpec({
+  name: 'dismissals',
+  description: 'List the dismissals, oldest first, with those that have ended',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({}),
+  output: z.object({ dismissals: z.array(z.extend(Dismissal, { hasEnded: z.boolean() })) }),
+})
+
+export const getVex = adminSpec({
+  name: 'vex',
+  description: 'Export the dismissals in force as an OpenVEX 0.2.0 document',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({ author: z.optional(Name) }),
+  output: z.record(z.string(), z.unknown()),
+})
+
+/** A version whose jar a repository would refuse, and who has downloaded it. */
+export const RefusedVersion = z.object({
+  component: z.string(),
+  /** The worst of those that it is refused for. */
+  advisory: AdvisorySummary,
+  /** The next version that is not refused, as far as the advisories name one. */
+  fixedIn: z.optional(z.string()),
+  downloads: z.int(),
+  lastUsedMs: z.number(),
+  users: Texts,
+})
+export type RefusedVersion = Infer<typeof RefusedVersion>
+
+export const previewRefusal = adminSpec({
+  name: 'preview-refusal',
+  description: 'Show whose builds it would break if a proxy repository refused by advisory',
+  right: 'administer',
+  readOnly: true,
+  input: z.strictObject({ repository: Name, refuse: z.array(z.enum(REFUSABLE)) }),
+  usage: `It takes a repository, and refuse with some of ${REFUSABLE.join(', ')}.`,
+  output: z.object({
+    /** The days of downloads that were looked at. */
+    days: z.int(),
+    /** The most recently used thousand of `totalVersions`. */
+    versions: z.array(RefusedVersion),
+    totalVersions: z.int(),
+    users: Texts,
+    advisories: z.optional(SetStatus),
+  }),
+})

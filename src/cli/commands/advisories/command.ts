@@ -1,0 +1,63 @@
+import type { Command } from 'commander'
+import type { Outcome, Session } from '../../client/session.ts'
+import type { DismissFlags } from './dismissals.ts'
+import type { UpdateFlags } from './update.ts'
+
+type Run = (work: (session: Session) => Outcome) => Promise<void>
+
+/** Adds `aether advisories …`. */
+export function defineAdvisories(program: Command, run: Run): void {
+  const advisories = program
+    .command('advisories')
+    .description('known vulnerabilities and malicious packages: load them, and see what has them')
+  const updates = () => import('./update.ts')
+  advisories
+    .command('update [url-or-file]')
+    .description("replace the advisories with an export of OSV; by default the last URL, or OSV's")
+    .option('--daily', 'and have the nodes download them every day from now on')
+    .option('--no-daily', 'stop the daily download; alone, it downloads nothing')
+    .option('--force', 'take it even if it has less than half of the current advisories')
+    .action((source: string | undefined, flags: UpdateFlags) =>
+      run(async (session) => (await updates()).update(source, flags, session)),
+    )
+  advisories
+    .command('status')
+    .description('say which advisories are loaded, how old they are, and whose data they are')
+    .action(() => run(async (session) => (await updates()).status(session)))
+  defineDismissals(advisories, run)
+}
+
+function defineDismissals(advisories: Command, run: Run): void {
+  const dismissals = () => import('./dismissals.ts')
+  advisories
+    .command('dismiss <advisory>')
+    .description('stop reporting and refusing an advisory for an artifact, for a time')
+    .requiredOption('--for <g:a[:v]>', 'an artifact of yours, or the affected library itself')
+    .requiredOption('--reason <text>', 'why; it goes into the audit log and the VEX document')
+    .requiredOption('--until <time>', 'its end: a time such as 90d, or a last day as YYYY-MM-DD')
+    .option(
+      '--justification <name>',
+      "OpenVEX's reason why it is not affected, such as vulnerable_code_not_in_execute_path",
+    )
+    .action((advisory: string, flags: DismissFlags) =>
+      run(async (session) => (await dismissals()).dismiss(advisory, flags, session)),
+    )
+  advisories
+    .command('undismiss <advisory>')
+    .description('take a dismissal back')
+    .requiredOption('--for <g:a[:v]>', 'the artifact, as it was dismissed')
+    .action((advisory: string, flags: Pick<DismissFlags, 'for'>) =>
+      run(async (session) => (await dismissals()).undismiss(advisory, flags.for, session)),
+    )
+  advisories
+    .command('dismissals')
+    .description('show all dismissals')
+    .action(() => run(async (session) => (await dismissals()).list(session)))
+  advisories
+    .command('vex')
+    .description('print the dismissals in force as an OpenVEX document')
+    .option('--author <name>', 'who issues the document (default: your name on the server)')
+    .action(({ author }: { author?: string }) =>
+      run(async (session) => (await dismissals()).vex(author, session)),
+    )
+}

@@ -1,0 +1,76 @@
+import { JUSTIFICATIONS } from '../../../api-types/advisories.ts'
+import {
+  dismissFinding,
+  getVex,
+  listDismissals,
+  undismissFinding,
+} from '../../../api-types/advisory-methods.ts'
+import { err, ok } from '../../../base/result.ts'
+import { callRepository } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { plainTable } from '../../output/table.ts'
+import { warn } from '../../output/warn.ts'
+import { showTime } from '../lifecycle/format.ts'
+
+export type DismissFlags = {
+  readonly for: string
+  readonly reason: string
+  readonly until: string
+  readonly justification?: string
+}
+
+/** `aether advisories dismiss CVE-2021-44228 --for com.acme:shop --reason … --until 90d` */
+export async function dismiss(advisory: string, flags: DismissFlags, session: Session): Outcome {
+  const justification = JUSTIFICATIONS.find(
+    (it) => it === flags.justification?.replaceAll('-', '_'),
+  )
+  if (flags.justification !== undefined && justification === undefined) {
+    const next = `OpenVEX has these: ${JUSTIFICATIONS.join(', ')}.`
+    return err(badUsage(`"${flags.justification}" is no justification`, next))
+  }
+  const { for: artifact, reason, until } = flags
+  const input = { advisory, artifact, reason, until, justification }
+  const done = await callRepository(session.server, dismissFinding, input)
+  if (!done.ok) return done
+  const { dismissal, isLibrary, warnings } = done.value
+  for (const warning of warnings) warn(session, warning)
+  const lines = [
+    `Dismissed ${dismissal.advisory} for ${artifact} until ${showTime(dismissal.untilMs)} UTC.`,
+    isLibrary
+      ? 'That is the affected library: it is neither reported nor refused for this, wherever it is.'
+      : 'Other artifacts still report it, and a repository that refuses the library still does.',
+  ]
+  return ok({ data: done.value, text: lines.map(plain).join('\n') })
+}
+
+/** `aether advisories undismiss CVE-2021-44228 --for com.acme:shop` */
+export async function undismiss(advisory: string, artifact: string, session: Session): Outcome {
+  const done = await callRepository(session.server, undismissFinding, { advisory, artifact })
+  if (!done.ok) return done
+  return ok({
+    data: done.value,
+    text: plain(`Took back the dismissal of ${advisory} for ${artifact}.`),
+  })
+}
+
+/** `aether advisories dismissals` */
+export async function list(session: Session): Outcome {
+  const listed = await callRepository(session.server, listDismissals, {})
+  if (!listed.ok) return listed
+  const rows = listed.value.dismissals.map(
+    ({ advisory, artifact, untilMs, hasEnded, by, reason }) => {
+      return [advisory, artifact, showTime(untilMs) + (hasEnded ? ' (ended)' : ''), by, reason]
+    },
+  )
+  const table = plainTable(['advisory', 'for', 'until (UTC)', 'by', 'reason'], rows)
+  return ok({ data: listed.value, text: rows.length === 0 ? 'Nothing is dismissed.' : table })
+}
+
+/** `aether advisories vex > dismissals.openvex.json` */
+export async function vex(author: string | undefined, session: Session): Outcome {
+  const document = await callRepository(session.server, getVex, { author })
+  if (!document.ok) return document
+  return ok({ data: document.value, text: JSON.stringify(document.value, null, 2) })
+}

@@ -1,0 +1,56 @@
+import { commonName, firstOf } from '../../../api-types/advisories.ts'
+import { previewRefusal } from '../../../api-types/advisory-methods.ts'
+import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
+import { flagOf, REFUSABLE } from '../../../api-types/repository-settings.ts'
+import { err, ok } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
+import { callAdmin } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { plainTable } from '../../output/table.ts'
+import { warn } from '../../output/warn.ts'
+import { showTime } from '../lifecycle/format.ts'
+import { describeSet } from './set-status.ts'
+
+/** A screen or two. `--json` has a thousand. */
+const ROWS_MAX = 50
+
+/** `aether repo set central --refuse malicious,critical --dry-run` */
+export async function refusalPreview(
+  repository: string,
+  { refuse: given, ...others }: Readonly<Record<string, unknown>>,
+  session: Session,
+): Outcome {
+  const names: readonly unknown[] = Array.isArray(given) ? given : []
+  const refuse = REFUSABLE.filter((severity) => names.includes(severity))
+  const unknown = names.find((name) => !refuse.some((severity) => severity === name))
+  if (unknown !== undefined) {
+    return err(badUsage(`"${unknown}" is no severity`, `There are ${REFUSABLE.join(', ')}.`))
+  }
+  for (const name of Object.keys(others)) warn(session, `the preview ignores --${flagOf(name)}`)
+  const preview = await callAdmin(session, ARTIFACT_REPO, previewRefusal, { repository, refuse })
+  if (!preview.ok) return preview
+  const { days, versions, totalVersions, users, advisories } = preview.value
+  const rows = versions.slice(0, ROWS_MAX).map((it) => {
+    const advisory = `${commonName(it.advisory)} (${it.advisory.severity})`
+    return [
+      it.component,
+      advisory,
+      it.fixedIn ?? 'none',
+      showTime(it.lastUsedMs),
+      firstOf(it.users),
+    ]
+  })
+  const table = plainTable(['refused', 'for', 'fixed in', 'last used (UTC)', 'by'], rows)
+  const refused = `${repository} would refuse ${showCount(totalVersions, 'version')} that builds have downloaded in the last ${days} days`
+  const lines = [
+    ...(rows.length > 0 ? [table] : []),
+    ...(totalVersions > rows.length ? [`and ${totalVersions - rows.length} more`] : []),
+    plain(users.length === 0 ? `${refused}.` : `${refused}: those of ${firstOf(users, 20)}.`),
+    'A machine that has a jar already asks for it again only when it has lost its copy.',
+    describeSet(advisories, Date.now()),
+    'Nothing was changed.',
+  ]
+  return ok({ data: preview.value, text: lines.join('\n') })
+}

@@ -1,0 +1,14 @@
+import { NO_ADVISORIES, type SetStatus, staleness } from '../../../api-types/advisories.ts'
+import { showCount } from '../../../base/text.ts'
+import { roughDuration } from '../../output/duration.ts'
+import { plain } from '../../output/plain.ts'
+
+/** The line below every answer that depends on advisories: how many, and how old. */
+export function describeSet(status: SetStatus | undefined, nowMs: number): string {
+  if (status === undefined) return NO_ADVISORIES
+  const { records, source, checkedMs, newestMs } = status
+  const count = showCount(records, 'advisory', 'advisories')
+  const newest = new Date(newestMs).toISOString().slice(0, 10)
+  const age = `${count} from ${source}, as of ${roughDuration(nowMs - checkedMs)} ago; the newest is of ${newest}.`
+  return [age, staleness(status, nowMs) ?? []].flat().map(plain).join('\n')
+}

@@ -1,0 +1,112 @@
+import { basename, resolve } from 'node:path'
+import {
+  downloadAdvisories,
+  getAdvisoryStatus,
+  OSV_EXPORT_URL,
+  stopDailyAdvisories,
+  Updated,
+  uploadAdvisories,
+} from '../../../api-types/advisory-methods.ts'
+import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
+import { callAdmin, callRepository, repositoryUrl } from '../../client/api.ts'
+import { partOfFile } from '../../client/part.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage, type Failure, refused } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { Progress } from '../../output/progress.ts'
+import { warn } from '../../output/warn.ts'
+import { describeSet } from './set-status.ts'
+
+export type UpdateFlags = { readonly daily?: boolean; readonly force?: true }
+
+const DAILY = 'The nodes download them every day.'
+
+/** `aether advisories update`, `… update all.zip`, `… update https://… --daily` */
+export async function update(
+  source: string | undefined,
+  flags: UpdateFlags,
+  session: Session,
+): Outcome {
+  const isFile = source !== undefined && !/^[a-z][a-z0-9+.-]+:\/\//i.test(source)
+  if (isFile && flags.daily) {
+    return err(badUsage('only a URL can be downloaded daily', 'Name a URL, or leave out --daily.'))
+  }
+  if (flags.daily === false) {
+    const stopped = await callRepository(session.server, stopDailyAdvisories, {})
+    if (!stopped.ok) return stopped
+    const text = `The daily download is off${stopped.value.wasDaily ? ' now' : ' already'}.`
+    if (source === undefined) return ok({ data: stopped.value, text })
+  }
+  const updated = await (isFile ? upload(source, flags, session) : download(source, flags, session))
+  if (!updated.ok) return updated
+  const { advisories, isChanged, previousRecords, unreadable } = updated.value
+  if (unreadable > 0) {
+    warn(session, `left out, since not in the format of OSV: ${showCount(unreadable, 'file')}`)
+  }
+  const before = previousRecords === undefined ? '' : `; there were ${previousRecords}`
+  const hint = isFile ? [] : 'To download them every day: aether advisories update --daily'
+  const lines = [
+    isChanged ? `Updated the advisories${before}.` : 'The advisories have not changed.',
+    describeSet(advisories, Date.now()),
+    advisories.isDaily ? DAILY : hint,
+    'See what has them: aether advisories list',
+  ]
+  return ok({ data: updated.value, text: lines.flat().join('\n') })
+}
+
+/** `aether advisories status` */
+export async function status(session: Session): Outcome {
+  const read = await callRepository(session.server, getAdvisoryStatus, {})
+  if (!read.ok) return read
+  const { advisories } = read.value
+  const lines = [
+    describeSet(advisories, Date.now()),
+    ...(advisories ? [advisories.isDaily ? DAILY : 'They are not updated by themselves.'] : []),
+    ...(advisories?.attribution ?? []).map(plain),
+  ]
+  return ok({ data: { advisories }, text: lines.join('\n') })
+}
+
+async function download(
+  given: string | undefined,
+  flags: UpdateFlags,
+  session: Session,
+): Promise<Result<Updated, Failure>> {
+  const known = given
+    ? ok({ url: given })
+    : await callRepository(session.server, getAdvisoryStatus, {})
+  if (!known.ok) return known
+  const { url = OSV_EXPORT_URL } = known.value
+  return callAdmin(session, ARTIFACT_REPO, downloadAdvisories, { url, ...flags })
+}
+
+async function upload(
+  file: string,
+  { force }: UpdateFlags,
+  session: Session,
+): Promise<Result<Updated, Failure>> {
+  const { server, environment } = session
+  const part = await partOfFile(file, resolve(environment.cwd, file))
+  if (!part.ok) return part
+  const { sizeBytes, open } = part.value
+  const query = new URLSearchParams({ name: basename(file), ...(force && { force: 'true' }) })
+  const progress = new Progress(session, file, sizeBytes)
+  const answer = await server.uploadForAnswer(
+    `${repositoryUrl(server, uploadAdvisories)}?${query}`,
+    {
+      file,
+      sizeBytes,
+      open,
+      onProgress: (doneBytes) => progress.show(doneBytes),
+    },
+  )
+  progress.end()
+  if (!answer.ok) return answer
+  try {
+    return ok(Updated.parse(JSON.parse(answer.value)))
+  } catch {
+    return err(refused(`${server.url} is not an Aether server`, 'Name one with --server <url>.'))
+  }
+}

@@ -1,0 +1,32 @@
+/** Which findings people have dismissed. Pure: `AdvisoryStore` says which dismissals there are. */
+import type { AdvisorySummary, Dismissal } from '../../api-types/advisories.ts'
+import { namesOf } from './advisory.ts'
+
+export type Gav = {
+  readonly groupId: string
+  readonly artifactId: string
+  readonly version: string
+}
+
+export function gavText({ groupId, artifactId, version }: Gav): string {
+  return `${groupId}:${artifactId}:${version}`
+}
+
+export class Dismissals {
+  /** Oldest first, with those that have ended. */
+  readonly all: readonly Dismissal[]
+  readonly #byArtifact: ReadonlyMap<string, readonly Dismissal[]>
+
+  constructor(all: readonly Dismissal[]) {
+    this.all = all.toSorted((a, b) => a.timeMs - b.timeMs)
+    this.#byArtifact = Map.groupBy(this.all, ({ artifact }) => artifact)
+  }
+
+  /** The dismissal of the advisory for this version or for all, unless it has ended. */
+  of(advisory: AdvisorySummary, artifact: Gav, nowMs: number): Dismissal | undefined {
+    if (this.all.length === 0) return undefined
+    return [gavText(artifact), `${artifact.groupId}:${artifact.artifactId}`]
+      .flatMap((name) => this.#byArtifact.get(name) ?? [])
+      .find((it) => nowMs < it.untilMs && namesOf(advisory).includes(it.advisory.toUpperCase()))
+  }
+}
