@@ -56,6 +56,8 @@ export type Metrics = {
     labels: readonly Label[],
     collect: () => Promise<readonly { labels: Record<Label, string>; value: number }[]>,
   ): void
+  /** Like `gauge`, for a total that only grows. Absent on nodes up to 0.3.0. */
+  readonly total?: Metrics['gauge']
   /** Shows the slice's background jobs. Absent on nodes up to 0.3.0. */
   jobs?(statuses: () => readonly JobStatus[]): void
 }

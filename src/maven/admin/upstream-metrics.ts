@@ -4,6 +4,8 @@ import type { Metrics } from '../../slice/index.ts'
 type Gauge = {
   readonly name: string
   readonly help: string
+  /** The value only grows, and is shown as the counter `<name>_total` too. */
+  readonly isTotal?: true
   readonly measure: (upstream: UpstreamStatus) => number
 }
 
@@ -16,11 +18,13 @@ const GAUGES: readonly Gauge[] = [
   {
     name: 'aether_remote_hits',
     help: 'Files of a server that clients got from this node without a request to the server, since its start.',
+    isTotal: true,
     measure: ({ hits }) => hits,
   },
   {
     name: 'aether_remote_misses',
     help: 'Files that this node had to fetch for clients, since its start.',
+    isTotal: true,
     measure: ({ misses }) => misses,
   },
   {
@@ -35,9 +39,10 @@ export function showUpstreams(
   metrics: Metrics,
   upstreams: () => Promise<readonly UpstreamStatus[]>,
 ): void {
-  for (const { name, help, measure } of GAUGES) {
-    metrics.gauge?.(name, help, ['repository'], async () =>
-      (await upstreams()).map((it) => ({ labels: { repository: it.name }, value: measure(it) })),
-    )
+  for (const { name, help, isTotal, measure } of GAUGES) {
+    const collect = async () =>
+      (await upstreams()).map((it) => ({ labels: { repository: it.name }, value: measure(it) }))
+    metrics.gauge?.(name, help, ['repository'], collect)
+    if (isTotal) metrics.total?.(`${name}_total`, help, ['repository'], collect)
   }
 }

@@ -1,4 +1,4 @@
-import { Gauge, type Registry } from 'prom-client'
+import { Counter, Gauge, type Registry } from 'prom-client'
 
 type Measured = {
   readonly id: string
@@ -12,25 +12,28 @@ type Measured = {
 
 /** Metrics of the instances on this node. */
 export function showInstances(registry: Registry, instances: () => readonly Measured[]): void {
-  for (const { name, help, measure } of SHOWN) {
-    new Gauge({
-      name: `aether_instance_${name}`,
+  for (const { name, help, isTotal, measure } of SHOWN) {
+    const shared = {
       help,
       labelNames: ['instance', 'blueprint', 'slice'],
       registers: [registry],
-      collect() {
+      collect(this: Gauge | Counter) {
         this.reset()
         for (const it of instances()) {
-          this.set({ instance: it.id, blueprint: it.blueprint, slice: it.slice }, measure(it))
+          this.inc({ instance: it.id, blueprint: it.blueprint, slice: it.slice }, measure(it))
         }
       },
-    })
+    }
+    new Gauge({ ...shared, name: `aether_instance_${name}` })
+    if (isTotal) new Counter({ ...shared, name: `aether_instance_${name}_total` })
   }
 }
 
 type Shown = {
   readonly name: string
   readonly help: string
+  /** The value only grows, and is shown as the counter `<name>_total` too. */
+  readonly isTotal?: true
   readonly measure: (instance: Measured) => number
 }
 
@@ -48,11 +51,13 @@ const SHOWN: readonly Shown[] = [
   {
     name: 'cpu_seconds',
     help: 'Processor time that an instance on this node has used since it was started last.',
+    isTotal: true,
     measure: ({ cpuMs }) => cpuMs / 1_000,
   },
   {
     name: 'restarts',
     help: 'How often an instance on this node has ended by itself and was started again.',
+    isTotal: true,
     measure: ({ restarts }) => restarts,
   },
 ]

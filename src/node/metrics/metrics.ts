@@ -99,20 +99,8 @@ export class NodeMetrics {
         return (labels, by = 1) => counter.inc({ ...labels }, by)
       },
       jobs: (statuses) => this.showJobs(slice, statuses),
-      gauge: (name, help, labelNames, collect) => {
-        this.#registry.removeSingleMetric(name)
-        new Gauge<string>({
-          name,
-          help,
-          labelNames,
-          registers: [this.#registry],
-          async collect() {
-            const samples = await collect()
-            this.reset()
-            for (const { labels, value } of samples) this.set(labels, value)
-          },
-        })
-      },
+      gauge: this.#collected(Gauge),
+      total: this.#collected(Counter),
     }
   }
 
@@ -127,6 +115,24 @@ export class NodeMetrics {
     const own = await this.#registry.metrics()
     const others = this.#others.map((other) => other.text())
     return { contentType: this.#registry.contentType, body: own + others.join('') }
+  }
+
+  /** Registers a metric whose values are asked for with each scrape, in place of an earlier one. */
+  #collected(Metric: typeof Gauge | typeof Counter): NonNullable<Metrics['gauge']> {
+    return (name, help, labelNames, collect) => {
+      this.#registry.removeSingleMetric(name)
+      new Metric<string>({
+        name,
+        help,
+        labelNames,
+        registers: [this.#registry],
+        async collect(this: Gauge | Counter) {
+          const samples = await collect()
+          this.reset()
+          for (const { labels, value } of samples) this.inc(labels, value)
+        },
+      })
+    }
   }
 
   #report(): void {

@@ -2,7 +2,6 @@ import { sep } from 'node:path'
 import { AetherError } from '../../base/fault.ts'
 import { errorMessage } from '../../base/text.ts'
 import type { Report } from '../../cluster/index.ts'
-import type { Certificate } from '../../slice/service/index.ts'
 import {
   type FoundCertificate,
   type PemFile,
@@ -69,7 +68,7 @@ export class Certificates {
     this.#timer = setInterval(() => void this.#poll(), pollMs).unref()
   }
 
-  get current(): readonly Certificate[] {
+  get current(): readonly FoundCertificate[] {
     return this.#current
   }
 

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto'
 import { resolve } from 'node:path'
 import { AetherError } from '../../base/fault.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -122,6 +123,27 @@ export class NodeServices implements ServiceHost {
       },
       http: http && { certificate: text(http.cert), key: text(http.key) },
     }
+  }
+
+  /** Of the certificates in use, which after a failed renewal are not those in the files. */
+  certificateExpiries(): ReadonlyMap<string, number> {
+    const { cluster, http } = this.tls()
+    const expiries = new Map<string, number>()
+    const note = (setting: string, pem: string | undefined) => {
+      try {
+        if (pem !== undefined) expiries.set(setting, new X509Certificate(pem).validToDate.getTime())
+      } catch {
+        // TLS accepts an authority's file without a certificate; the other metrics must not fail.
+      }
+    }
+    note('tls_certificate', http?.certificate)
+    note('cluster.tls_certificate', cluster?.certificate)
+    note('cluster.tls_authority', cluster?.authority)
+    for (const value of [...this.#reloaded.values()].flatMap(Object.values)) {
+      if (!(value instanceof Certificates)) continue
+      for (const { path, untilMs } of value.current) expiries.set(path, untilMs)
+    }
+    return expiries
   }
 
   async close(): Promise<void> {
