@@ -183,7 +183,7 @@ export class Acceptor {
     }
     connection.open(this.#answer(guest, admission))
     this.#forget(key)
-    this.#options.onAdmitted(hello)
+    this.#options.onAdmitted(hello, guest.host)
   }
 
   #ended(guest: Guest): void {
@@ -223,7 +223,8 @@ export type AcceptorOptions = {
   readonly limits: TransportLimits
   /** The final decision on a node that would be admitted. */
   confirm(hello: Hello): Admission
-  onAdmitted(hello: Hello): void
+  /** `host` is the IP address that the peer connects from. */
+  onAdmitted(hello: Hello, host: string): void
 }
 
 type PendingHandshake = {

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
+import { isIP } from 'node:net'
 import { backOffMs } from '../../base/back-off.ts'
-import { parseAddress } from './address.ts'
+import { formatAddress, parseAddress } from './address.ts'
 import { Connection } from './connection.tcp.ts'
 import { DialingHandshake, NONCE_BYTES } from './handshake.ts'
 import { SendQueue } from './send-queue.ts'
@@ -27,6 +28,8 @@ export class Dialer {
   #address: string
   /** The address that the peer named when it last dialed this node. */
   #saidAddress: string | undefined
+  /** If that is a name: the IP address that it dialed from, with the port that it named. */
+  #seenAddress: string | undefined
   #connection: Connection | undefined
   #outbox: SendQueue
   /** The incarnation at the other end; the connection is up. */
@@ -68,9 +71,12 @@ export class Dialer {
     if (hasMoved) this.#retryNow(peer.address)
   }
 
-  /** The peer has dialed this node and names `address`: dials without further delay. */
-  returned(address: string): void {
+  /** The peer has dialed this node from `host` and names `address`: dials without further delay. */
+  returned(address: string, host: string): void {
+    const said = parseAddress(address)
+    const isName = said !== undefined && isIP(said.host) === 0
     this.#saidAddress = address
+    this.#seenAddress = isName ? formatAddress({ host, port: said.port }) : undefined
     this.#retryNow(address)
   }
 
@@ -243,11 +249,13 @@ export class Dialer {
 
   /**
    * If all members have moved, they must find each other before they can commit their new
-   * addresses. Trying a wrong address is safe, since the other side has to prove who it is.
+   * addresses. Trying a wrong address is safe, since the other side has to prove who it is. Caches
+   * of DNS keep the former IP address of a name, or its absence, for half a minute and more.
    */
   #nextAddress(): string {
-    const { address, otherAddress = address } = this.#peer
-    const all = [...new Set([address, otherAddress, this.#saidAddress ?? address])]
+    const { address, otherAddress } = this.#peer
+    const known = [address, otherAddress, this.#saidAddress, this.#seenAddress]
+    const all = [...new Set(known.filter((each) => each !== undefined))]
     return all[all.indexOf(this.#address) + 1] ?? address
   }
 

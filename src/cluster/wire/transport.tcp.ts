@@ -41,7 +41,7 @@ export class TcpTransport implements Transport {
       transport: options,
       limits: this.#limits,
       confirm: (hello) => this.#confirm(hello),
-      onAdmitted: ({ node, address }) => this.#dialers.get(node)?.returned(address),
+      onAdmitted: ({ node, address }, host) => this.#dialers.get(node)?.returned(address, host),
     })
     this.#ticker = setInterval(() => this.#tick(), this.#limits.pingMs)
   }
