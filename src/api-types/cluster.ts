@@ -6,6 +6,8 @@ import { Outage } from './services.ts'
 const Vitals = z.object({
   /** Random for each start of the process. */
   boot: z.string(),
+  /** The version of its program. Absent for members, and from servers, up to 0.3.0. */
+  version: z.optional(z.string()),
   startedMs: z.number(),
   isReady: z.boolean(),
   diskTotalBytes: z.number(),

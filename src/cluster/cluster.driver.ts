@@ -25,6 +25,7 @@ import { LastVitals } from './last-vitals.driver.ts'
 import { localDataOf } from './local-data.driver.ts'
 import { openReplicatedMap, type ReplicatedMap } from './map/map.driver.ts'
 import type { Founding } from './membership/consensus-directory.driver.ts'
+import { shouldFound } from './membership/discovery.driver.ts'
 import type { ClusterAdmin, Report, TransportCallbacks } from './membership/index.ts'
 import { ClusterMember } from './membership/member.driver.ts'
 import { NodeBlobs } from './node-blobs.driver.ts'
@@ -81,6 +82,11 @@ export type Peering = {
   readonly secret: Uint8Array
   /** The node waits to be added to an existing cluster and never forms one. */
   readonly join: boolean
+  /**
+   * The node adds those that ask to join. Unless it has `join`, it also finds out by itself whether
+   * it has to found the cluster: see `discovery.driver.ts`.
+   */
+  readonly autoJoin?: boolean | undefined
   /** `host:port` to listen on. */
   readonly listen: string
   /** `host:port` under which the other nodes reach this one. */
@@ -323,7 +329,7 @@ function openMember(
     storage,
     cluster: namesOf(peering).cluster,
     self,
-    founding: foundingOf(peering),
+    founding: foundingOf(peering, report),
     address: peering?.address ?? '',
     zone: peering?.zone,
     replaceAfterMs: peering?.replaceAfterMs,
@@ -389,11 +395,17 @@ export function namesOf(peering: Peering | undefined): { cluster: string; self: 
 }
 
 /** How a data directory with these settings begins. */
-export function foundingOf(peering: Peering | undefined): Founding {
+export function foundingOf(peering: Peering | undefined, report: Report = () => {}): Founding {
   if (peering === undefined) return { kind: 'form', founders: new Map([[ALONE, '']]) }
-  if (!peering.join) return { kind: 'form', founders: peering.peers }
-  const contacts = [...peering.peers].filter(([id]) => id !== peering.id)
-  return { kind: 'join', contacts: new Map(contacts) }
+  const { name: cluster, id: self, address, peers, join, autoJoin } = peering
+  const contacts = new Map([...peers].filter(([id]) => id !== self))
+  if (!autoJoin) return join ? { kind: 'join', contacts } : { kind: 'form', founders: peers }
+  const { connect } = connectionsOf(peering)
+  const discover = async () =>
+    !join &&
+    connect !== undefined &&
+    shouldFound({ cluster, self, address, contacts, connect, report })
+  return { kind: 'auto', contacts, address, shouldFound: discover }
 }
 
 function connectionsOf(peering: Peering | undefined): {

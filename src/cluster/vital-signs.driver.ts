@@ -47,6 +47,7 @@ export class VitalSigns {
       oldestUpload: 0,
       removedBlobs: 0,
       level: LEVEL,
+      version: this.#options.version,
       diskWaitMs: this.#options.diskWaitMs(),
       clockMs: Date.now(),
       censusAgeMs: chunks.censusAgeMs,
@@ -75,6 +76,8 @@ export class VitalSigns {
 }
 
 export type VitalSignsOptions = {
+  /** Of this program. */
+  readonly version: string
   readonly isReady: () => boolean
   readonly freeSpace: () => Promise<{ readonly freeBytes: number; readonly totalBytes: number }>
   readonly diskWaitMs: () => number

@@ -8,6 +8,7 @@ import type { AuditRecorder } from '../slice/index.ts'
 import { AccessControl, type AccessSettings } from './access/access-control.ts'
 import { RestartRequests } from './api/restart-requests.ts'
 import type { NodeBackups } from './backup/node-backups.ts'
+import type { AdminTokenFile } from './config/admin-token-file.ts'
 import type { HttpServer } from './http/server.ts'
 import { SliceVersions } from './slice-versions.ts'
 import type { LoadedSlices } from './slices.ts'
@@ -17,6 +18,8 @@ export type BringUpParts = {
   readonly cluster: Cluster
   readonly http: Pick<HttpServer, 'useAccess'>
   readonly accessSettings: AccessSettings
+  /** The setting `admin_token_file`. */
+  readonly adminTokenFile: AdminTokenFile | undefined
   readonly loaded: LoadedSlices
   /** There is no other node. */
   readonly isAlone: boolean
@@ -106,7 +109,7 @@ export class BringUp {
     this.#isOutdated = false
     await this.restarts.ready()
     // Last, since the token is shown only once, and a node that fails to start could not show it.
-    const freshToken = await (newAdminToken ? this.#renewAdminToken() : this.access.tokens.claim())
+    const freshToken = await (newAdminToken ? this.#renewAdminToken() : this.#claimAdminToken())
     if (this.#isStopped) return new Promise(() => {})
     this.#settled = this.#versions.settle(loaded.repository)
     this.backups.start()
@@ -155,6 +158,17 @@ export class BringUp {
     return true
   }
 
+  /** A token from a file is never shown, since logs are kept. */
+  async #claimAdminToken(): Promise<string | undefined> {
+    const { adminTokenFile: file, log } = this.#parts
+    const { tokens } = this.access
+    if (file === undefined) return tokens.claim()
+    await tokens.claim(file.token())
+    const isValid = await tokens.has(file.token())
+    if (!isValid && !this.#isStopped) log.warn({ file: file.path }, TOKEN_FILE_UNUSED)
+    return undefined
+  }
+
   async #renewAdminToken(): Promise<string | undefined> {
     const text = await this.access.tokens.renew()
     if (text !== undefined) await this.#audit('replace', 'token admin')
@@ -178,6 +192,8 @@ export class BringUp {
   }
 }
 
+const TOKEN_FILE_UNUSED =
+  'the token in admin_token_file is not valid, since the cluster has an administrator already; make a token with `aether token create`, and put that into the file'
 const SURVIVES =
   'this node has no quorum: it serves its status, metrics and complete releases from its last state'
 const SURVIVES_WITHOUT_RELEASES =

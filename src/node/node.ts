@@ -27,6 +27,7 @@ import { lazyHandler } from './http/lazy-handler.ts'
 import { HttpServer } from './http/server.ts'
 import { TlsIdentity } from './http/tls.ts'
 import { BUNDLED_JAVA_LIBRARY } from './java-library.ts'
+import { showCertificates } from './metrics/certificate-metrics.ts'
 import { showClocks } from './metrics/clock-metrics.ts'
 import { consensusMeter, showCluster, syncMeter } from './metrics/cluster-metrics.ts'
 import { showInstances } from './metrics/instance-metrics.ts'
@@ -135,6 +136,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
       partitions: cluster.partitions,
     })
     metrics.showJobs('node', () => cluster.jobs.statuses())
+    showCertificates(metrics.registry, () => services.certificateExpiries())
     showClocks(metrics.registry, cluster.clockStatus)
     showReplication(metrics.registry, () => cluster.health())
     showCopies(metrics.registry, () => cluster.members.status())
@@ -206,6 +208,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     log: logger,
     isAlone: config.cluster === undefined,
     accessSettings: accessSettingsOf(config),
+    adminTokenFile: config.adminTokenFile,
     audit: parts.auditor,
     backups,
     slicePlatform: slicePlatform(parts, http, options, host),
@@ -342,6 +345,7 @@ async function listen(
 
 function vitalSigns(cluster: Cluster, { data }: Config, isReady: () => boolean): VitalSigns {
   return new VitalSigns({
+    version: VERSION,
     isReady,
     freeSpace: () => localDisk.freeSpace(data),
     diskWaitMs: () => cluster.disk.waitMs,

@@ -41,6 +41,18 @@ export type ConsensusDirectoryOptions = {
 export type Founding =
   | { readonly kind: 'form'; readonly founders: SeedPeers }
   | { readonly kind: 'join'; readonly contacts: SeedPeers }
+  | AutoJoin
+
+/** With `auto_join` the same settings serve the node that has founded the cluster and all others. */
+type AutoJoin = {
+  readonly kind: 'auto'
+  readonly contacts: SeedPeers
+  readonly address: string
+  /** Asked only for a new data directory: whether it founds a cluster of this node alone. */
+  readonly shouldFound: () => Promise<boolean>
+}
+
+type DecidedOptions = ConsensusDirectoryOptions & { readonly founding: Exclude<Founding, AutoJoin> }
 
 /**
  * Opens or creates it. Control state in the engine, from before there was a log, becomes the
@@ -48,17 +60,19 @@ export type Founding =
  * when the directory belongs to another node or cluster, or cannot be used.
  */
 export async function openConsensusDirectory(
-  options: ConsensusDirectoryOptions,
+  given: ConsensusDirectoryOptions,
 ): Promise<ConsensusDirectory> {
-  const { disk, storage, self, cluster, founding } = options
-  const directory = `${options.directory}/consensus`
-  if (await isRefounding(options)) throw recoveryUnfinished()
-  await makeDirectories(disk, options.directory, directory)
+  const { disk, storage, self, cluster } = given
+  const directory = `${given.directory}/consensus`
+  if (await isRefounding(given)) throw recoveryUnfinished()
+  await makeDirectories(disk, given.directory, directory)
   const admit = (sizeBytes: number) => storage.space.admit(sizeBytes, 'records')
   const shared = { disk, failStop: storage.failStop, admit }
   const identity = await IdentityFile.open({ ...shared, path: `${directory}/identity` })
-  checkIdentity(options, identity)
+  checkIdentity(given, identity)
   if (identity.isRolledBack) throw rolledBack(self)
+  const founding = await decideFounding(given, identity)
+  const options = { ...given, founding }
   const { file, content } = await SnapshotFile.open({ ...shared, path: `${directory}/snapshot` })
   const snapshot = content ?? (await begin(options, identity, file))
   if (snapshot !== undefined) await removeEngineState(storage.engine)
@@ -103,9 +117,20 @@ export async function isRefounding({
   return isPrepared && !(await disk.exists(`${directory}/consensus`))
 }
 
+async function decideFounding(
+  { self, founding }: ConsensusDirectoryOptions,
+  { identity }: IdentityFile,
+): Promise<DecidedOptions['founding']> {
+  if (founding.kind !== 'auto') return founding
+  const { address, contacts, shouldFound } = founding
+  const isFounder = identity === undefined ? await shouldFound() : identity.roster !== undefined
+  if (isFounder) return { kind: 'form', founders: new Map([[self, address]]) }
+  return { kind: 'join', contacts }
+}
+
 /** The state that a founder begins with, durable; undefined for a node that joins. */
 async function begin(
-  { founding, storage }: ConsensusDirectoryOptions,
+  { founding, storage }: DecidedOptions,
   { identity }: IdentityFile,
   file: SnapshotFile,
 ): Promise<Uint8Array | undefined> {
@@ -153,7 +178,7 @@ function checkIdentity(
  * part of the nodes, could both go on.
  */
 async function settleIdentity(
-  { cluster, self, founding }: ConsensusDirectoryOptions,
+  { cluster, self, founding }: DecidedOptions,
   file: IdentityFile,
   consensus: Consensus,
 ): Promise<void> {

@@ -28,30 +28,27 @@ import { lastChunkCopies } from './copies.ts'
 import type { MemberHealth } from './detector.ts'
 import type { Gate } from './gate.driver.ts'
 import type { Observations } from './view.ts'
+import type { Applicant } from './waiting-list.ts'
 
 export class MemberChanges {
   readonly #options: MemberChangesOptions
   #isChanging = false
   #strandedTicks = 0
+  #tick = 0
 
   constructor(options: MemberChangesOptions) {
     this.#options = options
   }
 
-  /** As `ClusterAdmin.add`; `tick` is the current tick. */
-  async add(id: NodeId, tick: number): Promise<Result<ClusterStatus, AddRefusal>> {
-    const { epoch } = this.#members
+  /** As `ClusterAdmin.add`. */
+  async add(id: NodeId): Promise<Result<ClusterStatus, AddRefusal>> {
     if (this.#members.find(id)) return err({ kind: 'already-member' })
-    const applicants = this.#options.gate.applicants(tick)
+    const applicants = this.#options.gate.applicants(this.#tick)
     const applicant = applicants.find((each) => each.id === id)
     if (applicant === undefined) {
       return err({ kind: 'not-waiting', waiting: applicants.map((each) => each.id) })
     }
-    const { incarnation, address } = applicant
-    const { control } = this.#options.consensus
-    const format = control.isKnownByAll('fresh-member') ? FEATURES['fresh-member'] : FIRST_LEVEL
-    const addition = { kind: 'add', format, epoch, node: id, incarnation, address } as const
-    const refusal = await this.#change(addition)
+    const refusal = await this.#change(this.#addition(applicant))
     if (refusal === undefined) return ok(this.#options.status())
     if (refusal.kind !== 'refused') return err(refusal)
     return err({ kind: refusal.why === 'already-member' ? 'already-member' : 'other-change' })
@@ -73,6 +70,7 @@ export class MemberChanges {
 
   /** Makes the changes that the rules call for; `tick` counts up. */
   tick(tick: number): void {
+    this.#tick = tick
     if (tick % MAINTENANCE_TICKS === 1 && !this.#isChanging) this.#maintain()
   }
 
@@ -92,12 +90,16 @@ export class MemberChanges {
       this.#announcement(own) ??
       this.#promotion() ??
       this.#endOfDrain() ??
-      this.#upgrade()
+      this.#upgrade() ??
+      this.#autoJoin(own)
     if (change === undefined) return
     this.#isChanging = true
     void this.#change(change).then((refusal) => {
       this.#isChanging = false
       if (change.kind === 'enable' && refusal === undefined) this.#logLevel(change.upTo)
+      if (change.kind === 'add' && refusal === undefined) {
+        this.#options.report('info', ADDED, { member: change.node })
+      }
       // At once: a node that has just started is soon asked for what waits for the next change.
       if (refusal === undefined) this.#maintain()
       if (change.kind !== 'bind' || refusal?.kind !== 'refused') return
@@ -105,6 +107,21 @@ export class MemberChanges {
         this.#options.excluded(refusal.why)
       }
     })
+  }
+
+  #addition({ id: node, incarnation, address }: Applicant) {
+    const { epoch } = this.#members
+    const { control } = this.#options.consensus
+    const format = control.isKnownByAll('fresh-member') ? FEATURES['fresh-member'] : FIRST_LEVEL
+    return { kind: 'add', format, epoch, node, incarnation, address } as const
+  }
+
+  /** A node with the id of a member is never added: only an operator knows that a disk is lost. */
+  #autoJoin(own: Member | undefined): ProposedCommand | undefined {
+    const { isAutoJoin, gate, table } = this.#options
+    if (!isAutoJoin || own === undefined || table() === undefined) return undefined
+    const applicant = gate.applicants(this.#tick).find(({ id }) => !this.#members.find(id))
+    return applicant && this.#addition(applicant)
   }
 
   /** Warns once that this node is stranded, but not while it may only be catching up. */
@@ -181,6 +198,8 @@ export type MemberChangesOptions = {
   /** The address for other members. */
   readonly address: string
   readonly report: Report
+  /** Whether nodes that ask to join are added without an administrator. */
+  readonly isAutoJoin: boolean
   readonly gate: Gate
   readonly consensus: Consensus
   /** As `Detector.isFitToVote`. */
@@ -202,6 +221,8 @@ type ChangeOutcome =
   | OutcomeUnknown
   | { readonly kind: 'refused'; readonly why: MembershipRefusal }
   | undefined
+
+const ADDED = 'a node that has asked to join is a member now, since auto_join is set'
 
 const ALL_UPGRADED =
   'all members run a version that knows more: what is new is used from now on, and no node may go back'

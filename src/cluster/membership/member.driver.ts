@@ -123,6 +123,7 @@ export class ClusterMember implements ClusterAdmin {
       self,
       address,
       report,
+      isAutoJoin: options.founding.kind === 'auto',
       gate: this.#gate,
       consensus: home.consensus,
       observe: () => this.#observe(),
@@ -191,6 +192,7 @@ export class ClusterMember implements ClusterAdmin {
       ...this.#observe(),
       committed: this.#members,
       contacts: [...this.#contacts().keys()],
+      isAutoJoin: this.#options.founding.kind === 'auto',
       refusals: this.#links.refusals,
       awaitedFounders: this.#links.awaitedFounders,
       isWithdrawn: this.roles.liveness.isWithdrawn,
@@ -201,7 +203,7 @@ export class ClusterMember implements ClusterAdmin {
   }
 
   add(id: NodeId): Promise<Result<ClusterStatus, AddRefusal>> {
-    return this.#changes.add(id, this.#tick)
+    return this.#changes.add(id)
   }
 
   remove(id: NodeId, isForced = false): Promise<Result<ClusterStatus, RemoveRefusal>> {
@@ -265,7 +267,7 @@ export class ClusterMember implements ClusterAdmin {
   /** The nodes that a joining node asks. */
   #contacts(): SeedPeers {
     const { founding } = this.#options
-    return founding.kind === 'join' ? founding.contacts : new Map()
+    return founding.kind === 'form' ? new Map() : founding.contacts
   }
 
   /**

@@ -7,14 +7,14 @@ import type { Latest, Observations } from './view.ts'
 
 /** Why a node does not serve control state, in words for its operator; undefined when it does. */
 export function unavailableReason(view: MemberView): string | undefined {
-  const { self, committed, contacts, refusals, stalled, unaware, latest } = view
+  const { self, committed, refusals, stalled, unaware, latest } = view
   if (stalled !== undefined) return `a newer version of Aether is needed: ${stalled}`
   if (unaware !== undefined) {
     const when = unaware.length > 0 ? `when enough of ${listed(unaware)} know it` : 'soon'
     return `was removed from the cluster, and stops ${when}`
   }
   if (view.isWithdrawn) return WITHDRAWN
-  if (committed.epoch === 0) return explainJoining(self, contacts, refusals)
+  if (committed.epoch === 0) return explainJoining(view)
   const { awaitedFounders: awaited = [] } = view
   if (awaited.length > 0) {
     const waits = explainFormation(awaited, committed.members.length)
@@ -42,6 +42,8 @@ export function explainFormation(awaited: readonly NodeId[], founders: number): 
 export type MemberView = Pick<Observations, 'self' | 'connected'> & {
   readonly committed: MembershipSnapshot
   readonly contacts: readonly NodeId[]
+  /** The setting `auto_join`. */
+  readonly isAutoJoin?: boolean
   readonly refusals: ReadonlyMap<NodeId, RefusalReason>
   /** The founders without whose answer this one forms no cluster. */
   readonly awaitedFounders?: readonly NodeId[]
@@ -78,16 +80,16 @@ function explainRefusals(nodes: readonly NodeId[], refusals: MemberView['refusal
   })
 }
 
-function explainJoining(
-  self: NodeId,
-  contacts: readonly NodeId[],
-  refusals: MemberView['refusals'],
-): string {
+function explainJoining({ self, contacts, refusals, isAutoJoin }: MemberView): string {
   const reasons = [...refusals.values()]
+  if (reasons.includes('other-incarnation') && isAutoJoin) {
+    return `the cluster has a member ${self} with another disk: mount that disk; only if it is lost, run \`aether cluster remove ${self}\` on another member, and this node takes its place`
+  }
   if (reasons.includes('other-incarnation')) {
     return `the cluster has a member ${self} with another disk: choose another id for this node; only if that member has lost its disk, run \`aether cluster remove ${self}\`, then \`aether cluster add ${self}\`, on another member`
   }
   if (reasons.includes('not-a-member')) {
+    if (isAutoJoin) return 'waits to be added, which members with a quorum and `auto_join` do'
     return `waits to be added: run \`aether cluster add ${self}\` on ${listed([...refusals.keys()], 'or')}`
   }
   const [refused] = refusals

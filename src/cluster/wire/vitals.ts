@@ -55,6 +55,8 @@ export type Vitals = {
   readonly isWithdrawn?: boolean | undefined
   /** The processes that it has refused lately, since another one speaks for their node. */
   readonly duplicates?: readonly Duplicate[] | undefined
+  /** The version of its program. Absent from nodes up to 0.3.0. */
+  readonly version?: string | undefined
 }
 
 /** A second process of `node`, and the host that it connects from. */
@@ -110,13 +112,14 @@ const known = record<Vitals>({
   diskWaitMs: maybe(whole(0), undefined),
   isWithdrawn: maybe(flag, undefined),
   duplicates: maybe(list(record<Duplicate>({ node, host: word(0, 255) })), undefined),
+  version: maybe(word(1, 64), undefined),
 })
 
 /** Nodes of the first release send this many values. */
 const FIRST_LENGTH = 12
 
 /** What stands for each later value when a node does not send it. */
-const LATER_DEFAULTS = [FIRST_LEVEL, null, null, null, null, null, null]
+const LATER_DEFAULTS = [FIRST_LEVEL, null, null, null, null, null, null, null]
 
 /**
  * Undefined when the sender does not know them yet, and for what cannot be read: whether a node is

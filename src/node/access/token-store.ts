@@ -49,14 +49,20 @@ export class TokenStore {
    * Makes the administrator's token when the cluster has no administrator yet, and returns its
    * text, which has to be shown now. If several nodes do so at the same time, one succeeds.
    */
-  async claim(): Promise<string | undefined> {
+  async claim(text = makeTokenText()): Promise<string | undefined> {
     if ((await this.#table.load()).some(isPermanentAdministrator)) return undefined
-    return this.#makeAdministrator([{ key: PREFIX + ADMIN, revision: 'absent' }])
+    return this.#makeAdministrator(text, [{ key: PREFIX + ADMIN, revision: 'absent' }])
+  }
+
+  /** Whether `text` is one of the tokens. */
+  async has(text: string): Promise<boolean> {
+    const sha256 = digestOf(text)
+    return (await this.#table.load()).some(({ value }) => value.sha256 === sha256)
   }
 
   /** Replaces the administrator's token by a new one; the old one becomes invalid. */
   renew(): Promise<string | undefined> {
-    return this.#makeAdministrator([])
+    return this.#makeAdministrator(makeTokenText(), [])
   }
 
   /** All tokens, ascending by name. */
@@ -103,9 +109,9 @@ export class TokenStore {
   }
 
   async #makeAdministrator(
+    text: string,
     preconditions: readonly ControlPrecondition[],
   ): Promise<string | undefined> {
-    const text = makeTokenText()
     const sha256 = digestOf(text)
     const value = formatToken({ name: ADMIN, role: 'admin', createdMs: Date.now(), sha256 })
     const operations = [{ kind: 'put' as const, key: PREFIX + ADMIN, value }]

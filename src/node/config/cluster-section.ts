@@ -7,7 +7,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
 import type { Peering } from '../../cluster/cluster.driver.ts'
 import { BOTH_PURPOSES, parseAddress, SECRET_BYTES_MIN } from '../../cluster/wire/index.ts'
-import { durationWithUnit } from '../../slice/index.ts'
+import { boolean, durationWithUnit } from '../../slice/index.ts'
 import { isWildcard } from '../access/guard.ts'
 
 /** The checked section `[cluster]`, with the contents of its files. */
@@ -23,6 +23,30 @@ const Name = z
 
 const Address = z.string().refine((text) => isAddress(text), 'must be host:port')
 
+/** Clouds name their zones in many ways, such as `PHX-AD-1`; any label of Kubernetes will do. */
+const Zone = z
+  .string()
+  .transform((text) => text.toLowerCase().replace(/[_.]/g, '-'))
+  .pipe(Name)
+
+/** A variable has them as one text: `n1=10.0.0.1:8090,n2=10.0.0.2:8090`. */
+const Peers = z.preprocess(
+  (given, { issues }) => {
+    if (typeof given !== 'string') return given
+    const entries = given
+      .split(/[\s,]+/)
+      .filter(Boolean)
+      .map((entry) => entry.split('='))
+    const peers = Object.fromEntries(entries)
+    const isEachOnce = Object.keys(peers).length === entries.length
+    if (isEachOnce && entries.every(({ length }) => length === 2)) return peers
+    const message = 'must name each node once, like "n1=host1:8090,n2=host2:8090"'
+    issues.push({ code: 'custom', message, input: given })
+    return z.NEVER
+  },
+  z.record(Name, Address),
+)
+
 /** The section as it is written. */
 export const ClusterSection = z.strictObject({
   /** Nodes of another name are refused. */
@@ -31,15 +55,20 @@ export const ClusterSection = z.strictObject({
   id: Name,
   /** Relative to the configuration file, as are the files of TLS. */
   secretFile: z.string().min(1),
-  join: z.boolean().default(false),
+  join: z._default(boolean(), false),
+  /**
+   * For nodes that all have the same `peers`: one founds the cluster if none of them knows one, and
+   * the others are added without a command. No member is ever removed or replaced by it.
+   */
+  autoJoin: z._default(boolean(), false),
   listen: Address.optional(),
-  zone: Name.optional(),
+  zone: Zone.optional(),
   /** How long a member may be down before its copies are rebuilt on the others. */
   replaceAfter: z.optional(durationWithUnit('must be a duration such as "30m"')),
   tlsCertificate: z.string().min(1).optional(),
   tlsKey: z.string().min(1).optional(),
   tlsAuthority: z.string().min(1).optional(),
-  peers: z.record(Name, Address),
+  peers: Peers,
 })
 
 /**
@@ -54,7 +83,7 @@ export function readClusterConfig(
   section: z.output<typeof ClusterSection>,
   file: string,
 ): Result<ClusterConfig, string> {
-  const { name, join, zone, replaceAfter } = section
+  const { name, join, autoJoin, zone, replaceAfter } = section
   const id = section.id as NodeId
   const peers = new Map(
     Object.entries(section.peers).map(([peer, address]) => [peer as NodeId, address]),
@@ -62,7 +91,7 @@ export function readClusterConfig(
   const own = peers.get(id)
   const listen = section.listen ?? own ?? LISTEN_DEFAULT
   const address = own ?? listen
-  const problem = problemOf({ id, join, peers, address })
+  const problem = problemOf({ id, join, autoJoin, peers, address })
   if (problem !== undefined) return err(problem)
   const directory = dirname(resolve(file))
   const secretFile = resolve(directory, section.secretFile)
@@ -77,6 +106,7 @@ export function readClusterConfig(
     secret: secret.value,
     openSecretFile,
     join,
+    autoJoin,
     listen,
     address,
     peers,
@@ -86,16 +116,19 @@ export function readClusterConfig(
   })
 }
 
-type PeerSettings = Pick<ClusterConfig, 'id' | 'join' | 'peers' | 'address'>
+type PeerSettings = Pick<ClusterConfig, 'id' | 'join' | 'autoJoin' | 'peers' | 'address'>
 
-function problemOf({ id, join, peers, address }: PeerSettings): string | undefined {
+function problemOf({ id, join, autoJoin, peers, address }: PeerSettings): string | undefined {
+  if (autoJoin && !peers.has(id)) {
+    return `cluster.peers has no entry for this node, ${id}; with auto_join the peers of every node have to name all nodes`
+  }
   if (!join && !peers.has(id)) {
     return `cluster.peers has no entry for this node, ${id} = "host:port"; a node that joins an existing cluster says join = true`
   }
   if (join && [...peers.keys()].every((peer) => peer === id)) {
     return 'cluster.peers names no other node: with join = true at least one member of the cluster'
   }
-  if (!join && peers.size > FOUNDERS_MAX) {
+  if (!join && !autoJoin && peers.size > FOUNDERS_MAX) {
     return `cluster.peers has ${peers.size} nodes; a cluster is formed by at most ${FOUNDERS_MAX}, further ones join`
   }
   if (new Set(peers.values()).size < peers.size) return 'cluster.peers has an address twice'

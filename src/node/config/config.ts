@@ -4,6 +4,7 @@ import { ok, type Result } from '../../base/result.ts'
 import { readPublicKey } from '../../maven/bundle-format/index.ts'
 import { boolean, integer, readSettings, type SliceSettings } from '../../slice/index.ts'
 import { SignInSection } from '../access/users/settings.ts'
+import { AdminTokenFile } from './admin-token-file.ts'
 import { BackupSection } from './backup-section.ts'
 import { type ClusterConfig, ClusterSection, readClusterConfig } from './cluster-section.ts'
 import { type ConfigRefusal, type Flags, GivenSettings, refuse, type Variables } from './given.ts'
@@ -64,6 +65,11 @@ const Settings = z.strictObject({
   pathPrefix: PathPrefix,
   /** Where a token is needed, let anyone read without one. */
   anonymousRead: z._default(boolean(), false),
+  /**
+   * A file with the administrator's first token, instead of one that is made and printed. It counts
+   * only while the cluster has no administrator.
+   */
+  adminTokenFile: AdminTokenFile.optional(),
   /**
    * How long a connection is kept between two requests. Must be longer than a load balancer keeps
    * it (Google's 600 s, Oracle's 300 s, most others 60 s), or some requests are sent into a

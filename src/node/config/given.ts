@@ -46,7 +46,8 @@ export class GivenSettings {
     const path = config ?? (env['AETHER_CONFIG'] || undefined)
     const file = fromFile(path)
     if (!file.ok) return file
-    const all = [fromVariables(env), fromFlags(others)].reduce(
+    const variables = withClusterVariables(fromVariables(env), file.value)
+    const all = [variables, fromFlags(others)].reduce(
       (weaker, stronger) => [
         ...weaker.filter(({ key }) => !stronger.some((each) => isSameName(each.key, key))),
         ...stronger,
@@ -128,7 +129,27 @@ function fromVariables(env: Variables): readonly Given[] {
   })
 }
 
+/**
+ * Puts the variables `AETHER_CLUSTER_<KEY>` into the file's section `[cluster]`. An empty one counts
+ * as absent, since that is how Compose and Kubernetes pass a value that they lack.
+ */
+function withClusterVariables(variables: readonly Given[], file: readonly Given[]): Given[] {
+  const others = variables.filter(({ key }) => !key.startsWith(CLUSTER_PREFIX))
+  const keys = variables
+    .filter(({ key, value }) => key.startsWith(CLUSTER_PREFIX) && value !== '')
+    .map((given) => ({ ...given, key: given.key.slice(CLUSTER_PREFIX.length) }))
+  if (keys.length === 0) return others
+  const variableOf = (name: PropertyKey) => keys.find(({ key }) => isSameName(key, String(name)))
+  const section = file.find(({ key }) => isSameName(key, 'cluster'))
+  const kept = Object.entries(section?.value ?? {}).filter(([key]) => !variableOf(key))
+  const value = Object.fromEntries([...kept, ...keys.map(({ key, value }) => [key, value])])
+  const placeOf = (path: readonly PropertyKey[]) =>
+    variableOf(path[1] ?? '')?.variable ?? section?.placeOf(path) ?? `${PREFIX}CLUSTER_*`
+  return [...others, { key: section?.key ?? 'cluster', value, placeOf }]
+}
+
 const PREFIX = 'AETHER_'
+const CLUSTER_PREFIX = 'cluster_'
 
 /** These variables belong to the client commands and the tests, not to the node. */
 const FOREIGN_VARIABLES = new Set([

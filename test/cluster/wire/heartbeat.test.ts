@@ -35,6 +35,7 @@ const heartbeat = {
     diskWaitMs: 7_250,
     isWithdrawn: true,
     duplicates: [{ node: 'n2' as NodeId, host: '10.0.0.9' }],
+    version: '0.4.0',
   },
 }
 

@@ -128,3 +128,51 @@ test('a certificate that is for servers alone is refused, since each node is a c
     },
   })
 })
+
+const VARIABLES = {
+  AETHER_CLUSTER_ID: 'n2',
+  AETHER_CLUSTER_SECRET_FILE: join(directory, 'good.secret'),
+  AETHER_CLUSTER_PEERS: 'n1=n1.example:8090, n2=[fd00::2]:8090',
+}
+
+test('the whole section can come from variables, of which empty ones count as absent', () => {
+  const more = { AETHER_CLUSTER_AUTO_JOIN: 'true', AETHER_CLUSTER_LISTEN: '' }
+  const config = readConfig({}, { ...VARIABLES, ...more, AETHER_CLUSTER_ZONE: 'PHX_AD.1' })
+  expect(config.value.cluster).toMatchObject({
+    id: 'n2',
+    autoJoin: true,
+    listen: '[fd00::2]:8090',
+    zone: 'phx-ad-1',
+    peers: new Map([
+      ['n1', 'n1.example:8090'],
+      ['n2', '[fd00::2]:8090'],
+    ]),
+  })
+})
+
+test('a variable overrides its key of the section, and leaves the others', () => {
+  const config = join(directory, 'shared.toml')
+  writeFileSync(config, ['[cluster]', 'ID = "n1"', 'secret_file = "good.secret"', PEERS].join('\n'))
+  expect(readConfig({ config }, { AETHER_CLUSTER_ID: 'n3' }).value.cluster).toMatchObject({
+    id: 'n3',
+    address: 'host-3:8090',
+  })
+})
+
+test.each([
+  [{ AETHER_CLUSTER_PEERS: 'n1:8090' }, 'AETHER_CLUSTER_PEERS: cluster.peers: must name each'],
+  [{ AETHER_CLUSTER_PEERS: 'n2=a:1,n2=b:1' }, 'must name each node once'],
+  [{ AETHER_CLUSTER_PEERS: 'n2=a' }, 'AETHER_CLUSTER_PEERS: cluster.peers.n2: must be host:port'],
+  [{ AETHER_CLUSTER_JOIN: 'yes' }, 'AETHER_CLUSTER_JOIN: cluster.join: must be true or false'],
+  [{ AETHER_CLUSTER_ZOEN: 'a' }, 'AETHER_CLUSTER_ZOEN: unknown key zoen'],
+  [{ AETHER_CLUSTER_ID: '' }, 'AETHER_CLUSTER_*: cluster.id'],
+  [{ AETHER_CLUSTER_ID: 'n3', AETHER_CLUSTER_AUTO_JOIN: 'true' }, 'have to name all nodes'],
+])('the variables %j are refused by name', (variables, detail) => {
+  expect(readConfig({}, { ...VARIABLES, ...variables }).error.detail).toContain(detail)
+})
+
+test('with auto_join the peers may be more than can found a cluster together', () => {
+  const peers = [1, 2, 3, 4, 5, 6, 7].map((at) => `n${at}=a:${at}`).join()
+  const variables = { AETHER_CLUSTER_PEERS: peers, AETHER_CLUSTER_AUTO_JOIN: 'true' }
+  expect(readConfig({}, { ...VARIABLES, ...variables }).value.cluster.peers.size).toBe(7)
+})

@@ -175,6 +175,7 @@ export class Machine {
     }
     const cluster = await openCluster(options, (timeSync) => this.#devices(timeSync))
     const vitals = new VitalSigns({
+      version: '0.0.0',
       isReady: () => this.isReady,
       freeSpace: () => disk.freeSpace(),
       diskWaitMs: () => cluster.disk.waitMs,

@@ -2,6 +2,7 @@ import type { Command } from 'commander'
 import type { Outcome, Session } from '../../client/session.ts'
 import { collect } from '../../input/collect.ts'
 import { numberFlag, percentage } from '../../input/number-flag.ts'
+import type { UpgradeFlags } from '../infra/infra.ts'
 import type { RunFlags } from '../run/run.ts'
 
 type Run = (work: (session: Session) => Outcome) => Promise<void>
@@ -143,7 +144,12 @@ function defineInfra(program: Command, run: Run): void {
   infra
     .command('upgrade [name] [version]')
     .description('run the newest version, or this one, on one node after the other')
-    .action((name?: string, version?: string) =>
-      run(async (session) => (await admin()).upgrade(name, version, session)),
+    .option(
+      '--wait-for-nodes <seconds>',
+      'first wait this long at most until all nodes run the version of this command',
+      numberFlag(1, 86_400),
+    )
+    .action((name: string | undefined, version: string | undefined, flags: UpgradeFlags) =>
+      run(async (session) => (await admin()).upgrade(name, version, flags, session)),
     )
 }

@@ -135,6 +135,18 @@ export class RollingRestart {
     return ok({ node, seconds })
   }
 
+  /** Waits until something else, such as Kubernetes, has brought all members to this version. */
+  async untilAllRun(version: string): Promise<Result<ClusterStatus, Failure>> {
+    const all = await this.#until((status) => {
+      const other = status.members.find(({ vitals }) => vitals?.version !== version)
+      const reason =
+        other === undefined ? unavailability(status) : `${other.id} does not run ${version} yet`
+      if (reason !== undefined) this.#sayWaiting(reason)
+      return reason
+    })
+    return all.ok ? all : err(refused(`no service was upgraded: ${all.error}`, NEXT))
+  }
+
   /** Waits until any node may be away for a moment, and warns of copies that stay missing. */
   async untilCaughtUp(): Promise<Result<ClusterStatus, Failure>> {
     const ready = await this.#until((status, tolerance) => {
@@ -200,6 +212,11 @@ export class RollingRestart {
       if (bootOf(strong.value, node) !== boot) return ok(askedMs)
     }
   }
+}
+
+function unavailability({ self, members, hasQuorum }: ClusterStatus): string | undefined {
+  const isReady = members.some(({ id, vitals }) => id === self && vitals?.isReady)
+  return hasQuorum && isReady ? undefined : `${self} is not ready`
 }
 
 function withoutNumbers(reason: string): string {

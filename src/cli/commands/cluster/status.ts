@@ -27,11 +27,10 @@ export function formatStatus(status: ClusterStatus): string {
     `${member.replicasBehind}`,
     diskOf(member),
     uptimeOf(member),
+    member.vitals?.version ?? '?',
   ])
   if (rows.length > 0) lines.push(...table([HEADINGS, ...rows]))
-  for (const { id, address } of waiting) {
-    lines.push('', `${id} at ${address} waits to be added: aether cluster add ${id}`)
-  }
+  lines.push(...adviseOnAbsent(status), ...waiting.flatMap((node) => adviseOnWaiting(node, status)))
   // No server can steer the terminal.
   return lines.map((line) => line.replace(/\p{Cc}/gu, ' ').trimEnd()).join('\n')
 }
@@ -48,9 +47,37 @@ const HEADINGS = [
   'lacks',
   'disk free',
   'up for',
+  'version',
 ]
 
 type Member = ClusterStatus['members'][number]
+type WaitingNode = ClusterStatus['waiting'][number]
+
+/** Without a quorum nobody counts as down, since that takes the word of a majority. */
+function adviseOnAbsent({ members, waiting, hasQuorum }: ClusterStatus): string[] {
+  const absent = members
+    .filter(({ state, isConnected }) => !isConnected && (state === 'down' || !hasQuorum))
+    .filter(({ id, isDiskStalled }) => !isDiskStalled && waiting.every((node) => node.id !== id))
+    .map(({ id }) => id)
+  if (absent.length === 0) return []
+  return [
+    '',
+    `Start ${absent.join(' and ')} again; in Kubernetes, restore the number of replicas.`,
+    `To shrink the cluster, drain a node while it runs: aether cluster drain ${absent.at(-1)}`,
+    ...(hasQuorum ? [`Only if its disk is lost: aether cluster remove ${absent.at(-1)}`] : []),
+  ]
+}
+
+function adviseOnWaiting({ id, address }: WaitingNode, { members }: ClusterStatus): string[] {
+  if (members.every((member) => member.id !== id)) {
+    return ['', `${id} at ${address} waits to be added: aether cluster add ${id}`]
+  }
+  return [
+    '',
+    `${id} at ${address} asks to join with another disk than the member ${id} has.`,
+    `Only if the disk of that member is lost: aether cluster remove ${id}`,
+  ]
+}
 
 function stateOf({ state, vitals, isDraining, isDiskStalled }: Member): string {
   if (isDiskStalled) return 'disk stalled'

@@ -2,6 +2,7 @@ import { resolve } from 'node:path'
 import { describeOutage } from '../../../api-types/cluster-strength.ts'
 import * as api from '../../../api-types/services.ts'
 import { err, ok } from '../../../base/result.ts'
+import { VERSION } from '../../../node/program-version.ts'
 import { SERVICE_GROUP } from '../../../slice/index.ts'
 import { readServiceJar, readSliceJar } from '../../../slice/jar.disk.ts'
 import { callApi } from '../../client/api.ts'
@@ -13,6 +14,11 @@ import { askStatus } from '../cluster/admin.ts'
 import { RollingRestart } from '../cluster/restart.ts'
 import { deployService } from '../deploy/deploy.ts'
 import { askServices, changeVersion, type VersionChange } from './service-versions.ts'
+
+export type UpgradeFlags = {
+  /** How long to wait until all nodes run the version of this program, in seconds. */
+  readonly waitForNodes?: number
+}
 
 /** `aether infra list`: the services that a blueprint can require. */
 export async function listServices(session: Session): Outcome {
@@ -56,8 +62,15 @@ export async function install(nameOrJar: string, session: Session): Outcome {
 export async function upgrade(
   name: string | undefined,
   version: string | undefined,
+  { waitForNodes }: UpgradeFlags,
   session: Session,
 ): Outcome {
+  if (waitForNodes !== undefined) {
+    const upgraded = await new RollingRestart(session, { timeout: waitForNodes }).untilAllRun(
+      VERSION,
+    )
+    if (!upgraded.ok) return upgraded
+  }
   const services = await askServices(session)
   if (!services.ok) return services
   const named = services.value.filter((service) => name === undefined || service.name === name)

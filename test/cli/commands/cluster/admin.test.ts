@@ -42,7 +42,7 @@ const STATUS = {
       behindSlots: 12,
       replicas: 1_024,
       replicasBehind: 7,
-      vitals: vitals({ isReady: false, diskFreeBytes: 8_120_000_000 }),
+      vitals: vitals({ isReady: false, diskFreeBytes: 8_120_000_000, version: '0.4.0' }),
     },
     {
       id: 'node-3',
@@ -81,13 +81,24 @@ quorum: 2 of 2 voters
 partitions: 1024, none under-replicated, table version 7
 strength: NOT FULL, node-3 is down
 
-node    role     state      address        connected  slots behind  leads  holds  lacks  disk free      up for
-n1      voter    up         10.0.0.1:8090  yes        0             500    1024   0      40 of 100 GB   3 h
-n2      voter    not ready  10.0.0.2:8090  yes        12            524    1024   7      8.1 of 100 GB  1 s
-node-3  learner  down       -              no         ?             0      0      0      ?              -
+node    role     state      address        connected  slots behind  leads  holds  lacks  disk free      up for  version
+n1      voter    up         10.0.0.1:8090  yes        0             500    1024   0      40 of 100 GB   3 h     ?
+n2      voter    not ready  10.0.0.2:8090  yes        12            524    1024   7      8.1 of 100 GB  1 s     0.4.0
+node-3  learner  down       -              no         ?             0      0      0      ?              -       ?
+
+Start node-3 again; in Kubernetes, restore the number of replicas.
+To shrink the cluster, drain a node while it runs: aether cluster drain node-3
+Only if its disk is lost: aether cluster remove node-3
 `,
   })
   expect(server.requests.map(({ line }) => line)).toEqual(['GET /api/v1/cluster'])
+})
+
+test('status does not offer to add a node that has the id of a member', async () => {
+  const { run } = await answering(200, { ...STATUS, waiting: [{ id: 'node-3', address: 'a:1' }] })
+  const { stdout } = await run(['status'])
+  expect(stdout).toContain('node-3 at a:1 asks to join with another disk than the member node-3')
+  expect(stdout).not.toMatch(/cluster add|Start node-3/)
 })
 
 test('status says whether any node may be taken away', async () => {
