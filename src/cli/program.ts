@@ -12,6 +12,7 @@ import { definePlatform } from './commands/blueprint/blueprint.ts'
 import { defineCache } from './commands/cache/cache.ts'
 import { defineCluster } from './commands/cluster/command.ts'
 import { defineConfig } from './commands/config/command.ts'
+import { defineContents } from './commands/contents/command.ts'
 import type { DeployFlags } from './commands/deploy/deploy.ts'
 import { defineFiles } from './commands/files/files.ts'
 import { defineLifecycle } from './commands/lifecycle/command.ts'
@@ -126,6 +127,7 @@ export function defineProgram(environment: CliEnvironment, exit: (code: number) 
   })
   defineArtifacts(program, run)
   defineSearch(program, run)
+  defineContents(program, run)
   defineLifecycle(program, run)
   defineAdvisories(program, run)
   program

@@ -1,8 +1,9 @@
 /** Connects what developers look things up with: search, browsing, details, Javadoc, badges. */
 import { randomBytes } from 'node:crypto'
-import { setTimeout } from 'node:timers/promises'
+import { setImmediate, setTimeout } from 'node:timers/promises'
 import * as api from '../api-types/catalog.ts'
 import type { SearchResult } from '../api-types/repositories.ts'
+import type { Jobs } from '../base/jobs.ts'
 import { ok, type Result } from '../base/result.ts'
 import {
   type AdminMethod,
@@ -14,6 +15,9 @@ import {
   type Principal,
 } from '../slice/index.ts'
 import type { Blocks } from './blocks/blocks.ts'
+import { ContentsService } from './contents/contents-service.ts'
+import { inflate } from './contents/inflate.driver.ts'
+import { Inventories } from './contents/inventories.ts'
 import {
   type DetailsParts,
   describeArtifact,
@@ -49,6 +53,7 @@ export type CatalogParts = {
   readonly repositories: Repositories
   readonly reader: Reader
   readonly blocks: Blocks
+  readonly jobs: Jobs
   readonly sleep: (ms: number) => Promise<void>
 }
 
@@ -57,13 +62,15 @@ const PLAIN_HITS_MAX = 30
 
 export class ArtifactCatalog {
   readonly index: SearchIndex
+  readonly contents: ContentsService
   readonly search: SearchParts
   readonly details: DetailsParts
   readonly nexus: NexusSearchParts
   readonly #parts: CatalogParts & { readonly jars: JarReader }
 
   constructor(parts: CatalogParts) {
-    const { context, store, reader, repositories, blocks, sleep } = parts
+    const { context, serverId, store, reader, repositories, blocks, jobs, sleep } = parts
+    const { log, hosting } = context
     const space = context.map.space(SEARCH_SPACE)
     const tickets = new Tickets({
       entry: new JsonEntry(store, space, 'state', 'ticket-key'),
@@ -71,16 +78,39 @@ export class ArtifactCatalog {
       nowMs: () => store.nowMs(),
     })
     this.#parts = { ...parts, jars: new JarReader(store, sleep) }
-    this.index = new SearchIndex({ ...this.#parts, space, log: context.log, isLoaded })
+    this.index = new SearchIndex({
+      ...this.#parts,
+      space,
+      log,
+      isLoaded,
+      onIndexed: (changed) => this.contents.index.onIndexed(changed),
+      onSwept: () => this.contents.index.onSwept(),
+    })
     const refresh = () => this.index.refresh()
-    this.search = { store, space, blocks, refresh, catalog: new Catalog(space, sleep) }
-    this.details = { store, reader, blocks, tickets, hosting: context.hosting }
+    const catalog = new Catalog(space, sleep)
+    this.search = { store, space, blocks, refresh, catalog }
+    this.contents = new ContentsService({
+      store,
+      space,
+      serverId,
+      repositories,
+      reader,
+      catalog,
+      hosting,
+      jobs,
+      log,
+      sleep,
+      isLoaded,
+      refresh,
+      inventories: new Inventories(store, { inflate, pause: () => setImmediate() }),
+    })
+    this.details = { store, reader, blocks, tickets, hosting }
     // A node of release 0.2.0 does not tell its address.
     const rootUrlOf = context.rootUrlOf ?? (({ headers }) => `http://${headers.host}`)
     this.nexus = { repositories, search: this.search, rootUrlOf }
   }
 
-  /** Indexing goes on until `index.close`. */
+  /** Indexing goes on until `close`. */
   open(): void {
     const { http } = this.#parts.context
     const contents = new JarContentsHttp({ ...this.#parts, tickets: this.details.tickets })
@@ -90,6 +120,12 @@ export class ArtifactCatalog {
     http.mount('/sources/', answerContents)
     http.mount('/badge/', answerBadge)
     this.index.open()
+    this.contents.index.open()
+  }
+
+  async close(): Promise<void> {
+    this.contents.index.close()
+    await this.index.close()
   }
 
   /** Does `work` with what the principal may see of a repository, or of all. */
@@ -186,7 +222,10 @@ export function catalogMethods(catalog: () => ArtifactCatalog): readonly AdminMe
         isCancelled: () => signal.aborted,
         onArtifact: (done) => progress({ message: 'indexing artifacts', done }),
       })
-      return swept.ok ? ok({ artifacts: swept.value }) : swept
+      if (!swept.ok) return swept
+      progress({ message: 'reading the contents of hosted versions' })
+      const rebuilt = await catalog().contents.index.rebuild(() => signal.aborted)
+      return rebuilt.ok ? ok({ artifacts: swept.value }) : rebuilt
     }),
   ]
 }

@@ -22,6 +22,7 @@ import { AdvisoryUpdates } from './advisories/advisory-updates.ts'
 import { Refusals } from './advisories/refusals.ts'
 import { Mirror } from './bundles/index.ts'
 import { ArtifactCatalog, catalogMethods } from './catalog.driver.ts'
+import { contentsMethods } from './contents.driver.ts'
 import { BundledLibrary } from './deploy/bundled-library.ts'
 import { Deployer } from './deploy/deployer.ts'
 import { ComponentHttp } from './http/component.http.ts'
@@ -81,9 +82,15 @@ export const slice = defineSlice({
       () => active(registry),
     ),
     ...catalogMethods(() => active(catalog)),
+<<<<<<< HEAD
     ...advisoryMethods(
       () => active(lifecycle),
       () => active(advisoryUpdates),
+=======
+    ...contentsMethods(
+      () => active(catalog),
+      () => active(lifecycle),
+>>>>>>> 3c3dc838 (maven: index what hosted versions contain, and say who is affected)
     ),
     defineAdminMethod(listPublicProxies, async (_, { principal }) => {
       const mayRead = (repository: string) => principal.may('read', { repository })
@@ -194,7 +201,7 @@ export const slice = defineSlice({
     const carried = { repositories, reader, deployer, cacheImport, store, tree, blocks }
     const http = new MavenHttp({ serverId, served, audit, remover, downloads, ...carried })
     const mirror = new Mirror({ ...context, ...carried, privateGroups, uploadBytesMax })
-    catalog = new ArtifactCatalog({ context, serverId, sleep, ...carried })
+    catalog = new ArtifactCatalog({ context, serverId, jobs, sleep, ...carried })
     catalog.open()
     advisoryUpdates = new AdvisoryUpdates({ context, advisories, store, audit, jobs, sleep })
     advisoryUpdates.open()
@@ -206,7 +213,7 @@ export const slice = defineSlice({
   async stop(): Promise<void> {
     service = undefined
     admin.close()
-    await Promise.all([jobs?.close(), catalog?.index.close()])
+    await Promise.all([jobs?.close(), catalog?.close()])
     await lifecycle?.close()
     lifecycle = undefined
     await proxies?.close()

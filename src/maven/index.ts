@@ -6,6 +6,7 @@
 export { groupIdOfDirectory, groupIdOfFile } from './access/group-id.ts'
 export type { Backend } from './admin/backend.ts'
 export { blockReason, parseBlockTarget } from './blocks/blocks.ts'
+export { takeInventory } from './contents/inventory.ts'
 export { EffectivePoms } from './dependencies/effective-poms.ts'
 export { parseArtifactList } from './dependencies/lists/list.ts'
 export { ofType, type Project, type Wanted } from './dependencies/lists/wanted.ts'

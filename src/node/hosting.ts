@@ -2,7 +2,13 @@ import { type DiskSpace, majorityDisk } from '../base/disk-shortage.ts'
 import type { RequestId } from '../base/ids.ts'
 import { err, ok } from '../base/result.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
-import { artifactsInUse, isLeader, runningJars, setMinVersion } from '../platform/index.ts'
+import {
+  artifactsInUse,
+  isLeader,
+  runningBuilds,
+  runningJars,
+  setMinVersion,
+} from '../platform/index.ts'
 import { waitForFeature } from '../platform/state/wait-for-feature.driver.ts'
 import type { Hosting, Reclaim } from '../slice/index.ts'
 import { localDisk } from '../storage/disk.ts'
@@ -36,6 +42,7 @@ export function hostingFor(
     reclaim: reclaimOf(cluster),
     artifactsInUse: () => artifactsInUse(control, cluster.blobs),
     runningJars: () => runningJars(control),
+    runningBuilds: () => runningBuilds(control, cluster.blobs),
     async restoreState() {
       const found = await control.get(RESTORE)
       return found.ok ? ok(found.value?.value) : found

@@ -2,6 +2,7 @@ export { serviceOwner } from './agent/instance-token.ts'
 export { artifactsInUse } from './deployments/artifacts-in-use.ts'
 export type { Author } from './deployments/checks.ts'
 export { configOf } from './deployments/instance-settings.ts'
+export { runningBuilds } from './deployments/running-builds.ts'
 export { runningJars } from './deployments/running-jars.ts'
 export type { PlatformRefusal } from './refusal.ts'
 export {

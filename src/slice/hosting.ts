@@ -16,6 +16,8 @@ export type Hosting = {
   artifactsInUse(): Promise<Result<readonly string[], Unavailable>>
   /** The same jars, with who runs them. */
   runningJars(): Promise<Result<readonly RunningJar[], Unavailable>>
+  /** What the applications run, with their pinned class paths. Absent on nodes up to 0.3.0. */
+  readonly runningBuilds?: () => Promise<Result<readonly RunningBuild[], Unavailable>>
   /** Changes when the restore of a backup begins and ends. Undefined if there was none. */
   restoreState(): Promise<Result<string | undefined, Unavailable>>
   /**
@@ -40,6 +42,24 @@ export type RunningJar = {
   readonly slice?: string
   /** The jar's coordinates, which end with its version. */
   readonly artifact: string
+}
+
+/** A jar in the blob store. `artifact` are its coordinates, which end with its version. */
+export type PinnedJar = {
+  readonly artifact: string
+  readonly digest: Digest
+  readonly sizeBytes: number
+}
+
+/** One build of a slice: the desired one, that of a canary, or one that is being replaced. */
+export type RunningBuild = {
+  readonly blueprint: string
+  readonly slice: string
+  readonly role: 'desired' | 'canary' | 'previous'
+  readonly jar: PinnedJar
+  /** Only a thin jar has one. */
+  readonly classPath: readonly PinnedJar[] | undefined
+  readonly instances: readonly { readonly id: string; readonly node: string }[]
 }
 
 export type VersionRefusal = { readonly kind: 'policy' | 'unavailable'; readonly detail: string }

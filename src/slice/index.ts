@@ -35,7 +35,14 @@ export {
   type Slice,
   type SliceSettings,
 } from './definition.ts'
-export type { Hosting, Reclaim, RunningJar, VersionRefusal } from './hosting.ts'
+export type {
+  Hosting,
+  PinnedJar,
+  Reclaim,
+  RunningBuild,
+  RunningJar,
+  VersionRefusal,
+} from './hosting.ts'
 export { type LifecycleInput, limitMsOf, type SliceState, step } from './lifecycle.ts'
 export {
   foldLine,

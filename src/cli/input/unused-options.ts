@@ -8,6 +8,7 @@ import type { Command } from 'commander'
 export const TAKES_REPOSITORY: ReadonlyMap<string, 'one' | 'several'> = new Map([
   ['access check', 'several'],
   ['access revoke', 'several'],
+  ['affected', 'one'],
   ['audit', 'one'],
   ['block', 'one'],
   ['delete', 'one'],
@@ -18,6 +19,7 @@ export const TAKES_REPOSITORY: ReadonlyMap<string, 'one' | 'several'> = new Map(
   ['mirror fetch', 'one'],
   ['mirror record', 'one'],
   ['resolve', 'one'],
+  ['sbom', 'one'],
   ['search', 'one'],
   ['token create', 'several'],
   ['trash list', 'one'],

@@ -23,7 +23,7 @@ export {
   type VersionList,
   type Withdrawn,
 } from './manifest.ts'
-export { type About, type Component, type Licence, renderSbom } from './sbom.ts'
+export { type About, type Component, type Licence, purlOf, renderSbom } from './sbom.ts'
 export {
   countersign,
   readPublicKey,

@@ -63,7 +63,13 @@ function licenceOf({ name, url }: Licence): object {
 }
 
 /** As the purl specification has it for Maven: `jar` without a classifier needs no qualifiers. */
-function purlOf({ groupId, artifactId, version, classifier, extension }: Component): string {
+export function purlOf({
+  groupId,
+  artifactId,
+  version,
+  classifier,
+  extension,
+}: Omit<Component, 'file' | 'about'>): string {
   const qualifiers = [
     ...(classifier === undefined ? [] : [`classifier=${encodeURIComponent(classifier)}`]),
     ...(extension === 'jar' ? [] : [`type=${encodeURIComponent(extension)}`]),

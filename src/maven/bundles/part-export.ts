@@ -24,7 +24,7 @@ import type { Repositories, Repository } from '../repositories/repository.ts'
 import { bytesOf, pieces } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { PomAbout } from './pom-about.ts'
+import { PomAbout } from '../stored/pom-about.ts'
 import type { Answers, SiteAnswers } from './site-answers.ts'
 import type { Sent, Site, SiteStore } from './site-store.ts'
 

@@ -59,7 +59,8 @@ export function describeWay(neededBy: readonly string[]): string {
   return neededBy.length === 0 ? '' : ` (needed by ${neededBy.join(' → ')})`
 }
 
-function faultIn({ nodes, winner }: Conflict): string | undefined {
+/** Why the artifact, or what lies below it, is not known. */
+export function faultIn({ nodes, winner }: Conflict): string | undefined {
   if (winner === undefined) return describeRanges(nodes)
   const { dependency, descriptor } = winner
   const way = namesAbove(winner)
@@ -81,7 +82,7 @@ function describeRanges(nodes: readonly TreeNode[]): string {
 }
 
 /** Whether anything that its POM declares could be on the class path. */
-function needsPom(node: TreeNode): boolean {
+export function needsPom(node: TreeNode): boolean {
   const excludesAll = exclusionsBelow(node).some(
     (it) => it.groupId === '*' && it.artifactId === '*',
   )

@@ -2,7 +2,7 @@ import { ok, type Result } from '../../base/result.ts'
 import { POM_BYTES_MAX } from '../model/pom.ts'
 import { childrenOf, parseXml, textOf, type XmlElement, type XmlRefusal } from '../model/xml.ts'
 import type { Dependency } from './dependency.ts'
-import type { Gav } from './pom-source.ts'
+import type { Gav, Withheld } from './pom-source.ts'
 import type { Activation } from './profile-activation.ts'
 
 /** A POM as it is written: nothing is inherited, and no property replaced. */
@@ -41,6 +41,15 @@ export type DeclaredDependency = Omit<Dependency, 'isOptional'> & { readonly opt
 export type Profile = Sections & { readonly activation: Activation }
 
 export type Licence = { readonly name: string | undefined; readonly url: string | undefined }
+
+/** Missing, or like the one that is made up for a jar that is deployed without its own. */
+export function isEmptyPom(found: Uint8Array | Withheld | undefined): boolean {
+  if (found === undefined || 'reason' in found) return found === undefined
+  const pom = parseDeclaredPom(found)
+  if (!pom.ok) return false
+  const { parent, dependencies, profiles } = pom.value
+  return parent === undefined && dependencies.length + profiles.length === 0
+}
 
 export function parseDeclaredPom(bytes: Uint8Array): Result<DeclaredPom, XmlRefusal> {
   const limits = { bytesMax: POM_BYTES_MAX, elementsMax: ELEMENTS_MAX }

@@ -19,7 +19,7 @@ import type { FoundFile } from '../store/found-file.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { describeWay, resolveClassPath } from './class-path.ts'
-import { parseDeclaredPom } from './declared-pom.ts'
+import { isEmptyPom } from './declared-pom.ts'
 import { GradleMetadata } from './gradle-metadata.ts'
 import { type JarSource, listedClassPath } from './listed-class-path.ts'
 import { formatGav, type Gav, type Withheld } from './pom-source.ts'
@@ -173,15 +173,6 @@ class RepositorySource implements JarSource {
     )
     return { type: 'group', name: 'public', members: readable }
   }
-}
-
-/** Missing, or like the one that is made up for a jar that is deployed without its own. */
-function isEmptyPom(found: Uint8Array | Withheld | undefined): boolean {
-  if (found === undefined || 'reason' in found) return found === undefined
-  const pom = parseDeclaredPom(found)
-  if (!pom.ok) return false
-  const { parent, dependencies, profiles } = pom.value
-  return parent === undefined && dependencies.length + profiles.length === 0
 }
 
 function isWithheld({ kind }: Refusal): boolean {

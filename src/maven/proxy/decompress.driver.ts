@@ -24,6 +24,6 @@ export function decompress(
 }
 
 /** The blob store reuses the memory of its pieces, and so does zlib. */
-async function* copies(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* copies(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const piece of pieces) yield new Uint8Array(piece)
 }

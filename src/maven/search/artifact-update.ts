@@ -33,6 +33,8 @@ export type UpdateParts = WriterParts & {
   readonly isHosted: boolean
   readonly poms: StoredPoms
   readonly jars: JarReader
+  /** Called when changes of these versions have been written. */
+  readonly onIndexed?: ((changed: UpdateRequest) => Promise<void>) | undefined
 }
 
 type Summary = {
@@ -82,7 +84,9 @@ class ArtifactUpdate {
     const read = this.#writer.isNew ? ok(undefined) : await this.#readSummaries()
     const compared = read.ok ? await this.#compareVersions() : read
     const finished = compared.ok && this.#hasChanged ? await this.#finish() : compared
-    return finished.ok ? ok(this.#summaries.size > 0) : finished
+    if (!finished.ok) return finished
+    if (this.#hasChanged) await this.#parts.onIndexed?.({ ...this.#key, versions: this.#only })
+    return ok(this.#summaries.size > 0)
   }
 
   async #readSummaries(): Promise<Result<void, Refusal>> {

@@ -48,8 +48,11 @@ export function shardKey(artifactDirectory: string): string {
 
 export const CATALOG = 'catalog:'
 
+/** Each index has a head of its own for an artifact. */
+export type HeadKind = 'head' | 'contents-head'
+
 export function entryKey(
-  kind: 'head' | 'classes',
+  kind: HeadKind | 'classes',
   { artifactDirectory, repository }: ArtifactKey,
 ): string {
   return `${kind}:${artifactDirectory}:${repository}`

@@ -13,7 +13,15 @@ import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { ArtifactKey } from '../stored/scope.ts'
 import { type CatalogEntry, withLines } from './catalog.ts'
-import { bucketOf, decodeJson, encodeJson, entryKey, shardKey, type Term } from './index-store.ts'
+import {
+  bucketOf,
+  decodeJson,
+  encodeJson,
+  entryKey,
+  type HeadKind,
+  shardKey,
+  type Term,
+} from './index-store.ts'
 
 export type WriterParts = {
   readonly store: ArtifactStore
@@ -47,23 +55,36 @@ export class IndexWriter {
   readonly terms: readonly Term[]
   readonly #parts: WriterParts
   readonly #key: ArtifactKey
+  readonly #headKey: string
   #condition: Condition
   #batch: MapOperation[] = []
   #batchBytes = 0
 
-  static async open(parts: WriterParts, key: ArtifactKey): Promise<Result<IndexWriter, Refusal>> {
-    const found = await parts.space.get(bucketOf(key.artifactDirectory), entryKey('head', key))
+  static async open(
+    parts: WriterParts,
+    key: ArtifactKey,
+    kind: HeadKind = 'head',
+  ): Promise<Result<IndexWriter, Refusal>> {
+    const headKey = entryKey(kind, key)
+    const found = await parts.space.get(bucketOf(key.artifactDirectory), headKey)
     if (!found.ok) return err(storeRefusal(found.error))
     const head = found.value ? decodeJson<Head>(found.value.value) : { terms: [] }
     const { serverId = parts.serverId, timeMs = 0 } = head.writer ?? {}
     const isLeased = serverId !== parts.serverId && parts.store.nowMs() - timeMs < LEASE_MS
     if (isLeased) return err(BUSY)
-    return ok(new IndexWriter(parts, key, head, found.value?.version ?? 'absent'))
+    return ok(new IndexWriter(parts, key, headKey, head, found.value?.version ?? 'absent'))
   }
 
-  private constructor(parts: WriterParts, key: ArtifactKey, head: Head, condition: Condition) {
+  private constructor(
+    parts: WriterParts,
+    key: ArtifactKey,
+    headKey: string,
+    head: Head,
+    condition: Condition,
+  ) {
     this.#parts = parts
     this.#key = key
+    this.#headKey = headKey
     this.#condition = condition
     this.isNew = condition === 'absent'
     this.wasInterrupted = head.writer !== undefined
@@ -104,9 +125,15 @@ export class IndexWriter {
     })
   }
 
+  /** Writes the rest, and last what sums the artifact up. If that is a delete, it is gone. */
+  async finishWith(summary: MapOperation): Promise<Result<void, Refusal>> {
+    const written = await this.#write(summary.kind === 'put' ? { terms: [] } : undefined, [summary])
+    return written.ok ? ok(undefined) : err(refusalOf(written.error))
+  }
+
   async #write(head: Head | undefined, further: readonly MapOperation[]) {
     const { store, space } = this.#parts
-    const sortKey = entryKey('head', this.#key)
+    const sortKey = this.#headKey
     const condition = this.#condition
     const written = await store.write(space, bucketOf(this.#key.artifactDirectory), [
       head === undefined

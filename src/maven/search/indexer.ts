@@ -2,17 +2,25 @@
 import type { MapOperation } from '../../base/port.ts'
 import { err, type Result } from '../../base/result.ts'
 import type { Log } from '../../slice/index.ts'
-import type { JarReader } from '../jar/stored-jar.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import type { Repositories } from '../repositories/repository.ts'
-import { StoredPoms } from '../stored/stored-poms.ts'
-import { type UpdateRequest, updateArtifact } from './artifact-update.ts'
-import { BUSY, type WriterParts } from './index-writer.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { ArtifactKey } from '../stored/scope.ts'
+import type { UpdateRequest } from './artifact-update.ts'
+import { BUSY } from './index-writer.ts'
 import { PendingChanges } from './pending-changes.ts'
 
-export type IndexerParts = WriterParts & {
-  readonly repositories: Repositories
-  readonly jars: JarReader
+/** What an indexer does for one artifact. */
+export type Updater = {
+  /** Resolves with whether the directory has files. */
+  update(request: UpdateRequest): Promise<Result<boolean, Refusal>>
+  /** Drops what it remembers of other artifacts: they have changed, or nothing is left to do. */
+  forget(): void
+  /** The line in the log after a failure that does not pass. */
+  readonly failure: string
+}
+
+export type IndexerParts = {
+  readonly store: ArtifactStore
   readonly log: Log
   readonly sleep: (ms: number) => Promise<void>
   /** Waits a moment, and resolves with whether the process had other work meanwhile. */
@@ -44,24 +52,21 @@ const BUSY_WAIT_MS = 25
 /** After a failure, such as a lost quorum or a full disk. */
 const RETRY_MS = 5_000
 
-/** Modules share parents and BOMs, which are parsed once for so many artifacts. */
-const POM_USES_MAX = 64
-
 export class Indexer {
   readonly pending = new PendingChanges()
   readonly #parts: IndexerParts
+  readonly #updater: Updater
   /** The latest update of each artifact. */
   readonly #running = new Map<string, Promise<unknown>>()
   /** The updates of pending changes. */
   readonly #taken = new Set<Promise<boolean>>()
-  readonly #poms = new Map<string, StoredPoms>()
-  #pomUses = 0
   #changedMs = 0
   #isWorking = false
   #isClosed = false
 
-  constructor(parts: IndexerParts) {
+  constructor(parts: IndexerParts, updater: Updater) {
     this.#parts = parts
+    this.#updater = updater
   }
 
   get isBehind(): boolean {
@@ -71,10 +76,22 @@ export class Indexer {
   /** Called for each write to the records, so it only takes a note. True if that was needed. */
   note(partitionKey: string, operations: readonly MapOperation[]): boolean {
     if (!this.pending.note(partitionKey, operations)) return false
-    this.#changedMs = this.#parts.store.nowMs()
-    if (this.#poms.size > 0) this.#poms.clear()
-    if (!this.#isWorking) void this.#work()
+    this.#onChange()
     return true
+  }
+
+  /** Takes a note of a change that is known already. */
+  add(request: UpdateRequest): void {
+    this.pending.add(request)
+    this.#onChange()
+  }
+
+  /** The same for an artifact that is found outdated, unless it is pending or being indexed. */
+  addUnlessPending(key: ArtifactKey): void {
+    const name = `${key.repository}/${key.artifactDirectory}`
+    if (this.pending.has(name) || this.#running.has(name)) return
+    this.pending.add(key)
+    if (!this.#isWorking) void this.#work()
   }
 
   /** Indexes the latest changes now, and waits for those under way. */
@@ -90,12 +107,13 @@ export class Indexer {
     const updated = Promise.resolve(this.#running.get(key))
       .then(() => this.#attempt(request))
       .catch((cause) => {
-        if (!this.#isClosed) this.#parts.log.error({ err: cause, artifact: key }, FAILED)
+        const { failure } = this.#updater
+        if (!this.#isClosed) this.#parts.log.error({ err: cause, artifact: key }, failure)
         return err(refusal('corrupt', `${key} cannot be indexed.`))
       })
       .finally(() => {
         if (this.#running.get(key) === updated) this.#running.delete(key)
-        if (this.#running.size === 0 && this.pending.size === 0) this.#poms.clear()
+        if (this.#running.size === 0 && this.pending.size === 0) this.#updater.forget()
       })
     this.#running.set(key, updated)
     return updated
@@ -111,13 +129,19 @@ export class Indexer {
   /** Tries the request again later, if its failure may pass. Returns whether it will. */
   retryLater(request: UpdateRequest, why: Refusal): boolean {
     if (!PASSING.has(why.kind)) return false
-    this.pending.restore(request)
+    this.pending.add(request)
     if (!this.#isWorking) void this.#work()
     return true
   }
 
   close(): void {
     this.#isClosed = true
+  }
+
+  #onChange(): void {
+    this.#changedMs = this.#parts.store.nowMs()
+    this.#updater.forget()
+    if (!this.#isWorking) void this.#work()
   }
 
   async #work(): Promise<void> {
@@ -148,36 +172,20 @@ export class Indexer {
   }
 
   async #attempt(request: UpdateRequest): Promise<Result<boolean, Refusal>> {
-    const { store, space, serverId, repositories, jars, sleep, log } = this.#parts
-    const isHosted = repositories.hosted().some(({ name }) => name === request.repository)
+    const { sleep, log } = this.#parts
+    const { failure } = this.#updater
     for (let attempt = 1; !this.#isClosed; attempt++) {
-      const poms = this.#pomsFor(request.repository)
-      const updated = await updateArtifact(
-        { store, space, serverId, isHosted, poms, jars },
-        request,
-      )
+      const updated = await this.#updater.update(request)
       if (updated.ok) return updated
-      // They remember their failures.
-      this.#poms.clear()
+      // It remembers its failures too.
+      this.#updater.forget()
       const { kind, detail } = updated.error
       if (!PASSING.has(kind))
-        log.warn({ artifact: request.artifactDirectory, reason: detail }, FAILED)
+        log.warn({ artifact: request.artifactDirectory, reason: detail }, failure)
       if (updated.error !== BUSY || attempt === BUSY_ATTEMPTS_MAX) return updated
       await sleep(BUSY_WAIT_MS)
     }
     return err(refusal('unavailable', 'This node is stopping.'))
-  }
-
-  /** Parents and BOMs may be in any repository. Postings name those, and readers' rights apply. */
-  #pomsFor(repository: string): StoredPoms {
-    const { store, repositories } = this.#parts
-    if (++this.#pomUses % POM_USES_MAX === 0) this.#poms.clear()
-    const known = this.#poms.get(repository)
-    if (known !== undefined) return known
-    const all = [...repositories.hosted(), ...repositories.proxies()].map(({ name }) => name)
-    const poms = new StoredPoms(store, () => [...new Set([repository, ...all])])
-    this.#poms.set(repository, poms)
-    return poms
   }
 
   #isQuiet(): boolean {
@@ -186,5 +194,3 @@ export class Indexer {
 }
 
 const PASSING: ReadonlySet<string> = new Set(['unavailable', 'outcome-unknown', 'no-space'])
-
-const FAILED = 'an artifact cannot be indexed, so searches may miss it'

@@ -33,8 +33,11 @@ export class PendingChanges {
     return paths.length > 0
   }
 
-  /** Takes back a request that has failed. */
-  restore({ repository, artifactDirectory, versions }: UpdateRequest): void {
+  has(partitionKey: string): boolean {
+    return this.#changed.has(partitionKey)
+  }
+
+  add({ repository, artifactDirectory, versions }: UpdateRequest): void {
     this.#add(`${repository}/${artifactDirectory}`, versions)
   }
 

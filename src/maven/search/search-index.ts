@@ -8,12 +8,16 @@ import { directoriesIn } from '../store/walk.ts'
 import { UNINDEXED } from '../stored/scope.ts'
 import type { UpdateRequest } from './artifact-update.ts'
 import { Indexer, type IndexerParts, UPDATES_AT_ONCE } from './indexer.ts'
+import { SearchUpdater, type SearchUpdaterParts } from './search-updater.ts'
 import { claimSweep, type SweepState } from './sweep-state.ts'
 
-export type SearchIndexParts = IndexerParts & {
-  readonly tree: Tree
-  readonly context: Pick<InlineContext, 'cluster' | 'hosting'>
-}
+export type SearchIndexParts = IndexerParts &
+  SearchUpdaterParts & {
+    /** Called when the index has been compared with all records. */
+    readonly onSwept: () => void
+    readonly tree: Tree
+    readonly context: Pick<InlineContext, 'cluster' | 'hosting'>
+  }
 
 /** Whether a sweep is due is checked after the start, then hourly, and while people search. */
 const FIRST_CHECK_MS = 10_000
@@ -47,7 +51,7 @@ export class SearchIndex {
 
   constructor(parts: SearchIndexParts) {
     this.#parts = parts
-    this.#indexer = new Indexer(parts)
+    this.#indexer = new Indexer(parts, new SearchUpdater(parts))
     this.#state = new JsonEntry(parts.store, parts.space, 'state', 'sweep')
   }
 
@@ -167,6 +171,7 @@ export class SearchIndex {
     this.#indexer.pending.hasOverflowed = false
     const swept = await this.sweep({ isRebuilt: false, isCancelled: () => false })
     if (!swept.ok) return
+    this.#parts.onSwept()
     await this.#state.update((state) =>
       state?.sweep?.by === serverId
         ? { ...state, sweep: { ...state.sweep, isDone: true } }

@@ -5,6 +5,7 @@ import type { BlobStore, ByteRange, Corrupt, Missing, Unavailable } from '../../
 import { err, ok, type Result } from '../../base/result.ts'
 import type { ChecksumAlgorithm } from '../model/checksum.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { ReadFailure } from './read-failure.ts'
 import type { Sums } from './record.ts'
 
 /** Where a file's bytes are: in memory, or in the blob store. */
@@ -96,6 +97,7 @@ function partOf(bytes: Uint8Array, range: ByteRange | undefined): Uint8Array {
   return range === undefined ? bytes : bytes.subarray(range.start, range.end)
 }
 
+<<<<<<< HEAD
 /** Carries a refusal out of an iteration, which can only throw. */
 class ReadFailure extends Error {
   readonly refusal: Refusal
@@ -108,6 +110,9 @@ class ReadFailure extends Error {
 
 /** Waits for each visit before it reads on. */
 export async function eachPiece(
+=======
+async function eachPiece(
+>>>>>>> 3c3dc838 (maven: index what hosted versions contain, and say who is affected)
   blobs: BlobStore,
   source: Source,
   visit: (piece: Uint8Array) => unknown,

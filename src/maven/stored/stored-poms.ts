@@ -1,11 +1,12 @@
 /** The POMs that this server has. No upstream is asked. */
-import { err, ok, type Result } from '../../base/result.ts'
+import { ok, type Result } from '../../base/result.ts'
 import { type EffectivePom, EffectivePoms } from '../dependencies/effective-poms.ts'
 import { formatGav } from '../dependencies/pom-source.ts'
 import { POM_BYTES_MAX, type PomFacts, parsePom } from '../model/pom.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { baseVersionOf } from '../model/version.ts'
 import { bytesOf } from '../store/content.ts'
+import { orRefusal, ReadFailure } from '../store/read-failure.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { ArtifactKey } from './scope.ts'
 import { artifactDirectoryOf, idsOf } from './scope.ts'
@@ -31,7 +32,7 @@ export class StoredPoms {
           { repository, artifactDirectory },
           baseVersionOf(gav.version),
         )
-        if (!bytes.ok) throw new StoreFailure(bytes.error)
+        if (!bytes.ok) throw new ReadFailure(bytes.error)
         if (bytes.value === undefined) continue
         this.#places.set(formatGav(gav), { repository, groupId: idsOf(artifactDirectory).groupId })
         return bytes.value
@@ -93,29 +94,10 @@ export class StoredPoms {
 /** The bytes of a POM or a `.module` file; undefined when it is damaged or too large. */
 export async function readDescriptor(
   store: ArtifactStore,
-  { place, stored }: VersionFile,
+  { place, stored }: Pick<VersionFile, 'place' | 'stored'>,
 ): Promise<Result<Uint8Array | undefined, Refusal>> {
   if (stored.record.sizeBytes > POM_BYTES_MAX) return ok(undefined)
   const source = await store.sourceOf(place, stored)
   const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
   return bytes.ok || bytes.error.kind !== 'corrupt' ? bytes : ok(undefined)
-}
-
-async function orRefusal<T>(reading: Promise<T>): Promise<Result<T, Refusal>> {
-  try {
-    return ok(await reading)
-  } catch (cause) {
-    if (cause instanceof StoreFailure) return err(cause.refusal)
-    throw cause
-  }
-}
-
-/** Carries a refusal out of a `PomSource`, which can only reject. */
-class StoreFailure extends Error {
-  readonly refusal: Refusal
-
-  constructor(why: Refusal) {
-    super(why.detail)
-    this.refusal = why
-  }
 }

@@ -46,6 +46,6 @@ export async function artifactsInUse(
   return ok(jars.map(({ artifact }) => artifact))
 }
 
-function unreadable(key: string): Unavailable {
+export function unreadable(key: string): Unavailable {
   return { kind: 'unavailable', reason: `a newer Aether has written ${key}` }
 }

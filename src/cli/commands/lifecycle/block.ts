@@ -1,3 +1,4 @@
+import { getAffected } from '../../../api-types/contents.ts'
 import { addBlock, listBlocks, removeBlock } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { err, ok } from '../../../base/result.ts'
@@ -7,6 +8,7 @@ import { badUsage } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
+import { describeAffected } from '../contents/affected.ts'
 import { showTime } from './format.ts'
 
 /** `aether block 'g:a:[2.0,2.17.1)' --reason CVE-2021-44228` */
@@ -30,14 +32,14 @@ export async function block(
   }
   const added = await callAdmin(session, ARTIFACT_REPO, addBlock, { target, reason })
   if (!added.ok) return added
-  const lines = [`Blocked ${added.value.target} in every repository.`]
-  const [groupId = '', artifactId] = added.value.target.split(':')
-  if (!/^sha\d+$/.test(groupId)) {
-    lines.push(
-      `Machines that have it keep their copy. See who: aether usage ${groupId}:${artifactId}`,
-    )
-  }
-  return ok({ data: added.value, text: lines.map(plain).join('\n') })
+  const blocked = plain(`Blocked ${added.value.target} in every repository.`)
+  // The block holds even if this fails, as it does on an older server or for an unknown checksum.
+  const found = await callAdmin(session, ARTIFACT_REPO, getAffected, { target: added.value.target })
+  const rest = found.ok
+    ? `What has it already keeps it:\n\n${describeAffected(found.value)}`
+    : `What has it already keeps it, and cannot be listed: ${plain(found.error.message)}`
+  const data = { ...added.value, affected: found.ok ? found.value : undefined }
+  return ok({ data, text: `${blocked} ${rest}` })
 }
 
 /** `aether block list` */

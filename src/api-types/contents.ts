@@ -1,0 +1,213 @@
+/** The admin methods of `artifact-repo` that say what a version contains, and who has a library. */
+import * as z from 'zod/mini'
+import { adminSpec } from '../slice/index.ts'
+import type { Infer } from './endpoint.ts'
+
+const Texts = z.array(z.string())
+const Text = z.optional(z.string())
+
+/** Coordinates or a path, which has at most 1,024 bytes. */
+const Name = z.string().check(z.minLength(1), z.maxLength(1_024))
+
+/** How a component is known, the most certain first. */
+export const EVIDENCE = [
+  'itself',
+  'class-path',
+  'checksum',
+  'pom.properties',
+  'file-name',
+  'sbom',
+  'dependency',
+] as const
+export type Evidence = (typeof EVIDENCE)[number]
+
+/** A library that a version contains, or needs when it runs. */
+export const Component = z.object({
+  groupId: z.string(),
+  artifactId: z.string(),
+  version: z.string(),
+  evidence: z.enum(EVIDENCE),
+  /** The steps that lead to it: dependencies as `g:a:v`, then files and the paths inside them. */
+  chain: Texts,
+  /** Of one that is packed and also a dependency: the dependencies that bring it. */
+  neededBy: z.optional(Texts),
+  sha1: Text,
+})
+export type Component = Infer<typeof Component>
+
+/** A nested jar, or a package of classes, that belongs to no known library. */
+export const Unidentified = z.object({
+  chain: Texts,
+  sha1: Text,
+  /** What the name of its file suggests. */
+  artifactId: Text,
+  version: Text,
+})
+export type Unidentified = Infer<typeof Unidentified>
+
+/** With anything unidentified, or any gap, the components are not known to be all. */
+export const Contents = z.object({
+  /** One for each `g:a:v`. The version itself is the first. */
+  components: z.array(Component),
+  unidentified: z.array(Unidentified),
+  /** Clauses that say what could not be read. */
+  gaps: Texts,
+})
+export type Contents = Infer<typeof Contents>
+
+/** `spdx` is an SPDX expression. It is absent where the POM's words leave the licence open. */
+export const Licence = z.object({ name: z.string(), spdx: Text })
+export type Licence = Infer<typeof Licence>
+
+export const LicensedComponent = z.extend(Component, { licenses: z.array(Licence) })
+export type LicensedComponent = Infer<typeof LicensedComponent>
+
+export const LicensedContents = z.extend(Contents, { components: z.array(LicensedComponent) })
+export type LicensedContents = Infer<typeof LicensedContents>
+
+/** What was read from a jar, before anything is looked up. */
+export const Inventory = z.object({
+  name: Name,
+  /** The jar itself, and then those inside it. */
+  archives: z.array(
+    z.object({
+      /** The entries that lead to it. Empty for the jar itself. */
+      path: z.array(Name),
+      sha1: z.optional(z.string().check(z.regex(/^[0-9a-f]{40}$/))),
+      /** `g:a:v` of each `pom.properties`. */
+      declared: z.array(Name),
+      /** `g:a:v` of each component of an SBOM in it. */
+      listed: z.optional(z.array(Name)),
+    }),
+  ),
+  /** The top packages of the jar's own classes, such as `org.apache.commons`. */
+  packages: z.array(Name),
+  /** The POM that the jar has of itself. */
+  pom: z.optional(z.object({ artifact: Name, text: z.string() })),
+  gaps: Texts,
+})
+export type Inventory = Infer<typeof Inventory>
+
+/** One build of a slice of an application. */
+export const RunningSlice = z.object({
+  blueprint: z.string(),
+  slice: z.string(),
+  artifact: z.string(),
+  role: z.enum(['desired', 'canary', 'previous']),
+  instances: z.array(z.object({ id: z.string(), node: z.string() })),
+})
+export type RunningSlice = Infer<typeof RunningSlice>
+
+/** The hosted versions that the caller may read. */
+export const Coverage = z.object({
+  versions: z.int(),
+  notIndexed: z.int(),
+  /** Indexed, with gaps or with something unidentified. */
+  incomplete: z.int(),
+})
+export type Coverage = Infer<typeof Coverage>
+
+/** A library that was found. Without `groupId` only the name of an unidentified jar matches. */
+export const Match = z.extend(Component, { groupId: Text })
+export type Match = Infer<typeof Match>
+
+/** The versions of one artifact that have the same version of the library in the same way. */
+export const AffectedVersions = z.object({
+  groupId: z.string(),
+  artifactId: z.string(),
+  repository: z.string(),
+  /** The highest first; at most a thousand of `totalVersions`. */
+  versions: Texts,
+  totalVersions: z.int(),
+  /** The artifact's latest version, if it is among them. */
+  latest: Text,
+  /** With the chain of the first of `versions`. */
+  library: Match,
+})
+export type AffectedVersions = Infer<typeof AffectedVersions>
+
+export const RecentDownload = z.object({
+  /** `g:a:v`. */
+  library: z.string(),
+  repository: z.string(),
+  /** Without those of the POM. */
+  downloads: z.int(),
+  lastUsedMs: z.number(),
+  /** Only for callers who may deploy the library there, and for administrators. */
+  users: z.optional(z.array(z.object({ name: z.string(), lastUsedMs: z.number() }))),
+})
+export type RecentDownload = Infer<typeof RecentDownload>
+
+/** Downloads of this many days count as recent: a build that runs monthly is among them. */
+export const RECENT_DAYS = 35
+
+export const Affected = z.object({
+  running: z.array(z.extend(RunningSlice, { library: Match })),
+  /** `<blueprint>.<slice>` of others, whose contents are not fully known. */
+  runningIncomplete: Texts,
+  hosted: z.array(AffectedVersions),
+  /** The artifacts of all pages. */
+  totalArtifacts: z.int(),
+  next: Text,
+  downloads: z.array(RecentDownload),
+  coverage: Coverage,
+  /** Artifacts are being indexed, so more versions may exist than `coverage` counts. */
+  isIndexing: z.boolean(),
+  /** The caller's rights leave out some artifacts, applications or users. */
+  isLimited: z.boolean(),
+})
+export type Affected = Infer<typeof Affected>
+
+export const getAffected = adminSpec({
+  name: 'affected',
+  description: 'List what runs, is hosted or was downloaded with a library or an advisory',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({
+    target: Name,
+    repository: Text,
+    after: Text,
+    /** Of hosted artifacts. */
+    limit: z._default(z.int().check(z.minimum(1), z.maximum(10_000)), 100),
+  }),
+  output: Affected,
+  aliases: [{ method: 'GET', path: '/affected' }],
+})
+
+const OfVersion = z.strictObject({ artifact: Name, version: Name, repository: Text })
+
+export const getContents = adminSpec({
+  name: 'contents',
+  description: 'List the libraries that a version contains or needs, with their licences',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: OfVersion,
+  output: LicensedContents,
+  aliases: [{ method: 'GET', path: '/artifacts/{artifact}/versions/{version}/contents' }],
+})
+
+export const getRunningContents = adminSpec({
+  name: 'running-contents',
+  description: 'List the libraries that the slices of an application run with, with their licences',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({ blueprint: Name }),
+  output: z.object({ slices: z.array(z.extend(RunningSlice, { contents: LicensedContents })) }),
+})
+
+export const getSbom = adminSpec({
+  name: 'sbom',
+  description: 'Describe a version as CycloneDX 1.6, with licences and findings',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: OfVersion,
+  output: z.looseObject({
+    bomFormat: z.string(),
+    specVersion: z.string(),
+    version: z.int(),
+    metadata: z.looseObject({
+      properties: z.array(z.object({ name: z.string(), value: z.string() })),
+    }),
+  }),
+  aliases: [{ method: 'GET', path: '/artifacts/{artifact}/versions/{version}/sbom' }],
+})

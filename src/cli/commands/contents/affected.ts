@@ -1,0 +1,81 @@
+import { type Affected, getAffected, type Match, RECENT_DAYS } from '../../../api-types/contents.ts'
+import {
+  describeChain,
+  describeCoverage,
+  describeInstances,
+  describeVersions,
+} from '../../../api-types/contents-text.ts'
+import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
+import { ok } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
+import { callAdmin } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plain } from '../../output/plain.ts'
+import { plainTable } from '../../output/table.ts'
+import { showTime } from '../lifecycle/format.ts'
+
+/** `aether affected CVE-2021-44228`, or `aether affected 'g:a:[2.0,2.17.1)'` */
+export async function affected(
+  target: string,
+  { limit }: { readonly limit?: number },
+  session: Session,
+): Outcome {
+  const input = { target, repository: session.repository, limit }
+  const found = await callAdmin(session, ARTIFACT_REPO, getAffected, input)
+  return found.ok ? ok({ data: found.value, text: describeAffected(found.value) }) : found
+}
+
+/** The three parts, and then what they may lack. */
+export function describeAffected(answer: Affected): string {
+  const parts = [runningOf(answer), hostedOf(answer), downloadsOf(answer)]
+  return [...parts, describeCoverage(answer).map(plain).join('\n')].filter(Boolean).join('\n\n')
+}
+
+function runningOf({ running }: Affected): string {
+  if (running.length === 0) return 'Running: none found'
+  const rows = running.map((it) => [
+    `${it.blueprint}.${it.slice}`,
+    it.artifact,
+    describeInstances(it),
+    ...libraryCells(it.library),
+  ])
+  const slices = showCount(new Set(rows.map(([name]) => name)).size, 'slice')
+  const instances = new Set(running.flatMap((it) => it.instances.map(({ id }) => id)))
+  const table = plainTable(['slice', 'artifact', 'instances', 'library', 'how'], rows)
+  return `Running: ${showCount(instances.size, 'instance')} of ${slices}\n${table}`
+}
+
+function hostedOf({ hosted, totalArtifacts, next, coverage }: Affected): string {
+  const indexed = showCount(coverage.versions - coverage.notIndexed, 'indexed version')
+  if (hosted.length === 0) return `Hosted: none found in ${indexed}`
+  const rows = hosted.map((it) => [
+    `${it.groupId}:${it.artifactId}`,
+    describeVersions(it),
+    it.repository,
+    ...libraryCells(it.library),
+  ])
+  const lines = [
+    `Hosted: ${showCount(totalArtifacts, 'artifact')}`,
+    plainTable(['artifact', 'versions', 'repository', 'library', 'how'], rows),
+  ]
+  if (next !== undefined)
+    lines.push(`These are the first ${next}. See all: --limit ${totalArtifacts}`)
+  return lines.join('\n')
+}
+
+function downloadsOf({ downloads }: Affected): string {
+  const title = `Downloaded in the last ${RECENT_DAYS} days`
+  if (downloads.length === 0) return `${title}: none found`
+  const rows = downloads.map(({ library, repository, downloads, lastUsedMs, users }) => [
+    library.slice(library.indexOf(':') + 1),
+    repository,
+    String(downloads),
+    showTime(lastUsedMs),
+    users?.map(({ name }) => name).join(', ') ?? '(not shown to you)',
+  ])
+  return `${title}:\n${plainTable(['library', 'repository', 'downloads', 'last (UTC)', 'by'], rows)}`
+}
+
+function libraryCells(library: Match): string[] {
+  return [`${library.artifactId}:${library.version}`, describeChain(library)]
+}

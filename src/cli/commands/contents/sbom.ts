@@ -1,0 +1,28 @@
+import { getSbom } from '../../../api-types/contents.ts'
+import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
+import { err, ok } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
+import { callAdmin } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { badUsage } from '../../output/failure.ts'
+import { warn } from '../../output/warn.ts'
+
+/** `aether sbom com.acme:shop:1.4`. What the document lacks is also said on stderr. */
+export async function sbom(coordinates: string, session: Session): Outcome {
+  const [groupId, artifactId, version, ...rest] = coordinates.split(':')
+  if (!groupId || !artifactId || !version || rest.length > 0) {
+    const example = 'aether sbom com.acme:shop:1.4'
+    return err(badUsage(`"${coordinates}" is not group:artifact:version`, example))
+  }
+  const input = { artifact: `${groupId}:${artifactId}`, version, repository: session.repository }
+  const found = await callAdmin(session, ARTIFACT_REPO, getSbom, input)
+  if (!found.ok) return found
+  const { properties } = found.value.metadata
+  const [first, ...others] = properties.filter(({ name }) => name === 'aether:incomplete')
+  if (first !== undefined) {
+    const more = others.length > 0 ? `, and ${showCount(others.length, 'more gap')}` : ''
+    warn(session, `the list is incomplete: ${first.value}${more}`)
+  }
+  for (const { name, value } of properties) if (name === 'aether:warning') warn(session, value)
+  return ok({ data: found.value, text: JSON.stringify(found.value, undefined, 2) })
+}

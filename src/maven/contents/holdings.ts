@@ -1,0 +1,88 @@
+/** Which hosted versions have a library, from the postings. All of it rejects with `ReadFailure`. */
+import type { Match } from '../../api-types/contents.ts'
+import { assert } from '../../base/assert.ts'
+import { concurrently } from '../../base/concurrently.ts'
+import { formatGav } from '../dependencies/pom-source.ts'
+import { decodeJson } from '../search/index-store.ts'
+import { type ArtifactKey, type Ids, idsOf, type Scope } from '../stored/scope.ts'
+import { mayRead, merged } from './analysis.ts'
+import { type ContentsStore, HOLDS, summaryKey, type Way, withVersion } from './contents-store.ts'
+
+/** One stored list of a hosted artifact has this version of a library. */
+export type Holding = Ids & {
+  readonly version: string
+  readonly artifact: ArtifactKey
+  readonly list: string
+  /** Those that the reader may see; never none. */
+  readonly ways: readonly Way[]
+}
+
+/** A hosted version. `updatedMs` is the time of its latest file. */
+export type Holder = Ids & {
+  readonly version: string
+  readonly repository: string
+  readonly updatedMs: number
+  readonly holding: Holding
+}
+
+/** Builds wait behind no more scans than these. */
+const SCANS_AT_ONCE = 8
+
+/** With an empty `groupId`: the unidentified jars whose file names have the `artifactId`. */
+export async function holdingsOf(
+  index: ContentsStore,
+  scope: Scope,
+  { groupId, artifactId }: Ids,
+  includes: (version: string) => boolean = () => true,
+): Promise<Holding[]> {
+  const isIncluded = new Map<string, boolean>()
+  return (await index.everywhere(`${HOLDS}${groupId}:${artifactId}:`)).flatMap(
+    ({ rest, value }) => {
+      const [version = '', artifactDirectory = '', repository = '', list = ''] = rest.split(':')
+      const artifact = { artifactDirectory, repository }
+      if (!isIncluded.has(version)) isIncluded.set(version, includes(version))
+      if (!isIncluded.get(version) || !scope.sees(artifact)) return []
+      const ways = decodeJson<Way[]>(value).filter((way) => mayRead(scope.principal, way))
+      return ways.length === 0 ? [] : { groupId, artifactId, version, artifact, list, ways }
+    },
+  )
+}
+
+/** The versions that have these lists, in no order. Scans the versions of each artifact once. */
+export async function holdersOf(
+  index: ContentsStore,
+  holdings: readonly Holding[],
+): Promise<Holder[]> {
+  const holders: Holder[] = []
+  const byArtifact = Map.groupBy(holdings, ({ artifact }) => summaryKey(artifact))
+  await concurrently(byArtifact.values(), SCANS_AT_ONCE, async (own) => {
+    const artifact = own[0]?.artifact
+    if (artifact === undefined) return
+    const { repository } = artifact
+    const ids = idsOf(artifact.artifactDirectory)
+    const byList = Map.groupBy(own, ({ list }) => list)
+    for (const [version, { lists, updatedMs }] of await index.versions(artifact)) {
+      const all = lists.flatMap((list) => byList.get(list) ?? [])
+      for (const holding of joined(all)) {
+        holders.push({ ...ids, version, repository, updatedMs, holding })
+      }
+    }
+  })
+  return holders
+}
+
+/** Both lists of a version may have the same library, each in its own way. */
+function joined(holdings: readonly Holding[]): readonly Holding[] {
+  if (holdings.length < 2) return holdings
+  return [...Map.groupBy(holdings, formatGav).values()].flatMap(([first, ...others]) =>
+    first ? { ...first, ways: [first, ...others].flatMap(({ ways }) => ways) } : [],
+  )
+}
+
+/** The library, with the chain that leads to it in the holder. */
+export function matchOf({ holding, version: own }: Holder): Match {
+  const { groupId, artifactId, version, ways } = holding
+  const best = merged(ways.map((way) => withVersion({ groupId, artifactId, version, ...way }, own)))
+  assert(best !== undefined, 'a holding has a way')
+  return { ...best, groupId: groupId || undefined }
+}

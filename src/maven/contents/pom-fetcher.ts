@@ -1,0 +1,83 @@
+/** Fetches the POMs that the analyses lack, slowly, as a build would from `public`. */
+import type { Job, Jobs } from '../../base/jobs.ts'
+import { parseDeclaredPom } from '../dependencies/declared-pom.ts'
+import { formatGav, type Gav } from '../dependencies/pom-source.ts'
+import { artifactPath } from '../model/coordinates.ts'
+import { parseLayout } from '../model/layout.ts'
+import type { Reader } from '../read/reader.ts'
+import { membersOf, type Repositories } from '../repositories/repository.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { UNINDEXED } from '../stored/scope.ts'
+import { readDescriptor } from '../stored/stored-poms.ts'
+import { isIndexable, organisationOf } from './names.ts'
+
+export type PomFetcherParts = {
+  readonly store: ArtifactStore
+  readonly repositories: Repositories
+  readonly reader: Reader
+  readonly jobs: Jobs
+  readonly sleep: (ms: number) => Promise<void>
+  /** The POM is here now, or has been since it was missed. */
+  readonly onFound: (pom: Gav) => Promise<void>
+}
+
+/** At most five requests for POMs in a second. A build makes a hundred. */
+const PAUSE_MS = 200
+
+/** An hour's work. What has no room is asked for again after the daily sweep. */
+const WANTED_MAX = 20_000
+
+export class PomFetcher {
+  readonly #parts: PomFetcherParts
+  readonly #wanted = new Map<string, { readonly gav: Gav; readonly mayAskUpstream: boolean }>()
+  readonly #job: Job
+
+  constructor(parts: PomFetcherParts) {
+    this.#parts = parts
+    this.#job = parts.jobs.start({
+      name: 'missing-poms',
+      run: (signal) => this.#run(signal),
+      failure: 'the POMs of dependencies cannot be fetched, so contents stay incomplete',
+    })
+  }
+
+  /**
+   * No upstream learns the names in the organisation of `groupId`, who needs them: while a
+   * repository is imported, its own libraries are missing too.
+   */
+  want(poms: readonly Gav[], groupId?: string): void {
+    for (const gav of poms.filter(isIndexable)) {
+      if (this.#wanted.size >= WANTED_MAX) break
+      const isOwn = groupId !== undefined && organisationOf(gav.groupId) === organisationOf(groupId)
+      this.#wanted.set(formatGav(gav), { gav, mayAskUpstream: !isOwn })
+    }
+    if (this.#wanted.size > 0) this.#job.wake()
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    for (const [name, { gav, mayAskUpstream }] of this.#wanted) {
+      if (signal.aborted) return
+      this.#wanted.delete(name)
+      await this.#fetch(gav, mayAskUpstream)
+    }
+  }
+
+  async #fetch({ groupId, artifactId, version }: Gav, mayAskUpstream: boolean): Promise<void> {
+    const { store, repositories, reader, sleep, onFound } = this.#parts
+    const layout = parseLayout(artifactPath({ groupId, artifactId, version, extension: 'pom' }))
+    if (layout.kind !== 'artifact') return
+    const usual = repositories.find('public')
+    const proxies = (usual.ok && mayAskUpstream ? membersOf(usual.value) : []).filter(
+      ({ type }) => type === 'proxy',
+    )
+    const members = [...repositories.hosted().filter(({ name }) => name !== UNINDEXED), ...proxies]
+    const found = await reader.file({ type: 'group', name: 'public', members }, layout)
+    if (found.ok) await onFound({ groupId, artifactId, version })
+    if (found.ok && found.value.isFetched) {
+      const bytes = await readDescriptor(store, found.value)
+      const pom = bytes.ok && bytes.value ? parseDeclaredPom(bytes.value) : undefined
+      if (pom?.ok && pom.value.parent !== undefined) this.want([pom.value.parent])
+    }
+    if (proxies.length > 0 && (!found.ok || found.value.isFetched)) await sleep(PAUSE_MS)
+  }
+}

@@ -1,0 +1,92 @@
+/** The SPDX expression for a licence as a POM names it. Pure. */
+
+/** Each pattern is tried on the name in small letters, with single spaces for all punctuation. */
+const BY_NAME: readonly (readonly [RegExp, string])[] = [
+  [/^(?:apache|asl|asf|al) ?(?:public )?2(?: 0)?$/, 'Apache-2.0'],
+  [/^apache 1 1$/, 'Apache-1.1'],
+  [/^mit(?: x11)?$|^expat$/, 'MIT'],
+  [/^mit (?:0|no attribution)$/, 'MIT-0'],
+  [
+    /^(?:bsd 3(?: clause)?|3 clause bsd|(?:new|revised|modified) bsd|bsd new)(?: new or revised)?$/,
+    'BSD-3-Clause',
+  ],
+  [/^(?:eclipse distribution|edl)(?: 1 0)?$|^go$/, 'BSD-3-Clause'],
+  [/^(?:bsd 2(?: clause)?|2 clause bsd|simplified bsd)(?: simplified)?$/, 'BSD-2-Clause'],
+  [/^0bsd$|^bsd zero clause$/, '0BSD'],
+  [/^(?:eclipse public|epl) ?1(?: 0)?$/, 'EPL-1.0'],
+  [/^(?:eclipse public|epl) ?2(?: 0)?$/, 'EPL-2.0'],
+  [/^(?:common public|cpl) 1 0$/, 'CPL-1.0'],
+  [/^(?:mozilla public|mpl) 1 1$/, 'MPL-1.1'],
+  [/^(?:mozilla public|mpl) ?2(?: 0)?$/, 'MPL-2.0'],
+  [/^(?:common development and distribution|cddl) 1 0$/, 'CDDL-1.0'],
+  [/^(?:common development and distribution|cddl) 1 1$/, 'CDDL-1.1'],
+  [
+    /^(?:gnu )?(?:general public|gpl) ?2(?: 0)? (?:w|with) (?:gnu )?(?:cpe|classpath exception(?: 2 0)?)$/,
+    'GPL-2.0-only WITH Classpath-exception-2.0',
+  ],
+  [
+    /^(?:cc0|creative commons zero|public domain per creative commons cc0)(?: 1 0)?(?: universal)?$/,
+    'CC0-1.0',
+  ],
+  [/^(?:universal permissive|upl)(?: 1 0)?$/, 'UPL-1.0'],
+  [/^bouncy castle$/, 'MIT'],
+  [/^isc$/, 'ISC'],
+  [/^postgresql$/, 'PostgreSQL'],
+  [/^unlicense$/, 'Unlicense'],
+  [/^json$/, 'JSON'],
+  [/^unicode 3 0$/, 'Unicode-3.0'],
+  [/^(?:sspl|server side public) 1(?: 0)?$/, 'SSPL-1.0'],
+  [/^(?:busl|business source) 1 1$/, 'BUSL-1.1'],
+  [/^elastic 2 0$/, 'Elastic-2.0'],
+]
+
+const GNU =
+  /^(?:gnu )?(?:(lesser|library|affero) )?(?:general public|([al]?)gpl) ?(\d)(?: (\d))?(?: only)?( or (?:any )?(?:later|greater))?$/
+const GNU_VERSIONS = /^(?:GPL-[23]\.0|LGPL-(?:2\.[01]|3\.0)|AGPL-3\.0)$/
+
+/** These name one licence each, unlike `gnu.org/licenses/lgpl.html`, which shows the latest. */
+const BY_URL: readonly (readonly [RegExp, string])[] = [
+  [/apache\.org\/licenses\/license-2\.0|opensource\.org\/licenses?\/apache-?2/, 'Apache-2.0'],
+  [/opensource\.org\/licenses?\/mit(?:-license\.\w+|\.\w+|\/)?$/, 'MIT'],
+  [
+    /opensource\.org\/licenses?\/bsd-3-clause|eclipse\.org\/org\/documents\/edl-v10/,
+    'BSD-3-Clause',
+  ],
+  [/opensource\.org\/licenses?\/bsd-2-clause/, 'BSD-2-Clause'],
+  [/eclipse\.org\/(?:legal|org\/documents)\/epl-v10/, 'EPL-1.0'],
+  [/eclipse\.org\/(?:legal|org\/documents)\/epl-(?:v20|2\.0)/, 'EPL-2.0'],
+  [/mozilla\.org\/(?:[\w-]+\/)?mpl\/2\.0/, 'MPL-2.0'],
+  [/gnu\.org\/licenses\/(?:old-licenses\/)?lgpl-2\.1/, 'LGPL-2.1-only'],
+  [/gnu\.org\/licenses\/lgpl-3\.0/, 'LGPL-3.0-only'],
+  [/creativecommons\.org\/publicdomain\/zero\/1\.0/, 'CC0-1.0'],
+]
+
+/** Undefined where the words leave it open, as "BSD License" and "LGPL" do. */
+export function spdxOf(name = '', url = ''): string | undefined {
+  const words = wordsOf(name)
+  const lookUp = (table: typeof BY_NAME, text: string) => table.find(([it]) => it.test(text))?.[1]
+  const byName = lookUp(BY_NAME, words) ?? gnuOf(words)
+  // A name that adds something, as "Apache 2.0 with Commons Clause" does, is another licence.
+  if (byName !== undefined || /\b(?:with|and|or|plus)\b|\+/i.test(name)) return byName
+  return lookUp(BY_URL, (url || name).toLowerCase().trim())
+}
+
+function wordsOf(name: string): string {
+  return name
+    .slice(0, 200)
+    .toLowerCase()
+    .replace(/\((?:[a-z]{3,4}|[a-z\d .-]*licen[sc]e)\)/g, ' ')
+    .replace(/(\d)\+$/, '$1 or later')
+    .replace(/v\.?(?=\d)/g, ' ')
+    .replace(/[^a-z\d+]+/g, ' ')
+    .replace(/\b(?:the|software|licen[sc]e|version|v)\b/g, '')
+    .replace(/ +/g, ' ')
+    .trim()
+}
+
+function gnuOf(words: string): string | undefined {
+  const [, kind, letter, major, minor = '0', orLater] = GNU.exec(words) ?? []
+  const prefix = kind === undefined ? (letter ?? '') : kind === 'affero' ? 'a' : 'l'
+  const id = `${prefix.toUpperCase()}GPL-${major}.${minor}`
+  return GNU_VERSIONS.test(id) ? `${id}-${orLater ? 'or-later' : 'only'}` : undefined
+}
