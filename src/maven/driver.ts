@@ -82,15 +82,13 @@ export const slice = defineSlice({
       () => active(registry),
     ),
     ...catalogMethods(() => active(catalog)),
-<<<<<<< HEAD
     ...advisoryMethods(
       () => active(lifecycle),
       () => active(advisoryUpdates),
-=======
+    ),
     ...contentsMethods(
       () => active(catalog),
       () => active(lifecycle),
->>>>>>> 3c3dc838 (maven: index what hosted versions contain, and say who is affected)
     ),
     defineAdminMethod(listPublicProxies, async (_, { principal }) => {
       const mayRead = (repository: string) => principal.may('read', { repository })

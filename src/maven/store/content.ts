@@ -97,22 +97,8 @@ function partOf(bytes: Uint8Array, range: ByteRange | undefined): Uint8Array {
   return range === undefined ? bytes : bytes.subarray(range.start, range.end)
 }
 
-<<<<<<< HEAD
-/** Carries a refusal out of an iteration, which can only throw. */
-class ReadFailure extends Error {
-  readonly refusal: Refusal
-
-  constructor(why: Refusal) {
-    super(why.detail)
-    this.refusal = why
-  }
-}
-
 /** Waits for each visit before it reads on. */
 export async function eachPiece(
-=======
-async function eachPiece(
->>>>>>> 3c3dc838 (maven: index what hosted versions contain, and say who is affected)
   blobs: BlobStore,
   source: Source,
   visit: (piece: Uint8Array) => unknown,
