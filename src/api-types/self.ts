@@ -1,4 +1,4 @@
-/** For an instance, which names itself by its port. See docs/slice-protocol.md. */
+/** For an instance, which names itself by its port. See docs/extend/slice-protocol.md. */
 import * as z from 'zod/mini'
 import { endpoint } from './endpoint.ts'
 

@@ -1,4 +1,4 @@
-/** The table of contents of one backup, as `docs/backup.md` specifies it. */
+/** The table of contents of one backup, as `docs/extend/backup-format.md` specifies it. */
 import * as z from 'zod'
 import { sha256Hex } from '../base/hash.ts'
 import { type Digest, isDigest } from '../base/ids.ts'

@@ -1,5 +1,5 @@
 /**
- * A directory of backups. `docs/backup.md` specifies it.
+ * A directory of backups. `docs/extend/backup-format.md` specifies it.
  *
  *     backups/<id>.json          the table of contents of one backup, written last
  *     objects/<2 hex>/<sha256>   pages and chunks, shared by all backups

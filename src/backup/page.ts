@@ -1,5 +1,5 @@
 /**
- * A page of a backup: entries of the map, one after the other. `docs/backup.md` specifies it.
+ * A page of a backup: entries of the map, one after the other. `docs/extend/backup-format.md` specifies it.
  *
  *     flags (1)  sized(space)  sized(partition key)  sized(sort key)  version (10)  sized(value)
  */

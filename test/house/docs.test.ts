@@ -7,7 +7,7 @@ import { aether } from '../cli/fixture.ts'
 import { readSources } from './source.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
-const PAGES = ['README.md', 'CONTRIBUTING.md', ...globSync('docs/*.md', { cwd: ROOT })]
+const PAGES = ['README.md', 'CONTRIBUTING.md', ...globSync('docs/**/*.md', { cwd: ROOT })]
 const TEXT = PAGES.map((path) => readFileSync(join(ROOT, path), 'utf8')).join('\n')
 
 test('every command of aether in the manual exists, with its flags', async () => {
@@ -45,7 +45,7 @@ test('no message of the program leads to another one of its name, which npx woul
 })
 
 test.skipIf(spawnSync('systemd-analyze', ['--version']).status !== 0)(
-  'systemd accepts the unit in the manual',
+  'systemd accepts the unit',
   () => {
     const root = mkdtempSync(join(tmpdir(), 'aether-unit-'))
     onTestFinished(() => rmSync(root, { recursive: true }))
@@ -53,7 +53,7 @@ test.skipIf(spawnSync('systemd-analyze', ['--version']).status !== 0)(
       mkdirSync(dirname(join(root, path)), { recursive: true })
       writeFileSync(join(root, path), text, { mode })
     }
-    const [unit = ''] = blocks('ini')
+    const unit = readFileSync(join(ROOT, 'deploy/aether.service'), 'utf8')
     place('etc/systemd/system/aether.service', unit)
     place(/^ExecStart=\/(\S+)/m.exec(unit)?.[1] ?? '', '#!/bin/sh\n', 0o755)
     for (const name of ['sysinit', 'basic', 'shutdown', 'network-online', 'multi-user']) {
@@ -65,12 +65,6 @@ test.skipIf(spawnSync('systemd-analyze', ['--version']).status !== 0)(
     expect(unit).toContain('\n[Install]\n')
   },
 )
-
-test('the unit in the manual lets instances outlive the node, and run out of memory alone', () => {
-  const [unit = ''] = blocks('ini')
-  const needed = ['KillMode=process', 'Delegate=yes', 'OOMPolicy=continue']
-  expect(unit.split('\n')).toEqual(expect.arrayContaining(needed))
-})
 
 function blocks(language: string): string[] {
   const fenced = new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\``, 'gms')

@@ -10,7 +10,7 @@ test('the examples in the manual work as they stand there', async () => {
   mkdirSync(join(ROOT, '.aether'), { recursive: true })
   const directory = mkdtempSync(join(ROOT, '.aether/manual-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
-  const page = readFileSync(join(ROOT, 'docs/slices.md'), 'utf8')
+  const page = readFileSync(join(ROOT, 'docs/platform/typescript.md'), 'utf8')
   const files = [...page.matchAll(/^```ts\n\/\/ (\S+)\n([\s\S]*?)^```/gm)]
   expect(files).toHaveLength(4)
   for (const [, name = '', text = ''] of files) writeFileSync(join(directory, name), text)

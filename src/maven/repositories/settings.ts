@@ -69,16 +69,9 @@ const Repositories = z.pipe(
 )
 
 export type ArtifactSettings = {
-  /**
-   * The largest artifact accepted. Lower: fat jars are refused; higher: one upload may fill the
-   * disk.
-   */
   readonly uploadBytesMax: number
-  /** The built-in ones too. */
   readonly repositories: RepositorySettings
-  /** Groups, with all below them, for whose artifacts no other server is asked. */
   readonly privateGroups: readonly string[]
-  /** No other server is asked for anything. */
   readonly offline: boolean
 }
 
@@ -87,9 +80,13 @@ export const settings: SliceSettings<ArtifactSettings> = {
   names: ['repositories', 'upload_bytes_max', 'private_groups', 'offline'],
   schema: settingsSchema(
     z.strictObject({
+      /** Repositories that commands cannot change. The built-in ones can be declared too. */
       repositories: Repositories,
+      /** The largest file accepted. If it is too high, one upload can fill the disk. */
       uploadBytesMax: z._default(integer(1), 20 * GiB),
+      /** Groups, with all below them, for whose artifacts no upstream is ever asked. */
       privateGroups: z._default(listSchema(GROUP_IDS), []),
+      /** Asks no upstream for anything. */
       offline: z._default(boolean(), false),
     }),
   ),

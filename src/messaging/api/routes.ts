@@ -1,4 +1,4 @@
-/** The paths of the HTTP interface. docs/messaging.md describes each. */
+/** The paths of the HTTP interface. docs/platform/messaging.md describes each. */
 import { err, ok } from '../../base/result.ts'
 import type { BlueprintBroker, Kind } from '../blueprint-broker.ts'
 import type { Caller } from '../consumers/long-poll.ts'

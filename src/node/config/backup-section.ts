@@ -12,14 +12,15 @@ const Interval = durationWithUnit('must be a time such as "6h" or "1d"', 1_000)
 
 /** Backups that this node takes by itself. */
 export const BackupSection = z.strictObject({
-  /** A path, or `s3://bucket/prefix`. */
+  /** Required. A path, preferably on another disk or a share, or `s3://bucket/prefix`. */
   directory: z
     .string()
     .min(1)
     .transform((given) => (isS3Url(given) ? given : resolve(given))),
-  /** Has no default: the operator has to know where the key is, and keep a copy of it. */
+  /** Required, so that you know where the key is and keep a copy. The first backup makes it. */
   keyFile: Path,
-  every: z._default(Interval, 86_400_000),
+  /** A backup begins when the newest one is this old. A failed one is repeated after 5 minutes. */
+  every: z.prefault(Interval, '1d'),
   /** How many backups stay in the directory. */
   keep: z._default(integer(1), 7),
 })

@@ -49,25 +49,35 @@ const Peers = z.preprocess(
 
 /** The section as it is written. */
 export const ClusterSection = z.strictObject({
-  /** Nodes of another name are refused. */
+  /** The cluster's name. Nodes of another name are refused. */
   name: Name.default('aether'),
   /** This node's permanent name, which is stored in its data directory. */
   id: Name,
-  /** Relative to the configuration file, as are the files of TLS. */
+  /** A file with at least 32 bytes, the same on all nodes. */
   secretFile: z.string().min(1),
+  /** Waits to be added to an existing cluster instead of forming one. */
   join: z._default(boolean(), false),
   /**
    * For nodes that all have the same `peers`: one founds the cluster if none of them knows one, and
    * the others are added without a command. No member is ever removed or replaced by it.
    */
   autoJoin: z._default(boolean(), false),
+  /** Where other nodes connect. The default is its entry in `peers`, or `127.0.0.1:8090`. */
   listen: Address.optional(),
+  /** The node's rack or site. Replicas and instances are spread over the zones. */
   zone: Zone.optional(),
-  /** How long a member may be down before its copies are rebuilt on the others. */
+  /** How long a member may be down before its copies are rebuilt. The default is 30 minutes. */
   replaceAfter: z.optional(durationWithUnit('must be a duration such as "30m"')),
+  /**
+   * A PEM file for mutual TLS between nodes, read at the start. With `extendedKeyUsage` it needs
+   * `serverAuth` and `clientAuth`.
+   */
   tlsCertificate: z.string().min(1).optional(),
+  /** A PEM file with that certificate's key. */
   tlsKey: z.string().min(1).optional(),
+  /** A PEM file with the authority that signs the certificates of all nodes. */
   tlsAuthority: z.string().min(1).optional(),
+  /** `<id> = "host:port"` of the founding nodes, or of members that a joining node asks. */
   peers: Peers,
 })
 

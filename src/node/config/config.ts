@@ -46,20 +46,17 @@ const PublicKey = z.string().transform((given, { issues }) => {
 })
 
 const Settings = z.strictObject({
-  /** The data directory. Made when absent; one process at a time. */
+  /** The data directory. It is made when absent, and one process at a time can use it. */
   data: z
     .string()
     .min(1)
     .default('data')
     .transform((path) => resolve(path)),
-  /**
-   * The address to listen on. Anything but loopback without `hosts` needs a token for every
-   * request.
-   */
+  /** The address to listen on. Off loopback every request needs a token. */
   host: z.string().min(1).default('127.0.0.1'),
   /** The HTTP port; 0 takes a free one, which the log names. */
   port: z._default(integer(0, 65_535), 8080),
-  /** Further host names under which clients reach this node, for instance behind a proxy. */
+  /** DNS names under which clients reach the node. With any, loopback needs tokens too. */
   hosts: HostNames.default([]),
   /** The path of this node behind a proxy that leaves it in the requests. */
   pathPrefix: PathPrefix,
@@ -76,15 +73,20 @@ const Settings = z.strictObject({
    * connection that is just being closed.
    */
   idleSeconds: z._default(integer(120, 86_400), 620),
-  /** How long a stopping node still serves, so that load balancers notice that it is not ready. */
+  /**
+   * How long a stopping node still serves, so that load balancers notice that it is not ready. The
+   * default is 7, and 0 on loopback without `hosts`.
+   */
   stopDelaySeconds: z.optional(integer(0, 3_600)),
-  /** One log line a request. */
+  /** Writes one log line for each request. */
   requestLog: z._default(boolean(), true),
+  /** `debug`, `info`, `warn` or `error`. */
   logLevel: z.enum(['debug', 'info', 'warn', 'error']).default('info'),
   /** Memory for frequently read artifacts. Lower: more disk reads; higher: a larger process. */
   cacheBytesMax: z._default(integer(1), 64 * MiB),
-  /** TLS: a PEM certificate chain and its key. Maven and Gradle refuse plain HTTP off loopback. */
+  /** A PEM file with the certificate chain. A renewed one is in use within a minute. */
   tlsCertificate: z.string().optional(),
+  /** A PEM file with the certificate's key. */
   tlsKey: z.string().optional(),
   /** The keys that sign and verify bundles for closed networks. */
   mirror: z
@@ -99,8 +101,11 @@ const Settings = z.strictObject({
   services: z.record(z.string(), z.record(z.string(), z.unknown())).default({}),
   /** The identity provider at which people sign in. */
   signIn: SignInSection.optional(),
+  /** Backups on a schedule. */
   backup: BackupSection.optional(),
+  /** An object store for the content of large files. */
   storage: StorageSection.optional(),
+  /** This node's place in a cluster. */
   cluster: ClusterSection.optional(),
 })
 

@@ -17,8 +17,9 @@ const CacheSize = quantity(parseBytes, 'must be a size from "64MB" on', CACHE_BY
 
 /** An object store for the content of large files. */
 export const StorageSection = z.strictObject({
+  /** Required. `s3://bucket/prefix` in an existing bucket. */
   s3: Location,
-  /** How much of it this node keeps on its disk, in bytes. */
+  /** How much of the store this node keeps on its disk, at least 64 MB. */
   cache: z.prefault(CacheSize, '10GB'),
   /** Copies all content back to the disks, so that the store can be given up. */
   moveBack: z._default(boolean(), false),

@@ -51,8 +51,11 @@ const DEFAULT_MIN_HEALTHY_MS = 5_000
 
 const File = z.strictObject({
   blueprint: z.strictObject({
+    /** Required. It has lowercase letters, digits and dashes. */
     name: z.string().regex(NAME, `must have ${NAME_RULE}`),
+    /** The services that it needs. `"caching@^1.2"` also demands a version. */
     requires: z.array(z.string()).default([]),
+    /** How long new instances must stay healthy before old ones leave; 5 seconds by default. */
     minHealthyTime: z.optional(DurationOrZero),
   }),
   slices: z.record(z.string(), SliceSettings),

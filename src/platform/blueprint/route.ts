@@ -27,8 +27,11 @@ export const RouteSettings = z.preprocess(
   (given) => (typeof given === 'string' ? { slice: given } : given),
   z.strictObject(
     {
+      /** Required. The slice that answers. */
       slice: z.string('must be the name of a slice'),
+      /** Passes the whole path on, for a program that lives below the prefix itself. */
       keepPrefix: z.boolean('must be true or false').default(false),
+      /** Adds the prefix to the redirects, links and cookie paths in the headers of answers. */
       rewrite: z.boolean('must be true or false').default(true),
     },
     { error: ({ code }) => (code === 'invalid_type' ? 'must be the name of a slice' : undefined) },

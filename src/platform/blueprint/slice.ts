@@ -43,27 +43,45 @@ const CLASSPATH_RULE =
 const Flag = z.boolean('must be true or false')
 
 const Settings = z.strictObject({
+  /** A number from 0 to 100, or a range for autoscaling. They are spread over zones and nodes. */
   instances: z.union([Instances, z.record(z.string(), z.unknown())], INSTANCES_RULE).default(1),
+  /** The limit of one instance with its child processes, and what placement reserves for it. */
   memory: z.prefault(Bytes, DEFAULT_MEMORY),
+  /**
+   * A path that answers 2xx or 3xx when the instance is healthy, such as `"/health"` or
+   * `"admin:/health"`. Without it, an open port is enough.
+   */
   health: z.string().regex(HEALTH, HEALTH_RULE).optional(),
+  /** An instance that is not healthy by then is restarted. */
   startTimeout: z.prefault(Duration, DEFAULT_START_TIMEOUT),
+  /** The version of Java, such as `21`. The default is the newest that is installed. */
   java: z.int('must be the number of a Java version, such as 21').min(8).optional(),
+  /** For a thin jar, `"pom"` or a list in the jar, such as `"gradle.lockfile"`. */
   classpath: z
     .string(CLASSPATH_RULE)
     .regex(/^[\w.][\w./+-]{0,199}$/, CLASSPATH_RULE)
     .optional(),
+  /** Variables. The value `secret:<name>` stands for a secret. */
   env: z.record(VariableName, Text).default({}),
+  /** Arguments. `{port}` and `{port:<name>}` become ports here, in `env` and in `files`. */
   args: z.array(Text).default([]),
+  /** Files that are written into its working directory before each start, by their paths. */
   files: z
     .record(FilePath, z.string('must be text, and a name with a dot stands in quotes'))
     .default({}),
+  /** `false` for a worker that opens no port, and is healthy while it runs. */
   port: z
     .boolean('must be false for a program that opens no port; Aether chooses the number')
     .default(true),
+  /** The names of up to eight further ports. */
   ports: z.array(PortName).max(PORTS_MAX, `must be at most ${PORTS_MAX} names`).default([]),
+  /** A table that a slice gets as its configuration. It can have secrets at any depth. */
   config: z.record(z.string(), z.unknown()).default({}),
+  /** Never runs two instances at a time, not even during an update or a network cut. */
   singleton: Flag.default(false),
+  /** Gives each instance a directory that outlives it, in `DATA_DIR`. */
   data: Flag.default(false),
+  /** Keeps each client on one instance, by the cookie `aether_<blueprint>_<slice>`. */
   sticky: Flag.default(false),
 })
 

@@ -53,7 +53,10 @@ export function contextOf(
     )
   const serviceOnly = (member: string): ServiceClient => {
     if (client !== undefined) return client
-    throw contextError('forbidden', `context.${member} is for services: see docs/services.md`)
+    throw contextError(
+      'forbidden',
+      `context.${member} is for services: see docs/extend/services.md`,
+    )
   }
   const space: SliceContext['map']['space'] = (name, options) =>
     serviceOnly('map.space').map.space(name, options)

@@ -1,6 +1,6 @@
 /**
  * The connection between a service's process and its node: what both ends agree on, apart from the
- * messages in `requests.ts` and `replies.ts`. docs/slice-protocol.md describes it.
+ * messages in `requests.ts` and `replies.ts`. docs/extend/slice-protocol.md describes it.
  */
 import { assert } from '../../base/assert.ts'
 import { SCAN_BYTES_MAX, VALUE_BYTES_MAX } from '../../base/port.ts'

@@ -1,4 +1,4 @@
-/** `service.toml`: all that the platform knows of a service. See docs/service-descriptor.md. */
+/** `service.toml`: all that the platform knows of a service. See docs/extend/service-descriptor.md. */
 
 import * as z from 'zod/mini'
 import { utf8 } from '../../base/bytes.ts'
@@ -34,9 +34,15 @@ const Settings = z.pipe(
 const Listener = z.strictObject({
   /** The setting that gives its port. */
   portSetting: z.optional(SettingName),
-  /** A fixed listener: without the setting, its port is this far from the node's. */
+  /**
+   * A fixed listener, on loopback and the cluster's address: without the setting, its port is this
+   * far above the node's. With the setting it is bound on the node's `host` too.
+   */
   portOffset: z.optional(integer(1, 32_767)),
-  /** A public listener: without the setting, it takes the first free port from here on. */
+  /**
+   * A public listener, of which there are at most two: without the setting, it takes the first free
+   * port from here on. Connections wait while the process is replaced.
+   */
   firstPort: z.optional(integer(1, PORT_MAX - 10)),
   /** The listener exists only when this setting is given. */
   onlyWith: z.optional(SettingName),
@@ -48,27 +54,49 @@ const VariableName = z.string().check(z.regex(/^[A-Z_][A-Z0-9_]*$/, 'must be a n
 const BLUEPRINT_DIRECTORY = /^(?:[\w-]+\/)*\{blueprint(?:_sha256)?\}$/
 
 const File = z.strictObject({
+  /** One line on what the service is. */
   description: z.optional(z.string()),
+  /** The limit of its process on each node. */
   memory: z.prefault(schemaOfValue({ type: 'bytes', min: '32MB' }), '512MB'),
+  /** A setting of the type `bytes` that is added to the limit, for memory outside the heap. */
   memorySetting: z.optional(SettingName),
+  /** Its working directory outlives the process. It is neither replicated nor in backups. */
   dataDirectory: z._default(z.boolean(), false),
+  /**
+   * With `replace` the old version ends first. With `overlap` both share their sockets until the
+   * new one is healthy, which excludes fixed listeners, a data directory and a placement.
+   */
   upgrade: z._default(z.enum(['replace', 'overlap']), 'replace'),
+  /** In a cluster, stops the process 20 seconds after a majority has last heard its node. */
   lease: z._default(z.boolean(), true),
+  /** Its feed has a placement. */
   placement: z._default(z.boolean(), false),
+  /** Further parts of its feed: `tokens`, `routes` or `tls`. */
   subscribe: z._default(z.array(z.enum(['tokens', 'routes', 'tls'])), []),
+  /** For bundled services only: a section of `aether.toml` that stands for its settings. */
   section: z.optional(Name),
+  /** For bundled services only: blueprints can require it without `aether infra install`. */
   preinstalled: z._default(z.boolean(), false),
+  /** What the operator of a node may write in `[services.<name>]`. */
   settings: z.prefault(Settings, {}),
+  /** What a blueprint may write in `[services.<name>]`. */
   blueprintSettings: z.prefault(Settings, {}),
+  /** Its ports on every node, by name. */
   listeners: z._default(z.record(Name, Listener), {}),
+  /** What the instances of blueprints that require it get, unless their `env` sets it. */
   variables: z._default(z.record(VariableName, z.string()), {}),
+  /** Its admin methods. The build writes these tables from the module. */
   admin: z._default(z.array(z.strictObject(AdminMethodInfo.shape)), []),
+  /** Its sections in the console. */
   panels: z.optional(z.array(Panel)),
+  /** What `aether blueprint delete --data` does once the instances have ended. */
   onDelete: z.prefault(
     z.strictObject({
+      /** A path in the data directory that ends in `{blueprint}` or `{blueprint_sha256}`. */
       directory: z.optional(
         z.string().check(z.regex(BLUEPRINT_DIRECTORY, 'must be a path like "data/{blueprint}"')),
       ),
+      /** An admin method, which is called with `blueprint` on one node until it succeeds. */
       method: z.optional(z.string()),
     }),
     {},

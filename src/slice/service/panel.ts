@@ -14,25 +14,31 @@ const FieldPath = z
 
 /** A figure, or a column of a table. */
 const PanelField = z.strictObject({
+  /** Its heading. */
   label: Text,
+  /** Its field in the answer, with dots for nested ones. */
   field: FieldPath,
-  /** `duration` is in milliseconds, `percent` from 0 to 1. Without one the value's type decides. */
+  /** `text`, `code`, `number`, `bytes`, `duration` in ms, `time`, or `percent` from 0 to 1. */
   format: z.optional(z.enum(['text', 'code', 'number', 'bytes', 'duration', 'time', 'percent'])),
 })
 export type PanelField = z.output<typeof PanelField>
 
 /** How an answer is shown. */
 const view = {
+  /** Single values of the answer. */
   figures: z.optional(z.array(PanelField)),
   /** The field of the answer that has the table's rows. */
   rows: z.optional(FieldPath),
+  /** The fields of those rows. */
   columns: z.optional(z.array(PanelField)),
   /** Shown in place of a table without rows. */
   empty: z.optional(Text),
 }
 
 const PanelAction = z.strictObject({
+  /** The text on the button. */
   label: Text,
+  /** The admin method that it calls. */
   method: Text,
   /** `{field}` in a text stands for a field of the row. A form asks for the rest of the input. */
   input: z.optional(z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]))),
@@ -43,12 +49,16 @@ const PanelAction = z.strictObject({
 export type PanelAction = z.output<typeof PanelAction>
 
 export const Panel = z.strictObject({
+  /** The heading of the section. */
   title: Text,
+  /** A text below it. */
   description: z.optional(Text),
   /** A read-only method that needs no input. */
   method: Text,
   ...view,
+  /** Buttons above the table. */
   actions: z.optional(z.array(PanelAction)),
+  /** Buttons in each row. */
   rowActions: z.optional(z.array(PanelAction)),
 })
 export type Panel = z.output<typeof Panel>

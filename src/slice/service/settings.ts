@@ -9,6 +9,7 @@ const Amount = z.union([z.number(), z.string()], { error: 'must be a number or a
 
 /** One setting, as a descriptor declares it. */
 export const Setting = z.strictObject({
+  /** `string`, `boolean`, `integer`, `bytes`, `duration`, `port`, `networks` or `certificates`. */
   type: z.enum([
     'string',
     'boolean',
@@ -19,10 +20,13 @@ export const Setting = z.strictObject({
     'networks',
     'certificates',
   ]),
+  /** One line on what it means. */
   description: z.optional(z.string()),
+  /** Its value if none is given. */
   default: z.optional(z.unknown()),
-  /** Bounds of an integer, of bytes or of a duration. */
+  /** The least value of an integer, a size or a duration. */
   min: z.optional(Amount),
+  /** The greatest value. */
   max: z.optional(Amount),
   /** The setting reaches the process through the feed, so a change restarts nothing. */
   reload: z.optional(z.boolean()),

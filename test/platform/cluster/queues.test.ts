@@ -6,7 +6,7 @@ import { Redis } from 'ioredis'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { NODES, Site, until } from './site.ts'
 
-const MANUAL = readFileSync(join(import.meta.dirname, '../../../docs/caching.md'), 'utf8')
+const MANUAL = readFileSync(join(import.meta.dirname, '../../../docs/platform/caching.md'), 'utf8')
 
 let site: Site
 
@@ -26,7 +26,7 @@ function connectionTo(node: string) {
 beforeAll(async () => {
   site = await Site.open()
   // With the usual settings, a job that was added in the last moment may be lost.
-  const [settings] = /\[caches\.1\][^`]+/.exec(MANUAL.slice(MANUAL.indexOf('### Queues')))
+  const [settings] = /\[caches\.1\][^`]+/.exec(MANUAL.slice(MANUAL.indexOf('## Persistent caches')))
   const blueprint = `[blueprint]\nname = "cached"\nrequires = ["caching"]\n[slices]\n${settings}`
   writeFileSync(join(site.directory, 'cached.toml'), blueprint)
   for (const command of ['infra install caching', 'blueprint apply cached.toml']) {

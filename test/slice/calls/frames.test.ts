@@ -10,7 +10,10 @@ import {
 } from '../../../src/slice/calls/frames.driver.ts'
 import { CALL_BYTES_MAX } from '../../../src/slice/calls/index.ts'
 
-const PAGE = readFileSync(join(import.meta.dirname, '../../../docs/slice-protocol.md'), 'utf8')
+const PAGE = readFileSync(
+  join(import.meta.dirname, '../../../docs/extend/slice-protocol.md'),
+  'utf8',
+)
 
 function written(frames: readonly Parameters<FrameWriter['add']>[]): Buffer {
   const writer = new FrameWriter()

@@ -66,7 +66,7 @@ const request = fc.record({
   path: pathOf(fc.oneof(part, fc.constant(''))),
 })
 
-/** As docs/routing.md says it, one rule after the other; the first difference decides. */
+/** As docs/platform/routing.md says it, one rule after the other; the first difference decides. */
 function merits({ method, host, path }: Pattern, asked: string): readonly number[] {
   const isPrefix = path.endsWith('/*')
   const parts = path.split('/').map((it) => (it === '{p}' ? 0 : 1))

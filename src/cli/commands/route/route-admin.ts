@@ -30,7 +30,7 @@ export async function list(blueprint: string | undefined, session: Session): Out
     countOf(route),
     originOf(route),
   ])
-  const none = 'There is no route yet: docs/routing.md says how to make one.'
+  const none = 'There is no route yet: docs/platform/routing.md says how to make one.'
   const text = plainTable(['route', 'goes to', 'instances', 'from'], rows)
   return ok({ data: { routes }, text: routes.length === 0 ? none : text })
 }

@@ -12,20 +12,29 @@ const Duration = durationWithUnit('must be a time such as "10m" or "90d"')
 const LdapFilter = z.string().regex(/^\(.+\)$/, 'must be an LDAP filter in parentheses')
 
 const LdapSection = z.strictObject({
-  /** `ldap://` is upgraded with StartTLS, except on loopback. */
+  /** Required. `ldap://` is upgraded with StartTLS, except on loopback. */
   url: z.string().regex(/^ldaps?:\/\/[^/\s]+\/?$/, 'must be like ldaps://ldap.example.com'),
+  /** A PEM file, instead of the authorities that Node knows. */
   certificateAuthority: Path.optional(),
   /** The account that searches for people and groups. Without one the search is anonymous. */
   bindDn: Text.optional(),
+  /** A file with that account's password. */
   bindPasswordFile: Path.optional(),
+  /** Required. The entry below which people are searched. */
   base: Text,
+  /** The attribute with the name by which people sign in. */
   userAttribute: z
     .string()
     .regex(/^[a-z][a-z0-9-]*$/i, 'must be an attribute such as uid or sAMAccountName')
     .default('uid'),
-  /** An account that stops matching it is suspended. */
+  /** Who may sign in. An account that stops matching it is suspended. */
   userFilter: LdapFilter.default('(objectClass=*)'),
+  /**
+   * Where groups are searched; `base` by default. A group's name is its `cn`, so choose a place
+   * where only administrators create them.
+   */
   groupBase: Text.optional(),
+  /** Finds the groups of `{dn}`, a user or a nested group, or of the user's `{name}`. */
   groupFilter: LdapFilter.default('(|(member={dn})(uniqueMember={dn})(memberUid={name}))'),
 })
 
@@ -41,15 +50,21 @@ const RequiredClaim = z
 export const DEFAULT_GROUPS_CLAIM = 'groups'
 
 const OidcSection = z.strictObject({
+  /** Required. The provider's URL. */
   issuer: z.string().refine(isSecureUrl, 'must be an https URL'),
+  /** Required. The id of the application that you have registered there. */
   clientId: Text,
+  /** A file with its secret. A public client has none. */
   clientSecretFile: Path.optional(),
-  /** By default `openid` and those of the usual ones that the provider announces. */
+  /** By default those of `profile`, `email`, `groups` and `offline_access` that it announces. */
   scopes: z.array(Text).optional(),
+  /** The claim with the user's name. Choose one that people cannot change themselves. */
   usernameClaim: Text.default('preferred_username'),
+  /** The claim with the groups. Dots lead into objects, as in `realm_access.roles`. */
   groupsClaim: Text.default(DEFAULT_GROUPS_CLAIM),
-  /** An account needs all of these claims, and one of these groups. */
+  /** An account needs all of these, such as `["hd=example.com"]`. */
   requiredClaims: z.array(RequiredClaim).default([]),
+  /** An account needs one of these groups. */
   requiredGroups: z.array(Text).min(1).optional(),
   /** Sends `prompt=consent`. By default where a provider may issue no refresh token without it. */
   promptConsent: z.optional(boolean()),
@@ -64,13 +79,15 @@ function ofValidSection(error: string) {
 export const SignInSection = z
   .strictObject({
     /** The default and the longest life of a personal token. */
-    tokenLifetime: z._default(Duration, 90 * 86_400_000),
+    tokenLifetime: z.prefault(Duration, '90d'),
     /** How often the provider is asked whether a user is still there, and in which groups. */
-    recheck: z._default(Duration, 10 * 60_000),
+    recheck: z.prefault(Duration, '10m'),
+    /** Sign-in by LDAP or Active Directory. */
     ldap: LdapSection.refine(
       ({ bindDn, bindPasswordFile }) => (bindDn === undefined) === (bindPasswordFile === undefined),
       ofValidSection('needs bind_dn and bind_password_file together'),
     ).optional(),
+    /** Sign-in by OpenID Connect. Give either this or `ldap`. */
     oidc: OidcSection.optional(),
   })
   .refine(

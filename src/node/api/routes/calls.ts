@@ -56,5 +56,9 @@ const NO_METHOD = notFound('Name the service and the method: POST /api/v1/call/<
 const NOT_OPEN = refused({ kind: 'no-instance', detail: 'This node is starting or stopping.' })
 
 const NO_UPGRADE: ApiRefusal = {
-  problem: { status: 426, title: 'Upgrade required', detail: 'docs/slice-protocol.md has more.' },
+  problem: {
+    status: 426,
+    title: 'Upgrade required',
+    detail: 'docs/extend/slice-protocol.md has more.',
+  },
 }

@@ -96,7 +96,7 @@ const SWITCHING = `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUp
 const UPGRADE_REQUIRED: Problem = {
   status: 426,
   title: 'Upgrade required',
-  detail: `Send Upgrade: ${CONTEXT_PROTOCOL}; docs/slice-protocol.md has more.`,
+  detail: `Send Upgrade: ${CONTEXT_PROTOCOL}; docs/extend/slice-protocol.md has more.`,
 }
 
 const STOPPING: Problem = { status: 503, title: 'Not ready', detail: 'This node is stopping.' }

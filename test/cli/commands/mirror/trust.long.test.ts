@@ -28,7 +28,10 @@ async function untrustedPart(site: string): Promise<{ part: string; key: string 
 }
 
 test("the manual's first commands work as they are typed", { tags: ['ci'] }, async () => {
-  const manual = readFileSync(new URL('../../../../docs/mirrors.md', import.meta.url), 'utf8')
+  const manual = readFileSync(
+    new URL('../../../../docs/repository/air-gapped-networks.md', import.meta.url),
+    'utf8',
+  )
   const lines = /```sh\n(.*?)\n```/s.exec(manual)?.[1]?.split('\n') ?? []
   const medium = temporaryDirectory()
   const { jar } = central.artifact('org.manual:lib:1')
