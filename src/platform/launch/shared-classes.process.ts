@@ -86,10 +86,14 @@ async function makeArchive(
     jar,
   ]
   const isDone = await turns.take(async () => {
-    const options = { cwd: work, env: {}, stdio: 'ignore', timeout: ARCHIVE_MS, ...user } as const
-    const child = spawn(java.path, args, options)
+    const signal = AbortSignal.timeout(ARCHIVE_MS)
+    const child = spawn(java.path, args, { cwd: work, env: {}, stdio: 'ignore', signal, ...user })
     child.on('spawn', () => setPriority(child.pid ?? 0, constants.priority.PRIORITY_LOW))
-    const [code] = await once(child, 'exit')
+    // A stopping node does not wait for the archive. Its next start makes it again.
+    const end = () => child.kill('SIGKILL')
+    child.unref()
+    process.on('exit', end)
+    const [code] = await once(child, 'exit').finally(() => process.off('exit', end))
     return code === 0
   })
   await Promise.all((await listsIn(work, key)).map((name) => rm(join(work, name), { force: true })))
