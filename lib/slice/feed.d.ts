@@ -179,7 +179,10 @@ export type Certificate = {
 /** Checked values by name in camelCase: bytes and milliseconds as numbers, defaults filled in. */
 export type SettingValues = Readonly<Record<string, unknown>>
 
-/** Which processes of a service own what, as committed. A key belongs to a row by its hash. */
+/**
+ * Which processes of a service own what, as committed. `holdersOf` finds the holders of a key in
+ * it.
+ */
 export type Placement = {
   /** Grows with every change. An epoch and a row name one owner for good. */
   readonly epoch: number

@@ -11,7 +11,7 @@ import { type ClusterView, configOf, statusOf } from './control/service-config.t
 import { CacheFiles } from './persistent/cache-files.disk.ts'
 import { type ProcessUsage, Service } from './redis/index.ts'
 import { RedisServer } from './redis/server/server.tcp.ts'
-import { Group } from './replication/group.driver.ts'
+import { Group, type GroupOptions } from './replication/group.driver.ts'
 import { copyCommands } from './replication/index.ts'
 import { scriptGuards } from './script-guard.driver.ts'
 import { NOBODY, Users } from './users.ts'
@@ -61,20 +61,22 @@ export const slice: Slice = {
       anonymous: (from) => users.anonymous(from),
       nowMs,
     })
+    const { listener } = server
+    const changed = () => reportStatus(context)
     await feed.watch((view) => {
       const { declared, cluster } = configOf(view)
       users.use(view)
-      server?.useTls(view.tls)
+      listener.use(view)
       caches.registry.declare({ ...declared, [NOBODY]: {} })
       if (cluster === undefined) {
         for (const cache of caches.list()) caches.applySettings(cache)
         return
       }
-      group ??= join(cluster, caches, service, () => reportStatus(context))
+      group ??= join(cluster, service, { boot: listener.boot, caches, changed })
       group.use(cluster)
-      reportStatus(context)
+      changed()
     })
-    for (const at of bind) if ('host' in at) await server.listen(at.host, at.port)
+    await listener.listen(bind)
     administration = new Administration(caches, () => group)
     setInterval(() => tidy(caches), TICK_MS).unref()
     const metrics = new CacheMetrics(context.metrics)
@@ -90,11 +92,15 @@ export const slice: Slice = {
 }
 
 /** Takes part in the caches of the cluster. */
-function join(view: ClusterView, caches: Caches, service: Service, changed: () => void): Group {
-  const joined = new Group(view, { caches, changed, loadedScripts: service.loadedScripts })
+function join(
+  view: ClusterView,
+  service: Service,
+  own: Omit<GroupOptions, 'loadedScripts'>,
+): Group {
+  const joined = new Group(view, { ...own, loadedScripts: service.loadedScripts })
   service.places = joined
   service.peerCommands = copyCommands({
-    caches,
+    caches: own.caches,
     table: () => joined.table,
     led: () => joined.led(),
     heardFrom: (node, epoch) => joined.heardFrom(node, epoch),

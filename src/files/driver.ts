@@ -26,12 +26,12 @@ export const slice: Slice = {
     let hasCertificate = false
     await feed.watch(({ blueprints, members, self, tls }) => {
       service.use(blueprints)
-      server?.useTls(tls)
+      server?.listener.use({ tls })
       hasCertificate = tls?.http !== undefined
       // Of the nodes on which this service runs. Two that both take themselves for it do no harm.
       isCleaner = members.every(({ node, isUp, status }) => node >= self || !isUp || !status)
     })
-    for (const address of bind) await server.listen(address)
+    await server.listener.listen(bind)
     feed.report({ status: { features: [] } })
 
     const isPublic = configuration['port'] !== undefined && !environment.isLocal

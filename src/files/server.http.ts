@@ -1,20 +1,12 @@
-import { once } from 'node:events'
 import * as http from 'node:http'
-import * as net from 'node:net'
-import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
-import type { BoundListener, Log, Metrics, NodeTls } from 'aether/slice'
+import type { Log, Metrics } from 'aether/slice'
+import { ServiceListener } from 'aether/slice/service'
 import { Exchange } from './exchange.http.ts'
 import type { FileService } from './file-service.ts'
 import { withForm } from './form.http.ts'
 
-/** The first byte of a TLS handshake. No HTTP request begins with it. */
-const HANDSHAKE_RECORD = 0x16
-
 /** For each address. An idle one takes some kilobytes. */
 const CONNECTIONS_MAX = 4_096
-
-/** For the first byte, which says whether a connection has TLS. */
-const OPENING_MS = 30_000
 
 /** Longer than the SDKs keep an idle connection, so that they are the ones who close it. */
 const KEEP_ALIVE_MS = 75_000
@@ -27,17 +19,18 @@ const UNKNOWN_HEADERS_MAX = 100
 
 /** Serves S3 over HTTP, and on the same port over TLS if the node has a certificate. */
 export class S3Server {
+  readonly listener = new ServiceListener({
+    section: 'services.files',
+    connectionsMax: CONNECTIONS_MAX,
+    accept: (socket) => this.#http.emit('connection', socket),
+  })
   readonly #service: FileService
   readonly #log: Log
   readonly #count: (labels: { operation: string; result: string }) => void
   /** Listens nowhere; it is handed its sockets. An upload may take any time. */
   readonly #http = http.createServer({ requestTimeout: 0, keepAliveTimeout: KEEP_ALIVE_MS })
-  readonly #listeners: net.Server[] = []
-  readonly #sockets = new Set<net.Socket>()
   readonly #answering = new Set<Promise<void>>()
   readonly #unknownHeaders = new Set<string>()
-  #certificate: string | undefined
-  #secureContext: SecureContext | undefined
 
   constructor(service: FileService, log: Log, metrics: Metrics) {
     this.#service = service
@@ -52,52 +45,9 @@ export class S3Server {
     this.#http.emit('listening')
   }
 
-  /** For connections from now on: the certificate of the node's HTTP server, or the cluster's. */
-  useTls(tls: NodeTls | undefined): void {
-    const pair = tls?.http ?? tls?.cluster
-    if (pair?.certificate === this.#certificate) return
-    this.#certificate = pair?.certificate
-    this.#secureContext = pair && createSecureContext({ cert: pair.certificate, key: pair.key })
-  }
-
-  /** Rejects with the system's reason and what to do. */
-  async listen(address: BoundListener['bind'][number]): Promise<void> {
-    const listener = net.createServer({ noDelay: true }, (socket) => this.#accept(socket))
-    listener.maxConnections = CONNECTIONS_MAX
-    this.#listeners.push(listener)
-    await once(listener.listen(address), 'listening').catch(({ message }: Error) => {
-      throw new Error(`${message}; set another port in [services.files] of aether.toml`)
-    })
-  }
-
-  async close(): Promise<void> {
-    for (const listener of this.#listeners) listener.close()
+  close(): Promise<void> {
     this.#http.close()
-    const { promise: timeout, resolve } = Promise.withResolvers<void>()
-    const timer = setTimeout(resolve, CLOSE_MS)
-    await Promise.race([Promise.all(this.#answering), timeout])
-    clearTimeout(timer)
-    for (const socket of this.#sockets) socket.destroy()
-  }
-
-  #accept(socket: net.Socket): void {
-    this.#sockets.add(socket)
-    socket.on('close', () => this.#sockets.delete(socket))
-    const secureContext = this.#secureContext
-    if (secureContext === undefined) {
-      this.#http.emit('connection', socket)
-      return
-    }
-    const timer = setTimeout(() => socket.destroy(), OPENING_MS).unref()
-    socket.on('error', () => socket.destroy())
-    socket.once('data', (first: Buffer) => {
-      clearTimeout(timer)
-      socket.pause().unshift(first)
-      const isTls = first[0] === HANDSHAKE_RECORD
-      const stream = isTls ? new TLSSocket(socket, { isServer: true, secureContext }) : socket
-      this.#http.emit('connection', stream)
-      if (!isTls) socket.resume()
-    })
+    return this.listener.close(CLOSE_MS, Promise.all(this.#answering))
   }
 
   #take(request: http.IncomingMessage, response: http.ServerResponse, awaitsContinue: boolean) {

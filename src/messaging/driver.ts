@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServiceStatus, ServiceView, Slice, SliceContext } from 'aether/slice'
+import { ServiceListener } from 'aether/slice/service'
 import { utf8 } from '../base/bytes.ts'
 import { deletionClockOf } from '../base/deletion-clock.ts'
 import { systemClock } from '../base/system-clock.driver.ts'
@@ -13,14 +14,15 @@ import { Brokers } from './brokers.ts'
 import { ReadAhead } from './consumers/read-ahead.ts'
 import type { Gateway } from './gateway.tcp.ts'
 import { KafkaServer } from './kafka/server.tcp.ts'
-import { Listener } from './listener.tcp.ts'
 import { reportLoad } from './load-report.ts'
 import { BlockCache } from './log/block-cache.ts'
 import type { Stores } from './log/stores.ts'
 import { TailBudget } from './log/tail-budget.ts'
 import { Logins } from './logins.ts'
+import { HANDSHAKE_FEATURE, TLS_FEATURE } from './older-peers.tcp.ts'
 import { Ownership } from './ownership.ts'
-import { Peers, TLS_FEATURE } from './peers.http.ts'
+import { Peers } from './peers.http.ts'
+import { byProtocol } from './protocol-detection.tcp.ts'
 import { NOT_OWNER } from './refusal.ts'
 import { Router } from './router.driver.ts'
 import { Warnings } from './warnings.ts'
@@ -38,11 +40,10 @@ class Messaging {
   readonly router: Router
   blueprints: readonly string[] = []
   readonly #context: SliceContext
-  readonly #boot = newId()
   readonly #brokers: Brokers
-  readonly #peers = new Peers(this.#boot)
+  readonly #peers: Peers
   readonly #logins: Logins
-  readonly #listener: Listener
+  readonly #listener: ServiceListener
   readonly #warnings: Warnings
   /** What the last view gives this process to report. */
   #status: ServiceStatus = {}
@@ -58,6 +59,18 @@ class Messaging {
     const logins = new Logins(
       new TokenCheck({ feed, clock: { nowMs: Date.now }, timers: systemClock }),
     )
+    const accept = byProtocol({
+      kafka: (socket) => kafka.accept(socket),
+      http: (socket) => api.accept(socket),
+      unsupported: (protocol) =>
+        this.#warnOnce({ protocol }, 'a client speaks a protocol other than Kafka and HTTP'),
+    })
+    this.#listener = new ServiceListener({
+      section: 'services.messaging',
+      accept,
+      acceptPeer: (socket) => api.acceptPeer(socket),
+    })
+    this.#peers = new Peers(this.#listener.boot)
     const router = new Router(brokers, this.#peers, feed)
     const gateway: Gateway = {
       login: (user, token) => logins.login(user, token),
@@ -66,12 +79,6 @@ class Messaging {
     const advertise = configuration['advertise'] as string | undefined
     const kafka = new KafkaServer({ gateway, log, advertise })
     const api = new ApiServer({ router, brokers, logins, peers: this.#peers, kafka, log })
-    this.#listener = new Listener({
-      kafka: (socket) => kafka.accept(socket),
-      http: (socket) => api.accept(socket),
-      unsupported: (protocol) =>
-        this.#warnOnce({ protocol }, 'a client speaks a protocol other than Kafka and HTTP'),
-    })
     this.router = router
     this.#brokers = brokers
     this.#logins = logins
@@ -91,31 +98,29 @@ class Messaging {
 
   async stop(): Promise<void> {
     this.#isStopped = true
-    this.#listener.stopListening()
     this.router.use(undefined)
-    await sleep(STOP_MS)
-    this.#listener.closeConnections()
+    await Promise.all([this.#listener.close(STOP_MS), sleep(STOP_MS)])
   }
 
   #use(view: ServiceView): void {
     if (this.#isStopped) return
     const { environment } = this.#context
-    const ownership = new Ownership(view, this.#boot)
+    const ownership = new Ownership(view, this.#listener.boot)
     this.blueprints = Object.keys(view.blueprints).sort()
     this.#logins.use(view)
     this.#peers.use(view)
-    this.#listener.useTls(view.tls)
+    this.#listener.use(view)
     this.router.use(ownership)
     this.#brokers.maintain()
     for (const share of ownership.malformedShares) {
       this.#warnOnce(share, 'an entry of share is ignored: write it as "<name>:<blueprint>"')
     }
     this.#status = {
-      boot: this.#boot,
+      boot: this.#listener.boot,
       address: environment.listeners['api']?.address,
       // All data is in the cluster's stores, so rows can move at any time.
       settled: view.placement?.epoch,
-      features: view.tls?.cluster === undefined ? [] : [TLS_FEATURE],
+      features: view.tls?.cluster ? [HANDSHAKE_FEATURE, TLS_FEATURE] : [HANDSHAKE_FEATURE],
     }
     this.#report()
   }

@@ -1,14 +1,8 @@
 /** Which process owns the topics of a blueprint, by one view of the cluster. */
-import { hash } from 'node:crypto'
-import type { ServiceStatus, ServiceView } from 'aether/slice'
+import type { ServiceView } from 'aether/slice'
+import { holdersOf, type Peer, peerOf } from 'aether/slice/placement'
 import type { BlueprintSettings } from './broker.ts'
 import { placementKeyOf, type Share, sharesOf } from './shares.ts'
-
-/** The process on another node. */
-export type Peer = Pick<ServiceStatus, 'features'> & {
-  readonly address: string
-  readonly boot: string
-}
 
 export class Ownership {
   readonly view: ServiceView
@@ -43,15 +37,10 @@ export class Ownership {
   }
 
   #holdersOf(blueprint: string): ('here' | Peer | undefined)[] {
-    const { rows = [], members: placed = [] } = this.view.placement ?? {}
-    const digest = hash('sha256', placementKeyOf(blueprint, this.shares), 'hex')
-    const row = rows[Number.parseInt(digest.slice(0, 8), 16) % rows.length] ?? ''
-    return [...row].map((letter) => {
-      const { node, boot } = placed[Number.parseInt(letter, 36)] ?? {}
-      if (boot === this.#boot) return 'here'
-      const { address, ...status } = this.view.members.find((it) => it.node === node)?.status ?? {}
-      const isRunning = boot !== undefined && address !== undefined && status.boot === boot
-      return isRunning ? { address, boot, features: status.features } : undefined
-    })
+    const { placement } = this.view
+    const holders = placement ? holdersOf(placement, placementKeyOf(blueprint, this.shares)) : []
+    return holders.map((holder) =>
+      holder.boot === this.#boot ? 'here' : peerOf(this.view, holder),
+    )
   }
 }

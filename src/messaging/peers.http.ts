@@ -1,69 +1,63 @@
 /** Requests to the process of another node, which are HTTP on the port that clients use too. */
-import { createHmac, timingSafeEqual } from 'node:crypto'
-import { Agent, type ClientRequest, type IncomingMessage, request } from 'node:http'
-import { Agent as TlsAgent } from 'node:https'
+import { Agent, type ClientRequestArgs, type IncomingMessage, request } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
+import { callbackify } from 'node:util'
 import type { ServiceView } from 'aether/slice'
+import type { Peer } from 'aether/slice/placement'
+import { connectToPeer } from 'aether/slice/service'
+import { assert } from '../base/assert.ts'
 import { ok } from '../base/result.ts'
 import type { Outcome } from './broker.ts'
-import type { Peer } from './ownership.ts'
+import {
+  blueprintOfOlderPeer,
+  connectToOlderPeer,
+  isOlder,
+  olderAuthorization,
+} from './older-peers.tcp.ts'
 import { NOT_OWNER, refuse } from './refusal.ts'
 
-/** With it a peer asks for the cluster's certificate. No host has this name. */
-export const PEER_SERVER_NAME = 'peer.aether.invalid'
-
-/** The feature of processes that have the cluster's certificate. */
-export const TLS_FEATURE = 'tls'
-
 export const NOTE_HEADER = 'aether-note'
+const BLUEPRINT_HEADER = 'aether-blueprint'
 
 /** A node that is gone sends no refusal. */
 const CONNECT_TIMEOUT_MS = 2_000
-
-/** Below the time for which the server keeps an idle connection. */
-const AGENT = { keepAlive: true, timeout: 30_000, noDelay: true }
 
 /** A status and a JSON body. */
 export type Reply = { readonly status: number; readonly body: Uint8Array | string }
 
 export class Peers {
+  /** The connections that peers have made to this process, and authenticated. */
+  readonly accepted = new WeakSet<Duplex>()
   readonly #boot: string
-  readonly #agent = new Agent(AGENT)
-  #tls: { readonly authority: string; readonly agent: Agent } | undefined
-  #secret = ''
+  /** Its time-out is below the time for which the server keeps an idle connection. */
+  readonly #agent = new Agent({ keepAlive: true, timeout: 30_000 })
+  #view: ServiceView | undefined
 
   /** `boot` names this process. */
   constructor(boot: string) {
     this.#boot = boot
+    this.#agent.createConnection = (options, done: (cause: Error | null, to: Duplex) => void) => {
+      callbackify((options as PeerRequestArgs).connect)(done)
+      return undefined
+    }
   }
 
-  use({ peerSecret, tls }: ServiceView): void {
-    this.#secret = peerSecret
-    const authority = tls?.cluster?.authority
-    if (authority === this.#tls?.authority) return
-    // Any certificate of the cluster's authority will do, as between nodes.
-    const trust = { servername: PEER_SERVER_NAME, checkServerIdentity: () => undefined }
-    this.#tls =
-      authority === undefined
-        ? undefined
-        : { authority, agent: new TlsAgent({ ...AGENT, ...trust, ca: authority }) }
+  use(view: ServiceView): void {
+    this.#view = view
   }
 
   /** The blueprint for which a peer has sent this request; undefined if no peer has. */
-  blueprintOf({ headers }: IncomingMessage): string | undefined {
-    const [, blueprint, proof] =
-      /^Peer (\S+) ([0-9a-f]{64})$/.exec(headers.authorization ?? '') ?? []
-    if (blueprint === undefined || proof === undefined) return undefined
-    const expected = this.#proof(this.#boot, blueprint)
-    return timingSafeEqual(Buffer.from(proof), Buffer.from(expected)) ? blueprint : undefined
+  blueprintOf({ socket, headers }: IncomingMessage): string | undefined {
+    if (this.accepted.has(socket)) return `${headers[BLUEPRINT_HEADER]}`
+    return this.#view && blueprintOfOlderPeer(this.#view, this.#boot, headers.authorization)
   }
 
   /** Refuses with `unavailable` only if the peer has not got the request. */
   post(peer: Peer, call: PeerCall, signal: AbortSignal): Promise<Outcome<Reply>> {
     return new Promise((resolve) => {
-      const { sent, hasConnected } = this.#request(peer, call, {}, signal)
-      const fail = () => resolve(hasConnected() ? LOST : NOT_OWNER)
+      const sent = this.#request(peer, call, {}, signal)
+      const fail = () => resolve(sent.socket ? LOST : NOT_OWNER)
       sent.on('error', fail).on('response', (response) => {
         const status = response.statusCode ?? 0
         // Another process listens in its place.
@@ -82,7 +76,7 @@ export class Peers {
       [NOTE_HEADER]: encodeURIComponent(note),
     }
     return new Promise<Outcome<Duplex>>((resolve) => {
-      const { sent } = this.#request(peer, { blueprint, path: '/kafka' }, headers, signal)
+      const sent = this.#request(peer, { blueprint, path: '/kafka' }, headers, signal)
       sent.on('error', () => resolve(NOT_OWNER))
       sent.on('response', (response) => {
         response.destroy()
@@ -94,34 +88,27 @@ export class Peers {
   }
 
   #request(peer: Peer, { blueprint, path }: PeerCall, headers: object, signal: AbortSignal) {
-    const tls = peer.features?.includes(TLS_FEATURE) ? this.#tls : undefined
-    const authorization = `Peer ${blueprint} ${this.#proof(peer.boot, blueprint)}`
-    const sent: ClientRequest = request(`${tls ? 'https' : 'http'}://${peer.address}`, {
+    const view = this.#view
+    assert(view !== undefined, 'peers are known from a view')
+    const identity = isOlder(peer)
+      ? { authorization: olderAuthorization(view, peer.boot, blueprint) }
+      : { [BLUEPRINT_HEADER]: blueprint }
+    const connectTo = isOlder(peer) ? connectToOlderPeer : connectToPeer
+    const options: PeerRequestArgs = {
       method: 'POST',
       path,
-      agent: tls?.agent ?? this.#agent,
-      headers: { ...headers, authorization },
+      agent: this.#agent,
+      headers: { ...headers, ...identity },
       signal,
-    })
-    let hasConnected = false
-    sent.once('socket', (socket) => {
-      hasConnected = !socket.connecting
-      if (hasConnected) return
-      const timer = setTimeout(() => sent.destroy(), CONNECT_TIMEOUT_MS)
-      socket.once('close', () => clearTimeout(timer))
-      socket.once('connect', () => {
-        hasConnected = true
-        clearTimeout(timer)
-      })
-    })
-    return { sent, hasConnected: () => hasConnected }
-  }
-
-  /** Of no use to whoever listens in the place of a process that has ended. */
-  #proof(boot: string, blueprint: string): string {
-    return createHmac('sha256', this.#secret).update(`${boot} ${blueprint}`).digest('hex')
+      connect: async () =>
+        (await connectTo(view, peer, AbortSignal.timeout(CONNECT_TIMEOUT_MS))).socket,
+    }
+    return request(`http://${peer.address}`, options)
   }
 }
+
+/** The agent calls `connect` when it has no idle connection to that peer. */
+type PeerRequestArgs = ClientRequestArgs & { readonly connect: () => Promise<Duplex> }
 
 export type PeerCall = {
   readonly blueprint: string

@@ -94,7 +94,7 @@ export class FilesFixture {
 
   async startServer(): Promise<void> {
     this.server = new S3Server(this.service, this.log, { counter: () => () => {} })
-    await this.server.listen({ host: '127.0.0.1', port: this.#port })
+    await this.server.listener.listen([{ host: '127.0.0.1', port: this.#port }])
   }
 
   stopServer(): Promise<void> {

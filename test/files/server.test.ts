@@ -23,8 +23,10 @@ afterAll(() => files.close())
 
 test('serves TLS and plain HTTP on one port', async () => {
   const pem = (name) => readFileSync(join(import.meta.dirname, '../fixture/tls', name), 'utf8')
-  files.server.useTls({ http: { certificate: pem('localhost.pem'), key: pem('localhost.key') } })
-  onTestFinished(() => files.server.useTls(undefined))
+  files.server.listener.use({
+    tls: { http: { certificate: pem('localhost.pem'), key: pem('localhost.key') } },
+  })
+  onTestFinished(() => files.server.listener.use({}))
   const secure = files.client('shop', {
     endpoint: files.endpoint.replace('http:', 'https:'),
     requestHandler: {

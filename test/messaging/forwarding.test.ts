@@ -4,10 +4,11 @@ import { hash } from 'node:crypto'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { ServiceListener } from 'aether/slice/service'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { ApiServer } from '../../src/messaging/api/server.http.ts'
-import { Listener } from '../../src/messaging/listener.tcp.ts'
 import { Logins } from '../../src/messaging/logins.ts'
+import { olderAuthorization } from '../../src/messaging/older-peers.tcp.ts'
 import { Ownership } from '../../src/messaging/ownership.ts'
 import { Peers } from '../../src/messaging/peers.http.ts'
 import { Router } from '../../src/messaging/router.driver.ts'
@@ -23,19 +24,24 @@ const TLS = {
   cluster: { ...pairOf('node'), authority: pem('authority.pem') },
   http: pairOf('localhost'),
 }
+const FEATURES = ['tls', 'peer-handshake']
 const FEED = { disconnectedMs: 0 }
 
 let world: World
 const processes = []
 
-async function startProcess(boot: string) {
+async function startProcess() {
+  const listener = new ServiceListener({
+    accept: (socket) => api.accept(socket),
+    acceptPeer: (socket) => api.acceptPeer(socket),
+  })
+  const { boot } = listener
   const tokens = new TokenCheck({ feed: FEED, clock: { nowMs: Date.now }, timers: world.timers })
   const [brokers, peers, logins] = [world.process({}), new Peers(boot), new Logins(tokens)]
   const router = new Router(brokers, peers, FEED)
   const greet = (socket, { blueprint }, note) =>
     socket.write(`${blueprint} ${note} ${socket.encrypted}`)
   const api = new ApiServer({ router, brokers, logins, peers, kafka: { acceptForwarded: greet } })
-  const listener = new Listener({ http: (socket) => api.accept(socket) })
   const port = await freePort()
   await listener.listen([{ host: '127.0.0.1', port }])
   const address = `127.0.0.1:${port}`
@@ -44,9 +50,9 @@ async function startProcess(boot: string) {
 }
 
 /** `owner` is the index of a process. */
-function place(owner: number): void {
+function place(owner: number, features = FEATURES) {
   const members = processes.map(({ boot, address }) => {
-    return { node: boot, boot, status: { boot, address, features: ['tls'] } }
+    return { node: boot, boot, status: { boot, address, features } }
   })
   const blueprints = { shop: { settings: DEFAULTS, tokenSha256: hash('sha256', 'token') } }
   const view = {
@@ -59,22 +65,22 @@ function place(owner: number): void {
   for (const { boot, peers, logins, router, listener } of processes) {
     logins.use(view)
     peers.use(view)
-    listener.useTls(TLS)
+    listener.use(view)
     router.use(new Ownership(view, boot))
   }
+  return view
 }
 
 beforeEach(async () => {
   world = await World.open()
-  processes.push(await startProcess('a'), await startProcess('b'))
+  processes.push(await startProcess(), await startProcess())
   place(0)
 })
 
 afterEach(async () => {
   for (const { listener, router } of processes.splice(0)) {
     router.use(undefined)
-    listener.stopListening()
-    listener.closeConnections()
+    await listener.close()
   }
   await world.node.close()
 })
@@ -98,13 +104,40 @@ test('a Kafka connection is forwarded over TLS, and cut when the owner changes',
   expect(got(await processes[1].router.route('shop', '')).kind).toBe('local')
 })
 
-test('a process without the secret of the service is no peer', async () => {
-  const stranger = new Peers('c')
-  stranger.use({ peerSecret: 'guessed', tls: TLS })
-  const owner = { ...processes[0], features: ['tls'] }
-  const { signal } = new AbortController()
-  expect((await stranger.post(owner, { blueprint: 'shop', path: '/v1/list' }, signal)).ok).toBe(
-    false,
+test.each([[FEATURES], [['tls']]])(
+  'with %j, the secret of the service is needed',
+  async (features) => {
+    place(0, features)
+    const stranger = new Peers('c')
+    stranger.use({ peerSecret: 'guessed', tls: TLS })
+    const owner = { ...processes[0], features }
+    const { signal } = new AbortController()
+    const posted = await stranger.post(owner, { blueprint: 'shop', path: '/v1/list' }, signal)
+    expect(posted).toMatchObject({ error: { kind: 'unavailable' } })
+    expect((await stranger.tunnel(owner, 'shop', '', signal)).ok).toBe(false)
+  },
+)
+
+test('the proof of 0.3.0 counts only while a member lacks the handshake', async () => {
+  const [{ address, boot }, other] = processes
+  const list = async (headers) =>
+    (await fetch(`http://${address}/v1/list`, { method: 'POST', headers })).status
+  const authorization = olderAuthorization(place(0, ['tls']), boot, 'shop')
+  expect(await list({ authorization })).toBe(200)
+  expect(await other.post('/list')).toMatchObject({ status: 200 })
+  place(0)
+  expect(await list({ authorization })).toBe(401)
+  expect(await list({ 'aether-blueprint': 'shop' })).toBe(401)
+})
+
+test('a request to a process that has ended is known not to have arrived', async () => {
+  const [gone, { peers }] = processes
+  await gone.listener.close()
+  const call = { blueprint: 'shop', path: '/v1/list' }
+  const posted = await peers.post(
+    { ...gone, features: FEATURES },
+    call,
+    new AbortController().signal,
   )
-  expect((await stranger.tunnel(owner, 'shop', '', signal)).ok).toBe(false)
+  expect(posted).toMatchObject({ error: { kind: 'unavailable' } })
 })

@@ -1,6 +1,5 @@
-import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type CachePlacement, type CachesReport, holdersOf, unitOf } from '../cache-placement.ts'
+import { type CachePlacement, type CachesReport, nodesOfCache, unitOf } from '../cache-placement.ts'
 import type { Caches } from '../caches.ts'
 import type { ClusterView } from '../control/service-config.ts'
 import type { NamedCache } from '../named-cache.ts'
@@ -19,6 +18,8 @@ import { Peer } from './peer.driver.ts'
 import { adoptLatest } from './takeover.driver.ts'
 
 export type GroupOptions = {
+  /** The random name of this process. */
+  readonly boot: string
   readonly caches: Caches
   /** Called when there is something new to report. */
   readonly changed: () => void
@@ -31,7 +32,6 @@ export type GroupOptions = {
  * of.
  */
 export class Group implements Locations {
-  readonly boot = randomBytes(8).toString('hex')
   readonly #options: GroupOptions
   readonly #peers = new Map<string, Peer>()
   /** The caches that this process leads. */
@@ -74,10 +74,6 @@ export class Group implements Locations {
 
   get table(): CachePlacement | undefined {
     return this.#leadership.table
-  }
-
-  question(): string {
-    return randomBytes(16).toString('hex')
   }
 
   /** Takes what the node says. */
@@ -162,7 +158,7 @@ export class Group implements Locations {
     const isSettled = areComplete && this.#awaited.size === 0
     const mayLead = this.#leadership.mayTakeOver(performance.now())
     const settled = isSettled && mayLead ? epoch : 0
-    return { address, boot: this.boot, settled, reached }
+    return { address, boot: this.#options.boot, settled, reached }
   }
 
   async askAll(...request: readonly string[]): Promise<readonly string[]> {
@@ -210,7 +206,7 @@ export class Group implements Locations {
   #placedAs(name: string) {
     const { table } = this
     if (table !== undefined && !this.#placed.has(name)) {
-      const [leader = ''] = holdersOf(table, name, 1)
+      const [leader = ''] = nodesOfCache(table, name, 1)
       this.#placed.set(name, { unit: unitOf(table, name), leader })
     }
     return this.#placed.get(name)
@@ -265,7 +261,7 @@ export class Group implements Locations {
     const { table } = this
     if (table === undefined) return
     const { replicas = REPLICAS } = cache.settings
-    const others = holdersOf(table, cache.name, replicas).filter((it) => it !== this.#view.self)
+    const others = nodesOfCache(table, cache.name, replicas).filter((it) => it !== this.#view.self)
     const links = others.map((node) => [node, this.#peers.get(node)?.link] as const)
     const copies = this.#led.get(cache.name)
     copies?.use(table.epoch, new Map(links))

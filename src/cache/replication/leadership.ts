@@ -1,4 +1,5 @@
-import type { CacheMember, CachePlacement } from '../cache-placement.ts'
+import type { PlacedProcess } from 'aether/slice'
+import type { CachePlacement } from '../cache-placement.ts'
 
 /**
  * Whether this process may answer for the caches that it leads. Pure; times are of any clock that
@@ -14,12 +15,12 @@ export class Leadership {
   readonly #self: string
   #table: CachePlacement | undefined
   /**
-   * For each node, when the last question was asked that it has answered without knowing better.
+   * For each node, when the last heartbeat was sent that it has answered without knowing better.
    */
   readonly #heardMs = new Map<string, number>()
   readonly #confirmed = new Map<string, number>()
   /** Former members that may still believe to lead a cache. */
-  #departed: CacheMember[] = []
+  #departed: PlacedProcess[] = []
   /** Since when all members have confirmed the table. */
   #agreedMs = Number.POSITIVE_INFINITY
 
@@ -35,7 +36,7 @@ export class Leadership {
   adopt(table: CachePlacement, nowMs: number): boolean {
     const before = this.#table
     if (table.epoch <= (before?.epoch ?? 0)) return false
-    const isThere = (member: CacheMember) => table.members.some((it) => isSame(it, member))
+    const isThere = (member: PlacedProcess) => table.members.some((it) => isSame(it, member))
     const gone = before?.members.filter((member) => !isThere(member)) ?? []
     this.#departed.push(...gone.filter(({ node }) => node !== this.#self))
     this.#table = table
@@ -59,11 +60,11 @@ export class Leadership {
   }
 
   /** The process has certainly ended. */
-  ended(member: CacheMember): void {
+  ended(member: PlacedProcess): void {
     this.#departed = this.#departed.filter((it) => !isSame(it, member))
   }
 
-  get departed(): readonly CacheMember[] {
+  get departed(): readonly PlacedProcess[] {
     return this.#departed
   }
 
@@ -96,6 +97,6 @@ export class Leadership {
 /** Processes ask each other four times as often. */
 export const LEASE_MS = 1_000
 
-function isSame(a: CacheMember, b: CacheMember): boolean {
+function isSame(a: PlacedProcess, b: PlacedProcess): boolean {
   return a.node === b.node && a.boot === b.boot
 }

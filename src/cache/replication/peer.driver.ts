@@ -1,7 +1,6 @@
 import type { CachePlacement } from '../cache-placement.ts'
 import type { PeerAddress } from '../redis/index.ts'
 import { RedisConnection } from '../redis/protocol/connection.tcp.ts'
-import { authenticatePeer } from '../redis/server/peer-authentication.tcp.ts'
 import { LEASE_MS } from './leadership.ts'
 
 export type PeerOptions = {
@@ -87,6 +86,7 @@ export class Peer {
   async #connect(): Promise<void> {
     const connection = new RedisConnection({
       ...this.address,
+      secret: this.#options.secret,
       closed: (reason) => {
         this.#connection = undefined
         this.#isAccepted = false
@@ -94,11 +94,8 @@ export class Peer {
       },
     })
     this.#connection = connection
-    const boot = await authenticatePeer(connection, this.#options.secret)
-    if (boot === undefined) {
-      connection.close()
-      return
-    }
+    const boot = await connection.authenticated
+    if (boot === undefined) return
     this.#isRefused = false
     this.#boot = boot
     this.#isAccepted = true

@@ -42,7 +42,7 @@ async function historyOf(name: string, epoch: number, peer: Peer): Promise<Found
     const answer = peer.link?.ask('aether.history', name, epoch)
     const reply = await Promise.race([answer, sleep(endMs - performance.now())])
     if (reply instanceof Uint8Array) return { peer, history: JSON.parse(`${Buffer.from(reply)}`) }
-    // A process of an older version does not know the question.
+    // A process of an older version does not know the request.
     if (reply instanceof ReplyError && reply.message.includes('unknown command')) return undefined
     await sleep(POLL_INTERVAL_MS)
   }

@@ -30,7 +30,9 @@ export type ApiParts = {
   readonly log: Log
 }
 
-/** The HTTP interface, for clients and for the processes of other nodes. It is given its sockets. */
+/**
+ * The HTTP interface, for clients and for the processes of other nodes. It is given its sockets.
+ */
 export class ApiServer {
   readonly #parts: ApiParts
   readonly #server: Server
@@ -51,7 +53,11 @@ export class ApiServer {
 
   accept(socket: Duplex): void {
     this.#server.emit('connection', socket)
-    socket.resume()
+  }
+
+  acceptPeer(socket: Duplex): void {
+    this.#parts.peers.accepted.add(socket)
+    this.accept(socket)
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {

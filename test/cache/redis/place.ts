@@ -51,7 +51,7 @@ export class Place {
   }
 
   async start(port = 0): Promise<this> {
-    this.port = await this.#server.listen('127.0.0.1', port)
+    this.port = await this.#server.listener.listen([{ host: '127.0.0.1', port }])
     return this
   }
 

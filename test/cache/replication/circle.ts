@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NodeTls } from 'aether/slice'
-import { type CachePlacement, holdersOf } from '../../../src/cache/cache-placement.ts'
+import { type CachePlacement, nodesOfCache } from '../../../src/cache/cache-placement.ts'
 import { Caches } from '../../../src/cache/caches.ts'
 import { COLOCATION, cachePlacementOf } from '../../../src/cache/control/service-config.ts'
 import { PARTITIONS_FEATURE } from '../../../src/cache/partitions.ts'
@@ -53,7 +53,7 @@ export class Circle {
   async start(...names: readonly string[]): Promise<this> {
     for (const name of names) {
       const member = new Member(join(this.#directory, name), () => this.#view(name), this.bytesMax)
-      if (!this.older.has(name)) member.server.useTls(this.tls)
+      member.server.listener.use({ peerSecret: SECRET, tls: this.older.has(name) ? {} : this.tls })
       await member.listen()
       this.members.set(name, member)
     }
@@ -119,7 +119,7 @@ export class Circle {
 
   /** Who has a cache with so many replicas, the leader first. */
   holdersOf(cache: string, replicas: number): readonly string[] {
-    return this.table === undefined ? [] : holdersOf(this.table, cache, replicas)
+    return this.table === undefined ? [] : nodesOfCache(this.table, cache, replicas)
   }
 
   /** How many whole files of persistent caches there are, on all members. */
@@ -159,9 +159,9 @@ export class Circle {
   }
 
   #poll(): void {
-    const live = [...this.members].map(([node, { group }]) => ({
+    const live = [...this.members].map(([node, { server }]) => ({
       node,
-      boot: group.boot,
+      boot: server.listener.boot,
       zone: undefined,
       features: this.colocates ? [COLOCATION] : [],
     }))
@@ -213,8 +213,17 @@ class Member {
       scriptGuard: scriptGuards(QUICK_LIMITS),
     })
     this.service = service
+    this.server = new RedisServer({
+      service,
+      caches: this.caches,
+      limits: { argumentBytesMax: LIMIT, requestBytesMax: 2 * LIMIT },
+      anonymous: () => ({ name: 'anonymous', space: 'default' }),
+      nowMs,
+    })
     this.group = new Group(view(), {
-      ...{ caches: this.caches, changed: () => {} },
+      boot: this.server.listener.boot,
+      caches: this.caches,
+      changed: () => {},
       loadedScripts: service.loadedScripts,
     })
     service.places = this.group
@@ -225,17 +234,10 @@ class Member {
       heardFrom: (node, epoch) => this.group.heardFrom(node, epoch),
       copyTo: (cache, node) => this.group.copyTo(cache, node),
     })
-    this.server = new RedisServer({
-      service,
-      caches: this.caches,
-      limits: { argumentBytesMax: LIMIT, requestBytesMax: 2 * LIMIT },
-      anonymous: () => ({ name: 'anonymous', space: 'default' }),
-      nowMs,
-    })
   }
 
   async listen(): Promise<void> {
-    this.port = await this.server.listen('127.0.0.1', 0)
+    this.port = await this.server.listener.listen([{ host: '127.0.0.1', port: 0 }])
   }
 
   async close(): Promise<void> {

@@ -1,8 +1,9 @@
 /** @module-tag ci */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { connectToPeer } from 'aether/slice/service'
 import { afterEach, expect, test } from 'vitest'
-import { proofOf } from '../../../src/cache/redis/commands/peer.ts'
 import { span } from '../../conformance/cache-engine.ts'
+import { RawClient } from '../redis/place.ts'
 import { Circle, SECRET } from './circle.ts'
 
 let circle: Circle
@@ -229,12 +230,10 @@ test('a copy takes nothing more from its leader once the next one has asked for 
   await circle.settled()
   // The real leader would take the cache over as soon as it has a copy.
   const [, copy = ''] = circle.holdersOf('shop/0', 2)
-  const leaders = [circle.client(copy), circle.client(copy)] as const
-  for (const leader of leaders) {
-    const question = (await leader.ask('aether.peer')).split(' ')[1] ?? ''
-    await leader.ask('aether.peer', proofOf(SECRET, question))
-  }
-  const [first, next] = leaders
+  const address = `127.0.0.1:${circle.members.get(copy).port}`
+  const asPeer = async () =>
+    new RawClient((await connectToPeer({ peerSecret: SECRET }, { address })).socket)
+  const [first, next] = [await asPeer(), await asPeer()]
   const about = '{"settings":{"eviction":"lru"},"uses":[]}'
   expect(await first.ask('aether.begin', 'shop/0', '1', '0', '0', about)).toBe(':1')
   const write = (number: string) =>

@@ -29,6 +29,8 @@ describe.each([
     const holders = circle.holdersOf('default/0', 3)
     client = circle.client(holders[place])
     other = circle.client(holders[1])
+    // In a cluster a connection counts once its first bytes have shown that it is no peer.
+    await client.ask('ping')
     await expect.poll(() => other.ask('flushall')).toBe('+OK')
     await expect.poll(() => other.ask('info', 'clients')).toContain('connected_clients:2 ')
   })

@@ -6,9 +6,8 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { connect, createServer as createTlsServer } from 'node:tls'
 import { expect, onTestFinished, test } from 'vitest'
+import { PEER_SERVER_NAME } from '../../../lib/slice/service-peers.js'
 import { RedisConnection } from '../../../src/cache/redis/protocol/connection.tcp.ts'
-import { PEER_SERVER_NAME } from '../../../src/cache/redis/protocol/peer-tls.tcp.ts'
-import { authenticatePeer } from '../../../src/cache/redis/server/peer-authentication.tcp.ts'
 import { RawClient } from '../redis/place.ts'
 import { Circle, SECRET } from './circle.ts'
 
@@ -35,8 +34,8 @@ async function listen(server): Promise<number> {
 
 /** The boot of the process at that port, if it accepts a peer like this. */
 async function asPeer(port: number, tls: object | undefined) {
-  const connection = new RedisConnection({ host: '127.0.0.1', port, tls })
-  return authenticatePeer(connection, SECRET).finally(() => connection.close())
+  const connection = new RedisConnection({ host: '127.0.0.1', port, tls, secret: SECRET })
+  return connection.authenticated.finally(() => connection.close())
 }
 
 /** Every node passes requests on or answers them, and all three have the value. */
@@ -61,15 +60,15 @@ test('no value crosses the network between nodes in the clear', async () => {
 
 test('a process without TLS takes part; once it is replaced, none is accepted', async () => {
   const circle = await start({ cluster }, ['c'])
-  const { port, group } = circle.members.get('a')
+  const { port, server } = circle.members.get('a')
   await expectOneRedis(circle, 'before')
-  expect(await asPeer(port, undefined)).toBe(group.boot)
+  expect(await asPeer(port, undefined)).toBe(server.listener.boot)
   await circle.kill('c')
   circle.older.clear()
   await (await circle.start('c')).settled()
   await expectOneRedis(circle, 'after')
   expect(await asPeer(port, undefined)).toBeUndefined()
-  expect(await asPeer(port, cluster)).toBe(group.boot)
+  expect(await asPeer(port, cluster)).toBe(server.listener.boot)
 })
 
 test('a peer needs a certificate of the authority, and a session of its own', async () => {

@@ -15,11 +15,14 @@ const PAGE = readFileSync(join(EXAMPLE, 'README.md'), 'utf8')
 
 const site = new Site()
 const flagPorts = new Map<string, number>()
+const counterPorts = new Map<string, number>()
 
 beforeAll(async () => {
   await site.start(NODES, undefined, async (id) => {
     flagPorts.set(id, await freePort())
-    return `[services.feature-flags]\nmax_flags = 2\nport = ${flagPorts.get(id)}\n`
+    counterPorts.set(id, await freePort())
+    const counter = `[services.counter]\nport = ${counterPorts.get(id)}\n`
+    return `${counter}[services.feature-flags]\nmax_flags = 2\nport = ${flagPorts.get(id)}\n`
   })
   for (const path of ['lib', 'node_modules', 'tsconfig.json']) {
     symlinkSync(join(ROOT, path), join(site.directory, path))
@@ -131,4 +134,46 @@ test('a service keeps its data through restarts of its node, and in a backup', a
   await succeed(restored, `aether backup restore ${backup}`)
   await restored.healthy('books')
   expect(await admin(restored, 'ledger check')).toEqual(kept)
+})
+
+test('a service made of the kit takes each key to the process that holds it', async () => {
+  const cwd = join(site.directory, 'projects/counter')
+  mkdirSync(cwd, { recursive: true })
+  const manifest = { name: 'counter', version: '1.0.0', aether: { group: 'dev.aether.infra' } }
+  writeFileSync(join(cwd, 'package.json'), JSON.stringify(manifest))
+  const descriptor = `placement = true
+    subscribe = ["tls"]
+    settings.port.type = "port"
+    listeners.api = { port_setting = "port", port_offset = 13000 }`
+  writeFileSync(join(cwd, 'service.toml'), descriptor)
+  cpSync(join(import.meta.dirname, 'counter-service.ts'), join(cwd, 'slice.ts'))
+  await succeed(site, 'aether slice build', { cwd })
+  await succeed(site, 'aether infra install counter-1.0.0.jar', { cwd })
+  const applied = await site.apply('tally', 'requires = ["counter"]\n[slices]')
+  expect(applied).toMatchObject({ exitCode: 0 })
+
+  let keys = 0
+  /** The node that has counted a new key once for each of `nodes`; undefined if none has. */
+  const ownerOfNextKey = async (nodes: readonly string[]) => {
+    const key = `key-${keys++}`
+    const answers: string[] = []
+    for (const id of nodes) {
+      const url = `http://127.0.0.1:${counterPorts.get(id)}/${key}`
+      answers.push(`${(await sendRequest(url).catch(() => undefined))?.body}`)
+    }
+    const [owner] = answers[0].split(' ')
+    return answers.every((answer, at) => answer === `${owner} ${at + 1}`) ? owner : undefined
+  }
+  const owners = new Set<string | undefined>()
+  await until(async () => {
+    owners.add(await ownerOfNextKey(NODES))
+    return NODES.every((id) => owners.has(id))
+  })
+  for (let round = 0; round < 20; round++) expect(NODES).toContain(await ownerOfNextKey(NODES))
+
+  await site.switchOff('n3')
+  await until(async () => {
+    const later = await Promise.all(Array.from({ length: 30 }, () => ownerOfNextKey(['n1', 'n2'])))
+    return later.every((owner) => owner === 'n1' || owner === 'n2')
+  })
 })

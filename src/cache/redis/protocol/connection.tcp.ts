@@ -1,5 +1,7 @@
 import { connect, type Socket } from 'node:net'
-import { type ClusterTls, channelBindingOf, connectToPeer } from './peer-tls.tcp.ts'
+import type { NodeTls } from 'aether/slice'
+import { connectToPeer } from 'aether/slice/service'
+import { errorMessage } from '../../../base/text.ts'
 import { ReplyCounter } from './reply-counter.ts'
 import { ReplyError, type ReplyValue, readReply } from './reply-reader.ts'
 import { type Argument, RequestWriter } from './request-writer.ts'
@@ -7,8 +9,9 @@ import { type Argument, RequestWriter } from './request-writer.ts'
 export type ConnectionOptions = {
   readonly host: string
   readonly port: number
-  /** For the process of another node; without it nothing is encrypted. */
-  readonly tls?: ClusterTls | undefined
+  /** For the process of another node: the secret of the caches, and the cluster's TLS if any. */
+  readonly secret?: string
+  readonly tls?: NodeTls['cluster']
   /** Called once, when the connection is gone or could not be made. */
   readonly closed?: (reason: string) => void
   /** Called when the system has taken the requests that waited. */
@@ -22,7 +25,13 @@ export type ConnectionOptions = {
  * in order.
  */
 export class RedisConnection {
-  readonly #socket: Socket
+  /**
+   * With `secret`, ask nothing before this resolves with the boot of the other process. Undefined
+   * when that is not reached, or refuses.
+   */
+  readonly authenticated: Promise<string | undefined> | undefined
+  readonly #closing = new AbortController()
+  #socket: Socket | undefined
   readonly #options: ConnectionOptions
   readonly #writer = new RequestWriter()
   #waiting: ((reply: ReplyValue) => void)[] = []
@@ -35,35 +44,20 @@ export class RedisConnection {
   #taker: ((bytes: Buffer) => void) | undefined
 
   constructor(options: ConnectionOptions) {
-    const { host, port, tls, closed } = options
+    const { host, port, secret } = options
     this.#options = options
-    this.#socket = tls ? connectToPeer(host, port, tls) : connect({ host, port, noDelay: true })
-    this.#socket.on('data', (bytes: Buffer) => this.#take(bytes))
-    this.#socket.on('drain', () => options.drained?.())
-    this.#socket.on('error', ({ message }) => {
-      this.#reason = message
-    })
-    this.#socket.on('close', () => {
-      this.isOpen = false
-      const lost = new ReplyError(`LOST ${this.#reason}`)
-      for (const resolve of this.#waiting.splice(0).slice(this.#answered)) resolve(lost)
-      closed?.(this.#reason)
-    })
-  }
-
-  /** As `channelBindingOf`, once a reply has come. */
-  get channelBinding(): string | undefined {
-    return channelBindingOf(this.#socket)
+    if (secret === undefined) this.#attach(connect({ host, port, noDelay: true }))
+    else this.authenticated = this.#authenticate(secret)
   }
 
   /** Bytes that the system has not taken yet. */
   get waitingBytes(): number {
-    return this.#writer.size + this.#socket.writableLength
+    return this.#writer.size + (this.#socket?.writableLength ?? 0)
   }
 
   /** Until `drained` is called. */
   get isBehind(): boolean {
-    return this.#socket.writableNeedDrain
+    return this.#socket?.writableNeedDrain === true
   }
 
   /**
@@ -86,7 +80,7 @@ export class RedisConnection {
     this.#isFlushing = true
     setImmediate(() => {
       this.#isFlushing = false
-      if (this.isOpen) this.#socket.write(this.#writer.take())
+      if (this.isOpen) this.#socket?.write(this.#writer.take())
     })
   }
 
@@ -96,19 +90,51 @@ export class RedisConnection {
   }
 
   send(bytes: Uint8Array): void {
-    this.#socket.write(bytes)
+    this.#socket?.write(bytes)
   }
 
   pause(): void {
-    this.#socket.pause()
+    this.#socket?.pause()
   }
 
   resume(): void {
-    this.#socket.resume()
+    this.#socket?.resume()
   }
 
   close(): void {
-    this.#socket.destroy()
+    this.#closing.abort()
+    this.#socket?.destroy()
+  }
+
+  async #authenticate(peerSecret: string): Promise<string | undefined> {
+    const { host, port, tls } = this.#options
+    const view = { peerSecret, tls: { cluster: tls } }
+    try {
+      const peer = await connectToPeer(view, { address: `${host}:${port}` }, this.#closing.signal)
+      this.#attach(peer.socket)
+      return peer.boot
+    } catch (cause) {
+      this.#reason = errorMessage(cause)
+      this.#closed()
+      return undefined
+    }
+  }
+
+  #attach(socket: Socket): void {
+    this.#socket = socket
+    socket.on('data', (bytes: Buffer) => this.#take(bytes))
+    socket.on('drain', () => this.#options.drained?.())
+    socket.on('error', ({ message }) => {
+      this.#reason = message
+    })
+    socket.on('close', () => this.#closed())
+  }
+
+  #closed(): void {
+    this.isOpen = false
+    const lost = new ReplyError(`LOST ${this.#reason}`)
+    for (const resolve of this.#waiting.splice(0).slice(this.#answered)) resolve(lost)
+    this.#options.closed?.(this.#reason)
   }
 
   #take(bytes: Buffer): void {

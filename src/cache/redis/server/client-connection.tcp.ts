@@ -1,7 +1,6 @@
 import type { Socket } from 'node:net'
 import type { Caches } from '../../caches.ts'
 import { TOO_LARGE_REQUEST } from '../commands/connection.ts'
-import { channelBindingOf } from '../protocol/peer-tls.tcp.ts'
 import type { Reply } from '../protocol/reply.ts'
 import type { ReaderLimits } from '../protocol/request-reader.ts'
 import type { Client } from './client.ts'
@@ -46,7 +45,7 @@ export class ClientConnection {
   /** The current request waits for one of its keys. */
   #wait: Wait | undefined
 
-  constructor(socket: Socket, parts: ConnectionParts) {
+  constructor(socket: Socket, isPeer: boolean, parts: ConnectionParts) {
     this.#parts = parts
     this.#socket = new ClientSocket(socket, parts.limits, {
       ready: () => this.#resume(),
@@ -60,7 +59,7 @@ export class ClientConnection {
     this.#client = parts.service.welcome({
       address: `${socket.remoteAddress}:${socket.remotePort}`,
       localAddress: `${socket.localAddress}:${socket.localPort}`,
-      channelBinding: channelBindingOf(socket),
+      isPeer,
       reply: this.#reply,
       user: parts.anonymous(socket.remoteAddress ?? ''),
       wake: () => this.#wake(),

@@ -37,8 +37,8 @@ export type ClientOptions = {
   readonly address: string
   /** At which it has reached this process. */
   readonly localAddress?: string
-  /** Of a TLS session whose other end has a certificate of the cluster. */
-  readonly channelBinding?: string | undefined
+  /** It is the process of another node, and has proved that. */
+  readonly isPeer?: boolean
   readonly service: ServerState<Client>
   readonly reply: Reply
   /** Undefined until it has authenticated itself. */
@@ -65,9 +65,7 @@ export class Client {
   user: User | undefined
   isLeaving = false
   /** The client is another cache process. */
-  isPeer = false
-  /** The challenge that a peer has to answer with the shared secret. */
-  question: string | undefined
+  isPeer: boolean
   /** Through how many processes its requests have come. */
   hops = 0
   /** The last request was forwarded to another process. */
@@ -116,6 +114,7 @@ export class Client {
   constructor(options: ClientOptions) {
     this.#options = options
     this.id = options.id
+    this.isPeer = options.isPeer ?? false
     this.address = options.address
     this.localAddress = options.localAddress ?? ''
     this.connectedMs = this.activeMs = options.service.caches.nowMs
@@ -126,10 +125,6 @@ export class Client {
 
   get nowMs(): number {
     return this.service.caches.nowMs
-  }
-
-  get channelBinding(): string | undefined {
-    return this.#options.channelBinding
   }
 
   get space(): string {

@@ -9,7 +9,6 @@ import { RequestWriter } from '../protocol/request-writer.ts'
 import { copyOf, spanOf } from '../values.ts'
 import type { Client } from './client.ts'
 import type { PeerAddress } from './locations.ts'
-import { authenticatePeer } from './peer-authentication.tcp.ts'
 
 export type ForwardingConnectionOptions = {
   readonly place: PeerAddress
@@ -56,10 +55,11 @@ export class ForwardingConnection {
 
   constructor(options: ForwardingConnectionOptions) {
     this.#options = options
-    const { place, client, lost, drained } = options
+    const { place, secret, client, lost, drained } = options
     this.key = keyOf(place, client)
     this.#connection = new RedisConnection({
       ...place,
+      secret,
       drained,
       closed: () => lost(this.waiting, this.#counter.isBetween),
     })
@@ -130,8 +130,8 @@ export class ForwardingConnection {
   }
 
   async #open(): Promise<void> {
-    const { secret, client } = this.#options
-    if ((await authenticatePeer(this.#connection, secret)) === undefined) return this.close()
+    const { client } = this.#options
+    if ((await this.#connection.authenticated) === undefined) return
     const { space, user, database, reply, hops } = client
     const about = [space, user?.name ?? '', database, reply.version, hops + 1]
     // An older process refuses this, and gives the client an id of its own.

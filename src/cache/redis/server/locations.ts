@@ -21,10 +21,6 @@ export type Locations = {
   readonly secret: string
   /** Whether all of them use TLS, so that none is accepted without it. */
   readonly requiresTls: boolean
-  /** The random name of this process. */
-  readonly boot: string
-  /** A text that was never asked before. */
-  question(): string
   placeOf(cache: string): Location
   /** Whether this process answers for all databases of a blueprint. */
   leadsDatabasesOf(space: string): boolean

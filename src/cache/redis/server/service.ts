@@ -88,7 +88,7 @@ export class Service implements ServerState<Client> {
   welcome(options: Omit<ClientOptions, 'id' | 'service'>): Client {
     const id = ++this.#ids + (this.places === undefined ? 0 : this.#idBase)
     const client = new Client({ ...options, id, service: this })
-    this.counts.connections++
+    if (!client.isPeer) this.counts.connections++
     this.#clients.add(client)
     return client
   }

@@ -64,11 +64,16 @@ const nativeCode: Plugin = {
 const ownExport: Plugin = {
   name: 'own-export',
   setup({ onResolve, resolve }) {
-    onResolve({ filter: /^aether\/slice(\/test)?$/ }, async ({ path, pluginData, ...place }) => {
-      if (pluginData === ownExport) return undefined
-      const found = await resolve(path, { ...place, pluginData: ownExport })
-      return found.errors.length === 0 ? found : { path: fileURLToPath(import.meta.resolve(path)) }
-    })
+    onResolve(
+      { filter: /^aether\/slice(\/(test|messaging|placement|service))?$/ },
+      async ({ path, pluginData, ...place }) => {
+        if (pluginData === ownExport) return undefined
+        const found = await resolve(path, { ...place, pluginData: ownExport })
+        return found.errors.length === 0
+          ? found
+          : { path: fileURLToPath(import.meta.resolve(path)) }
+      },
+    )
   },
 }
 

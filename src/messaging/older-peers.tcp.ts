@@ -1,0 +1,47 @@
+/**
+ * How `messaging` of 0.3.0 talks to its peers, for the time of an upgrade: without a handshake or a
+ * client certificate, and with an HMAC of the receiver's boot in each request.
+ */
+import { createHmac, timingSafeEqual } from 'node:crypto'
+import { once } from 'node:events'
+import { connect, type Socket } from 'node:net'
+import { connect as connectTls } from 'node:tls'
+import type { ServiceStatus, ServiceView } from 'aether/slice'
+import type { Peer } from 'aether/slice/placement'
+
+/** The feature of processes that have the cluster's certificate. */
+export const TLS_FEATURE = 'tls'
+
+/** The feature of processes that accept `connectToPeer`. */
+export const HANDSHAKE_FEATURE = 'peer-handshake'
+
+export function isOlder(status: ServiceStatus | undefined): boolean {
+  return !status?.features?.includes(HANDSHAKE_FEATURE)
+}
+
+export async function connectToOlderPeer(view: ServiceView, peer: Peer, signal: AbortSignal) {
+  const { hostname, port } = new URL(`tcp://${peer.address}`)
+  const to = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) }
+  const ca = peer.features?.includes(TLS_FEATURE) ? view.tls?.cluster?.authority : undefined
+  const trust = { ca, servername: 'peer.aether.invalid', checkServerIdentity: () => undefined }
+  const socket: Socket = ca ? connectTls({ ...to, ...trust }) : connect(to)
+  await once(socket, ca ? 'secureConnect' : 'connect', { signal }).catch((cause) => {
+    socket.destroy()
+    throw cause
+  })
+  return { socket: socket.setNoDelay(true) }
+}
+
+export function olderAuthorization(view: ServiceView, boot: string, blueprint: string): string {
+  const proof = createHmac('sha256', view.peerSecret).update(`${boot} ${blueprint}`).digest('hex')
+  return `Peer ${blueprint} ${proof}`
+}
+
+/** The blueprint that the header proves. It proves none once every member has the handshake. */
+export function blueprintOfOlderPeer(view: ServiceView, boot: string, authorization = '') {
+  const blueprint = /^Peer (\S+) [0-9a-f]{64}$/.exec(authorization)?.[1]
+  if (blueprint === undefined || !view.members.some(({ status }) => isOlder(status)))
+    return undefined
+  const expected = Buffer.from(olderAuthorization(view, boot, blueprint))
+  return timingSafeEqual(Buffer.from(authorization), expected) ? blueprint : undefined
+}
