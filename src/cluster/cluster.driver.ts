@@ -80,6 +80,8 @@ export type Peering = {
   readonly id: NodeId
   /** At least 32 bytes that all nodes share. */
   readonly secret: Uint8Array
+  /** Accepted too, while the secret changes. */
+  readonly previousSecret?: Uint8Array | undefined
   /** The node waits to be added to an existing cluster and never forms one. */
   readonly join: boolean
   /**
@@ -412,11 +414,11 @@ function connectionsOf(peering: Peering | undefined): {
   readonly connect?: (callbacks: TransportCallbacks) => Transport
 } {
   if (peering === undefined) return {}
-  const { secret, tls } = peering
+  const { secret, previousSecret, tls } = peering
   const listen = parseAddress(peering.listen) ?? { host: '127.0.0.1', port: 0 }
   return {
     connect: (callbacks) =>
-      new TcpTransport({ ...callbacks, secret, listen, ...(tls === undefined ? {} : { tls }) }),
+      new TcpTransport({ ...callbacks, secret, previousSecret, listen, ...(tls && { tls }) }),
   }
 }
 

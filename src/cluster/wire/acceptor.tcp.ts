@@ -128,11 +128,14 @@ export class Acceptor {
   #greet({ socket, channelBinding }: BoundSocket): void {
     const { transport } = this.#options
     const key = remoteEnd(socket)
-    const handshake = new AcceptingHandshake({
-      secret: transport.secret,
-      nonce: randomBytes(NONCE_BYTES),
-      channelBinding: channelBinding(),
-    })
+    const handshake = new AcceptingHandshake(
+      {
+        secret: transport.secret,
+        nonce: randomBytes(NONCE_BYTES),
+        channelBinding: channelBinding(),
+      },
+      transport.previousSecret,
+    )
     let guest: Guest | undefined
     const connection = new Connection(socket, {
       onPiece: (piece) => {

@@ -38,6 +38,8 @@ export class Dialer {
   #isUnanswered = false
   /** Nothing has come from the other side yet. */
   #isUngreeted = false
+  /** This attempt uses the previous secret, since the peer did not answer to the current one. */
+  #usesPreviousSecret = false
   #failures = 0
   #retry: NodeJS.Timeout | undefined
   #deadline: NodeJS.Timeout | undefined
@@ -159,7 +161,7 @@ export class Dialer {
       this.#isUngreeted = false
       if (handshake === undefined) {
         handshake = new DialingHandshake({
-          secret: transport.secret,
+          secret: (this.#usesPreviousSecret && transport.previousSecret) || transport.secret,
           nonce: randomBytes(NONCE_BYTES),
           channelBinding: channelBinding(),
         })
@@ -217,6 +219,8 @@ export class Dialer {
   #ended(reason: string, isRefused: boolean): void {
     const wasConnected = this.isConnected
     const hint = this.#hint(reason)
+    const hasPreviousSecret = this.#options.transport.previousSecret !== undefined
+    this.#usesPreviousSecret = hasPreviousSecret && this.#isUnanswered && !this.#usesPreviousSecret
     this.#isUnanswered = false
     this.#isUngreeted = false
     clearTimeout(this.#deadline)
@@ -226,6 +230,8 @@ export class Dialer {
     if (wasConnected) {
       this.#retryLater()
       this.#options.transport.onDisconnected(this.#peer.id, reason)
+    } else if (this.#usesPreviousSecret && !this.#isStopped) {
+      this.#retry = setTimeout(() => this.#dial())
     } else {
       this.#failed(reason + hint, isRefused)
     }

@@ -65,9 +65,12 @@ export class AcceptingHandshake {
   readonly #options: HandshakeOptions
   /** A hash of everything said so far. */
   #spoken: Uint8Array
+  /** The accepted secrets; after `meet` only the one that the dialer has proved. */
+  #secrets: readonly [Uint8Array, ...Uint8Array[]]
 
-  constructor(options: HandshakeOptions) {
+  constructor(options: HandshakeOptions, previousSecret?: Uint8Array) {
     this.#options = options
+    this.#secrets = previousSecret ? [options.secret, previousSecret] : [options.secret]
     this.#spoken = begin(options, this.greet())
   }
 
@@ -77,14 +80,18 @@ export class AcceptingHandshake {
 
   meet(introduction: Uint8Array): Result<Introduction, HandshakeFault> {
     if (introduction[0] !== PROTOCOL_VERSION) return err('malformed')
-    const body = provenBody(this.#options.secret, DIALER_PROOF, this.#spoken, introduction)
-    if (body === undefined) return err('unauthenticated')
-    this.#spoken = sha256(concat([this.#spoken, introduction]))
-    return decodeIntroduction(body.subarray(GREETING_BYTES))
+    for (const secret of this.#secrets) {
+      const body = provenBody(secret, DIALER_PROOF, this.#spoken, introduction)
+      if (body === undefined) continue
+      this.#secrets = [secret]
+      this.#spoken = sha256(concat([this.#spoken, introduction]))
+      return decodeIntroduction(body.subarray(GREETING_BYTES))
+    }
+    return err('unauthenticated')
   }
 
   answer(own: Hello, admission: Admission): { answer: Uint8Array; keys: SessionKeys } {
-    const { secret } = this.#options
+    const [secret] = this.#secrets
     const verdict = admission.admit ? ADMITTED : 1 + REFUSAL_REASONS.indexOf(admission.reason)
     const body = concat([Uint8Array.of(verdict), encodeHello(own)])
     const answer = prove(secret, ACCEPTOR_PROOF, this.#spoken, body)

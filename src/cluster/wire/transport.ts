@@ -36,6 +36,8 @@ export interface Transport {
 export type TransportOptions = {
   /** Known only to the nodes of the cluster; at least `SECRET_BYTES_MIN`. */
   readonly secret: Uint8Array
+  /** While the secret changes: accepted too, and tried with peers that do not take `secret`. */
+  readonly previousSecret?: Uint8Array | undefined
   readonly listen: Address
   readonly tls?: TransportTls
   readonly limits?: Partial<TransportLimits>

@@ -55,6 +55,8 @@ export const ClusterSection = z.strictObject({
   id: Name,
   /** A file with at least 32 bytes, the same on all nodes. */
   secretFile: z.string().min(1),
+  /** While the secret changes: the file of the old one, which is accepted too. */
+  previousSecretFile: z.string().min(1).optional(),
   /** Waits to be added to an existing cluster instead of forming one. */
   join: z._default(boolean(), false),
   /**
@@ -105,8 +107,10 @@ export function readClusterConfig(
   if (problem !== undefined) return err(problem)
   const directory = dirname(resolve(file))
   const secretFile = resolve(directory, section.secretFile)
-  const secret = readSecret(secretFile)
+  const secret = readSecret('cluster.secret_file', secretFile)
   if (!secret.ok) return secret
+  const previousSecret = readPreviousSecret(section, directory)
+  if (!previousSecret.ok) return previousSecret
   const openSecretFile = isOpenToOthers(secretFile) ? secretFile : undefined
   const tls = readTls(section, directory)
   if (!tls.ok) return tls
@@ -114,6 +118,7 @@ export function readClusterConfig(
     name,
     id,
     secret: secret.value,
+    previousSecret: previousSecret.value,
     openSecretFile,
     join,
     autoJoin,
@@ -154,8 +159,16 @@ function isAddress(text: string): boolean {
   return address !== undefined && address.port > 0
 }
 
-function readSecret(path: string): Result<Uint8Array, string> {
-  const file = readFile('cluster.secret_file', path)
+function readPreviousSecret(
+  { previousSecretFile }: z.output<typeof ClusterSection>,
+  directory: string,
+): Result<Uint8Array | undefined, string> {
+  if (previousSecretFile === undefined) return ok(undefined)
+  return readSecret('cluster.previous_secret_file', resolve(directory, previousSecretFile))
+}
+
+function readSecret(setting: string, path: string): Result<Uint8Array, string> {
+  const file = readFile(setting, path)
   if (!file.ok) return file
   // Editors and `echo` leave white space at the end, which may differ between machines.
   const secret = Buffer.from(file.value.toString('latin1').trimEnd(), 'latin1')

@@ -279,6 +279,27 @@ test('another secret reaches nobody, and both sides can tell', async () => {
   expect([...a.log, ...b.log].filter((entry) => entry.startsWith('+'))).toEqual([])
 })
 
+test('a node with a new and a previous secret talks to nodes that have either', async () => {
+  const secret = utf8('x'.repeat(32))
+  const changing = await started('a', { secret, previousSecret: SECRET })
+  const others = [await started('b'), await started('c', { secret })]
+  changing.transport.setPeers(others.map((other) => other.peer()))
+  for (const other of others) other.transport.setPeers([changing.peer()])
+  for (const other of others) {
+    await changing.sees(`+${other.id}`)
+    await other.sees('+a')
+  }
+})
+
+test('a previous secret does not let a third one in', async () => {
+  const a = await started('a', { secret: utf8('x'.repeat(32)), previousSecret: SECRET })
+  const b = await started('b', { secret: utf8('y'.repeat(32)) })
+  a.transport.setPeers([b.peer()])
+  b.transport.setPeers([a.peer()])
+  expect(await a.sees('b unreachable')).toContain('the same secret')
+  expect(await b.sees('a unreachable')).toContain('the same secret')
+})
+
 test('another cluster with the same secret is refused, and counted', async () => {
   const [a, b] = [await started('a'), await started('b', { says: { cluster: 'other' } })]
   a.transport.setPeers([b.peer()])
