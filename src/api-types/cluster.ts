@@ -78,6 +78,19 @@ const Clocks = z.object({
   jump: z.optional(z.object({ byMs: z.number(), waitMs: z.number() })),
 })
 
+const Awaited = z.array(z.object({ node: z.string(), reason: z.string() }))
+
+/** `cluster/keys/key-status.ts` explains the fields. */
+const Keys = z.object({
+  encryption: z.object({
+    keyId: z.optional(z.string()),
+    nextKeyId: z.optional(z.string()),
+    waitingFor: Awaited,
+    withPreviousKey: z.array(z.string()),
+  }),
+  secret: z.object({ waitingFor: Awaited, withPreviousSecret: z.array(z.string()) }),
+})
+
 /** The cluster as the answering node sees it; `cluster/membership/admin.ts` explains the fields. */
 export const ClusterStatus = z.object({
   cluster: z.string(),
@@ -90,6 +103,8 @@ export const ClusterStatus = z.object({
   partitions: z.optional(Partitions),
   copies: z.optional(Copies),
   clocks: z.optional(Clocks),
+  /** Encryption at rest, and the cluster's secret. Absent from servers up to 0.3.0. */
+  keys: z.optional(Keys),
   /** Where a required service does not serve. Absent from servers up to 0.3.0. */
   serviceOutages: z.optional(z.array(z.extend(Outage, { service: z.string() }))),
 })

@@ -17,9 +17,12 @@ import { openStorage, type Storage } from '../storage/storage.disk.ts'
 import type { MissingStoreStatus } from './blob/offload/missing-store.driver.ts'
 import type { OffloadStatus, OutsideStore } from './blob/offload/offload.driver.ts'
 import type { ConsensusMeter } from './control/consensus.driver.ts'
+import { type EncryptionKeys, Keyring } from './control/keyring.driver.ts'
 import { type DataTransfer, dataTransferOf } from './data-transfer.driver.ts'
 import { localDevices } from './devices.driver.ts'
 import type { Feature } from './feature.ts'
+import type { KeyStatus } from './keys/index.ts'
+import { NodeKeys } from './keys/node-keys.driver.ts'
 import { LastQuorum } from './last-quorum.driver.ts'
 import { LastVitals } from './last-vitals.driver.ts'
 import { localDataOf } from './local-data.driver.ts'
@@ -62,6 +65,8 @@ export type ClusterOptions = {
     | undefined
   /** Undefined for a node without a cluster. */
   readonly peering: Peering | undefined
+  /** The keys for encryption at rest, if this node has any. */
+  readonly encryptionKeys?: EncryptionKeys | undefined
   readonly meter: ConsensusMeter
   /** Called with the time of each sync in the data directory. */
   readonly onSynced: (durationMs: number) => void
@@ -122,6 +127,8 @@ export type Cluster = {
   /** The time that decides deletions by age. */
   readonly deletionClock: DeletionClock
   readonly clockStatus: () => ClockStatus
+  /** Whether secrets are encrypted, and how far a change of a key has come. */
+  readonly keyStatus: () => KeyStatus
   /** Whether all members know the feature. Until then nothing about it may be sent. */
   readonly isKnownByAll: (feature: Feature) => boolean
   /** Which nodes hold and lead the partitions. */
@@ -212,7 +219,8 @@ async function openOn(
   const { directory, peering, report } = options
   const { self } = namesOf(peering)
   const outside = await openOutside(storage, options)
-  const member = await openMember(storage, disk, self, options)
+  const keyring = new Keyring(options.encryptionKeys)
+  const member = await openMember(storage, disk, keyring, options)
   try {
     const isAlone = peering === undefined
     const jobs = systemJobs((fields, message) => report('warn', message, fields))
@@ -237,6 +245,7 @@ async function openOn(
       report,
     })
     const checks = new NodeChecks({ directory, isAlone, member, map, blobs, jobs, report })
+    const keys = new NodeKeys({ self, member, keyring, secrets: peering, jobs, report })
     const vitals = new LastVitals(member)
     member.roles.onCaughtUp = () => {
       blobs.caughtUp()
@@ -254,6 +263,7 @@ async function openOn(
       jobs,
       deletionClock: clock.deletionClock,
       clockStatus: () => clock.status(),
+      keyStatus: () => keys.status(),
       isKnownByAll: (feature) => member.control.isKnownByAll(feature),
       partitions: member.roles.partitions,
       network: member.network,
@@ -270,7 +280,7 @@ async function openOn(
       offloadStatus: () => blobs.maintenance.offload?.status,
       checkedOffloadStatus: async () => blobs.maintenance.offload?.checkedStatus(),
       missingStoreStatus: () => blobs.maintenance.missingStore?.status,
-      setVitals: (current) => vitals.set(current),
+      setVitals: (current) => vitals.set({ ...current, keys: keys.vitals() }),
       unavailableReason: () => member.unavailableReason(),
       catchUpReason: () => member.roles.catchUpReason(),
       start: async () => {
@@ -280,12 +290,14 @@ async function openOn(
         if (!isAlone) lastQuorum.start()
         blobs.start()
         checks.start()
+        keys.start()
       },
       handOver: () => (isAlone ? Promise.resolve() : handOver(member, report)),
       close: () =>
         closeInOrder([
           async () => takeovers.close(),
           () => clock.close(),
+          () => keys.close(),
           () => checks.close(),
           () => blobs.close(),
           () => lastQuorum.close(),
@@ -321,7 +333,7 @@ async function openOutside(
 function openMember(
   storage: Storage,
   disk: Disk,
-  self: NodeId,
+  keyring: Keyring,
   options: ClusterOptions,
 ): Promise<ClusterMember> {
   const { directory, peering, meter, report } = options
@@ -329,8 +341,8 @@ function openMember(
     disk,
     directory,
     storage,
-    cluster: namesOf(peering).cluster,
-    self,
+    ...namesOf(peering),
+    keyring,
     founding: foundingOf(peering, report),
     address: peering?.address ?? '',
     zone: peering?.zone,

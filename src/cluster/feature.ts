@@ -86,6 +86,8 @@ export const FEATURES = {
   'object-store-leases': 6,
   /** Pages of an export that name damaged entries. Sent at once: older nodes refuse them. */
   'export-damage': 6,
+  /** The command `encrypt`, encrypted values in the control state, and snapshots of format 2. */
+  encryption: 6,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -125,6 +125,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
     cacheBytesMax: config.cacheBytesMax,
     objectStorage: await objectStorageOf(config.storage),
     peering: config.cluster,
+    encryptionKeys: config.encryptionKeys,
     meter: consensusMeter(metrics.registry),
     onSynced: syncMeter(metrics.registry),
     report,

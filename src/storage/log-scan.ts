@@ -32,6 +32,7 @@ export class LogScan {
   readonly #segments: readonly number[]
   readonly #onEntry: (entry: LogEntry) => void
   readonly #slotMax = new Map<number, number>()
+  readonly #slotMin = new Map<number, number>()
   #index = 0
   #position = 0
   #buffer: Uint8Array = EMPTY
@@ -56,6 +57,8 @@ export class LogScan {
   /** The segments that have a copy of it, and its highest slot. */
   #copies: number[] = []
   #lastSlot = -1
+  /** The lowest slot in the same frame. */
+  #firstSlot = Infinity
 
   /**
    * `segments` are the numbers of all files there are, in any order. `onEntry` must not keep the
@@ -101,7 +104,11 @@ export class LogScan {
       identity: this.#identity,
       segments: this.#segments
         .filter((segment) => segment <= last)
-        .map((segment) => ({ segment, slotMax: this.#slotMax.get(segment) ?? -1 })),
+        .map((segment) => ({
+          segment,
+          slotMin: this.#slotMin.get(segment) ?? Infinity,
+          slotMax: this.#slotMax.get(segment) ?? -1,
+        })),
       floor: this.#floor,
       sequence: Math.max(0, this.#sequence - 1),
       previous: this.#previous,
@@ -140,13 +147,17 @@ export class LogScan {
       for (const segment of this.#copies) this.#raise(segment, this.#lastSlot)
       this.#copies = []
       this.#lastSlot = -1
+      this.#firstSlot = Infinity
       for (const entry of decodeEntries(payload)) {
         this.#lastSlot = Math.max(this.#lastSlot, entry.slot)
+        this.#firstSlot = Math.min(this.#firstSlot, entry.slot)
         this.#onEntry(entry)
       }
     }
     this.#copies.push(header.segment)
     this.#raise(header.segment, -1)
+    const slotMin = this.#slotMin.get(header.segment) ?? Infinity
+    this.#slotMin.set(header.segment, Math.min(slotMin, this.#firstSlot))
     this.#identity = header.identity
     this.#floor = header.floor
     this.#sequence = header.sequence + 1
@@ -247,7 +258,11 @@ export type LogTail = {
   readonly last: readonly LogEntry[]
 }
 
-export type SegmentSlots = { readonly segment: number; readonly slotMax: number }
+export type SegmentSlots = {
+  readonly segment: number
+  readonly slotMin: number
+  readonly slotMax: number
+}
 
 /** Read at a time; a scan holds that and one frame. */
 const SCAN_BYTES = 256 * 1_024

@@ -34,7 +34,10 @@ import type { LogTail } from './log-scan.ts'
 export class LogWriter {
   readonly #segmentBytes: number
   readonly #slotMax = new Map<number, number>()
+  readonly #slotMin = new Map<number, number>()
   #place: FramePlace
+  /** The next frame begins a new segment, even if the current one has room. */
+  #endsSegment = false
   /** How far the current segment has been filled, with frames or with zeros. */
   #extended = 0
   #queue: Append[] = []
@@ -48,7 +51,10 @@ export class LogWriter {
   /** `identity` is stamped into a log that has none yet. */
   constructor(tail: LogTail, options: { identity: Uint8Array; segmentBytes: number }) {
     this.#segmentBytes = options.segmentBytes
-    for (const { segment, slotMax } of tail.segments) this.#slotMax.set(segment, slotMax)
+    for (const { segment, slotMin, slotMax } of tail.segments) {
+      this.#slotMin.set(segment, slotMin)
+      this.#slotMax.set(segment, slotMax)
+    }
     this.#last = tail.last
     this.#place = {
       identity: tail.identity ?? options.identity,
@@ -66,6 +72,13 @@ export class LogWriter {
     return this.#place.identity
   }
 
+  /** The highest slot in the segments that have entries up to `slot`; undefined if none has. */
+  slotMaxAround(slot: number): number | undefined {
+    const segments = [...this.#slotMin].filter(([, slotMin]) => slotMin <= slot)
+    if (segments.length === 0) return undefined
+    return Math.max(...segments.map(([segment]) => this.#slotMax.get(segment) ?? -1))
+  }
+
   /**
    * Consumes one input. At most one `run` is outstanding; it is answered by exactly one `ran` or
    * `failed`.
@@ -79,6 +92,9 @@ export class LogWriter {
         return this.#append(input)
       case 'drop-below':
         this.#dropBelow = Math.max(this.#dropBelow, input.slot)
+        return this.#begin()
+      case 'end-segment':
+        this.#endsSegment ||= (this.#slotMin.get(this.#place.segment) ?? Infinity) <= input.slot
         return this.#begin()
       case 'ran':
         return this.#ran()
@@ -112,10 +128,19 @@ export class LogWriter {
     if (this.#flight !== undefined) return []
     const removable = this.#removable()
     if (removable.length > 0) {
-      for (const segment of removable) this.#slotMax.delete(segment)
+      for (const segment of removable) {
+        this.#slotMin.delete(segment)
+        this.#slotMax.delete(segment)
+      }
       const actions = removable.flatMap(removal)
-      this.#flight = { actions, appends: [], slotMax: -1, extended: this.#extended }
-    } else if (this.#queue.length > 0 || this.#floor() > this.#place.floor) {
+      this.#flight = {
+        actions,
+        appends: [],
+        slotMin: Infinity,
+        slotMax: -1,
+        extended: this.#extended,
+      }
+    } else if (this.#queue.length > 0 || this.#endsSegment || this.#floor() > this.#place.floor) {
       this.#flight = this.#frameFlight(this.#takeQueue())
     } else return []
     return [{ kind: 'run', actions: this.#flight.actions }]
@@ -126,10 +151,13 @@ export class LogWriter {
     assert(flight !== undefined, 'an unknown disk action ended')
     this.#flight = undefined
     if (flight.next !== undefined) {
+      if (flight.next.segment !== this.#place.segment) this.#endsSegment = false
       this.#place = flight.next
       this.#extended = flight.extended
       const before = this.#slotMax.get(this.#place.segment) ?? -1
       this.#slotMax.set(this.#place.segment, Math.max(before, flight.slotMax))
+      const lowest = this.#slotMin.get(this.#place.segment) ?? Infinity
+      this.#slotMin.set(this.#place.segment, Math.min(lowest, flight.slotMin))
     }
     const appended = flight.appends.map(({ token }) => ({ kind: 'appended', token }) as const)
     return [...appended, ...this.#begin()]
@@ -165,7 +193,7 @@ export class LogWriter {
     appends: Append[],
     entries: readonly LogEntry[] = appends.flatMap((append) => append.entries),
   ): Flight {
-    const rotates = this.#place.offset >= this.#segmentBytes
+    const rotates = this.#endsSegment || this.#place.offset >= this.#segmentBytes
     const place: FramePlace = {
       ...this.#place,
       segment: this.#place.segment + (rotates ? 1 : 0),
@@ -185,6 +213,7 @@ export class LogWriter {
     return {
       actions: rotates ? [{ kind: 'create', segment }, ...write, SYNC_DIRECTORY] : write,
       appends,
+      slotMin: entries.reduce((min, entry) => Math.min(min, entry.slot), Infinity),
       slotMax: entries.reduce((max, entry) => Math.max(max, entry.slot), -1),
       extended,
       next: {
@@ -233,6 +262,8 @@ export type LogInput =
   | { readonly kind: 'append'; readonly entries: readonly LogEntry[]; readonly token: number }
   /** Entries of lower slots are no longer needed. Never decreases. */
   | { readonly kind: 'drop-below'; readonly slot: number }
+  /** If the current segment has entries up to `slot`, begin the next, so that it can be dropped. */
+  | { readonly kind: 'end-segment'; readonly slot: number }
   | { readonly kind: 'ran' }
   | { readonly kind: 'failed'; readonly cause: 'no-space' | 'broken' }
 
@@ -264,6 +295,7 @@ type Append = Extract<LogInput, { kind: 'append' }>
 type Flight = {
   readonly actions: readonly LogAction[]
   readonly appends: readonly Append[]
+  readonly slotMin: number
   readonly slotMax: number
   /** How far the segment is filled afterwards. */
   readonly extended: number

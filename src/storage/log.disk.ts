@@ -23,6 +23,8 @@ export type ConsensusLogOptions = {
    * there always is.
    */
   readonly admit?: (sizeBytes: number) => Promise<boolean>
+  /** Called after the last entry was shown. If it throws, the opening ends with nothing written. */
+  readonly onRead?: () => void
 }
 
 /**
@@ -53,6 +55,7 @@ export class ConsensusLog {
     onEntry: (entry: LogEntry) => void,
   ): Promise<ConsensusLog> {
     const tail = await scanLog(disk, options.directory, onEntry)
+    options.onRead?.()
     const log = new ConsensusLog(disk, options, tail)
     log.#step({ kind: 'open' })
     await log.#running
@@ -94,6 +97,15 @@ export class ConsensusLog {
    */
   dropBelow(slot: number): void {
     this.#step({ kind: 'drop-below', slot })
+  }
+
+  /**
+   * Prepares to remove all entries up to `slot` from the disk. Returns the slot up to which entries
+   * have to be dropped for that, or undefined when they are gone.
+   */
+  release(slot: number): number | undefined {
+    this.#step({ kind: 'end-segment', slot })
+    return this.#writer.slotMaxAround(slot)
   }
 
   /** Waits for what is in flight. No call may follow. */

@@ -109,6 +109,7 @@ const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
     wire: ['rabia', 'partition'],
     rebalance: ['rabia', 'partition', 'wire'],
     membership: ['rabia', 'control', 'partition', 'wire', 'rebalance'],
+    keys: ['control', 'wire', 'membership'],
     map: ['partition', 'wire'],
     blob: ['partition', 'wire', 'map'],
     verify: ['partition', 'wire', 'map', 'blob'],

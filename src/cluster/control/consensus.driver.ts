@@ -17,9 +17,12 @@ import {
   Rabia,
   type RabiaLimits,
   type RabiaStatus,
+  type SlotNumber,
   type Snapshot,
 } from '../rabia/index.ts'
+import { type Encryption, keyIdOf } from './encrypted-value.ts'
 import { rolledBack } from './exclusion.ts'
+import type { Keyring } from './keyring.driver.ts'
 import { ControlMachine } from './machine.ts'
 import type { Membership } from './members.ts'
 import { logMissing, RecordLog } from './record-log.disk.ts'
@@ -42,6 +45,8 @@ export class Consensus {
   #timer: NodeJS.Timeout | undefined
   #saving: Promise<unknown> = Promise.resolve()
   #stalled: string | undefined
+  /** The machine makes a new object whenever another key may be needed. */
+  #checkedEncryption: Encryption | undefined
   #isStepping = false
   #isOver = false
 
@@ -57,7 +62,7 @@ export class Consensus {
 
   /** Use `open`. */
   private constructor(options: ConsensusOptions) {
-    const { self, cluster, contacts, limits } = options
+    const { self, cluster, contacts, limits, keyring } = options
     const { promise, resolve } = Promise.withResolvers<unknown>()
     this.failed = promise
     this.#fail = resolve
@@ -66,7 +71,7 @@ export class Consensus {
     const boot = hex(randomBytes(BOOT_BYTES))
     const { machine } = this
     const input = (it: Input): void => this.#take(it)
-    this.control = new ReplicatedControlStore({ node: self, boot, machine, input })
+    this.control = new ReplicatedControlStore({ node: self, boot, machine, cipher: keyring, input })
     this.#rabia = new Rabia({
       self,
       cluster,
@@ -113,6 +118,18 @@ export class Consensus {
     this.#take({ kind: 'connected', peer })
   }
 
+  /**
+   * Takes the next step to remove the commands and snapshots up to `slot`, which is applied, from
+   * the disk. Call it until it returns true, when they are gone.
+   */
+  purge(slot: SlotNumber): boolean {
+    const { snapshot = -1, slot: next } = this.status()
+    const lastToDrop = this.#log?.release(slot)
+    const needed = Math.max(slot, lastToDrop ?? slot)
+    if (snapshot < needed && needed < next) this.#take({ kind: 'compact' })
+    return lastToDrop === undefined && snapshot >= slot
+  }
+
   /** Answers waiting requests and closes the files. No call may follow. */
   async close(): Promise<void> {
     this.#isOver = true
@@ -134,13 +151,26 @@ export class Consensus {
     }
     const identity = randomBytes(IDENTITY_BYTES)
     const { segmentBytes, admit } = rest
-    const log = await RecordLog.open(disk, { directory, identity, segmentBytes, admit }, replay)
+    const onRead = () => this.#requireKeys()
+    const options = { directory, identity, segmentBytes, admit, onRead }
+    const log = await RecordLog.open(disk, options, replay)
     this.#log = log
     const found = hex(log.identity)
     const expected = incarnation ?? (records > 0 ? 'unknown' : found)
     if (found === expected) return
     await log.close()
     throw logMissing(`it is ${found}, and the directory belongs to ${expected}`)
+  }
+
+  /** Throws an AetherError unless this node has the key in use, and that of every stored value. */
+  #requireKeys(): void {
+    const { keyring } = this.#options
+    const { encryption, state } = this.machine
+    if (keyring === undefined || encryption === undefined) return
+    if (encryption === this.#checkedEncryption) return
+    const ids = new Set([encryption.keyId, ...state.storedValues().map((it) => keyIdOf(it.value))])
+    for (const keyId of ids) if (keyId !== undefined) keyring.require(keyId)
+    this.#checkedEncryption = encryption
   }
 
   /** Inputs that arise during another input wait for its end. */
@@ -175,10 +205,12 @@ export class Consensus {
         this.#log?.dropBelow(effect.below)
         break
       case 'applied':
+        this.#requireKeys()
         this.#options.meter.applied(effect.requests, effect.phases, effect.batch === undefined)
         this.#outlet?.applied()
         break
       case 'restored':
+        this.#requireKeys()
         this.#outlet?.applied()
         break
       case 'stalled':
@@ -254,6 +286,8 @@ export type ConsensusOptions = {
   readonly segmentBytes: number
   readonly admit: (sizeBytes: number) => Promise<boolean>
   readonly meter: ConsensusMeter
+  /** Absent in recovery and salvage, which leave encrypted values as they are. */
+  readonly keyring?: Keyring | undefined
   /** Records durably that this disk has lost promises, before the node stops for that reason. */
   readonly condemn: () => Promise<void>
 }

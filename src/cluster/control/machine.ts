@@ -14,7 +14,9 @@
  */
 import type { NodeId } from '../../base/ids.ts'
 import { FEATURES, FIRST_LEVEL, LEVEL } from '../feature.ts'
-import type { Applied, StateMachine, VoterSet } from '../rabia/index.ts'
+import type { Applied, SlotNumber, StateMachine, VoterSet } from '../rabia/index.ts'
+import type { ControlCommand } from './command.ts'
+import { type Encryption, isOutdated, outdatedValues } from './encrypted-value.ts'
 import {
   type Member,
   Membership,
@@ -35,6 +37,7 @@ export class ControlMachine implements StateMachine {
   readonly #knows: number
   #announced = new Map<NodeId, number>()
   #gate = FIRST_LEVEL
+  #encryption: Encryption | undefined
 
   /**
    * `founders` is empty when the state will come from a snapshot. `knows` is the
@@ -50,12 +53,27 @@ export class ControlMachine implements StateMachine {
     return this.#gate
   }
 
+  /** Undefined until encryption has begun. */
+  get encryption(): Encryption | undefined {
+    return this.#encryption
+  }
+
+  /** Programs up to 0.3.0 would take encrypted values for clear ones. */
+  get needsNewerReader(): boolean {
+    return this.#encryption !== undefined
+  }
+
+  /** The state becomes the genesis of another log, in which the slots of this one mean nothing. */
+  forgetSlots(): void {
+    this.#encryption &&= { keyId: this.#encryption.keyId }
+  }
+
   /** The level that the program on `node` has announced, perhaps long ago. */
   levelOf(node: NodeId): number {
     return this.#announced.get(node) ?? FIRST_LEVEL
   }
 
-  apply(text: string): Applied {
+  apply(text: string, slot: SlotNumber): Applied {
     const command = decodeOrdered(text)
     if (command.format > this.#gate) {
       return applied({ kind: 'refused', why: 'format-not-enabled' })
@@ -64,7 +82,7 @@ export class ControlMachine implements StateMachine {
       const reason = `a command of format ${command.format}, this program knows ${this.#knows}`
       return { kind: 'stalled', reason }
     }
-    return applied(this.#execute(command))
+    return applied(this.#execute(command, slot))
   }
 
   voterSet(): VoterSet {
@@ -77,21 +95,24 @@ export class ControlMachine implements StateMachine {
       announced: [...this.#announced],
       membership: this.membership.snapshot(),
       state: this.state.snapshot(),
+      encryption: this.#encryption,
     }
     return JSON.stringify(content)
   }
 
   restore(snapshot: string): void {
-    const { gate, announced, membership, state } = JSON.parse(snapshot) as Content
+    const { gate, announced, membership, state, encryption } = JSON.parse(snapshot) as Content
     this.#gate = gate
+    this.#encryption = encryption
     this.#announced = new Map(announced)
     this.membership.restore(membership)
     this.state.restore(state)
   }
 
-  #execute(command: FormattedCommand): OrderedResult {
+  #execute(command: FormattedCommand, slot: SlotNumber): OrderedResult {
     switch (command.kind) {
       case 'write': {
+        this.#noteOutdatedValues(command)
         const outcome = this.state.execute(command)
         return outcome.kind === 'full' ? { kind: 'refused', why: 'state-full' } : outcome
       }
@@ -110,7 +131,25 @@ export class ControlMachine implements StateMachine {
         }
         this.#gate = Math.max(this.#gate, command.upTo)
         return { kind: 'done' }
+      case 'encrypt': {
+        const { keyId, values } = command
+        this.state.replaceValues(values)
+        const isComplete = outdatedValues(this.state, keyId).length === 0
+        this.#encryption = isComplete ? { keyId, completeSlot: slot } : { keyId }
+        return { kind: 'done' }
+      }
     }
+  }
+
+  /**
+   * A write may have been proposed before its node knew of the key. It is in the logs even if it is
+   * refused, so the encryption has to be completed again.
+   */
+  #noteOutdatedValues({ operations }: ControlCommand): void {
+    if (this.#encryption === undefined) return
+    const { keyId } = this.#encryption
+    const hasOutdated = operations.some((it) => it.kind === 'put' && isOutdated(it, keyId))
+    if (hasOutdated) this.#encryption = { keyId }
   }
 
   #change(change: MembershipChange & FormattedCommand): OrderedResult {
@@ -133,6 +172,7 @@ type Content = {
   readonly announced: readonly (readonly [NodeId, number])[]
   readonly membership: MembershipSnapshot
   readonly state: ControlStateSnapshot
+  readonly encryption?: Encryption | undefined
 }
 
 function applied(result: OrderedResult): Applied {

@@ -11,6 +11,7 @@ import { FRAME_PAYLOAD_BYTES_MAX } from '../../storage/index.ts'
 import { FIRST_LEVEL } from '../feature.ts'
 import type { ControlCommand } from './command.ts'
 import type { MembershipChange, MembershipRefusal } from './members.ts'
+import type { StoredValue } from './state.ts'
 
 /**
  * A command of the replicated control state, as the log orders it.
@@ -21,12 +22,15 @@ import type { MembershipChange, MembershipRefusal } from './members.ts'
  * - `announce`: the program on `node` knows all commands up to format `knows`.
  * - `enable`: from here on commands up to format `upTo` take effect, if all voters have announced
  *   that they know them.
+ * - `encrypt`: new values are encrypted with `keyId` from here on, and `values` replace the stored
+ *   ones of the same key and revision.
  */
 export type OrderedCommand =
   | ({ readonly kind: 'write' } & ControlCommand)
   | MembershipChange
   | { readonly kind: 'announce'; readonly node: NodeId; readonly knows: number }
   | { readonly kind: 'enable'; readonly upTo: number }
+  | { readonly kind: 'encrypt'; readonly keyId: string; readonly values: readonly StoredValue[] }
 
 /**
  * The format is the level of the programs that know the command (`FEATURES`), and the first one

@@ -62,6 +62,11 @@ export class RecordLog {
     this.#log.dropBelow(slot)
   }
 
+  /** As `ConsensusLog.release`. */
+  release(slot: SlotNumber): SlotNumber | undefined {
+    return this.#log.release(slot)
+  }
+
   /** Waits for writes under way. No call may follow. */
   close(): Promise<void> {
     return this.#log.close()

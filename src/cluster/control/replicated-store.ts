@@ -14,6 +14,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { FEATURES, type Feature } from '../feature.ts'
 import type { Effect, Input, Outcome } from '../rabia/index.ts'
 import { assertCommand } from './command.ts'
+import { needsEncryption, type ValueCipher } from './encrypted-value.ts'
 import type { ControlMachine } from './machine.ts'
 import {
   decodeResult,
@@ -28,12 +29,22 @@ import { Watch } from './watch.ts'
 /**
  * The control store of a cluster on one node. Writes are commands of the log. Reads wait until this
  * node has applied everything that was acknowledged anywhere before. A watch without `from` begins
- * with the state that this node has applied, which may be a little older.
+ * with the state that this node has applied, which may be a little older. Once encryption has
+ * begun, values are encrypted before they are proposed, and decrypted when they are read.
  *
  * The owner runs the log: it passes `input` to the node's replica, hands over every effect, and
  * counts the ticks.
  */
 export class ReplicatedControlStore implements ControlStore {
+  /** The state that this node has applied, which without a quorum may be of any age. */
+  readonly applied: Pick<ControlState, 'get' | 'list'> = {
+    get: (key) => {
+      const entry = this.#options.machine.state.get(key)
+      return entry && this.#decrypt(key, entry)
+    },
+    list: (prefix) =>
+      this.#options.machine.state.list(prefix).map((entry) => this.#decrypt(entry.key, entry)),
+  }
   readonly #options: ReplicatedControlOptions
   /** By the client of their session, in the order of their deadlines. */
   readonly #writes = new Map<string, Write>()
@@ -50,15 +61,13 @@ export class ReplicatedControlStore implements ControlStore {
   }
 
   async get(key: string): Promise<Result<ControlEntry | undefined, Unavailable>> {
-    const { state } = this.#options.machine
-    return (await this.#catchUp()) ? ok(state.get(key)) : err(CUT_OFF)
+    return (await this.#catchUp()) ? ok(this.applied.get(key)) : err(CUT_OFF)
   }
 
   async list(
     prefix: string,
   ): Promise<Result<readonly (ControlEntry & { readonly key: string })[], Unavailable>> {
-    const { state } = this.#options.machine
-    return (await this.#catchUp()) ? ok(state.list(prefix)) : err(CUT_OFF)
+    return (await this.#catchUp()) ? ok(this.applied.list(prefix)) : err(CUT_OFF)
   }
 
   async write(
@@ -71,7 +80,7 @@ export class ReplicatedControlStore implements ControlStore {
     const { preconditions = [], requestId } = options
     const command = { kind: 'write', operations, preconditions, requestId } as const
     assertCommand(command)
-    const outcome = await this.execute(command)
+    const outcome = await this.execute({ ...command, operations: this.#encrypt(operations) })
     if (!outcome.ok) return outcome
     const result = outcome.value
     if (result.kind === 'written') return ok(result.revision)
@@ -101,15 +110,11 @@ export class ReplicatedControlStore implements ControlStore {
     const watch = new Watch(this.#options.machine.state, {
       prefix,
       from,
+      decrypt: (change) => this.#decrypt(change.key, change),
       onEnd: () => this.#watches.delete(watch),
     })
     this.#watches.add(watch)
     return watch
-  }
-
-  /** The state that this node has applied, which without a quorum may be of any age. */
-  get applied(): Pick<ControlState, 'get' | 'list'> {
-    return this.#options.machine.state
   }
 
   /** The latest revision that this node has applied. */
@@ -119,7 +124,10 @@ export class ReplicatedControlStore implements ControlStore {
 
   /** The applied writes after a revision; undefined when some of them are no longer kept. */
   writesAfter(revision: Revision): readonly Transition[] | undefined {
-    return this.#options.machine.state.after(revision)
+    return this.#options.machine.state.after(revision)?.map((transition) => ({
+      ...transition,
+      changes: transition.changes.map((change) => this.#decrypt(change.key, change)),
+    }))
   }
 
   /** Handles an effect of the replica, after it has changed the state. */
@@ -150,6 +158,25 @@ export class ReplicatedControlStore implements ControlStore {
     this.#tick += TICKS_MAX
     this.tick()
     for (const watch of this.#watches) watch.end()
+  }
+
+  #encrypt(operations: readonly ControlOperation[]): readonly ControlOperation[] {
+    const { machine, cipher } = this.#options
+    const keyId = machine.encryption?.keyId
+    if (keyId === undefined || cipher === undefined) return operations
+    return operations.map((operation) =>
+      operation.kind === 'put' && needsEncryption(operation.key)
+        ? { ...operation, value: cipher.encrypt(keyId, operation.key, operation.value) }
+        : operation,
+    )
+  }
+
+  #decrypt<T extends { readonly value: string | undefined }>(key: string, stored: T): T {
+    const { machine, cipher } = this.#options
+    const { value } = stored
+    if (machine.encryption === undefined || cipher === undefined || value === undefined)
+      return stored
+    return { ...stored, value: cipher.decrypt(key, value) }
   }
 
   #catchUp(): Promise<boolean> {
@@ -200,6 +227,8 @@ export type ReplicatedControlOptions = {
   readonly boot: string
   /** The replica's. */
   readonly machine: ControlMachine
+  /** Absent in recovery and salvage, which use only the keys that are never encrypted. */
+  readonly cipher?: ValueCipher | undefined
   /** Passes an input to the replica; all effects come back through `take`. */
   readonly input: (input: Input) => void
 }

@@ -81,6 +81,37 @@ export class ControlState {
     return { kind: 'written', revision }
   }
 
+  /** Every value that the state holds, each once: of the entries, and of the retained history. */
+  storedValues(): StoredValue[] {
+    const { entries, history } = this.snapshot()
+    const current = entries.map(([key, entry]) => ({ key, ...entry }))
+    const earlier = history
+      .flatMap(({ changes }) => changes)
+      .filter((change): change is StoredValue => change.value !== undefined)
+      .filter(({ key, revision }) => this.get(key)?.revision !== revision)
+    return [...current, ...earlier]
+  }
+
+  /**
+   * Gives stored values another form, in the entries and in the history. This is no change: the
+   * revisions stay, and watchers hear nothing. Values that are gone by now are skipped.
+   */
+  replaceValues(values: readonly StoredValue[]): void {
+    const byName = new Map(values.map(({ key, revision, value }) => [`${revision} ${key}`, value]))
+    const replaced = <T extends { readonly revision: Revision }>(key: string, stored: T): T => {
+      const value = byName.get(`${stored.revision} ${key}`)
+      return value === undefined ? stored : { ...stored, value }
+    }
+    const { entries, history } = this.snapshot()
+    this.restore({
+      entries: entries.map(([key, entry]) => [key, replaced(key, entry)]),
+      history: history.map((transition) => ({
+        ...transition,
+        changes: transition.changes.map((change) => replaced(change.key, change)),
+      })),
+    })
+  }
+
   /**
    * The input of `restore`, as plain JSON. Replicas that applied the same commands have the same
    * entries in the same order.
@@ -150,6 +181,9 @@ export type ControlStateSnapshot = {
   readonly entries: readonly StoredEntry[]
   readonly history: readonly Transition[]
 }
+
+/** The value that a key got in one revision. */
+export type StoredValue = ControlEntry & { readonly key: string }
 
 /** A key and its entry. */
 export type StoredEntry = readonly [key: string, entry: ControlEntry]

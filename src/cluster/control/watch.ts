@@ -9,6 +9,7 @@ import type { ControlState } from './state.ts'
 export class Watch implements AsyncIterableIterator<ControlChange, undefined> {
   readonly #state: ControlState
   readonly #prefix: string
+  readonly #decrypt: WatchOptions['decrypt']
   readonly #onEnd: (watch: Watch) => void
   #place: Revision
   /** The changes of the revision `#place` that have not been given out yet. */
@@ -21,13 +22,11 @@ export class Watch implements AsyncIterableIterator<ControlChange, undefined> {
    * Changes after `from` of keys that begin with `prefix`. `onEnd` hears once that the consumer has
    * left.
    */
-  constructor(
-    state: ControlState,
-    { prefix, from, onEnd }: { prefix: string; from: Revision; onEnd: (watch: Watch) => void },
-  ) {
+  constructor(state: ControlState, { prefix, from, decrypt, onEnd }: WatchOptions) {
     this.#state = state
     this.#prefix = prefix
     this.#place = from
+    this.#decrypt = decrypt
     this.#onEnd = onEnd
   }
 
@@ -66,7 +65,7 @@ export class Watch implements AsyncIterableIterator<ControlChange, undefined> {
     for (;;) {
       if (this.#isEnded) return { done: true, value: undefined }
       const change = this.#pending.shift() ?? this.#advance()
-      if (change !== undefined) return { done: false, value: change }
+      if (change !== undefined) return { done: false, value: this.#decrypt(change) }
       await new Promise<void>((resolve) => {
         this.#wake = resolve
       })
@@ -84,6 +83,13 @@ export class Watch implements AsyncIterableIterator<ControlChange, undefined> {
     }
     return undefined
   }
+}
+
+type WatchOptions = {
+  readonly prefix: string
+  readonly from: Revision
+  readonly decrypt: (change: ControlChange) => ControlChange
+  readonly onEnd: (watch: Watch) => void
 }
 
 /** The changes asked for are not kept any more. */

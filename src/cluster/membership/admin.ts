@@ -101,6 +101,7 @@ export type MemberVitals = Omit<
   Vitals,
   | 'isWithdrawn'
   | 'duplicates'
+  | 'keys'
   | 'lagging'
   | 'uploadsBegun'
   | 'oldestUpload'

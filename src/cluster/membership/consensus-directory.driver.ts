@@ -15,6 +15,7 @@ import {
   removeEngineState,
   rolledBack,
 } from '../control/index.ts'
+import type { Keyring } from '../control/keyring.driver.ts'
 import { decodeTable, TABLE_KEY } from '../partition/index.ts'
 import { genesis, type RabiaLimits } from '../rabia/index.ts'
 import { IdentityFile } from './identity.disk.ts'
@@ -32,6 +33,8 @@ export type ConsensusDirectoryOptions = {
   readonly self: NodeId
   readonly founding: Founding
   readonly meter: ConsensusMeter
+  /** Absent in recovery and salvage. */
+  readonly keyring?: Keyring | undefined
 }
 
 /**
@@ -94,6 +97,7 @@ export async function openConsensusDirectory(
     segmentBytes,
     admit,
     meter: options.meter,
+    keyring: options.keyring,
     condemn: () => identity.condemn(),
   })
   try {

@@ -150,8 +150,13 @@ export class ClusterMember implements ClusterAdmin {
     return votersOf(this.#members)
   }
 
+  /** This node's replica of the log. */
+  get consensus(): Consensus {
+    return this.#home.consensus
+  }
+
   get control(): ReplicatedControlStore {
-    return this.#consensus.control
+    return this.consensus.control
   }
 
   /**
@@ -161,7 +166,7 @@ export class ClusterMember implements ClusterAdmin {
   async start(): Promise<void> {
     await this.#links.start()
     this.#stateMayHaveChanged()
-    this.#consensus.start({
+    this.consensus.start({
       send: (to, message) => this.#send(to, message),
       applied: () => this.#stateMayHaveChanged(),
       violated: (peer, reason) =>
@@ -196,7 +201,7 @@ export class ClusterMember implements ClusterAdmin {
       refusals: this.#links.refusals,
       awaitedFounders: this.#links.awaitedFounders,
       isWithdrawn: this.roles.liveness.isWithdrawn,
-      stalled: this.#consensus.stalled,
+      stalled: this.consensus.stalled,
       unaware: this.#departure.unaware,
       latest: this.#gate.latest,
     })
@@ -213,15 +218,11 @@ export class ClusterMember implements ClusterAdmin {
   /** Ends the connections, answers waiting requests and closes the files. No call may follow. */
   async close(): Promise<void> {
     this.#departure.cancel()
-    await closeInOrder([() => this.#links.close(), () => this.#consensus.close()])
-  }
-
-  get #consensus(): Consensus {
-    return this.#home.consensus
+    await closeInOrder([() => this.#links.close(), () => this.consensus.close()])
   }
 
   get #members() {
-    return this.#consensus.machine.membership
+    return this.consensus.machine.membership
   }
 
   #openLinks(): PeerLinks {
@@ -245,7 +246,7 @@ export class ClusterMember implements ClusterAdmin {
     this.network.listen(MOVE_CHANNEL, this.roles.moves)
     this.network.listen(CONSENSUS_CHANNEL, {
       receive: (from, payload) => this.#receiveMessage(from, payload),
-      connected: (peer) => this.#consensus.connected(peer),
+      connected: (peer) => this.consensus.connected(peer),
     })
   }
 
@@ -255,7 +256,7 @@ export class ClusterMember implements ClusterAdmin {
 
   #observe(): Observations {
     const { self } = this.#options
-    const { applied, slot } = this.#consensus.status()
+    const { applied, slot } = this.consensus.status()
     const ids = this.#members.members.map(({ id }) => id)
     return {
       self,
@@ -276,7 +277,7 @@ export class ClusterMember implements ClusterAdmin {
    */
   #admit(hello: Hello, sought: string | undefined): Promise<Admission> {
     const { cluster, self } = this.#options
-    const isOther = sought !== undefined && sought !== this.#consensus.incarnation
+    const isOther = sought !== undefined && sought !== this.consensus.incarnation
     const reason = 'other-incarnation'
     if (isOther && hello.cluster === cluster && isFinal(reason, hello.epoch, this.#gate.ownEpoch)) {
       this.#fail(excluded(self, reason, hello.node))
@@ -286,7 +287,7 @@ export class ClusterMember implements ClusterAdmin {
 
   #receiveMessage(from: NodeId, payload: Uint8Array): boolean {
     const message = decodeMessage(payload)
-    if (message.ok) this.#consensus.receive(from, message.value)
+    if (message.ok) this.consensus.receive(from, message.value)
     return message.ok
   }
 
@@ -338,7 +339,7 @@ export class ClusterMember implements ClusterAdmin {
   #leave(): void {
     const { cluster, self } = this.#options
     const incarnation = this.#find(self)?.incarnation
-    const isReplaced = incarnation !== undefined && incarnation !== this.#consensus.incarnation
+    const isReplaced = incarnation !== undefined && incarnation !== this.consensus.incarnation
     this.#fail(isReplaced ? excluded(self, 'other-incarnation') : removed(self, cluster))
   }
 

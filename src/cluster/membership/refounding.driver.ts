@@ -54,6 +54,7 @@ export async function beginRefounding(
   const { machine } = old.consensus
   const members = [{ id: self, incarnation, address, role: 'voter' } as const]
   machine.membership.restore({ epoch: machine.membership.epoch + EPOCH_GAP, members })
+  machine.forgetSlots()
   const operations: ControlOperation[] = [
     { kind: 'put', key: TABLE_KEY, value: encodeTable(table) },
     { kind: 'put', key: RECOVERED_KEY, value: new Date().toISOString() },

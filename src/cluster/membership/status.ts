@@ -121,6 +121,7 @@ function lagging(id: NodeId, health: readonly MemberHealth[]): number {
 function shown({
   isWithdrawn: _withdrawn,
   duplicates: _duplicates,
+  keys: _keys,
   ...vitals
 }: Vitals): MemberVitals {
   const { lagging: _lagging, uploadsBegun: _begun, oldestUpload: _oldest, ...others } = vitals

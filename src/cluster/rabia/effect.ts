@@ -14,6 +14,7 @@ import type { Snapshot } from './snapshot.ts'
  * - `restore`: the node's own durable snapshot, or the genesis of its cluster. Records up to its
  *   slot are skipped.
  * - `tick`: time has passed; every few ten milliseconds.
+ * - `compact`: take a snapshot now, so that the log can be trimmed; ignored while one is saved.
  * - `connected`: a connection to `peer` is up (again): it may have missed whatever was sent.
  * - `request`: from a client of this node; ends in one `reply` unless the node stops before.
  * - `read`: a local reader wants to see everything acknowledged before now; ends in `readable` with
@@ -29,6 +30,7 @@ export type Input =
   | { readonly kind: 'replay'; readonly record: LogRecord }
   | { readonly kind: 'start' }
   | { readonly kind: 'tick' }
+  | { readonly kind: 'compact' }
   | { readonly kind: 'connected'; readonly peer: NodeId }
   | { readonly kind: 'message'; readonly from: NodeId; readonly message: Message }
   | { readonly kind: 'request'; readonly request: Request }

@@ -56,12 +56,13 @@ export class Ledger {
 
   /** The state after the last applied slot. */
   snapshot(): Snapshot {
-    return encodeSnapshot({
+    const content = {
       slot: this.#slot - 1,
       digest: this.#digest,
       sessions: this.sessions.snapshot(),
       machine: this.#machine.snapshot(),
-    })
+    }
+    return encodeSnapshot(content, this.#machine.needsNewerReader)
   }
 
   /** Jumps to the state of a durable snapshot, which must not be older than the current one. */

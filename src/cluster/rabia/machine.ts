@@ -15,6 +15,8 @@ export interface StateMachine {
   voterSet(): VoterSet
   /** The whole state; the same text on all nodes that applied the same. */
   snapshot(): string
+  /** Whether programs that know only the first format of snapshots would misread that text. */
+  readonly needsNewerReader?: boolean
   /** Replaces the state by the result of `snapshot` on this or another node. */
   restore(snapshot: string): void
 }

@@ -118,6 +118,9 @@ export class Rabia {
       case 'tick':
         this.#tick()
         break
+      case 'compact':
+        this.#transfer.takeSnapshot()
+        break
       case 'connected':
         this.#peers.forgetApplied(input.peer)
         this.#repeatTo([input.peer])

@@ -25,31 +25,39 @@ export type SnapshotContent = {
 /** Any change of the bytes, including the text of the state machine, is a new format. */
 const FORMAT = 1
 
+/** The same layout, for a machine with `needsNewerReader`. */
+const NEWER_FORMAT = 2
+
+const FORMATS = [FORMAT, NEWER_FORMAT]
+
 /** The state before slot 1 of a cluster whose machine is `machine`. */
 export function genesis(machine: StateMachine): Snapshot {
   const sessions = { floor: 0, sessions: [] }
-  return encodeSnapshot({ slot: 0, digest: '', sessions, machine: machine.snapshot() })
+  const content = { slot: 0, digest: '', sessions, machine: machine.snapshot() }
+  return encodeSnapshot(content, machine.needsNewerReader)
 }
 
 /** A line of JSON, then the text of the state machine, in UTF-8. */
-export function encodeSnapshot({ slot, digest, sessions, machine }: SnapshotContent): Snapshot {
-  const head = JSON.stringify({ format: FORMAT, slot, digest, ...sessions })
+export function encodeSnapshot(content: SnapshotContent, needsNewerReader = false): Snapshot {
+  const { slot, digest, sessions, machine } = content
+  const format = needsNewerReader ? NEWER_FORMAT : FORMAT
+  const head = JSON.stringify({ format, slot, digest, ...sessions })
   return { slot, digest, bytes: utf8(`${head}\n${machine}`) }
 }
 
-/** Whether it has the format that this program reads. */
+/** Whether it has a format that this program reads. */
 export function isReadable(bytes: Uint8Array): boolean {
-  return PREFIX.every((byte, i) => bytes[i] === byte)
+  return PREFIXES.some((prefix) => prefix.every((byte, i) => bytes[i] === byte))
 }
 
 /** The inverse. Throws an AetherError `data-format-newer` when a newer program made it. */
 export function decodeSnapshot(bytes: Uint8Array): SnapshotContent {
   const end = bytes.indexOf(NEWLINE)
   const head = JSON.parse(text(bytes.subarray(0, end))) as Head
-  if (head.format !== FORMAT) {
+  if (!FORMATS.includes(head.format)) {
     throw new AetherError(
       'data-format-newer',
-      `a snapshot has format ${head.format}, this program reads ${FORMAT}`,
+      `a snapshot has format ${head.format}, this program reads up to ${NEWER_FORMAT}`,
       'start the node with the version of the program that wrote its data',
     )
   }
@@ -69,7 +77,7 @@ type Head = SessionTable & {
   readonly digest: string
 }
 
-const PREFIX = utf8(`{"format":${FORMAT},`)
+const PREFIXES = FORMATS.map((format) => utf8(`{"format":${format},`))
 
 /** JSON has none outside of its own white space. */
 const NEWLINE = 0x0a

@@ -65,6 +65,11 @@ export class Transfer {
     // A snapshot that is being fetched is kept a while longer, so that slow readers can finish.
     const share = this.#archive.isLent ? 1 : 2
     if (this.#slots * share < decisions && this.#units * share < decisionUnits) return
+    this.takeSnapshot()
+  }
+
+  /** Takes a snapshot now, unless another one is on its way to the disk. */
+  takeSnapshot(): void {
     if (!this.#archive.isFree || this.#received || this.#ledger.stalled !== undefined) return
     this.#out.push(this.#archive.save(this.#ledger.snapshot()))
     this.#slots = 0

@@ -57,6 +57,19 @@ export type Vitals = {
   readonly duplicates?: readonly Duplicate[] | undefined
   /** The version of its program. Absent from nodes up to 0.3.0. */
   readonly version?: string | undefined
+  /** Absent from nodes up to 0.3.0. */
+  readonly keys?: KeyVitals | undefined
+}
+
+/** The keys in a node's settings, by their fingerprints. */
+export type KeyVitals = {
+  readonly encryptionKey: string | undefined
+  readonly hasPreviousEncryptionKey: boolean
+  /** The key under which all values in the node's log and snapshot are, if there is one. */
+  readonly keyOnDisk: string | undefined
+  /** The cluster's secret; undefined on a single node. */
+  readonly secret: string | undefined
+  readonly hasPreviousSecret: boolean
 }
 
 /** A second process of `node`, and the host that it connects from. */
@@ -92,6 +105,16 @@ const storage = record<StorageVitals>({
   isBusy: flag,
 })
 
+const fingerprint = maybe(word(1, 64), undefined)
+
+const keys = record<KeyVitals>({
+  encryptionKey: fingerprint,
+  hasPreviousEncryptionKey: flag,
+  keyOnDisk: fingerprint,
+  secret: fingerprint,
+  hasPreviousSecret: flag,
+})
+
 const known = record<Vitals>({
   boot: word(1, 64),
   startedMs: whole(0),
@@ -113,13 +136,14 @@ const known = record<Vitals>({
   isWithdrawn: maybe(flag, undefined),
   duplicates: maybe(list(record<Duplicate>({ node, host: word(0, 255) })), undefined),
   version: maybe(word(1, 64), undefined),
+  keys: maybe(keys, undefined),
 })
 
 /** Nodes of the first release send this many values. */
 const FIRST_LENGTH = 12
 
 /** What stands for each later value when a node does not send it. */
-const LATER_DEFAULTS = [FIRST_LEVEL, null, null, null, null, null, null, null]
+const LATER_DEFAULTS = [FIRST_LEVEL, null, null, null, null, null, null, null, null]
 
 /**
  * Undefined when the sender does not know them yet, and for what cannot be read: whether a node is

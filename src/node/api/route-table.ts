@@ -1,4 +1,5 @@
 import type { DistributedMap } from '../../base/port.ts'
+import type { KeyStatus } from '../../cluster/keys/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { ClockStatus } from '../../cluster/time/index.ts'
 import type { Verifier } from '../../cluster/verify/index.ts'
@@ -41,6 +42,7 @@ export type ApiParts = NodeRouteParts &
     readonly isInline: (service: string) => boolean
     readonly members: ClusterAdmin
     readonly clockStatus: () => ClockStatus
+    readonly keyStatus: () => KeyStatus
     readonly verifier: Verifier
     readonly restarts: RestartRequests
     /** As `BringUp.isOutdated`. */
@@ -53,7 +55,7 @@ export type ApiParts = NodeRouteParts &
 export function routeTable(parts: ApiParts): Route[] {
   return [
     ...nodeRoutes(parts),
-    ...clusterRoutes(parts.members, parts.restarts, parts.clockStatus, parts.platform.services),
+    ...clusterRoutes(parts.members, parts.restarts, parts, parts.platform.services),
     ...nodeReportRoutes(parts.platform, parts.control),
     ...verifyRoutes(parts.verifier),
     ...accessRoutes(parts),

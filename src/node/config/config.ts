@@ -1,12 +1,14 @@
 import { resolve } from 'node:path'
 import * as z from 'zod'
 import { ok, type Result } from '../../base/result.ts'
+import type { EncryptionKeys } from '../../cluster/control/keyring.driver.ts'
 import { readPublicKey } from '../../maven/bundle-format/index.ts'
 import { boolean, integer, readSettings, type SliceSettings } from '../../slice/index.ts'
 import { SignInSection } from '../access/users/settings.ts'
 import { AdminTokenFile } from './admin-token-file.ts'
 import { BackupSection } from './backup-section.ts'
 import { type ClusterConfig, ClusterSection, readClusterConfig } from './cluster-section.ts'
+import { ENCRYPTION_SETTINGS, readEncryptionKeys } from './encryption-keys.ts'
 import { type ConfigRefusal, type Flags, GivenSettings, refuse, type Variables } from './given.ts'
 import { PathPrefix } from './path-prefix.ts'
 import { StorageSection } from './storage-section.ts'
@@ -19,6 +21,8 @@ import { StorageSection } from './storage-section.ts'
 export type Config = Omit<z.output<typeof Settings>, 'cluster'> & {
   /** Undefined for a single node. */
   readonly cluster: ClusterConfig | undefined
+  /** Undefined without a key for encryption at rest. */
+  readonly encryptionKeys: EncryptionKeys | undefined
   /** All given settings, including those of slices, which `configureSlices` checks. */
   readonly given: GivenSettings
 }
@@ -88,6 +92,7 @@ const Settings = z.strictObject({
   tlsCertificate: z.string().optional(),
   /** A PEM file with the certificate's key. */
   tlsKey: z.string().optional(),
+  ...ENCRYPTION_SETTINGS,
   /** The keys that sign and verify bundles for closed networks. */
   mirror: z
     .strictObject({
@@ -132,9 +137,12 @@ export function readConfig(flags: Flags, env: Variables): Result<Config, ConfigR
     const only = tlsKey === undefined ? 'tls_certificate' : 'tls_key'
     return refuse(given.locate('tls_certificate and tls_key go together', [only], SETTING_NAMES))
   }
-  if (section === undefined) return ok({ ...settings, given, cluster: undefined })
+  const keys = readEncryptionKeys(settings)
+  if (!keys.ok) return refuse(given.locate(keys.error.detail, [keys.error.setting], SETTING_NAMES))
+  const encryptionKeys = keys.value
+  if (section === undefined) return ok({ ...settings, given, encryptionKeys, cluster: undefined })
   const cluster = readClusterConfig(section, given.path)
-  if (cluster.ok) return ok({ ...settings, given, cluster: cluster.value })
+  if (cluster.ok) return ok({ ...settings, given, encryptionKeys, cluster: cluster.value })
   const [, setting = ''] = /^cluster\.(\w+)/.exec(cluster.error) ?? []
   return refuse(given.locate(cluster.error, ['cluster', setting], SETTING_NAMES))
 }

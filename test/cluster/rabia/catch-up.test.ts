@@ -240,7 +240,7 @@ test('a snapshot whose bytes are not those offered is thrown away, and the sende
 test('a snapshot that a newer program has made is not taken, and fetched only once', () => {
   const cluster = leaveBehind()
   cluster.start(c)
-  const bytes = utf8('{"format":2}')
+  const bytes = utf8('{"format":3,"slot":1}')
   const about = { slot: 12, sha256: hex(sha256(bytes)) }
   const tell = (message: Message) => cluster.input(c, { kind: 'message', from: b, message })
   expect(tell({ kind: 'offer', ...about, sizeBytes: bytes.length })).toHaveLength(1)

@@ -189,5 +189,5 @@ test('a member that is ahead keeps its log until others are known to have applie
 })
 
 test('a snapshot of another format is not read', () => {
-  expect(() => decodeSnapshot(utf8('{"format":2,"slot":1}\n'))).toThrow('format 2')
+  expect(() => decodeSnapshot(utf8('{"format":3,"slot":1}\n'))).toThrow('format 3')
 })

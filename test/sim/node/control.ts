@@ -18,7 +18,7 @@ export class SimulatedControl extends ControlMachine implements Replica {
   override apply(text: string, slot: SlotNumber = 0): Applied {
     const { epoch } = this.membership
     this.#on.executed(text)
-    const applied = super.apply(text)
+    const applied = super.apply(text, slot)
     if (this.membership.epoch > epoch) this.#on.changed(slot, this.membership.snapshot())
     return applied
   }

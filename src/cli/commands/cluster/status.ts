@@ -4,6 +4,7 @@ import { roughDuration } from '../../output/duration.ts'
 import { table } from '../../output/table.ts'
 import { describeClocks } from './clocks.ts'
 import { describeCopies } from './copies.ts'
+import { describeKeys } from './keys.ts'
 import { describeMoves } from './moves.ts'
 import { describeServices } from './services.ts'
 
@@ -14,6 +15,7 @@ export function formatStatus(status: ClusterStatus): string {
   lines.push(quorumOf(status), partitionsOf(status))
   if (members.length > 0) lines.push(strengthOf(status), ...describeCopies(status))
   lines.push(...members.flatMap(describeSlowDisk))
+  lines.push(...describeKeys(status))
   lines.push(...describeServices(status), ...describeClocks(status), ...describeMoves(status), '')
   const rows = members.map((member) => [
     member.id,

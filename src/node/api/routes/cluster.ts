@@ -10,8 +10,8 @@ import {
 } from '../../../api-types/cluster.ts'
 import type { NodeId } from '../../../base/ids.ts'
 import { err, ok } from '../../../base/result.ts'
+import type { Cluster } from '../../../cluster/cluster.driver.ts'
 import type { ClusterAdmin, ClusterStatus } from '../../../cluster/membership/index.ts'
-import type { ClockStatus } from '../../../cluster/time/index.ts'
 import type { Services } from '../../../platform/services/services.driver.ts'
 import { unanswered } from '../api-refusal.ts'
 import {
@@ -28,14 +28,14 @@ import { type Route, route } from '../route.ts'
 export function clusterRoutes(
   admin: ClusterAdmin,
   restarts: RestartRequests,
-  clockStatus: () => ClockStatus,
+  { clockStatus, keyStatus }: Pick<Cluster, 'clockStatus' | 'keyStatus'>,
   services: Pick<Services, 'serving'>,
 ): Route[] {
   const answerWith = (status: ClusterStatus) => {
     const serviceOutages = services
       .serving()
       .flatMap(({ service, outages }) => outages.map((outage) => ({ service, ...outage })))
-    return ok({ ...status, clocks: clockStatus(), serviceOutages })
+    return ok({ ...status, clocks: clockStatus(), keys: keyStatus(), serviceOutages })
   }
   const setDraining = async (id: NodeId, isDraining: boolean) => {
     const refusal = await admin.data.setDraining(id, isDraining)

@@ -1,0 +1,93 @@
+import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
+import { hex, utf8 } from '../../base/bytes.ts'
+import { AetherError } from '../../base/fault.ts'
+import { hmacSha256 } from '../../base/hash.ts'
+import { keyIdOf, prefixOf, type ValueCipher } from './encrypted-value.ts'
+
+/** The keys in the settings of a node, as the operator has given them. */
+export type EncryptionKeys = {
+  readonly current: Uint8Array
+  /** While the key changes. */
+  readonly previous?: Uint8Array | undefined
+}
+
+const NONCE_BYTES = 12
+const TAG_BYTES = 16
+
+/**
+ * The encryption keys of this node, perhaps none. A value is encrypted with AES-256-GCM and a
+ * random nonce, and is bound to its control key.
+ */
+export class Keyring implements ValueCipher {
+  /** The key that this node wants the cluster to use. */
+  readonly currentId: string | undefined
+  readonly hasPrevious: boolean
+  readonly #keys: ReadonlyMap<string, Uint8Array>
+
+  constructor(keys: EncryptionKeys | undefined) {
+    const given = [keys?.current, keys?.previous].filter((key) => key !== undefined)
+    this.currentId = keys && fingerprintOf(keys.current)
+    this.hasPrevious = keys?.previous !== undefined
+    this.#keys = new Map(
+      given.map((key) => [fingerprintOf(key), hmacSha256(key, utf8('aether control values'))]),
+    )
+  }
+
+  encrypt(keyId: string, key: string, value: string): string {
+    const nonce = randomBytes(NONCE_BYTES)
+    const cipher = createCipheriv('aes-256-gcm', this.require(keyId), nonce).setAAD(utf8(key))
+    const body = [cipher.update(value, 'utf8'), cipher.final()]
+    return prefixOf(keyId) + Buffer.concat([nonce, ...body, cipher.getAuthTag()]).toString('base64')
+  }
+
+  decrypt(key: string, stored: string): string {
+    const keyId = keyIdOf(stored)
+    if (keyId === undefined) return stored
+    const bytes = Buffer.from(stored.slice(prefixOf(keyId).length), 'base64')
+    const nonce = bytes.subarray(0, NONCE_BYTES)
+    const cipher = createDecipheriv('aes-256-gcm', this.require(keyId), nonce, {
+      authTagLength: TAG_BYTES,
+    })
+    cipher.setAAD(utf8(key)).setAuthTag(bytes.subarray(-TAG_BYTES))
+    const body = cipher.update(bytes.subarray(NONCE_BYTES, -TAG_BYTES))
+    try {
+      return Buffer.concat([body, cipher.final()]).toString()
+    } catch (cause) {
+      throw altered(key, cause)
+    }
+  }
+
+  /** The key with this id. Throws an AetherError when this node lacks it. */
+  require(keyId: string): Uint8Array {
+    const key = this.#keys.get(keyId)
+    if (key === undefined) throw keyMissing(keyId, [...this.#keys.keys()])
+    return key
+  }
+}
+
+/** Names a key or a secret in the status and in messages, and reveals nothing of it. */
+export function fingerprintOf(key: Uint8Array): string {
+  return hex(hmacSha256(key, utf8('aether key id'))).slice(0, 12)
+}
+
+function keyMissing(keyId: string, own: readonly string[]): AetherError {
+  const has = own.length === 0 ? 'none' : `only ${own.join(' and ')}`
+  const remedy =
+    own.length === 0
+      ? 'Name its file in encryption_key_file, or set AETHER_ENCRYPTION_KEY.'
+      : 'Name its file in encryption_key_file or, to change the key, in previous_encryption_key_file.'
+  return new AetherError(
+    'settings-refused',
+    `the secrets of this cluster are encrypted with the key ${keyId}, and this node has ${has}`,
+    `${remedy} Nothing was changed. If the key is lost, restore a backup into empty data directories: aether backup restore`,
+  )
+}
+
+function altered(key: string, cause: unknown): AetherError {
+  return new AetherError(
+    'data-damaged',
+    `the encrypted value of ${key} was altered`,
+    'restore the data directory from a backup or, as one node of several, empty it and add the node anew',
+    cause,
+  )
+}

@@ -1,0 +1,1 @@
+export type { KeyStatus } from './key-status.ts'

@@ -1,0 +1,137 @@
+/**
+ * Switches encryption at rest on, and changes its key. Both are the same steps:
+ *
+ * 1. Every node names its key in its vitals.
+ * 2. When all members are up and name the same, one of them proposes `encrypt` commands, which carry
+ *    the stored values under that key. All nodes apply the same bytes, so snapshots stay equal.
+ * 3. When no other value is left, every node takes a snapshot and drops its log up to there.
+ */
+import type { NodeId } from '../../base/ids.ts'
+import type { Job, Jobs } from '../../base/jobs.ts'
+import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
+import type { Result } from '../../base/result.ts'
+import { type Encryption, outdatedValues } from '../control/index.ts'
+import { fingerprintOf, type Keyring } from '../control/keyring.driver.ts'
+import { FEATURES } from '../feature.ts'
+import type { ClusterMember } from '../membership/member.driver.ts'
+import type { Report } from '../report.ts'
+import type { Vitals } from '../wire/index.ts'
+import { type KeyStatus, keyStatus } from './key-status.ts'
+
+export type NodeKeysOptions = {
+  readonly self: NodeId
+  readonly member: Pick<ClusterMember, 'consensus' | 'roles' | 'unavailableReason'>
+  readonly keyring: Keyring
+  /** The cluster's secrets; undefined on a single node. */
+  readonly secrets:
+    | { readonly secret: Uint8Array; readonly previousSecret?: Uint8Array | undefined }
+    | undefined
+  readonly jobs: Jobs
+  readonly report: Report
+}
+
+/** A run with nothing to do compares a few texts. */
+const INTERVAL_MS = 500
+
+/** The values of one command, in UTF-16 units: it fits a record of the log many times. */
+const COMMAND_UNITS_MAX = 512 * 1_024
+
+/** The keys of this node, and its part in encrypting the control state. */
+export class NodeKeys {
+  readonly #options: NodeKeysOptions
+  readonly #job: Job
+  readonly #secretId: string | undefined
+  /** The state of encryption for which this node's disk was last found to have nothing older. */
+  #purged: Encryption | undefined
+
+  constructor(options: NodeKeysOptions) {
+    this.#options = options
+    this.#secretId = options.secrets && fingerprintOf(options.secrets.secret)
+    this.#job = options.jobs.add({
+      name: 'encryption',
+      intervalMs: INTERVAL_MS,
+      run: () => this.#run(),
+      failure: 'the stored secrets could not be encrypted; this is tried again',
+    })
+  }
+
+  start(): void {
+    if (this.#options.keyring.currentId !== undefined) this.#job.start(0)
+  }
+
+  close(): Promise<void> {
+    return this.#job.close()
+  }
+
+  vitals(): Vitals['keys'] {
+    const { keyring, secrets, member } = this.#options
+    const { encryption } = member.consensus.machine
+    return {
+      encryptionKey: keyring.currentId,
+      hasPreviousEncryptionKey: keyring.hasPrevious,
+      keyOnDisk: encryption === this.#purged ? encryption?.keyId : undefined,
+      secret: this.#secretId,
+      hasPreviousSecret: secrets?.previousSecret !== undefined,
+    }
+  }
+
+  status(): KeyStatus {
+    const { roles, consensus } = this.#options.member
+    return keyStatus(roles.liveness.health(), consensus.machine.encryption?.keyId)
+  }
+
+  async #run(): Promise<Result<unknown, Unavailable | OutcomeUnknown> | undefined> {
+    this.#purge()
+    const keyId = this.#keyToEncryptWith()
+    if (keyId === undefined) return undefined
+    const { member, keyring } = this.#options
+    const { consensus } = member
+    const values = []
+    let units = 0
+    for (const { key, revision, value } of outdatedValues(consensus.machine.state, keyId)) {
+      values.push({
+        key,
+        revision,
+        value: keyring.encrypt(keyId, key, keyring.decrypt(key, value)),
+      })
+      units += key.length + value.length + 100
+      if (units >= COMMAND_UNITS_MAX) break
+    }
+    this.#job.wake()
+    return consensus.control.execute({
+      kind: 'encrypt',
+      format: FEATURES.encryption,
+      keyId,
+      values,
+    })
+  }
+
+  /** Undefined unless there is work, and this node is the one that does it. */
+  #keyToEncryptWith(): string | undefined {
+    const { self, member } = this.#options
+    const { consensus, roles } = member
+    const { nextKeyId, waitingFor } = this.status().encryption
+    const { encryption } = consensus.machine
+    const unfinished = encryption?.completeSlot === undefined ? encryption?.keyId : undefined
+    const keyId = unfinished ?? (waitingFor.length === 0 ? nextKeyId : undefined)
+    if (keyId === undefined || !consensus.control.isKnownByAll('encryption')) return undefined
+    const isFirst = roles.liveness.health().find(({ state }) => state === 'up')?.id === self
+    return isFirst && member.unavailableReason() === undefined ? keyId : undefined
+  }
+
+  #purge(): void {
+    const { member, report } = this.#options
+    const { consensus } = member
+    const { encryption } = consensus.machine
+    if (encryption?.completeSlot === undefined) return
+    const wasPurged = this.#purged === encryption
+    // Checked in every run, since a decision may reach the log after it was applied.
+    const isPurged = consensus.purge(encryption.completeSlot)
+    this.#purged = isPurged ? encryption : undefined
+    if (isPurged && !wasPurged) {
+      report('info', 'the secrets on the disk of this node are encrypted', {
+        key: encryption.keyId,
+      })
+    }
+  }
+}
