@@ -152,6 +152,20 @@ export type ServiceReport = {
   readonly status?: ServiceStatus | undefined
   /** From a service that subscribes to the routes and serves them. */
   readonly routing?: RoutingStatus | undefined
+  /** At most 100, for the node's `/metrics` and the console. Nodes up to 0.3.0 ignore them. */
+  readonly jobs?: readonly JobStatus[] | undefined
+}
+
+/** A background job. Times are milliseconds since 1970, and those of the end of a run. */
+export type JobStatus = {
+  readonly name: string
+  readonly lastRunMs?: number | undefined
+  readonly lastSuccessMs?: number | undefined
+  /** Since the process has started. */
+  readonly failures: number
+  readonly consecutiveFailures: number
+  /** The reason of the last failure, also if runs have succeeded since. At most 300 characters. */
+  readonly lastError?: string | undefined
 }
 
 export type RoutingStatus = {

@@ -3,6 +3,7 @@
  * overlaps itself, backs off after a failure, is awaited at the stop, and shows in `/metrics` and
  * the console. Heartbeats and the ticks of protocols are no jobs.
  */
+import type { JobStatus } from 'aether/slice'
 import { type BackOff, backOffMs } from './back-off.ts'
 import type { Clock, MonotonicClock, Timer } from './clock.ts'
 import type { Result } from './result.ts'
@@ -18,8 +19,8 @@ export type JobOptions = {
    * the signal aborts; a failure does not count then.
    */
   readonly run: (signal: AbortSignal) => Promise<JobResult> | Promise<void> | void
-  /** The warning in the log after a failure, beside the reason. */
-  readonly failure: string
+  /** The warning in the log after a failure, beside the reason. Absent if `run` logs it. */
+  readonly failure?: string
   /** The pause after a failure. If absent, it doubles from a second to a minute. */
   readonly backOff?: BackOff | undefined
 }
@@ -28,16 +29,7 @@ type JobResult =
   | Result<unknown, { readonly reason: string } | { readonly detail: string }>
   | undefined
 
-/** Times are milliseconds since 1970, and those of a run's end. Counts begin with the process. */
-export type JobStatus = {
-  readonly name: string
-  readonly lastRunMs?: number | undefined
-  readonly lastSuccessMs?: number | undefined
-  readonly failures: number
-  readonly consecutiveFailures: number
-  /** Of the last failure, also if runs have succeeded since. */
-  readonly lastError?: string | undefined
-}
+export type { JobStatus }
 
 export type JobsOptions = {
   readonly clock: MonotonicClock
@@ -45,6 +37,9 @@ export type JobsOptions = {
   readonly wallClock: Clock
   readonly warn: (fields: { job: string; reason: string }, message: string) => void
 }
+
+/** A status is sent to other processes. The log has the whole reason. */
+const ERROR_LENGTH_MAX = 300
 
 const BACK_OFF: BackOff = { firstMs: 1_000, maxMs: 60_000 }
 
@@ -131,7 +126,7 @@ class Job {
     this.#dueMs = dueMs
     if (this.#running) return
     this.#timer?.cancel()
-    this.#timer = clock.after(Math.max(0, delayMs), () => {
+    this.#timer = clock.after(Math.max(0, Math.ceil(delayMs)), () => {
       this.#dueMs = Infinity
       // The run begins after this assignment, so that it can wake its own job.
       this.#running = Promise.resolve().then(() => this.#run())
@@ -152,10 +147,11 @@ class Job {
       this.#status = { ...before, lastRunMs, lastSuccessMs: lastRunMs, consecutiveFailures: 0 }
       return this.#schedule(Math.min(wokenInMs, untilNextRunMs(intervalMs, clock.nowMs())))
     }
+    const lastError = reason.slice(0, ERROR_LENGTH_MAX)
     const failures = before.failures + 1
     const consecutiveFailures = before.consecutiveFailures + 1
-    this.#status = { ...before, lastRunMs, failures, consecutiveFailures, lastError: reason }
-    warn({ job: name, reason }, failure)
+    this.#status = { ...before, lastRunMs, failures, consecutiveFailures, lastError }
+    if (failure !== undefined) warn({ job: name, reason }, failure)
     this.#schedule(backOffMs(backOff, consecutiveFailures))
   }
 

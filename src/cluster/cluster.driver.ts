@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import type { ChangeSignal } from '../base/change-signal.ts'
 import { closeInOrder } from '../base/closing.ts'
 import type { DeletionClock } from '../base/deletion-clock.ts'
 import { AetherError } from '../base/fault.ts'
@@ -122,6 +123,10 @@ export type Cluster = {
   readonly control: ControlStore &
     Pick<ClusterMember['control'], 'applied' | 'revision' | 'writesAfter'>
   readonly members: ClusterAdmin
+  /** A member is up, down or leaving now, or the members are others. */
+  readonly memberChanges: ChangeSignal
+  /** `unavailableReason`, `catchUpReason` or `isKnownByAll` may have changed. */
+  readonly progress: ChangeSignal
   /** The background jobs of this node. Whoever adds one closes it. */
   readonly jobs: Jobs
   /** The time that decides deletions by age. */
@@ -228,7 +233,7 @@ async function openOn(
     const map = await openMap(member, storage, { self, isAlone }, report)
     const isCurrent = () =>
       (member.unavailableReason() ?? member.roles.catchUpReason()) === undefined
-    const lastQuorum = await LastQuorum.open({ directory, storage, map, isCurrent })
+    const lastQuorum = await LastQuorum.open({ directory, storage, map, isCurrent, jobs })
     const takeovers = new TakeoverLog({ self, health: () => map.replicas.health(), report })
     member.roles.partitions.follow((table) => takeovers.follow(table))
     const cache = new BlobCache(options.cacheBytesMax)
@@ -249,6 +254,7 @@ async function openOn(
     const vitals = new LastVitals(member)
     member.roles.onCaughtUp = () => {
       blobs.caughtUp()
+      member.progress.notify()
       const { storage: last } = vitals.last ?? {}
       vitals.change({ hasAllChunks: false, storage: last && { ...last, isCatchingUp: true } })
     }
@@ -260,6 +266,8 @@ async function openOn(
       verifier: checks.verifier,
       control: member.control,
       members: member,
+      memberChanges: member.roles.liveness.changes,
+      progress: member.progress,
       jobs,
       deletionClock: clock.deletionClock,
       clockStatus: () => clock.status(),

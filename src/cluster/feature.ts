@@ -88,6 +88,8 @@ export const FEATURES = {
   'export-damage': 6,
   /** The command `encrypt`, encrypted values in the control state, and snapshots of format 2. */
   encryption: 6,
+  /** The request `jobs`. Sent at once: older nodes refuse it, and count as silent. */
+  jobs: 6,
 } as const
 
 export type Feature = keyof typeof FEATURES

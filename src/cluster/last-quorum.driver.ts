@@ -2,8 +2,10 @@
  * What a node knew when it last had a quorum, kept for a start without one: when that was, and up
  * to which write each of its replicas was committed. Replicas know the latter only in memory.
  */
+
 import { text, utf8 } from '../base/bytes.ts'
 import type { PartitionId } from '../base/ids.ts'
+import type { Job, Jobs } from '../base/jobs.ts'
 import type { Version } from '../base/port.ts'
 import { compareWriteVersions, VERSION_NONE } from '../base/write-version.ts'
 import { localDisk } from '../storage/disk.ts'
@@ -20,8 +22,7 @@ export class LastQuorum {
   #quorumMs: number
   #savedQuorumMs: number
   #hasUnsavedWrites = false
-  #saving: Promise<void> | undefined
-  #timer: NodeJS.Timeout | undefined
+  #job: Job | undefined
 
   static async open(options: LastQuorumOptions): Promise<LastQuorum> {
     const { failStop, space } = options.storage
@@ -44,7 +45,8 @@ export class LastQuorum {
   }
 
   start(): void {
-    this.#timer = setInterval(() => this.#tick(), INTERVAL_MS).unref()
+    const run = () => this.#saveIfChanged(IDLE_SAVE_MS)
+    this.#job = this.#options.jobs.start({ name: 'last-quorum', intervalMs: INTERVAL_MS, run })
   }
 
   /**
@@ -63,11 +65,9 @@ export class LastQuorum {
   }
 
   async close(): Promise<void> {
-    if (this.#timer === undefined) return
-    clearInterval(this.#timer)
-    await this.#saving
-    this.#observe()
-    if (this.#hasUnsavedWrites || this.#quorumMs !== this.#savedQuorumMs) await this.#save()
+    if (this.#job === undefined) return
+    await this.#job.close()
+    await this.#saveIfChanged(1)
   }
 
   /** A time far in the future means that one of the two readings of the clock was wrong. */
@@ -75,13 +75,11 @@ export class LastQuorum {
     return Math.abs(Date.now() - this.#quorumMs) < RECENT_MS
   }
 
-  #tick(): void {
+  /** Without new writes it saves only a time that is `outdatedMs` later than the saved one. */
+  async #saveIfChanged(outdatedMs: number): Promise<void> {
     this.#observe()
-    const isTimeOutdated = Math.abs(this.#quorumMs - this.#savedQuorumMs) >= IDLE_SAVE_MS
-    if (!this.#hasUnsavedWrites && !isTimeOutdated) return
-    this.#saving ??= this.#save().finally(() => {
-      this.#saving = undefined
-    })
+    const isTimeOutdated = Math.abs(this.#quorumMs - this.#savedQuorumMs) >= outdatedMs
+    if (this.#hasUnsavedWrites || isTimeOutdated) await this.#save()
   }
 
   #observe(): void {
@@ -115,6 +113,7 @@ export type LastQuorumOptions = {
   readonly directory: string
   readonly storage: Pick<Storage, 'failStop' | 'space'>
   readonly map: ReplicatedMap
+  readonly jobs: Jobs
   /** Whether this node has a quorum now, and has caught up since its start. */
   readonly isCurrent: () => boolean
 }

@@ -71,6 +71,7 @@ export class NodeBlobs {
     this.pause = new DeletionPause({
       space: map.space(PAUSE_SPACE),
       clock: options.clock,
+      jobs: options.jobs,
       release: (digest, reference) => this.store.releaseNow(digest, [reference]),
     })
     this.store = createBlobStore({
@@ -124,9 +125,8 @@ export class NodeBlobs {
 
   /** Uploads and reads have ended. */
   async close(): Promise<void> {
-    this.pause.close()
     // Together, since closing the replication ends the calls that fetches wait for.
-    await Promise.all([this.maintenance.close(), this.#replication?.close()])
+    await Promise.all([this.pause.close(), this.maintenance.close(), this.#replication?.close()])
   }
 
   #ownChunks(): MemberChunks {

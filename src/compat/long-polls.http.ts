@@ -1,7 +1,8 @@
 /** The requests by which processes without a feed follow the cluster, and the calls to them. */
+
 import type { ServerResponse } from 'node:http'
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Endpoint } from '../api-types/endpoint.ts'
+import type { ChangeSignal } from '../base/change-signal.ts'
 import { sha256Hex } from '../base/hash.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import type { AdminRefusal, Exchange } from '../slice/index.ts'
@@ -23,6 +24,7 @@ export type ReleasedPlatform = {
     report(status: RoutingStatus, capabilities: Capabilities): void
   }
   readonly stopping: AbortSignal
+  readonly changes: ChangeSignal
   tokenOf(owner: string): string
 }
 
@@ -151,7 +153,7 @@ function cacheConfigOf(view: ServiceView) {
 /** Resolves with the current value when it is due, or after a while; undefined if there is none. */
 async function poll<T>(
   response: ServerResponse,
-  { stopping }: ReleasedPlatform,
+  { stopping, changes }: ReleasedPlatform,
   current: () => T | undefined,
   isDue: (value: T, waits: number) => boolean,
 ): Promise<T | undefined> {
@@ -160,7 +162,7 @@ async function poll<T>(
     const value = current()
     const isOver = response.destroyed || stopping.aborted || performance.now() > deadline
     if (isOver || (value !== undefined && isDue(value, waits))) return value
-    await sleep(POLL_INTERVAL_MS)
+    await changes.next(RECHECK_MS)
   }
 }
 
@@ -176,4 +178,6 @@ function send(response: ServerResponse, value: object | undefined): void {
 
 /** The processes wait for 35 s. */
 const WAIT_MS = 25_000
-const POLL_INTERVAL_MS = 50
+
+/** A router reports with its next request, and an instance that leaves waits for that. */
+const RECHECK_MS = 100

@@ -1,4 +1,5 @@
 /** Connects what developers look things up with: search, browsing, details, Javadoc, badges. */
+
 import { randomBytes } from 'node:crypto'
 import { setImmediate, setTimeout } from 'node:timers/promises'
 import * as api from '../api-types/catalog.ts'

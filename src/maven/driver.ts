@@ -156,7 +156,7 @@ export const slice = defineSlice({
     )
     const serverId = context.newRequestId()
     const outside = { serverId, remotes, log, sleep, count, uploadBytesMax, privateGroups }
-    storage = new RemoteStorage({ store, tree, repositories, audit, sleep })
+    storage = new RemoteStorage({ store, tree, repositories, audit, jobs })
     proxies = new ProxyCache({ store, storage, tree, facts, repositories, decompress, ...outside })
     const refresh = (artifactDirectory: string) => proxies?.forget(artifactDirectory)
     const anyIn = (repository: string) => active(sources).anyIn(repository)
@@ -174,7 +174,6 @@ export const slice = defineSlice({
     const { hooks, advisories, blocks, quotas, remover, counter: downloads } = lifecycle
     registry = new RepositoryRegistry({ ...context, repositories, sleep, refresh, anyIn, hooks })
     await Promise.all([registry.open(), lifecycle.open()])
-    void storage.run()
     const ownership = new Ownership({ facts, tree, repositories, privateGroups })
     sources = new ArtifactSources({ repositories, ownership, store, tree, facts, blocks })
     const deployer = new Deployer({
@@ -211,12 +210,11 @@ export const slice = defineSlice({
   async stop(): Promise<void> {
     service = undefined
     admin.close()
-    await Promise.all([jobs?.close(), catalog?.close()])
+    await Promise.all([jobs?.close(), catalog?.close(), storage?.close()])
     await lifecycle?.close()
     lifecycle = undefined
     await proxies?.close()
     proxies = undefined
-    await storage?.close()
     storage = undefined
     registry?.close()
     registry = undefined

@@ -132,12 +132,13 @@ export class Lifecycle {
     })
     const run = (repository: HostedRepository, isCancelled: () => boolean) =>
       this.#cleanUp(repository, isCancelled)
-    const schedule = new CleanupSchedule({ store, repositories, run, log })
+    const schedule = new CleanupSchedule({ store, repositories, run })
     jobs.start({
       name: 'download-counts',
       intervalMs: FLUSH_INTERVAL_MS,
-      run: async () => void (await this.flushDownloads()),
-      failure: 'the counts of downloads could not be written',
+      run: async () => ((await this.flushDownloads()) ? undefined : err({ reason: NOT_WRITTEN })),
+      failure: 'the counts of downloads are written later',
+      backOff: { firstMs: FLUSH_INTERVAL_MS, maxMs: 3 * FLUSH_INTERVAL_MS },
     })
     jobs.start({
       name: 'trash-expiry',
@@ -149,7 +150,8 @@ export class Lifecycle {
       name: 'clean-up',
       intervalMs: CLEANUP_INTERVAL_MS,
       run: (signal) => schedule.poll(() => signal.aborted),
-      failure: 'the scheduled clean-up has failed',
+      failure: 'a clean-up has stopped; it goes on within an hour',
+      backOff: { firstMs: CLEANUP_INTERVAL_MS, maxMs: CLEANUP_INTERVAL_MS },
     })
   }
 
@@ -233,6 +235,8 @@ export class Lifecycle {
     return (subject, more) => this.#parts.audit.record({ by: SERVER, action, subject, ...more })
   }
 }
+
+const NOT_WRITTEN = 'the disk is full, or too few nodes answer'
 
 const OLD_NODE = refusal('policy', 'This node runs an older Aether. Upgrade all nodes first.')
 

@@ -40,7 +40,9 @@ type RunningNode = {
   readonly url: () => string
   readonly newRequestId: () => RequestId
   /** What this node tells the others about itself. */
-  readonly answers: Readonly<Record<'requests' | 'backups' | 'storage', () => Promise<unknown>>>
+  readonly answers: Readonly<
+    Record<'requests' | 'backups' | 'storage' | 'jobs', () => Promise<unknown>>
+  >
 }
 
 /** What a node runs besides its own code. */
@@ -74,6 +76,7 @@ export function createApplications(
     members: cluster.members,
     network: cluster.network,
     isKnownByAll: cluster.isKnownByAll,
+    jobs: cluster.jobs,
     audit: auditor,
     inside: repository.name,
     sources: {
@@ -95,6 +98,7 @@ export function createApplications(
     newRequestId,
     report: (level, message, detail) => logger[level](detail, message),
   })
+  cluster.memberChanges.listen(() => platform.changes.notify())
   cluster.members.data.holdDrain((node) => platform.remainingOn(node))
   const calls = callsOf(cluster, platform, repository)
   const connections = serveContexts({

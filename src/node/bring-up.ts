@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from 'pino'
 import type { RequestId } from '../base/ids.ts'
 import type { SlicePlatform } from '../bootstrap/hosted-slice.driver.ts'
@@ -66,7 +65,11 @@ export class BringUp {
       map: cluster.map,
       reachedMs: () => cluster.deletionClock.reachedMs(),
       isKnownByAll: (feature) => cluster.isKnownByAll(feature),
-      onChange: (state) => http.useAccess(state),
+      onChange: (state) => {
+        http.useAccess(state)
+        parts.platform.changes.notify()
+      },
+      jobs: cluster.jobs,
       log: parts.log,
     })
     this.restarts = new RestartRequests({
@@ -119,6 +122,7 @@ export class BringUp {
   /** Stops the start; resolves when no slice is being started and no service is being stored. */
   async stop(): Promise<void> {
     this.#isStopped = true
+    this.#parts.cluster.progress.notify()
     const accessClosed = this.access.close()
     this.restarts.close()
     this.#versions.close()
@@ -188,7 +192,7 @@ export class BringUp {
   }
 
   async #until(holds: () => boolean): Promise<void> {
-    while (!this.#isStopped && !holds()) await sleep(POLL_MS)
+    while (!this.#isStopped && !holds()) await this.#parts.cluster.progress.next(RECHECK_MS)
   }
 }
 
@@ -199,5 +203,5 @@ const SURVIVES =
 const SURVIVES_WITHOUT_RELEASES =
   'this node has no quorum: it serves its status and metrics, and no releases, since it has had none within the last day'
 
-/** Unnoticeable to people, and cheap. */
-const POLL_MS = 20
+/** Some conditions depend on time, or on connections that end. */
+const RECHECK_MS = 250

@@ -183,6 +183,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     newRequestId,
     answers: {
       requests: async () => metrics.history.read(Date.now()),
+      jobs: async () => metrics.jobs(),
       backups: () => backups.schedules(),
       storage: () => storageReportOf(cluster),
     },
@@ -190,6 +191,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const applications = createApplications(parts, options, node)
   const { platform, calls, adminServices } = applications
   authenticator.useInstances(platform)
+  metrics.showJobs('services', () => platform.feed.jobs())
   showServices(metrics.registry, () => platform.services.serving())
   const host = (): RepositoryHost =>
     repositoryHost({
@@ -287,7 +289,7 @@ function backupsOf(
   { config, logger: log }: NodeOptions,
 ): NodeBackups {
   const parts = { ...cluster, version: VERSION, newRequestId }
-  return new NodeBackups({ parts, schedule: config.backup, registry, log })
+  return new NodeBackups({ parts, schedule: config.backup, jobs: cluster.jobs, registry, log })
 }
 
 /** The metrics that the runner measures, and those that instances report. */

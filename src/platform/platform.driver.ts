@@ -1,7 +1,9 @@
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
 import type { BlueprintStatus, Instance } from '../api-types/blueprints.ts'
+import { ChangeSignal } from '../base/change-signal.ts'
 import type { NodeId } from '../base/ids.ts'
+import type { Job } from '../base/jobs.ts'
 import type { DistributedMap } from '../base/port.ts'
 import { systemClock } from '../base/system-clock.driver.ts'
 import type { PeerNetwork } from '../cluster/wire/index.ts'
@@ -80,6 +82,8 @@ export class Platform {
   readonly routes: RouteTables
   /** Whether this node has heard of the instances of the cluster since it has started. */
   isKnown = false
+  /** Of the records, the reports of nodes, the members or the tokens. */
+  readonly changes = new ChangeSignal(systemClock)
   readonly #options: PlatformOptions
   readonly #peers: PlatformPeers
   readonly #agent: Agent
@@ -87,7 +91,7 @@ export class Platform {
   readonly #autoscaler: Autoscaler
   readonly #serviceParts: ServiceParts
   readonly #connection: RunnerConnection
-  #tidying: NodeJS.Timeout | undefined
+  #tidying: Job | undefined
   #javas: readonly number[] | undefined
   readonly #stopping = new AbortController()
   /** As in `HostReport`; known before anything runs. */
@@ -106,7 +110,7 @@ export class Platform {
       isKnownByAll,
       report: () => this.#report(),
       findJavas: () => this.#findJavas(),
-      changed: () => this.#reconciler.reconcile(),
+      changed: () => this.changes.notify(),
     })
     this.state = state
     this.#peers = peers
@@ -127,12 +131,15 @@ export class Platform {
       jars: this.jars,
       maps: this.maps,
       routes: this.routes,
+      changes: this.changes,
       isKnown: () => this.isKnown,
     })
     this.services = services.registry
     this.feed = services.feed
     this.#serviceParts = services
     this.#reconciler = this.#createReconciler()
+    this.changes.listen(() => this.#reconciler.reconcile())
+    state.onChange(() => this.changes.notify())
     state.onChange(() => void this.#publishJavas())
     this.#autoscaler = this.#createAutoscaler()
     this.deployments = this.#createDeployments(this.jars, this.history, services)
@@ -180,8 +187,9 @@ export class Platform {
   }
 
   #createReconciler(): Reconciler {
-    const { control, members, newRequestId, report } = this.#options
+    const { control, members, newRequestId, report, jobs } = this.#options
     return new Reconciler({
+      jobs,
       control,
       members,
       report,
@@ -195,8 +203,9 @@ export class Platform {
   }
 
   #createAutoscaler(): Autoscaler {
-    const { control, members, loadFigures, newRequestId, report } = this.#options
+    const { control, members, loadFigures, newRequestId, report, jobs } = this.#options
     return new Autoscaler({
+      jobs,
       control,
       members,
       report,
@@ -244,11 +253,14 @@ export class Platform {
     this.#agent.update()
     if (this.state.records.blueprints.size > 0) await this.statusReports.ask()
     this.isKnown = true
-    const tidy = () => {
-      const { records } = this.state
-      void this.jars.keep(digestsIn(records), classPathListsIn(records))
-    }
-    this.#tidying = setInterval(tidy, TIDY_MS).unref()
+    this.changes.notify()
+    this.#tidying = this.#options.jobs.start({
+      name: 'unused-jars',
+      intervalMs: TIDY_MS,
+      run: () =>
+        this.jars.keep(digestsIn(this.state.records), classPathListsIn(this.state.records)),
+      failure: 'jars that nothing needs could not be removed',
+    })
   }
 
   /** All blueprints with their status. */
@@ -322,6 +334,7 @@ export class Platform {
   /** The node is about to stop: answers all waiting requests. */
   drain(): void {
     this.#stopping.abort()
+    this.changes.notify()
   }
 
   /** Aborts when the node is about to stop. */
@@ -331,14 +344,12 @@ export class Platform {
 
   /** Leaves the instances to their runner, or stops them with this node. */
   async close(endsInstances: boolean): Promise<void> {
-    clearInterval(this.#tidying)
-    this.#reconciler.close()
-    this.#autoscaler.close()
-    this.#serviceParts.close()
+    const parts = [this.#tidying, this.#reconciler, this.#autoscaler, this.#serviceParts]
+    const closing = parts.map((part) => part?.close())
     this.#agent.close()
     this.state.close()
     this.#peers.close()
-    await this.#connection.close(endsInstances)
+    await Promise.all([...closing, this.#connection.close(endsInstances)])
   }
 
   #view(): View {
@@ -372,6 +383,7 @@ export class Platform {
       case 'requests':
       case 'backups':
       case 'storage':
+      case 'jobs':
       case 'indexer':
         return this.#options.answer(request.kind)
       case 'delete-data':

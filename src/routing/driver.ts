@@ -1,4 +1,5 @@
 import type { Slice } from 'aether/slice'
+import { serviceJobs } from '../slice/service/service-jobs.driver.ts'
 import { NodeLink } from './control/node-link.driver.ts'
 import { trafficMethod } from './control/traffic-method.ts'
 import { HttpRouter } from './proxy/router.http.ts'
@@ -18,7 +19,7 @@ export const slice: Slice = {
     router = new HttpRouter(log)
     const port = await router.listenOn(plain.fd)
     const url = `http://${host.includes(':') ? `[${host}]` : host}:${port}`
-    link = new NodeLink({ router, feed, url })
+    link = new NodeLink({ router, feed, url, jobs: serviceJobs({ feed, log }) })
     await link.open()
     if (secure === undefined) return
     if (process.env['LISTEN_FDS'] === '2') await router.listenWithTls(secure)
@@ -26,8 +27,7 @@ export const slice: Slice = {
   },
 
   async stop() {
-    link?.close()
-    await router?.close()
+    await Promise.all([link?.close(), router?.close()])
   },
 }
 

@@ -42,12 +42,14 @@ test('any node has the requests of all nodes, and shows when one is lost', async
   await see(page, '3 of 3')
   await see(page, 'healthy')
   await page.locator('.legend').getByText('n3').first().waitFor()
+  await rows(page, 'Background jobs', 'chunk-repair', 'now').waitFor()
   await checkPage(page, 'cluster-three')
 
   await arena.node('n3').kill()
   await rows(page, 'Nodes', 'n3', 'down').waitFor()
   await see(page, 'Not at full strength: n3 is down')
   await see(page, 'Without n3, which did not answer')
+  await see(page, 'No answer from n3')
   await checkPage(page, 'cluster-degraded')
 
   await arena.node('n2').kill()

@@ -63,6 +63,9 @@ type ChangedEntry = {
 /** A move waits for a tick at each step; an idle one costs some microseconds. */
 const TICK_MS = 250
 
+/** A single node moves nothing. */
+const ALONE_TICK_MS = 1_000
+
 /** What makes this work fail, such as a damaged record, seldom passes sooner. */
 const BACK_OFF = { firstMs: 60_000, maxMs: 60_000 }
 
@@ -260,9 +263,10 @@ export class ChunkMaintenance {
   }
 
   #createJobs(): readonly Job[] {
-    const { jobs, timing } = this.#options
+    const { jobs, timing, replication } = this.#options
+    const intervalMs = timing?.tickMs ?? (replication === undefined ? ALONE_TICK_MS : TICK_MS)
     const job = (name: string, failure: string, run: (signal: AbortSignal) => Promise<void>) =>
-      jobs.add({ name, intervalMs: timing?.tickMs ?? TICK_MS, backOff: BACK_OFF, run, failure })
+      jobs.add({ name, intervalMs, backOff: BACK_OFF, run, failure })
     return [
       job('chunk-references', 'the references of chunks could not be recorded', async (signal) => {
         await this.backfill.advance(signal)
@@ -309,6 +313,7 @@ export class ChunkMaintenance {
 
   #invalidateAll(): void {
     for (const inventory of this.repair.inventories) inventory.invalidate()
+    for (const job of this.#jobs) job.wake()
   }
 
   #retryIfNodeReturned(): void {

@@ -13,6 +13,7 @@ import { randomUUID } from 'node:crypto'
 import { text, utf8 } from '../../base/bytes.ts'
 import type { DeletionClock } from '../../base/deletion-clock.ts'
 import type { BlobReference, Digest, RequestId } from '../../base/ids.ts'
+import type { Job, Jobs } from '../../base/jobs.ts'
 import { type MapOperation, type MapSpace, OPERATIONS_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { CONTENDED, retryOnConflict } from '../../base/retry-on-conflict.ts'
@@ -38,6 +39,7 @@ export type DeletionPauseOptions = {
   readonly space: MapSpace
   readonly release: (digest: Digest, reference: BlobReference) => Outcome<void>
   readonly clock: DeletionClock
+  readonly jobs: Jobs
   /** `LEASE_MS` if absent. */
   readonly leaseMs?: number
   /** `CHECK_MS` if absent. */
@@ -48,11 +50,17 @@ type Outcome<T> = Promise<Result<T, ManifestRefusal>>
 
 export class DeletionPause {
   readonly #options: DeletionPauseOptions
-  #timer: NodeJS.Timeout | undefined
-  #isClosed = false
+  readonly #job: Job
 
   constructor(options: DeletionPauseOptions) {
     this.#options = options
+    const run = async (signal: AbortSignal) => {
+      if (!(await this.#releaseDeferred(signal))) this.checkLater()
+    }
+    const checkMs = options.checkMs ?? CHECK_MS
+    const backOff = { firstMs: checkMs, maxMs: checkMs }
+    const failure = 'files that were deleted during a backup keep their space for now'
+    this.#job = options.jobs.start({ name: 'deferred-deletion', run, backOff, failure })
   }
 
   /** Takes a lease and resolves with its id. */
@@ -74,7 +82,7 @@ export class DeletionPause {
   /** Gives a lease up. Idempotent. */
   async end(id: string): Outcome<void> {
     const changed = await this.#change((leases) => void leases.delete(id))
-    void this.#check()
+    this.#job.wake()
     return changed.ok ? ok(undefined) : changed
   }
 
@@ -102,42 +110,31 @@ export class DeletionPause {
 
   /** Polls for expired leases and deferred releases, until there are none. */
   checkLater(): void {
-    if (this.#isClosed) return
-    this.#timer ??= setTimeout(() => {
-      this.#timer = undefined
-      void this.#check()
-    }, this.#options.checkMs ?? CHECK_MS).unref()
+    this.#job.wake(this.#options.checkMs ?? CHECK_MS)
   }
 
-  close(): void {
-    this.#isClosed = true
-    clearTimeout(this.#timer)
-  }
-
-  async #check(): Promise<void> {
-    // A rejection means that the node is stopping, or that the partition is damaged.
-    const isDone = await this.#releaseDeferred().catch(() => false)
-    if (!isDone) this.checkLater()
+  close(): Promise<void> {
+    return this.#job.close()
   }
 
   /** Resolves with whether neither a lease nor a deferred release is left. */
-  async #releaseDeferred(): Promise<boolean> {
+  async #releaseDeferred(signal: AbortSignal): Promise<boolean> {
     const { space, release, clock } = this.#options
     // Scanned before the leases are read: a backup that begins later cannot see these records.
     for await (const page of scanPages(space, PARTITION_KEY, DEFERRED, { limit: OPERATIONS_MAX })) {
-      if (!page.ok) return false
+      if (!page.ok || signal.aborted) return false
       const leases = await this.#change((all) => {
         for (const [id, expiryMs] of all) if (expiryMs < clock.reachedMs()) all.delete(id)
       })
       if (!leases.ok || leases.value.size > 0) return false
       const keys = page.value.map(({ sortKey }) => sortKey)
       for (const key of keys) {
+        signal.throwIfAborted()
         const [, digest, reference] = key.split('/')
         if (!(await release(digest as Digest, reference as BlobReference)).ok) return false
       }
       const deletions = keys.map((sortKey) => ({ kind: 'delete', sortKey }) as const)
       if (keys.length > 0 && !(await this.#write(deletions)).ok) return false
-      if (this.#isClosed) break
     }
     return true
   }

@@ -47,6 +47,7 @@ export class Consensus {
   #stalled: string | undefined
   /** The machine makes a new object whenever another key may be needed. */
   #checkedEncryption: Encryption | undefined
+  #idleTicks = 0
   #isStepping = false
   #isOver = false
 
@@ -101,11 +102,7 @@ export class Consensus {
   start(outlet: ConsensusOutlet): void {
     this.#outlet = outlet
     this.#take({ kind: 'start' })
-    this.#timer = setInterval(() => {
-      this.#take({ kind: 'tick' })
-      this.control.tick()
-      outlet.ticked()
-    }, TICK_MS)
+    this.#tickEvery(TICK_MS)
   }
 
   /** A message of an admitted node. */
@@ -173,8 +170,25 @@ export class Consensus {
     this.#checkedEncryption = encryption
   }
 
+  #tickEvery(intervalMs: number): void {
+    clearInterval(this.#timer)
+    this.#timer = setInterval(() => {
+      this.#take({ kind: 'tick' })
+      this.control.tick()
+      this.#outlet?.ticked()
+      if (!this.#outlet?.isAlone || this.#isOver) return
+      // The deadlines of requests count in ticks.
+      if (this.control.hasRequests) this.#idleTicks = 0
+      if (++this.#idleTicks === IDLE_AFTER_TICKS) this.#tickEvery(IDLE_TICK_MS)
+    }, intervalMs)
+  }
+
   /** Inputs that arise during another input wait for its end. */
   #take(input: Input): void {
+    if (input.kind !== 'tick' && !this.#isOver) {
+      if (this.#idleTicks >= IDLE_AFTER_TICKS) this.#tickEvery(TICK_MS)
+      this.#idleTicks = 0
+    }
     this.#inputs.push(input)
     if (this.#isStepping) return
     this.#isStepping = true
@@ -302,6 +316,8 @@ export type ConsensusOutlet = {
   violated(from: NodeId, reason: string): void
   /** A tick has passed. */
   ticked(): void
+  /** There is no other node, so ticks may be rare while nothing happens. */
+  readonly isAlone?: boolean
 }
 
 /** Metrics of the log. */
@@ -319,6 +335,10 @@ export type ConsensusMeter = {
  * nothing.
  */
 export const TICK_MS = 20
+
+/** A single node has nobody to repeat anything to: after a second without input it ticks rarely. */
+const IDLE_AFTER_TICKS = 1_000 / TICK_MS
+const IDLE_TICK_MS = 1_000
 
 const BOOT_BYTES = 8
 

@@ -138,6 +138,11 @@ export class ReplicatedControlStore implements ControlStore {
       for (const watch of this.#watches) watch.wake()
   }
 
+  /** Whether a read or a write waits for its answer. */
+  get hasRequests(): boolean {
+    return this.#writes.size + this.#reads.size > 0
+  }
+
   /** Counts a tick. Requests that wait too long are answered as unavailable. */
   tick(): void {
     this.#tick++

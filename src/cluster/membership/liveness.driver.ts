@@ -1,7 +1,10 @@
 /**
  * Runs the failure detector of this node with its connections and the time, and logs what it finds.
  */
+
+import { ChangeSignal } from '../../base/change-signal.ts'
 import type { NodeId } from '../../base/ids.ts'
+import { systemClock } from '../../base/system-clock.driver.ts'
 import type { Situation } from '../partition/directory.driver.ts'
 import type { Report } from '../report.ts'
 import { type Duplicate, decodeHeartbeat, encodeHeartbeat, type Vitals } from '../wire/index.ts'
@@ -18,6 +21,8 @@ import { conditionsOf, progressOf } from './member-condition.ts'
 export class Liveness {
   /** Called with the wall clock that a heartbeat reports. */
   onClock: ((from: NodeId, clockMs: number) => void) | undefined
+  /** A member is up, down or leaving now, or the members are others. */
+  readonly changes = new ChangeSignal(systemClock)
   readonly #detector: Detector
   readonly #options: LivenessOptions
   /** Members that have stopped by plan and are not back. */
@@ -102,8 +107,12 @@ export class Liveness {
   #step(input: DetectorInput): void {
     for (const effect of this.#detector.step(input)) {
       if (effect.kind === 'send') this.#options.send(effect.to, encodeHeartbeat(effect.heartbeat))
-      else this.#log(effect)
+      else {
+        this.#log(effect)
+        this.changes.notify()
+      }
     }
+    if (input.kind === 'members') this.changes.notify()
   }
 
   #log({ id, state, was, without, silentMs }: Extract<DetectorEffect, { kind: 'changed' }>): void {

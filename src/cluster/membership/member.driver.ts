@@ -2,9 +2,12 @@
  * This node as a member of its cluster: connects its replica of the log with the other nodes,
  * admits them, and passes news to its parts.
  */
+
+import { ChangeSignal } from '../../base/change-signal.ts'
 import { closeInOrder } from '../../base/closing.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { Result } from '../../base/result.ts'
+import { systemClock } from '../../base/system-clock.driver.ts'
 import { type Consensus, TICK_MS } from '../control/consensus.driver.ts'
 import { excluded, type ReplicatedControlStore, removed } from '../control/index.ts'
 import { isDraining, ROLES_TICK_MS } from '../partition/index.ts'
@@ -53,6 +56,8 @@ export class ClusterMember implements ClusterAdmin {
   readonly data: PartitionAdmin
   /** The channels to other members. */
   readonly network: PeerNetwork
+  /** The log, or what this node knows of the logs of others, may have advanced. */
+  readonly progress = new ChangeSignal(systemClock)
   readonly #options: ClusterMemberOptions
   readonly #home: ConsensusDirectory
   readonly #links: PeerLinks
@@ -172,6 +177,7 @@ export class ClusterMember implements ClusterAdmin {
       violated: (peer, reason) =>
         this.#options.report('warn', 'a node has broken the protocol', { peer, reason }),
       ticked: () => this.#ticked(),
+      isAlone: this.#isAlone,
     })
   }
 
@@ -288,6 +294,7 @@ export class ClusterMember implements ClusterAdmin {
   #receiveMessage(from: NodeId, payload: Uint8Array): boolean {
     const message = decodeMessage(payload)
     if (message.ok) this.consensus.receive(from, message.value)
+    this.progress.notify()
     return message.ok
   }
 
@@ -309,6 +316,7 @@ export class ClusterMember implements ClusterAdmin {
     this.#membersMayHaveChanged()
     // A joining node replays tables from before it was added, which may name an earlier disk.
     if (this.#home.identity.hasJoined) this.roles.partitions.refresh()
+    this.progress.notify()
   }
 
   /** Connects to the current members, and notices when this node was removed. */

@@ -22,7 +22,8 @@ const PARTITIONS_AT_ONCE = 2
 /** Each downloads one chunk at a time. */
 const DOWNLOADS_AT_ONCE = 4
 
-const POLL_MS = 50
+/** The jobs that a check waits for take their steps no faster. */
+const POLL_MS = 250
 
 /** How long the check waits for repairs or references without seeing any progress. */
 const STALLED_MS = 30_000

@@ -1,5 +1,4 @@
-import type { Result } from '../../base/result.ts'
-import type { Log } from '../../slice/index.ts'
+import { err, ok, type Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { hasRules } from '../repositories/cleanup-rules.ts'
 import type { HostedRepository, Repositories } from '../repositories/repository.ts'
@@ -14,7 +13,6 @@ type CleanupScheduleParts = {
     repository: HostedRepository,
     isCancelled: () => boolean,
   ) => Promise<Result<unknown, Refusal>>
-  readonly log: Log
 }
 
 /** The last scheduled run. */
@@ -34,13 +32,14 @@ export class CleanupSchedule {
   }
 
   /** Call it every few minutes. Reads nothing while no repository has rules. */
-  async poll(isStopping: () => boolean): Promise<void> {
-    const { store, repositories, run, log } = this.#parts
+  async poll(isStopping: () => boolean): Promise<Result<void, { readonly reason: string }>> {
+    const { store, repositories, run } = this.#parts
+    const failures: string[] = []
     for (const repository of repositories.hosted().filter(hasRules)) {
       const { name } = repository
       const lastRun = new JsonEntry<LastRun>(store, store.tree, `${name}/`, 'clean-up:')
       const mine = { startedMs: store.nowMs(), isFinished: false }
-      if (isStopping()) return
+      if (isStopping()) break
       const claimed = await lastRun.update((last) =>
         isDue(last, mine.startedMs) ? mine : undefined,
       )
@@ -49,12 +48,11 @@ export class CleanupSchedule {
       const hasChanged = () => JSON.stringify(repositories.settings[name]) !== settings
       const done = await run(repository, () => isStopping() || hasChanged())
       if (done.ok) await lastRun.update(() => ({ ...mine, isFinished: true }))
-      else if (!isStopping()) log.warn({ repository: name, reason: done.error.detail }, STOPPED)
+      else failures.push(`${name}: ${done.error.detail}`)
     }
+    return failures.length === 0 ? ok(undefined) : err({ reason: failures.join('; ') })
   }
 }
-
-const STOPPED = 'a clean-up has stopped; it goes on within an hour'
 
 function isDue(last: LastRun | undefined, nowMs: number): boolean {
   if (last === undefined) return true

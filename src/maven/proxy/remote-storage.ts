@@ -1,4 +1,5 @@
 import { text, utf8 } from '../../base/bytes.ts'
+import type { Job, Jobs } from '../../base/jobs.ts'
 import type { Condition } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
@@ -18,7 +19,7 @@ export type RemoteStorageParts = {
   readonly tree: Tree
   readonly repositories: Repositories
   readonly audit: Pick<AuditRecorder, 'enqueue'>
-  readonly sleep: (ms: number) => Promise<void>
+  readonly jobs: Jobs
 }
 
 /** The files of one proxy repository, on all nodes together. */
@@ -58,36 +59,32 @@ export class RemoteStorage {
   readonly #parts: RemoteStorageParts
   readonly #added = new Map<string, Usage>()
   readonly #used = new Map<string, RecordKey>()
-  #isWaiting = false
-  /** Ends when all that was begun has. */
-  #work: Promise<void> = Promise.resolve()
+  readonly #job: Job
+  #checkedMs: number
   #isClosed = false
 
   constructor(parts: RemoteStorageParts) {
     this.#parts = parts
-  }
-
-  /** Counts the files now and then, until this is closed. */
-  async run(): Promise<void> {
-    while (!this.#isClosed) {
-      await this.#parts.sleep(POLL_INTERVAL_MS)
-      for (const proxy of this.#proxies()) {
-        await this.#inTurn(() => this.#recountIfDue(proxy, RECOUNT_INTERVAL_MS))
-      }
-    }
+    this.#checkedMs = parts.store.nowMs()
+    this.#job = parts.jobs.start({
+      name: 'proxy-storage',
+      intervalMs: POLL_INTERVAL_MS,
+      run: () => this.#run(),
+      failure: 'the files of proxy repositories could not be counted or evicted',
+    })
   }
 
   /** When this resolves nothing more is written. */
-  async close(): Promise<void> {
+  close(): Promise<void> {
     this.#isClosed = true
-    await this.#work
+    return this.#job.close()
   }
 
   /** Files came, or went if the numbers are negative. */
   add({ name }: ProxyRepository, { files, bytes }: Usage): void {
     const known = this.#added.get(name) ?? NOTHING
     this.#added.set(name, { files: known.files + files, bytes: known.bytes + bytes })
-    void this.#noteSoon()
+    this.#job.wake(NOTE_AFTER_MS)
   }
 
   /** A client got the file. Cheap; it is written down at most once in `USE_PERIOD_MS`. */
@@ -95,7 +92,7 @@ export class RemoteStorage {
     if (this.#parts.store.nowMs() - usedMs(record) < USE_PERIOD_MS) return
     if (this.#used.size >= USES_MAX) return
     this.#used.set(`${place.partitionKey} ${place.path}`, place)
-    void this.#noteSoon()
+    this.#job.wake(NOTE_AFTER_MS)
   }
 
   /** The checksums that a file had when it was evicted; empty if it never was. */
@@ -115,17 +112,12 @@ export class RemoteStorage {
     return this.#parts.repositories.proxies()
   }
 
-  async #noteSoon(): Promise<void> {
-    if (this.#isWaiting) return
-    this.#isWaiting = true
-    await this.#parts.sleep(NOTE_AFTER_MS)
-    this.#isWaiting = false
-    await this.#inTurn(() => this.note())
-  }
-
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    this.#work = this.#work.then(() => (this.#isClosed ? undefined : work()))
-    return this.#work
+  async #run(): Promise<void> {
+    await this.note()
+    const nowMs = this.#parts.store.nowMs()
+    if (this.#isClosed || Math.abs(nowMs - this.#checkedMs) < POLL_INTERVAL_MS / 2) return
+    this.#checkedMs = nowMs
+    for (const proxy of this.#proxies()) await this.#recountIfDue(proxy, RECOUNT_INTERVAL_MS)
   }
 
   /** Writes down what was added and used, and evicts files if there are too many now. */

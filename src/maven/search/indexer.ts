@@ -123,7 +123,9 @@ export class Indexer {
   async pause(startMs: number): Promise<void> {
     const { store, sleep, isLoaded } = this.#parts
     const workedMs = Math.min(store.nowMs() - startMs, QUIET_MS)
-    if (!this.#isQuiet() || (await isLoaded())) await sleep(BUSY_PAUSE_FACTOR * workedMs)
+    if (this.#isQuiet() && !(await isLoaded())) return
+    // In steps, since the stop waits for a sweep.
+    for (let step = 0; step < BUSY_PAUSE_FACTOR && !this.#isClosed; step++) await sleep(workedMs)
   }
 
   /** Tries the request again later, if its failure may pass. Returns whether it will. */

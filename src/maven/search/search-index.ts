@@ -1,4 +1,5 @@
 /** Keeps the search index complete: changes on all nodes, and sweeps over all records. */
+import type { Jobs } from '../../base/jobs.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { IndexerReport, InlineContext } from '../../slice/index.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
@@ -16,6 +17,7 @@ export type SearchIndexParts = IndexerParts &
     /** Called when the index has been compared with all records. */
     readonly onSwept: () => void
     readonly tree: Tree
+    readonly jobs: Jobs
     readonly context: Pick<InlineContext, 'cluster' | 'hosting'>
   }
 
@@ -39,7 +41,7 @@ export class SearchIndex {
   readonly #parts: SearchIndexParts
   readonly #indexer: Indexer
   readonly #state: JsonEntry<SweepState>
-  #checking: Promise<void> | undefined
+  #checking: Promise<Result<unknown, Refusal>> | undefined
   /**
    * Searches that come together wait for the same check, and for a sweep only if it is the first.
    */
@@ -62,7 +64,14 @@ export class SearchIndex {
       this.#isWriter = true
       this.#register().catch(this.#logFailure)
     }
-    void this.#checkRegularly()
+    const job = this.#parts.jobs.add({
+      name: 'search-index',
+      intervalMs: CHECK_INTERVAL_MS,
+      run: () => this.#check(),
+      failure: FAILED,
+      backOff: { firstMs: 60_000, maxMs: CHECK_INTERVAL_MS },
+    })
+    job.start(FIRST_CHECK_MS)
   }
 
   /** What is not indexed by then is left to the next sweep. */
@@ -86,7 +95,9 @@ export class SearchIndex {
     const isDue = this.#parts.store.nowMs() - this.#checkedMs >= SEARCH_CHECK_INTERVAL_MS
     if (isDue && this.#checking === undefined) {
       const { promise: isRepeated, resolve } = Promise.withResolvers<void>()
-      this.#searchCheck = this.#awhile(Promise.race([this.#check(resolve), isRepeated]))
+      this.#searchCheck = this.#awhile(
+        Promise.race([this.#check(resolve).catch(this.#logFailure), isRepeated]),
+      )
     }
     await this.#searchCheck
     const { reports } = await this.#askAll()
@@ -144,35 +155,26 @@ export class SearchIndex {
     return found.filter(Boolean).length
   }
 
-  async #checkRegularly(): Promise<void> {
-    const { sleep } = this.#parts
-    for (await sleep(FIRST_CHECK_MS); !this.#isClosed; await sleep(CHECK_INTERVAL_MS)) {
-      await this.#check()
-    }
-  }
-
   /** `onRepeated` is called when a sweep begins over records that were swept before. */
-  #check(onRepeated?: () => void): Promise<void> {
-    this.#checking ??= this.#sweepIfDue(onRepeated)
-      .catch(this.#logFailure)
-      .finally(() => {
-        this.#checking = undefined
-        this.#checkedMs = this.#parts.store.nowMs()
-      })
+  #check(onRepeated?: () => void): Promise<Result<unknown, Refusal>> {
+    this.#checking ??= this.#sweepIfDue(onRepeated).finally(() => {
+      this.#checking = undefined
+      this.#checkedMs = this.#parts.store.nowMs()
+    })
     return this.#checking
   }
 
   /** After a failure the state is still due for the next check. */
-  async #sweepIfDue(onRepeated?: () => void): Promise<void> {
+  async #sweepIfDue(onRepeated?: () => void): Promise<Result<unknown, Refusal>> {
     const { serverId } = this.#parts
     const claimed = await this.#claim()
-    if (claimed === undefined) return
+    if (claimed === undefined) return ok(undefined)
     if (claimed === 'repeated') onRepeated?.()
     this.#indexer.pending.hasOverflowed = false
     const swept = await this.sweep({ isRebuilt: false, isCancelled: () => false })
-    if (!swept.ok) return
+    if (!swept.ok) return swept
     this.#parts.onSwept()
-    await this.#state.update((state) =>
+    return this.#state.update((state) =>
       state?.sweep?.by === serverId
         ? { ...state, sweep: { ...state.sweep, isDone: true } }
         : undefined,
@@ -222,13 +224,14 @@ export class SearchIndex {
     return cluster.indexerReports()
   }
 
-  async #awhile(work: Promise<void>): Promise<void> {
+  async #awhile(work: Promise<unknown>): Promise<void> {
     await Promise.race([work, this.#parts.sleep(WAIT_MS)])
   }
 
   readonly #logFailure = (cause: unknown): void => {
-    if (!this.#isClosed) this.#parts.log.error({ err: cause }, 'the search index has failed')
+    if (!this.#isClosed) this.#parts.log.error({ err: cause }, FAILED)
   }
 }
 
+const FAILED = 'the search index has failed'
 const CANCELLED = storeRefusal({ kind: 'unavailable', reason: 'Indexing was stopped' })

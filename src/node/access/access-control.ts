@@ -1,4 +1,5 @@
 import type { TrustRule } from '../../api-types/trust.ts'
+import type { Jobs } from '../../base/jobs.ts'
 import type { DistributedMap } from '../../base/port.ts'
 import type { Feature } from '../../cluster/index.ts'
 import type { Log } from '../../slice/index.ts'
@@ -39,6 +40,7 @@ export type AccessControlOptions = {
   /** Records a change that no request has made. */
   readonly audit: (action: string, subject: string) => Promise<void>
   readonly log: Log
+  readonly jobs: Jobs
 }
 
 /** Puts together the tokens, grants, trust rules and users of the cluster on this node. */
@@ -106,6 +108,7 @@ export class AccessControl {
       provider,
       intervalMs: recheckMs,
       reachedMs: options.reachedMs,
+      jobs: options.jobs,
       audit,
       log,
     })

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { DeletionClock } from '../../base/deletion-clock.ts'
 import type { RequestId } from '../../base/ids.ts'
+import type { Job, Jobs } from '../../base/jobs.ts'
 import type { ControlStore, DistributedMap } from '../../base/port.ts'
 import type { Cluster } from '../../cluster/cluster.driver.ts'
 import { isLeader } from '../../platform/index.ts'
@@ -19,6 +20,7 @@ export type AuditorOptions = {
   /** Whether this node is the one that sends webhooks and deletes old entries. */
   readonly isLeader: () => boolean
   readonly log: Log
+  readonly jobs: Jobs
 }
 
 const SWEEP_INTERVAL_MS = 6 * 60 * 60_000
@@ -34,6 +36,7 @@ export function auditorOf(cluster: Cluster, newRequestId: () => RequestId, log: 
     isKnownByAll: cluster.isKnownByAll,
     isLeader: () => isLeader(cluster.members.status()),
     log,
+    jobs: cluster.jobs,
   })
 }
 
@@ -42,36 +45,36 @@ export class Auditor implements AuditRecorder {
   readonly log: AuditLog
   readonly webhooks: Webhooks
   readonly #clock: DeletionClock
-  readonly #isLeader: () => boolean
   readonly #writer: BatchWriter
   readonly #processId = randomBytes(6).toString('hex')
-  readonly #closing = new AbortController()
+  readonly #expiry: Job
   #count = 0
-  #timer: NodeJS.Timeout | undefined
-  #sweep: Promise<void> | undefined
 
   constructor(options: AuditorOptions) {
-    const { control, map, clock, newRequestId, isKnownByAll, isLeader, log } = options
+    const { control, map, clock, newRequestId, isKnownByAll, isLeader, log, jobs } = options
     const writer = new BatchWriter({
       newRequestId,
       onDropped: ({ value }) => log.error({ event: value }, DROPPED),
     })
     this.#writer = writer
     this.#clock = clock
-    this.#isLeader = isLeader
+    this.#expiry = jobs.add({
+      name: 'audit-expiry',
+      intervalMs: SWEEP_INTERVAL_MS,
+      run: async (signal) => (isLeader() ? this.#deleteExpired(signal) : undefined),
+      failure: 'old entries of the audit log could not be deleted',
+    })
     this.log = new AuditLog({
       map,
       writer,
       newRequestId,
       isKnownByAll: () => isKnownByAll('audit'),
     })
-    this.webhooks = new Webhooks({ control, map, clock, writer, newRequestId, isLeader, log })
+    this.webhooks = new Webhooks({ control, map, clock, writer, newRequestId, isLeader, log, jobs })
   }
 
   start(): void {
-    this.#timer = setInterval(() => {
-      if (this.#isLeader()) this.#sweep = this.#deleteExpired()
-    }, SWEEP_INTERVAL_MS).unref()
+    this.#expiry.start()
     void this.webhooks.follow()
   }
 
@@ -94,15 +97,13 @@ export class Auditor implements AuditRecorder {
 
   /** Call it when no request is under way, and while the map still takes writes. */
   async close(): Promise<void> {
-    clearInterval(this.#timer)
-    this.#closing.abort()
-    await Promise.all([this.webhooks.close(), this.#sweep, this.#writer.close()])
+    await Promise.all([this.webhooks.close(), this.#expiry.close(), this.#writer.close()])
   }
 
-  async #deleteExpired(): Promise<void> {
+  async #deleteExpired(signal: AbortSignal): Promise<void> {
     const reachedMs = this.#clock.reachedMs()
     if (reachedMs === 0) return
-    const count = await this.log.deleteExpired(reachedMs, this.#closing.signal)
+    const count = await this.log.deleteExpired(reachedMs, signal)
     if (count === 0) return
     const detail = `${count} entries, for their age`
     this.enqueue({ by: 'aether', action: 'purge', subject: 'audit log', detail })

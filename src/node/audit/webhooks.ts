@@ -2,6 +2,7 @@ import { assert } from '../../base/assert.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
 import type { DeletionClock } from '../../base/deletion-clock.ts'
 import type { RequestId } from '../../base/ids.ts'
+import type { Job, Jobs } from '../../base/jobs.ts'
 import type { ControlStore, DistributedMap, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { sleep } from '../../base/system-clock.driver.ts'
@@ -11,7 +12,7 @@ import type { BatchWriter } from './batch-writer.ts'
 import { isSubscribed, messageOf, newMessage, newSecret, type Webhook } from './webhook.ts'
 import { type QueueStatus, WebhookQueue } from './webhook-queue.ts'
 import { deliver } from './webhook-request.ts'
-import { runSender } from './webhook-sender.ts'
+import { startSender } from './webhook-sender.ts'
 
 export type WebhooksOptions = {
   readonly control: ControlStore
@@ -22,6 +23,7 @@ export type WebhooksOptions = {
   readonly isLeader: () => boolean
   readonly clock: DeletionClock
   readonly log: Log
+  readonly jobs: Jobs
 }
 
 export type WebhookRefusal =
@@ -34,8 +36,7 @@ export type WebhookRefusal =
 type Running = {
   readonly webhook: Webhook
   readonly queue: WebhookQueue
-  readonly stop: AbortController
-  readonly ended: Promise<void>
+  readonly sender: Job
 }
 
 /** Control keys `webhook/<name>`. */
@@ -131,17 +132,15 @@ export class Webhooks {
   /** Stops sending. Events are still queued, for the node that sends next. */
   async close(): Promise<void> {
     this.#follower.close()
-    for (const { stop } of this.#running.values()) stop.abort()
-    await Promise.all([...this.#running.values()].map(({ ended }) => ended))
+    await Promise.all([...this.#running.values()].map(({ sender }) => sender.close()))
   }
 
   #reconcile(webhooks: readonly Webhook[]): void {
-    for (const [name, { webhook, queue, stop, ended }] of this.#running) {
+    for (const [name, { webhook, queue, sender }] of this.#running) {
       if (webhooks.some(({ secret }) => secret === webhook.secret)) continue
       this.#running.delete(name)
-      stop.abort()
       // Each node clears the queue after its own last additions.
-      void Promise.all([ended, this.#options.writer.flush()]).then(() => queue.clear())
+      void Promise.all([sender.close(), this.#options.writer.flush()]).then(() => queue.clear())
     }
     for (const webhook of webhooks) {
       if (!this.#running.has(webhook.name)) this.#running.set(webhook.name, this.#start(webhook))
@@ -149,20 +148,9 @@ export class Webhooks {
   }
 
   #start(webhook: Webhook): Running {
-    const { isLeader, clock, log } = this.#options
+    const { isLeader, clock, log, jobs } = this.#options
     const queue = this.#queueOf(webhook)
-    const stop = new AbortController()
-    const { signal } = stop
-    const ended = runSender({
-      webhook,
-      queue,
-      deliver: (message) => deliver(webhook, message, signal),
-      isLeader,
-      clock,
-      log,
-      signal,
-    })
-    return { webhook, queue, stop, ended }
+    return { webhook, queue, sender: startSender({ webhook, queue, isLeader, clock, log, jobs }) }
   }
 
   #queueOf(webhook: Webhook): WebhookQueue {

@@ -2,6 +2,7 @@ import type { Logger } from 'pino'
 import { Counter, Gauge, type Registry } from 'prom-client'
 import type { ScheduleStatus } from '../../api-types/backup-status.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
+import type { Job, Jobs } from '../../base/jobs.ts'
 import { sleep } from '../../base/system-clock.driver.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
 import type { BackupParts } from './cluster-access.ts'
@@ -13,6 +14,7 @@ export type NodeBackupsOptions = {
   readonly schedule: BackupSchedule | undefined
   readonly registry: Registry
   readonly log: Logger
+  readonly jobs: Jobs
 }
 
 const AGE = 'aether_backup_age_seconds'
@@ -21,8 +23,8 @@ const AGE = 'aether_backup_age_seconds'
 export class NodeBackups {
   readonly #options: NodeBackupsOptions
   readonly #follower: ControlFollower
-  readonly #closing = new AbortController()
-  #running: Promise<void> | undefined
+  #isClosed = false
+  #job: Promise<Job> | undefined
   /** Why the latest scheduled backup has failed. */
   #failure: string | undefined
 
@@ -35,9 +37,9 @@ export class NodeBackups {
   /** Call it when the node is ready. */
   start(): void {
     const { schedule } = this.#options
-    if (this.#closing.signal.aborted) return
+    if (this.#isClosed) return
     this.#showAge()
-    if (schedule !== undefined) this.#running = this.#run(schedule)
+    if (schedule !== undefined) this.#job = this.#startJob(schedule)
   }
 
   /** This node's schedule with its backups; empty without one. Never rejects. */
@@ -55,25 +57,24 @@ export class NodeBackups {
 
   /** Interrupts a scheduled backup; the next one resumes it. */
   async close(): Promise<void> {
-    this.#closing.abort()
+    this.#isClosed = true
     this.#follower.close()
-    await this.#running
+    await (await this.#job)?.close()
   }
 
-  async #run(schedule: BackupSchedule): Promise<void> {
-    const { parts, registry, log } = this.#options
+  async #startJob(schedule: BackupSchedule): Promise<Job> {
+    const { parts, registry, log, jobs } = this.#options
     const failures = new Counter({
       name: 'aether_backup_failures_total',
       help: 'Scheduled backups of this node that have failed or lack damaged files, since its start.',
       registers: [registry],
     })
-    const { runSchedule } = await import('./schedule.ts')
-    const { signal } = this.#closing
+    const { startSchedule } = await import('./schedule.ts')
     const onOutcome = (failure: string | undefined) => {
       this.#failure = failure
       if (failure !== undefined) failures.inc()
     }
-    await runSchedule({ schedule, parts, log, signal, onOutcome })
+    return startSchedule({ schedule, parts, log, jobs, onOutcome })
   }
 
   /** The metric appears with the first backup, or with a schedule. */

@@ -1,5 +1,4 @@
 import { addAbortListener } from 'node:events'
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from 'pino'
 import type { ScheduleStatus } from '../../api-types/backup-status.ts'
 import { createBackup } from '../../backup/create.driver.ts'
@@ -8,6 +7,7 @@ import { countUnreadable } from '../../backup/index.ts'
 import { DirectoryBusy } from '../../backup/lock.disk.ts'
 import { openBackups } from '../../backup/open.driver.ts'
 import { AetherError } from '../../base/fault.ts'
+import type { Job, Jobs } from '../../base/jobs.ts'
 import { errorMessage } from '../../base/text.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
 import type { BackupParts } from './cluster-access.ts'
@@ -20,7 +20,7 @@ export type ScheduleOptions = {
   readonly log: Logger
   /** Called after each attempt, with the reason if it has failed. */
   readonly onOutcome: (failure: string | undefined) => void
-  readonly signal: AbortSignal
+  readonly jobs: Jobs
 }
 
 /** After a failure; also the longest sleep, since timers stand still on a suspended machine. */
@@ -33,30 +33,32 @@ const POLL_MS = 1_000
 const CONCURRENCY = 1
 
 /**
- * Takes a backup whenever the newest one in the directory is older than `every`, until `signal`
- * aborts. The directory is the only state, so nodes that share one take turns. Never rejects.
+ * Takes a backup whenever the newest one in the directory is older than `every`. The
+ * directory is the only state, so nodes that share one take turns.
  */
-export async function runSchedule(options: ScheduleOptions): Promise<void> {
-  const { schedule, parts, log, signal } = options
-  while (!signal.aborted) {
-    let waitMs = POLL_MS
+export function startSchedule(options: ScheduleOptions): Job {
+  const { schedule, parts, log, jobs } = options
+  // Nodes that share the directory must not all ask for its lock at the same moment.
+  const pauseMs = (waitMs: number) => Math.min(waitMs, RETRY_MS) + Math.random() * POLL_MS
+  const retryMs = pauseMs(schedule.every)
+  const run = async (signal: AbortSignal): Promise<void> => {
     try {
-      if (parts.isKnownByAll('backup')) waitMs = await backUpIfDue(options)
+      job.wake(pauseMs(parts.isKnownByAll('backup') ? await backUpIfDue(options, signal) : POLL_MS))
     } catch (error) {
       if (signal.aborted) return
-      waitMs = schedule.every
       const next = error instanceof AetherError ? error.next : undefined
       const detail = { directory: schedule.directory, reason: errorMessage(error), next }
-      if (error instanceof DirectoryBusy) log.info(detail, 'the scheduled backup waits')
-      else {
-        options.onOutcome(detail.reason)
-        log.error(detail, 'the scheduled backup has failed')
+      if (error instanceof DirectoryBusy) {
+        log.info(detail, 'the scheduled backup waits')
+        return job.wake(pauseMs(schedule.every))
       }
+      options.onOutcome(detail.reason)
+      log.error(detail, 'the scheduled backup has failed')
+      throw error
     }
-    // Nodes that share the directory must not all ask for its lock at the same moment.
-    const jitterMs = Math.random() * POLL_MS
-    await sleep(Math.min(waitMs, RETRY_MS) + jitterMs, 0, { signal, ref: false }).catch(() => {})
   }
+  const job = jobs.start({ name: 'backup', run, backOff: { firstMs: retryMs, maxMs: retryMs } }, 0)
+  return job
 }
 
 /** More than a month of daily backups; each takes a read of the directory. */
@@ -75,8 +77,8 @@ export async function listBackups(schedule: BackupSchedule): Promise<ScheduleSta
 }
 
 /** Resolves with the time until the next backup is due. */
-async function backUpIfDue(options: ScheduleOptions): Promise<number> {
-  const { schedule, parts, log, signal } = options
+async function backUpIfDue(options: ScheduleOptions, signal: AbortSignal): Promise<number> {
+  const { schedule, parts, log } = options
   const { directory, keyFile, keep, every } = schedule
   using backups = await openBackups(directory, '.')
   // A store that does not answer must not hold up the end of the node.

@@ -1,8 +1,8 @@
-import type { Clock, MonotonicClock, Timer } from '../../base/clock.ts'
+import type { Clock, MonotonicClock } from '../../base/clock.ts'
 import type { NodeId, RequestId } from '../../base/ids.ts'
+import type { Job, Jobs } from '../../base/jobs.ts'
 import type { ControlStore } from '../../base/port.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
-import { errorMessage } from '../../base/text.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
@@ -34,6 +34,7 @@ export type AutoscalerOptions = {
   readonly ownLoad: () => NodeLoad
   readonly newRequestId: () => RequestId
   readonly report: Report
+  readonly jobs: Jobs
   /** For the times of recorded decisions. */
   readonly wallClock: Clock
   readonly clock?: MonotonicClock
@@ -56,31 +57,22 @@ export class Autoscaler {
   readonly #clock: MonotonicClock
   /** By `keyOf`. */
   #samples = new Map<string, readonly Sample[]>()
-  #timer: Timer | undefined
-  #isClosed = false
+  readonly #job: Job
 
   constructor(options: AutoscalerOptions) {
     this.#options = options
     this.#clock = options.clock ?? systemClock
-    options.state.onChange(() => this.#schedule())
-  }
-
-  close(): void {
-    this.#isClosed = true
-    this.#timer?.cancel()
-  }
-
-  #schedule(): void {
-    if (this.#isClosed || this.#timer !== undefined || this.#candidates().length === 0) return
-    this.#timer = this.#clock.after(POLL_INTERVAL_MS, async () => {
-      try {
-        await this.#poll()
-      } catch (cause) {
-        this.#options.report('warn', NOT_SCALED, { reason: errorMessage(cause) })
-      }
-      this.#timer = undefined
-      this.#schedule()
+    this.#job = options.jobs.start({
+      name: 'autoscaler',
+      intervalMs: POLL_INTERVAL_MS,
+      run: (signal) => this.#poll(signal),
+      failure: NOT_SCALED,
+      backOff: { firstMs: POLL_INTERVAL_MS, maxMs: POLL_INTERVAL_MS },
     })
+  }
+
+  close(): Promise<void> {
+    return this.#job.close()
   }
 
   /** While a blueprint changes, its load is spread over two versions and says little of either. */
@@ -94,11 +86,11 @@ export class Autoscaler {
     })
   }
 
-  async #poll(): Promise<void> {
+  async #poll(signal: AbortSignal): Promise<void> {
     const { members, state, statusReports } = this.#options
-    if (!isLeader(members.status())) return
+    if (this.#candidates().length === 0 || !isLeader(members.status())) return
     const loads = await this.#askNodes()
-    if (this.#isClosed) return
+    if (signal.aborted) return
     const candidates = this.#candidates()
     this.#samples = new Map(candidates.map((it) => [keyOf(it), this.#samplesOf(it, loads)]))
     const { blueprints, assignments } = state.records

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { ChangeSignal } from '../../base/change-signal.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { PeerNetwork } from '../../cluster/wire/index.ts'
 import { callOneOf, type Target } from '../../slice/calls/attempts.driver.ts'
@@ -27,6 +28,8 @@ export type CallsOptions = {
   readonly isKnown: () => boolean
   /** The records and reports of this moment: the same objects until something changes. */
   readonly view: () => CallView
+  /** Of the view. */
+  readonly changes: ChangeSignal
   /** A service that runs inside the node, as `caller` may use it; undefined for other names. */
   readonly inside: (service: string, caller: Principal) => Target | undefined
 }
@@ -57,13 +60,13 @@ export class PlatformCalls {
   #names = new CallNames(this.#view)
   /** By the owner of the caller, then by the name that it has used. */
   #routes = new Map<string, Map<string, Route>>()
-  #announcing: NodeJS.Timeout | undefined
   #isLeaving = false
 
   constructor(options: CallsOptions) {
     this.#options = options
     const { network, isKnownByAll } = options
     this.#peers = new CallPeers({ network, isKnownByAll }, (...call) => this.#serveHere(...call))
+    options.changes.listen(() => this.#announce())
   }
 
   /** Whether new connections of instances are taken. */
@@ -121,13 +124,11 @@ export class PlatformCalls {
       text: '',
     })
     this.#announce()
-    this.#announcing ??= setInterval(() => this.#announce(), REPORT_INTERVAL_MS)
   }
 
   /** Takes no more calls; resolves when those under way were answered, or after a while. */
   async close(): Promise<void> {
     this.#isLeaving = true
-    clearInterval(this.#announcing)
     this.#peers.leave()
     for (const link of this.#links.keys()) link.leave()
     const endMs = performance.now() + ANSWER_MS
@@ -234,11 +235,7 @@ export class PlatformCalls {
 
   /** Announces to instances where others are, when that has changed. */
   #announce(): void {
-    if (this.#links.size === 0) {
-      clearInterval(this.#announcing)
-      this.#announcing = undefined
-      return
-    }
+    if (this.#links.size === 0 || this.#isLeaving) return
     const names = this.#currentNames()
     for (const [link, caller] of this.#links) {
       if (caller.announced === names) continue
@@ -295,8 +292,6 @@ const NOTHING = { blueprints: new Map(), assignments: new Map(), services: new M
 /** The names that the instances of one blueprint use. */
 const ROUTES_MAX = 1_000
 
-/** Sooner than an instance that leaves is ended. */
-const REPORT_INTERVAL_MS = 100
 const POLL_INTERVAL_MS = 10
 
 /** Longer calls are cut off when this node stops. */

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { ChangeSignal } from '../../base/change-signal.ts'
 import type { NodeId } from '../../base/ids.ts'
+import { systemClock } from '../../base/system-clock.driver.ts'
 import type { RouteTable } from '../../slice/route-table/index.ts'
 import type { RoutingStatus } from '../../slice/service/index.ts'
 import { makeInstanceToken, serviceOwner } from '../agent/instance-token.ts'
@@ -21,6 +22,7 @@ export class RouteTables {
   /** Where the router is reached; undefined until one has reported. */
   url: string | undefined
   readonly #options: RouteTablesOptions
+  readonly #reported = new ChangeSignal(systemClock)
   #busy: ReadonlySet<string> = new Set()
   /** The table that the router has. */
   #inUse: { readonly version: string; readonly capabilities: RouterCapabilities } | undefined
@@ -30,7 +32,7 @@ export class RouteTables {
     this.#options = options
   }
 
-  /** The same object until its inputs change, since this is polled. */
+  /** The same object until its inputs change. */
   table(capabilities = ALL_CAPABILITIES): RouteTable {
     const { state, statusReports } = this.#options
     const up = statusReports.hosts().flatMap(({ id, downMs }) => (downMs === 0 ? id : []))
@@ -48,6 +50,7 @@ export class RouteTables {
   report({ url, version, busy }: RoutingStatus, capabilities = ALL_CAPABILITIES): void {
     this.#busy = new Set(busy)
     this.#inUse = { version, capabilities }
+    this.#reported.notify()
     if (url === this.url) return
     this.url = url
     this.#options.statusReports.publish()
@@ -60,12 +63,10 @@ export class RouteTables {
 
   /** Resolves when the router, if there is one, knows what runs now. */
   async untilTaken(): Promise<void> {
-    const deadline = performance.now() + TAKEN_MS
-    while (this.#inUse && this.table(this.#inUse.capabilities).version !== this.#inUse.version) {
-      // The router has ended, and reports again when it is back.
-      if (performance.now() > deadline) this.#inUse = undefined
-      await sleep(POLL_INTERVAL_MS)
-    }
+    const isTaken = () =>
+      !this.#inUse || this.table(this.#inUse.capabilities).version === this.#inUse.version
+    // The router has ended, and reports again when it is back.
+    if (!(await this.#reported.until(isTaken, TAKEN_MS))) this.#inUse = undefined
   }
 
   /** All routes of all blueprints. */
@@ -87,4 +88,3 @@ export class RouteTables {
 
 /** A router that runs takes a new table within milliseconds. */
 const TAKEN_MS = 1_000
-const POLL_INTERVAL_MS = 10

@@ -1,5 +1,6 @@
-import type { MonotonicClock, Timer } from '../../base/clock.ts'
+import type { MonotonicClock } from '../../base/clock.ts'
 import type { RequestId } from '../../base/ids.ts'
+import type { Job, Jobs } from '../../base/jobs.ts'
 import type { ControlOperation, ControlPrecondition, ControlStore } from '../../base/port.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import { errorMessage } from '../../base/text.ts'
@@ -22,6 +23,7 @@ export type ReconcilerOptions = {
   readonly lastLines: (instance: string, reason: string) => Promise<readonly string[]>
   readonly newRequestId: () => RequestId
   readonly report: Report
+  readonly jobs: Jobs
   readonly clock?: MonotonicClock
 }
 
@@ -33,10 +35,7 @@ export type ReconcilerOptions = {
 export class Reconciler {
   readonly #options: ReconcilerOptions
   readonly #clock: MonotonicClock
-  #isWorking = false
   #stepped = Promise.resolve()
-  #isDue = false
-  #isClosed = false
   /**
    * Since when the change of a blueprint seems to have failed; a node's report may just be late.
    */
@@ -45,20 +44,29 @@ export class Reconciler {
   #isAsking = false
   /** By blueprint, what was reported last of what could not be carried out. */
   readonly #faults = new Map<string, string>()
-  readonly #timer: Timer
+  readonly #job: Job
 
   constructor(options: ReconcilerOptions) {
     this.#options = options
     this.#clock = options.clock ?? systemClock
     options.state.onChange(() => this.reconcile())
     // Instances also move without an event, when a node stays down.
-    this.#timer = this.#clock.every(POLL_INTERVAL_MS, () => this.reconcile())
+    this.#job = options.jobs.start({
+      name: 'reconciler',
+      intervalMs: POLL_INTERVAL_MS,
+      run: async () => {
+        if (!this.#mayDecide()) return
+        const step = this.#step()
+        this.#stepped = step.catch(() => {})
+        return step
+      },
+      failure: 'instances could not be placed',
+    })
   }
 
   /** Call it when something has changed that may affect instances. */
   reconcile(): void {
-    this.#isDue = true
-    if (!this.#isWorking) void this.#work()
+    this.#job.wake()
   }
 
   /** Resolves when all that was decided before is written. */
@@ -73,20 +81,8 @@ export class Reconciler {
     return `${progress.slice} cannot start: ${progress.reason}`
   }
 
-  close(): void {
-    this.#isClosed = true
-    this.#timer.cancel()
-  }
-
-  async #work(): Promise<void> {
-    this.#isWorking = true
-    while (this.#isDue && !this.#isClosed) {
-      this.#isDue = false
-      if (!this.#mayDecide()) continue
-      this.#stepped = this.#step()
-      await this.#stepped
-    }
-    this.#isWorking = false
+  close(): Promise<void> {
+    return this.#job.close()
   }
 
   /**

@@ -2,9 +2,9 @@ import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { sha256Hex } from '../../base/hash.ts'
 import type { RequestId } from '../../base/ids.ts'
+import type { Job, Jobs } from '../../base/jobs.ts'
 import type { ControlStore } from '../../base/port.ts'
-import type { Result } from '../../base/result.ts'
-import { systemClock } from '../../base/system-clock.driver.ts'
+import { err, ok, type Result } from '../../base/result.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import { fillTemplate } from '../../slice/service/index.ts'
@@ -31,6 +31,7 @@ export type DataDeletionOptions = {
   ) => Promise<Result<unknown, { readonly detail: string }>>
   readonly newRequestId: () => RequestId
   readonly report: Report
+  readonly jobs: Jobs
 }
 
 /**
@@ -42,11 +43,13 @@ export class DataDeletion {
   readonly #waiting = new Set<string>()
   /** By blueprint, the failure of a service that was logged last. */
   readonly #failures = new Map<string, string>()
-  #isCleaning = false
+  readonly #job: Job
   #isClosed = false
 
   constructor(options: DataDeletionOptions) {
     this.#options = options
+    const backOff = { firstMs: RETRY_MS, maxMs: RETRY_MS }
+    this.#job = options.jobs.start({ name: 'data-deletion', run: () => this.#cleanUp(), backOff })
     options.state.onChange(() => this.#check())
   }
 
@@ -65,8 +68,9 @@ export class DataDeletion {
     }
   }
 
-  close(): void {
+  close(): Promise<void> {
     this.#isClosed = true
+    return this.#job.close()
   }
 
   /** The blueprint's part of the data directory of an instance, if it has one. */
@@ -87,7 +91,7 @@ export class DataDeletion {
       if (blueprints.has(blueprint)) this.#waiting.delete(blueprint)
       else if (!assignments.has(blueprint)) void this.#deleteEverywhere(blueprint)
     }
-    if (cleanups.size > 0 && !this.#isCleaning) void this.#cleanUp()
+    if (cleanups.size > 0) this.#job.wake(STEP_MS)
   }
 
   async #deleteEverywhere(blueprint: string): Promise<void> {
@@ -104,16 +108,15 @@ export class DataDeletion {
   }
 
   /** The leader calls the services until all have succeeded. Any node may become the leader. */
-  async #cleanUp(): Promise<void> {
+  async #cleanUp(): Promise<Result<void, { readonly reason: string }>> {
     const { state, members } = this.#options
-    this.#isCleaning = true
     for (const [blueprint, cleanup] of isLeader(members.status()) ? state.records.cleanups : []) {
       if (!state.records.assignments.has(blueprint)) await this.#callServices(blueprint, cleanup)
     }
-    systemClock.after(RETRY_MS, () => {
-      this.#isCleaning = false
-      this.#check()
-    })
+    if (state.records.cleanups.size === 0) return ok(undefined)
+    this.#job.wake(RETRY_MS)
+    const reason = [...this.#failures].find(([name]) => state.records.cleanups.has(name))?.[1]
+    return reason === undefined ? ok(undefined) : err({ reason })
   }
 
   async #callServices(blueprint: string, cleanup: Read<CleanupRecord>): Promise<void> {
@@ -144,6 +147,9 @@ const RECURSIVELY = { recursive: true, force: true }
 
 /** A service that nothing else requires takes about as long to start. */
 const RETRY_MS = 1_000
+
+/** From a change of the records to a run, which itself reads them. */
+const STEP_MS = 100
 
 const DATA_LEFT = 'the data of a deleted blueprint could not be removed'
 const RETRIED = 'a service has yet to delete the data of a deleted blueprint, and is asked again'

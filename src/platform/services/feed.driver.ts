@@ -1,4 +1,6 @@
+import type { ChangeSignal } from '../../base/change-signal.ts'
 import type { NodeId } from '../../base/ids.ts'
+import type { Job, JobStatus, Jobs } from '../../base/jobs.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import {
   readServiceReport,
@@ -22,6 +24,9 @@ export type ServiceFeedOptions = {
   readonly statusReports: StatusReports
   readonly routes: RouteTables
   readonly host: ServiceHost
+  readonly jobs: Jobs
+  /** Of the records, the reports, the members or the tokens. */
+  readonly changes: ChangeSignal
   /** The same array while no token changes. */
   readonly tokens: () => readonly ServiceToken[]
   /** Until this node has heard of the cluster's instances, processes keep the view they have. */
@@ -40,12 +45,32 @@ export class ServiceFeed {
   readonly #options: ServiceFeedOptions
   readonly #watchers = new Set<Watcher>()
   readonly #statuses = new Map<string, ServiceStatus>()
-  /** What the views were last computed from, compared by identity. */
-  #inputs: readonly unknown[] = []
-  #timer: NodeJS.Timeout | undefined
+  readonly #jobs = new Map<string, readonly JobStatus[]>()
+  readonly #job: Job
 
   constructor(options: ServiceFeedOptions) {
     this.#options = options
+    this.#job = options.jobs.start({
+      name: 'service-feed',
+      intervalMs: INTERVAL_MS,
+      run: () => {
+        for (const watcher of this.#watchers) this.#update(watcher)
+      },
+      failure: 'the services on this node could not be told of a change',
+    })
+    options.changes.listen(() => this.#watchers.size > 0 && this.#job.wake())
+  }
+
+  close(): Promise<void> {
+    return this.#job.close()
+  }
+
+  /** The background jobs of the services that run on this node, as `<service>/<job>`. */
+  jobs(): JobStatus[] {
+    const running = new Set([...this.#watchers].map(({ service }) => service))
+    return [...running].flatMap((service) =>
+      (this.#jobs.get(service) ?? []).map((job) => ({ ...job, name: `${service}/${job.name}` })),
+    )
   }
 
   /** What the processes on this node have reported last, by service. */
@@ -60,21 +85,16 @@ export class ServiceFeed {
   watch(service: string, listener: (view: ServiceView) => void): () => void {
     const watcher: Watcher = { service, listener, view: undefined }
     this.#watchers.add(watcher)
-    this.#timer ??= setInterval(() => this.#poll(), POLL_INTERVAL_MS).unref()
     this.#update(watcher)
-    return () => {
-      this.#watchers.delete(watcher)
-      if (this.#watchers.size > 0) return
-      clearInterval(this.#timer)
-      this.#timer = undefined
-    }
+    return () => void this.#watchers.delete(watcher)
   }
 
   /** Takes what a process has sent. Returns false when that is no report. */
   report(service: string, given: unknown): boolean {
     const report = readServiceReport(given)
     if (report === undefined) return false
-    const { status, routing } = report
+    const { status, routing, jobs } = report
+    if (jobs !== undefined) this.#jobs.set(service, jobs)
     if (routing !== undefined && this.descriptorOf(service)?.subscribe.includes('routes')) {
       this.#options.routes.report(routing)
     }
@@ -121,22 +141,12 @@ export class ServiceFeed {
     }
   }
 
-  #poll(): void {
-    const { members, state, statusReports, tokens } = this.#options
-    const states = members.status().members.map(({ id, state }) => `${id} ${state}`)
-    // Certificates change without an event.
-    const second = Math.floor(performance.now() / 1_000)
-    const inputs = [state.records, statusReports.reports, tokens(), states.join(), second]
-    const hasChanged = inputs.some((input, at) => input !== this.#inputs[at])
-    this.#inputs = inputs
-    for (const watcher of this.#watchers) {
-      if (hasChanged || watcher.view === undefined) this.#update(watcher)
-    }
-  }
-
   #update(watcher: Watcher): void {
     const next = this.view(watcher.service)
-    if (next === undefined) return
+    if (next === undefined) {
+      this.#job.wake(INCOMPLETE_RETRY_MS)
+      return
+    }
     const before: Readonly<Record<string, unknown>> = watcher.view ?? {}
     const changed = Object.entries(next).filter(([part, value]) => !isEqual(value, before[part]))
     if (changed.length === 0) return
@@ -149,5 +159,8 @@ function isEqual(a: unknown, b: unknown): boolean {
   return a === b || JSON.stringify(a) === JSON.stringify(b)
 }
 
-/** The longest that a router goes on sending requests to an instance that has left. */
-const POLL_INTERVAL_MS = 50
+/** Certificates change without an event. */
+const INTERVAL_MS = 1_000
+
+/** While the node reads the settings of a service that has connected. */
+const INCOMPLETE_RETRY_MS = 100

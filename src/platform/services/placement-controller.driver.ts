@@ -1,5 +1,8 @@
+import type { ChangeSignal } from '../../base/change-signal.ts'
 import type { NodeId, RequestId } from '../../base/ids.ts'
-import type { ControlStore } from '../../base/port.ts'
+import type { Job, Jobs } from '../../base/jobs.ts'
+import type { ControlStore, OutcomeUnknown, Unavailable } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import { toReleasedPlacement } from '../../compat/index.ts'
 import type { Placement } from '../../slice/service/index.ts'
@@ -18,64 +21,69 @@ export type PlacementControllerOptions = {
   readonly statusReports: StatusReports
   readonly newRequestId: () => RequestId
   readonly isAlone: boolean
+  readonly jobs: Jobs
+  /** Of the records, the reports or the members. */
+  readonly changes: ChangeSignal
 }
+
+type Silence = Unavailable | OutcomeUnknown
 
 /** On the leader, keeps the placements of services in line with their live processes. */
 export class PlacementController {
   readonly #options: PlacementControllerOptions
-  /** The services whose descriptor asks for a placement. */
-  #services: readonly string[] = []
-  #timer: NodeJS.Timeout | undefined
-  #isWriting = false
-  #isClosed = false
+  readonly #job: Job
   /** By service, since when its processes are coming back after all had ended. */
   readonly #returningMs = new Map<string, number>()
 
   constructor(options: PlacementControllerOptions) {
     this.#options = options
-    if (!options.isAlone) options.state.onChange(() => this.#findServices())
+    const run = () => this.#updateAll()
+    const name = 'service-placement'
+    this.#job = options.jobs.add({ name, intervalMs: INTERVAL_MS, run, backOff: BACK_OFF })
+    if (!options.isAlone) this.#job.start()
+    options.changes.listen(() => this.#job.wake())
   }
 
-  close(): void {
-    this.#isClosed = true
-    clearInterval(this.#timer)
+  close(): Promise<void> {
+    return this.#job.close()
   }
 
-  #findServices(): void {
-    const { services } = this.#options.state.records
-    this.#services = [...services].flatMap(([name, { record }]) => {
-      const versions = [record.current, record.next ?? record.current]
-      return versions.some((version) => descriptorOf(name, version).placement) ? name : []
-    })
-    if (this.#services.length === 0 || this.#isClosed) return
-    this.#timer ??= setInterval(() => void this.#poll(), POLL_INTERVAL_MS).unref()
+  async #updateAll(): Promise<Result<void, Silence>> {
+    const { state, members } = this.#options
+    const placed = [...state.records.services].filter(([name, { record }]) =>
+      [record.current, record.next].some(
+        (version) => version && descriptorOf(name, version).placement,
+      ),
+    )
+    if (placed.length === 0 || !isLeader(members.status())) return ok(undefined)
+    let failure: Silence | undefined
+    for (const [service] of placed) failure = (await this.#update(service)) ?? failure
+    return failure === undefined ? ok(undefined) : err(failure)
   }
 
-  async #poll(): Promise<void> {
-    if (this.#isWriting || !isLeader(this.#options.members.status())) return
-    this.#isWriting = true
-    for (const service of this.#services) await this.#update(service)
-    this.#isWriting = false
-  }
-
-  async #update(service: string): Promise<void> {
+  /** Resolves with the reason if a write has failed. */
+  async #update(service: string): Promise<Silence | undefined> {
     const { control, state, statusReports, newRequestId } = this.#options
     const read = state.records.placements.get(service)
     const current = read?.record
     const live = this.#live(service, current)
-    if (this.#awaitsOthers(service, isReturning(current, live))) return
+    if (this.#awaitsOthers(service, isReturning(current, live))) return undefined
     const isSettled = live.every(({ node }) => {
       const { settled = 0 } = statusReports.serviceStatus(node as NodeId, service) ?? {}
       return settled >= (current?.epoch ?? 0)
     })
     const next = nextPlacement(current, live, isSettled)
-    if (next === undefined) return
+    if (next === undefined) return undefined
     const key = placementKey(service)
-    await control.write([{ kind: 'put', key, value: encodeRecord(toReleasedPlacement(next)) }], {
-      preconditions: [{ key, revision: read?.revision ?? 'absent' }],
-      requestId: newRequestId(),
-    })
+    const written = await control.write(
+      [{ kind: 'put', key, value: encodeRecord(toReleasedPlacement(next)) }],
+      {
+        preconditions: [{ key, revision: read?.revision ?? 'absent' }],
+        requestId: newRequestId(),
+      },
+    )
     await state.read()
+    return written.ok || written.error.kind === 'conflict' ? undefined : written.error
   }
 
   #awaitsOthers(service: string, isReturning: boolean): boolean {
@@ -116,5 +124,8 @@ export class PlacementController {
 /** After a power cut machines start at different speeds. Later ones find their rows taken over. */
 const RETURN_MS = 20_000
 
-/** The rows of a process that has ended have no owner for this long at least. */
-const POLL_INTERVAL_MS = 100
+/** `RETURN_MS` passes without an event. */
+const INTERVAL_MS = 1_000
+
+/** Until the write succeeds, the rows of a process that has ended have no owner. */
+const BACK_OFF = { firstMs: 100, maxMs: 500 }

@@ -1,4 +1,5 @@
 import type { Digest } from '../../base/ids.ts'
+import type { Job, Jobs } from '../../base/jobs.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import { readServiceJar } from '../../slice/jar.disk.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
@@ -16,6 +17,7 @@ export type ServiceChangesOptions = {
   readonly statusReports: StatusReports
   readonly jars: JarFiles
   readonly members: Pick<ClusterAdmin, 'status'>
+  readonly jobs: Jobs
 }
 
 /**
@@ -24,29 +26,28 @@ export type ServiceChangesOptions = {
  */
 export class ServiceChanges {
   readonly #options: ServiceChangesOptions
-  #isWorking = false
-  #isClosed = false
   /** The jars that were searched for a descriptor that their record lacks. */
   readonly #searched = new Set<Digest>()
-  #timer: NodeJS.Timeout | undefined
+  readonly #job: Job
 
   constructor(options: ServiceChangesOptions) {
     this.#options = options
+    const failure = 'the upgrade of a service could not go on'
+    this.#job = options.jobs.start({ name: 'service-upgrade', run: () => this.#work(), failure })
     options.state.onChange(() => {
       for (const [name, { record }] of options.state.records.services) {
         const { isInside, current, next } = record
+        if (next !== undefined) this.#job.wake(STEP_MS)
         for (const version of next === undefined ? [current] : [current, next]) {
           if (isInside) void options.jars.path(version.jar.digest)
           else if (version.descriptor === undefined) void this.#addDescriptor(name, version.jar)
         }
       }
-      void this.#work()
     })
   }
 
-  close(): void {
-    this.#isClosed = true
-    clearTimeout(this.#timer)
+  close(): Promise<void> {
+    return this.#job.close()
   }
 
   /** An older node that has written the record has left out the descriptor of the jar. */
@@ -66,17 +67,13 @@ export class ServiceChanges {
   async #work(): Promise<void> {
     const { store, state } = this.#options
     const open = [...state.records.services].filter(([, { record }]) => record.next !== undefined)
-    if (this.#isWorking || this.#isClosed || open.length === 0) return
-    this.#isWorking = true
-    clearTimeout(this.#timer)
+    if (open.length === 0) return
     for (const [name] of isLeader(this.#options.members.status()) ? open : []) {
       await store.change(name, (record) => record && this.#advance(name, record))
     }
     await state.read()
-    this.#isWorking = false
-    if (this.#isClosed) return
     // Processes become healthy, and nodes come back, without a change of the records.
-    this.#timer = setTimeout(() => void this.#work(), POLL_INTERVAL_MS).unref()
+    this.#job.wake(STEP_MS)
   }
 
   #advance(name: string, record: ServiceRecord): ServiceRecord | undefined {
@@ -93,4 +90,4 @@ export class ServiceChanges {
   }
 }
 
-const POLL_INTERVAL_MS = 250
+const STEP_MS = 250

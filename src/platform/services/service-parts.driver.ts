@@ -1,4 +1,6 @@
+import type { ChangeSignal } from '../../base/change-signal.ts'
 import type { NodeId, RequestId } from '../../base/ids.ts'
+import type { Jobs } from '../../base/jobs.ts'
 import type { BlobStore, ControlStore } from '../../base/port.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
@@ -36,6 +38,7 @@ export type ServiceOptions = {
   readonly callService: DataDeletionOptions['callService']
   readonly newRequestId: () => RequestId
   readonly report: Report
+  readonly jobs: Jobs
 }
 
 /** What services share with applications. */
@@ -46,6 +49,7 @@ type Shared = {
   readonly jars: JarFiles
   readonly maps: SliceMaps
   readonly routes: RouteTables
+  readonly changes: ChangeSignal
   readonly isKnown: () => boolean
 }
 
@@ -53,17 +57,17 @@ export type ServiceParts = {
   readonly registry: Services
   readonly feed: ServiceFeed
   readonly dataDeletion: DataDeletion
-  close(): void
+  close(): Promise<unknown>
 }
 
 /** Connects the parts of the platform that act on the descriptors of services. */
 export function createServices(options: ServiceOptions, shared: Shared): ServiceParts {
   const { self, directory, isAlone, control, blobs, members, isKnownByAll } = options
-  const { inside, sources, host, tokens, callService, newRequestId, report } = options
-  const { state, statusReports, peers, jars, maps, routes, isKnown } = shared
+  const { inside, sources, host, tokens, callService, newRequestId, report, jobs } = options
+  const { state, statusReports, peers, jars, maps, routes, changes, isKnown } = shared
   const store = new ServiceStore({ control, blobs, newRequestId })
   const catalog = new ServiceCatalog(sources, blobs, jars)
-  const upgrades = new ServiceChanges({ store, state, statusReports, jars, members })
+  const upgrades = new ServiceChanges({ store, state, statusReports, jars, members, jobs })
   const placements = new PlacementController({
     control,
     members,
@@ -71,6 +75,8 @@ export function createServices(options: ServiceOptions, shared: Shared): Service
     statusReports,
     newRequestId,
     isAlone,
+    jobs,
+    changes,
   })
   const dataDeletion = new DataDeletion({
     directory,
@@ -82,6 +88,20 @@ export function createServices(options: ServiceOptions, shared: Shared): Service
     callService,
     newRequestId,
     report,
+    jobs,
+  })
+  const feed = new ServiceFeed({
+    self,
+    isAlone,
+    members,
+    state,
+    statusReports,
+    routes,
+    host,
+    tokens,
+    isKnown,
+    jobs,
+    changes,
   })
   return {
     registry: new Services({
@@ -94,22 +114,8 @@ export function createServices(options: ServiceOptions, shared: Shared): Service
       members,
       isKnownByAll,
     }),
-    feed: new ServiceFeed({
-      self,
-      isAlone,
-      members,
-      state,
-      statusReports,
-      routes,
-      host,
-      tokens,
-      isKnown,
-    }),
+    feed,
     dataDeletion,
-    close() {
-      upgrades.close()
-      placements.close()
-      dataDeletion.close()
-    },
+    close: () => Promise.all([upgrades, placements, dataDeletion, feed].map((it) => it.close())),
   }
 }

@@ -31,9 +31,10 @@ export type PeerRequest =
 
 /**
  * What each node knows only of itself: how upstream repositories answer it, its last hour of
- * requests, its scheduled backups, its object store, and whether it has indexed its deploys.
+ * requests, its scheduled backups, its object store, whether it has indexed its deploys, and its
+ * background jobs.
  */
-export type NodeTopic = 'remotes' | 'requests' | 'backups' | 'storage' | 'indexer'
+export type NodeTopic = 'remotes' | 'requests' | 'backups' | 'storage' | 'indexer' | 'jobs'
 
 /** Requests between the nodes about instances: JSON over a channel of their own. */
 export class PlatformPeers {

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { Feed, ServiceView } from 'aether/slice'
+import type { Job, Jobs } from '../../base/jobs.ts'
 import { askNode } from '../../slice/ask-node.http.ts'
 import type { RouteTable } from '../../slice/route-table/index.ts'
 import type { HttpRouter } from '../proxy/router.http.ts'
@@ -8,6 +9,7 @@ import { edgeOf } from './edge.ts'
 export type NodeLinkOptions = {
   readonly router: HttpRouter
   readonly feed: Feed
+  readonly jobs: Jobs
   /** Where clients and the routers of other nodes reach this one. */
   readonly url: string
 }
@@ -17,27 +19,30 @@ export class NodeLink {
   readonly #options: NodeLinkOptions
   /** Distinguishes the counts of this process from those of the one before. */
   readonly #run = randomUUID()
-  readonly #timers: NodeJS.Timeout[] = []
+  readonly #busyReport: Job
+  #hasLeaving = false
   #reportedBusy = ''
   #isClosed = false
 
   constructor(options: NodeLinkOptions) {
     this.#options = options
+    this.#busyReport = options.jobs.start({
+      name: 'busy-report',
+      run: () => this.#reportIfChanged(),
+    })
   }
 
   /** Resolves when the router has routes. While the node is away, the last ones stay in use. */
   async open(): Promise<void> {
     await this.#options.feed.watch((view) => this.#use(view))
-    this.#timers.push(
-      setInterval(() => this.#reportIfChanged(), BUSY_INTERVAL_MS),
-      setInterval(() => void this.#reportTraffic(), TRAFFIC_INTERVAL_MS),
-    )
+    const run = () => this.#reportTraffic()
+    this.#options.jobs.start({ name: 'traffic-report', intervalMs: TRAFFIC_INTERVAL_MS, run })
   }
 
   /** A router that stops leaves the reports to the one that replaces it. */
-  close(): void {
+  close(): Promise<void> {
     this.#isClosed = true
-    for (const timer of this.#timers) clearInterval(timer)
+    return this.#options.jobs.close()
   }
 
   #use({ routes, settings }: ServiceView): void {
@@ -47,11 +52,17 @@ export class NodeLink {
     if (table.version !== router.version || edge.version !== router.edgeVersion) {
       router.use({ ...table, edge })
     }
+    this.#hasLeaving = table.routes.some(({ targets }) =>
+      targets.some((target) => 'isLeaving' in target && target.isLeaving),
+    )
     if (!this.#isClosed) this.#report()
+    this.#busyReport.wake(BUSY_INTERVAL_MS)
   }
 
+  /** Only an instance that leaves waits for its requests, and it leaves with a new table. */
   #reportIfChanged(): void {
     if (this.#options.router.busy.join() !== this.#reportedBusy) this.#report()
+    if (this.#hasLeaving || this.#reportedBusy !== '') this.#busyReport.wake(BUSY_INTERVAL_MS)
   }
 
   #report(): void {

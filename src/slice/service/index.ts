@@ -18,7 +18,7 @@ export {
 } from './descriptor.ts'
 export { Panel, type PanelAction, type PanelField, type PanelView } from './panel.ts'
 export { HOLDERS_MAX, type PlacedProcess, type Placement } from './placement.ts'
-export { readServiceReport } from './report.ts'
+export { JobReport, readServiceReport } from './report.ts'
 export {
   isGiven,
   isReloaded,

@@ -11,6 +11,16 @@ const INSTANCES_MAX = 10_000
 const Text = z.string().check(z.maxLength(TEXT_MAX))
 const Names = z.optional(z.array(Text).check(z.maxLength(NAMES_MAX)))
 
+/** As `JobStatus`. */
+export const JobReport = z.object({
+  name: Text,
+  lastRunMs: z.optional(z.number()),
+  lastSuccessMs: z.optional(z.number()),
+  failures: z.int().check(z.nonnegative()),
+  consecutiveFailures: z.int().check(z.nonnegative()),
+  lastError: z.optional(Text),
+})
+
 const Report = z.object({
   status: z.optional(
     z.object({
@@ -22,6 +32,7 @@ const Report = z.object({
       problem: z.optional(Text),
     }),
   ),
+  jobs: z.optional(z.array(JobReport).check(z.maxLength(NAMES_MAX))),
   routing: z.optional(
     z.object({ url: Text, version: Text, busy: z.array(Text).check(z.maxLength(INSTANCES_MAX)) }),
   ),

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { ok } from '../../../src/base/result.ts'
+import { systemJobs } from '../../../src/base/system-clock.driver.ts'
 import { createBlobStore } from '../../../src/cluster/blob/blob-store.driver.ts'
 import { DeletionPause, PAUSE_SPACE } from '../../../src/cluster/blob/deletion-pause.driver.ts'
 import { openReplicatedMap, type ReplicatedMap } from '../../../src/cluster/map/map.driver.ts'
@@ -27,6 +28,7 @@ afterEach(async () => {
 /** What one process of a node has; all of them share the map. */
 function startNode(options: { leaseMs?: number } = {}) {
   const pause: DeletionPause = new DeletionPause({
+    jobs: systemJobs(() => {}),
     clock: { reachedMs: Date.now, stampMs: Date.now },
     space: map.space(PAUSE_SPACE),
     release: (digest, reference) => store.releaseNow(digest, [reference]),
@@ -74,7 +76,7 @@ test('carries out deferred releases after a restart', async () => {
   const before = startNode()
   const lease = await before.acquire()
   const exists = await before.putAndRelease(1)
-  before.pause.close()
+  await before.pause.close()
   await before.pause.end(lease)
   expect(await exists()).toBe(true)
   startNode().pause.checkLater()

@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { expect, test } from 'vitest'
+import { systemJobs } from '../../../src/base/system-clock.driver.ts'
 import { MavenHttp } from '../../../src/maven/http/http.ts'
 import { CacheImport } from '../../../src/maven/proxy/cache-import.ts'
 import { RemoteStorage } from '../../../src/maven/proxy/remote-storage.ts'
@@ -27,7 +28,7 @@ test.each([
 
   const { type, versions, adminOnly } = parts.repository
   const repositories = new Repositories({ r: { type, versions, adminOnly } })
-  const storage = new RemoteStorage({ ...parts, repositories, sleep: async () => {} })
+  const storage = new RemoteStorage({ ...parts, repositories, jobs: systemJobs(() => {}) })
   const cacheImport = new CacheImport({ ...parts, storage, repositories, uploadBytesMax: MIB })
   const http = new MavenHttp({
     serverId: 'here',

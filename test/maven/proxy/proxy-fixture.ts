@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
+import { Jobs } from '../../../src/base/jobs.ts'
 import { parseLayout, partitionKeyOf } from '../../../src/maven/model/layout.ts'
 import { decompress } from '../../../src/maven/proxy/decompress.driver.ts'
 import { ProxyCache } from '../../../src/maven/proxy/proxy-cache.ts'
@@ -49,7 +50,7 @@ export async function openProxy(settings: RepositorySettings = {}) {
     const storage = new RemoteStorage({
       ...parts,
       repositories,
-      sleep: () => new Promise(() => {}),
+      jobs: new Jobs({ clock: { nowMs: () => 0, after: () => ({ cancel() {} }) } }),
     })
     const proxies = new ProxyCache({ ...parts, storage, repositories, ...outside })
     return { repositories, storage, proxies, reader: new Reader({ ...parts, proxies }) }

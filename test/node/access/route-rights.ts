@@ -133,6 +133,7 @@ export const ROUTES = {
   'POST /sign-in/code': ANYONE,
   'POST /sign-in/password': ANYONE,
   'GET /status': READ_PART,
+  'GET /cluster/jobs': ADMIN,
   'GET /storage': ADMIN,
   'POST /stop': ADMIN,
   'POST /sign-out': ANYONE,

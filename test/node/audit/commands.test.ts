@@ -185,6 +185,30 @@ test('messages wait for a receiver that fails, through a restart, and keep order
   expect(new Set(first.map(({ headers }) => headers['webhook-id'])).size).toBe(1)
 })
 
+test('a failing job shows in the metrics and the API, beside those of the repository', async () => {
+  let status = 503
+  await addWebhook('flaky', (await startReceiver(() => status)).url)
+  await deploy('org/watched', '1')
+  const read = async (path) => {
+    const headers = { Authorization: `Bearer ${token}` }
+    return (await fetch(`${node.url}${path}`, { headers })).text()
+  }
+  const sample = async (metric) => {
+    const pattern = new RegExp(`^aether_job_${metric}{name="webhook/flaky"} (.*)`, 'm')
+    return Number(pattern.exec(await read('/metrics'))?.[1])
+  }
+  await until(async () => expect(await sample('consecutive_failures')).toBeGreaterThan(0))
+  const failedAt = await sample('last_run_timestamp_seconds')
+  status = 204
+  await until(async () => expect(await sample('consecutive_failures')).toBe(0))
+  expect(await sample('failures_total')).toBeGreaterThan(0)
+  expect(await sample('last_success_timestamp_seconds')).toBeGreaterThan(failedAt)
+  const { jobs } = JSON.parse(await read('/api/v1/cluster/jobs'))
+  const byName = Object.fromEntries(jobs.map((job) => [job.name, job]))
+  expect(byName['webhook/flaky']).toMatchObject({ node: 'node-1', lastError: 'it answers 503' })
+  expect(byName['trash-expiry']).toMatchObject({ failures: 0 })
+})
+
 test('a message that is refused for good does not hold up the next one', async () => {
   const receiver = await startReceiver((body) => (body.includes('app-1.jar') ? 422 : 204))
   await addWebhook('strict', receiver.url, '--event', 'deploy')

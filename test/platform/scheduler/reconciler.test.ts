@@ -1,6 +1,7 @@
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import type { NodeId, RequestId } from '../../../src/base/ids.ts'
 import type { ControlStore } from '../../../src/base/port.ts'
+import { systemJobs } from '../../../src/base/system-clock.driver.ts'
 import type { ClusterStatus } from '../../../src/cluster/membership/index.ts'
 import { StatusReports } from '../../../src/platform/agent/status-reports.driver.ts'
 import { Reconciler } from '../../../src/platform/scheduler/reconciler.driver.ts'
@@ -76,13 +77,14 @@ async function coordinate(
   const told: object[] = []
   const reconciler = new Reconciler({
     ...{ control, members, state, statusReports, newRequestId },
+    jobs: systemJobs(() => {}),
     isActive: () => true,
     tidy: async () => {},
     lastLines: async () => [],
     report: (_level, _message, detail) => told.push(detail),
   })
-  onTestFinished(() => {
-    reconciler.close()
+  onTestFinished(async () => {
+    await reconciler.close()
     state.close()
   })
   return { state, told }

@@ -1,3 +1,5 @@
+import { assert } from '../../../src/base/assert.ts'
+import { Jobs } from '../../../src/base/jobs.ts'
 import { ok } from '../../../src/base/result.ts'
 import { Agent } from '../../../src/platform/agent/agent.driver.ts'
 import { NodeLease } from '../../../src/platform/agent/node-lease.driver.ts'
@@ -68,7 +70,9 @@ export class VirtualPlatform {
       read: async () => (await state.read()).ok,
       renewed: () => this.#renewal.sendList(),
     })
+    const jobs = new Jobs({ clock, wallClock: clock, warn: ({ reason }) => assert(false, reason) })
     this.#reconciler = new Reconciler({
+      jobs,
       clock,
       control,
       state,
@@ -82,6 +86,7 @@ export class VirtualPlatform {
     })
     this.#load = new LoadMeter(clock)
     new Autoscaler({
+      jobs,
       clock,
       control,
       state,

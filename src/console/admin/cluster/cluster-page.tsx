@@ -1,12 +1,14 @@
 import type { ClusterStatus, getCluster } from '../../../api-types/cluster.ts'
 import { weakness } from '../../../api-types/cluster-strength.ts'
 import { call } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Badge, Loaded, Notice } from '../../components/feedback.tsx'
 import { Card, Page } from '../../components/page.tsx'
 import { showBytes, showCount, showNumber } from '../../format.ts'
 import { type Figure, Figures } from '../components/figures.tsx'
 import { LIVE } from '../refresh.ts'
+import { JobsCard } from './jobs-card.tsx'
 import { MovesCard } from './moves-card.tsx'
 import { NodesCard, WaitingNodes } from './nodes-card.tsx'
 import { RequestPlots } from './request-plots.tsx'
@@ -18,6 +20,7 @@ export function ClusterPage() {
     LIVE,
   )
   const { value } = cluster
+  const mayAdminister = useSession().may('administer')
   return (
     <Page
       title="Cluster"
@@ -35,6 +38,7 @@ export function ClusterPage() {
             <RequestPlots />
             <MovesCard status={status} />
             <NodesCard status={status} onChange={cluster.reload} />
+            {mayAdminister && <JobsCard />}
           </>
         )}
       </Loaded>

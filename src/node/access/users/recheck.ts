@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Job, Jobs } from '../../../base/jobs.ts'
 import { ok } from '../../../base/result.ts'
 import type { Log } from '../../../slice/index.ts'
 import { isExpired } from '../token.ts'
@@ -14,6 +15,7 @@ export type RecheckOptions = {
   readonly reachedMs: () => number
   readonly audit: (action: string, subject: string) => Promise<void>
   readonly log: Log
+  readonly jobs: Jobs
 }
 
 /** Each poll reads all users. */
@@ -32,58 +34,54 @@ const RETRY_MS = 3_000
  */
 export class Recheck {
   readonly #options: RecheckOptions
-  readonly #closing = new AbortController()
-  #running: Promise<void> | undefined
+  readonly #job: Job
   #lastFailure: string | undefined
 
   constructor(options: RecheckOptions) {
     this.#options = options
+    this.#job = options.jobs.add({
+      name: 'user-recheck',
+      intervalMs: Math.min(options.intervalMs / 2, POLL_INTERVAL_MS_MAX),
+      run: (signal) => this.#checkAll(signal),
+      failure: 'checking users failed',
+    })
   }
 
   start(): void {
-    this.#running ??= this.#run()
+    // After a long stop the users wait for their confirmation.
+    this.#job.start(0)
   }
 
   /** Waits for a check under way: the provider may already have replaced its refresh token. */
-  async close(): Promise<void> {
-    this.#closing.abort()
-    await this.#running
+  close(): Promise<void> {
+    return this.#job.close()
   }
 
-  async #run(): Promise<void> {
-    const { intervalMs, log } = this.#options
-    const pollMs = Math.min(intervalMs / 2, POLL_INTERVAL_MS_MAX)
-    // No pause at first: after a long stop the users wait for their confirmation.
-    do {
-      await this.#checkAll().catch((cause) => log.error({ err: cause }, 'checking users failed'))
-    } while (await this.#pause(pollMs))
-  }
-
-  async #checkAll(): Promise<void> {
+  async #checkAll(signal: AbortSignal): Promise<void> {
     const listed = await this.#options.users.list()
     const due = (listed.ok ? listed.value : []).filter((user) => this.#isDue(user))
-    await this.#askProvider(due)
-    await this.#suspendUnconfirmed(due)
+    await this.#askProvider(due, signal)
+    await this.#suspendUnconfirmed(due, signal)
   }
 
-  async #askProvider(due: readonly UserRecord[]): Promise<void> {
+  async #askProvider(due: readonly UserRecord[], signal: AbortSignal): Promise<void> {
     // The longest wait first, so that a user whose check always fails holds nobody up.
     for (const user of due.toSorted((a, b) => a.checkedMs - b.checkedMs)) {
       const provider = await this.#options.provider()
-      if (this.#closing.signal.aborted) return
+      if (signal.aborted) return
       if (!provider.canRecheck(user)) continue
-      const status = await this.#check(user.name, provider)
+      const status = await this.#check(user.name, provider, signal)
       if (status !== undefined) this.#logFailure(user.name, status)
       if (status?.kind === 'unavailable') return
     }
   }
 
   /** Requests do not depend on this. It is for the audit log, and for nodes of 0.3.0. */
-  async #suspendUnconfirmed(due: readonly UserRecord[]): Promise<void> {
+  async #suspendUnconfirmed(due: readonly UserRecord[], signal: AbortSignal): Promise<void> {
     const { users, intervalMs, reachedMs } = this.#options
     const suspend = (user: UserRecord) => suspendIfUnconfirmed(user, intervalMs, reachedMs())
     for (const { name } of due.filter((user) => suspend(user) !== user)) {
-      if (this.#closing.signal.aborted) return
+      if (signal.aborted) return
       const changed = await users.change(name, (user) => ok(user && suspend(user)))
       if (changed.ok) await this.#audit(changed.value)
     }
@@ -98,7 +96,11 @@ export class Recheck {
   }
 
   /** Undefined when another node checks this user: a refresh token must not be used twice. */
-  async #check(name: string, provider: IdentityProvider): Promise<AccountStatus | undefined> {
+  async #check(
+    name: string,
+    provider: IdentityProvider,
+    signal: AbortSignal,
+  ): Promise<AccountStatus | undefined> {
     const { users } = this.#options
     const claimed = await users.change(name, (user) =>
       ok(
@@ -110,24 +112,23 @@ export class Recheck {
     const checked = claimed.ok ? claimed.value.after : undefined
     if (!claimed.ok || checked === undefined || checked === claimed.value.before) return undefined
     const status = await provider.recheck(checked)
-    await this.#store(checked, status)
+    await this.#store(checked, status, signal)
     return status
   }
 
   /** Retried, since losing a replaced refresh token would suspend the user. */
-  async #store({ name, signedInMs }: UserRecord, status: AccountStatus): Promise<void> {
+  async #store(
+    { name, signedInMs }: UserRecord,
+    status: AccountStatus,
+    signal: AbortSignal,
+  ): Promise<void> {
     do {
       // A sign-in in the meantime has brought newer facts.
       const changed = await this.#options.users.change(name, (user) =>
         ok(user?.signedInMs === signedInMs ? afterCheck(user, status, Date.now()) : user),
       )
       if (changed.ok) return this.#audit(changed.value)
-    } while (await this.#pause(RETRY_MS))
-  }
-
-  /** False once this is closed. */
-  #pause(ms: number): Promise<boolean> {
-    return sleep(ms, true, { signal: this.#closing.signal, ref: false }).catch(() => false)
+    } while (await sleep(RETRY_MS, true, { signal, ref: false }).catch(() => false))
   }
 
   async #audit({ before, after }: UserChange): Promise<void> {

@@ -1,6 +1,8 @@
 import { getBackupStatus, type ScheduleStatus } from '../../../api-types/backup-status.ts'
+import { getJobs } from '../../../api-types/jobs.ts'
 import { getRequestHistory, type NodeHistory } from '../../../api-types/request-history.ts'
 import { getStorageStatus, type StorageReport } from '../../../api-types/storage.ts'
+import type { JobStatus } from '../../../base/jobs.ts'
 import type { ControlStore } from '../../../base/port.ts'
 import { err, ok } from '../../../base/result.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
@@ -17,6 +19,12 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
       const nodes = told.map(({ node, answer }) => ({ node, ...answer }))
       const nowMs = Date.now()
       return ok({ nowMs, stepMs: HISTORY_STEP_MS, windowMs: HISTORY_WINDOW_MS, nodes, silent })
+    }),
+
+    route(getJobs, async () => {
+      const { told, silent } = await platform.askAll<readonly JobStatus[]>('jobs')
+      const jobs = told.flatMap(({ node, answer }) => answer.map((job) => ({ ...job, node })))
+      return ok({ jobs, silent })
     }),
 
     route(getStorageStatus, async () => {

@@ -47,7 +47,11 @@ export class RemoteFeed implements Feed {
     listener(this.#view as ServiceView)
   }
 
-  report(report: ServiceReport): void {
+  report({ jobs, ...report }: ServiceReport): void {
+    // Jobs come often, and go alone: during an upgrade the status of the older process must not
+    // replace that of the newer again and again.
+    if (jobs !== undefined) this.#connection.notify('feed.report', { jobs })
+    if (Object.keys(report).length === 0) return
     const whole = { ...this.#report, ...report }
     this.#connection.announce('feed.report', whole)
     this.#report = whole

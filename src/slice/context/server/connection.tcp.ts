@@ -44,6 +44,7 @@ export class ServiceConnection {
   readonly closed = this.#closed.promise
   /** The process has started, and takes calls of its admin methods. */
   isAdminReady = false
+  onAdminReady = (): void => {}
   /** The latest report, and when it came by `performance.now()`. */
   load: { readonly figures: readonly LoadFigure[]; readonly atMs: number } = {
     figures: [],
@@ -125,6 +126,7 @@ export class ServiceConnection {
       },
       'admin.ready': async () => {
         this.isAdminReady = true
+        this.onAdminReady()
       },
       'admin.progress': async ({ call, event }) => void this.#adminCalls.get(call)?.progress(event),
       'admin.audit': async ({ call, subject, action }) => {

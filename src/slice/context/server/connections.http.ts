@@ -1,6 +1,7 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { LoadFigure } from 'aether/slice'
+import { ChangeSignal } from '../../../base/change-signal.ts'
 import { err, type Result } from '../../../base/result.ts'
+import { systemClock } from '../../../base/system-clock.driver.ts'
 import { challengeOf } from '../../challenge.http.ts'
 import type { AdminCall, AdminRefusal, Exchange, Problem } from '../../index.ts'
 import { CONTEXT_PROTOCOL } from '../protocol.ts'
@@ -11,7 +12,6 @@ const DRAIN_MS = 5_000
 
 /** How long an admin call waits for a process that starts, or reconnects to a restarted node. */
 const ADMIN_WAIT_MS = 5_000
-const POLL_INTERVAL_MS = 50
 
 /** One process, and another during an upgrade. Each connection can fill a window of memory. */
 const CONNECTIONS_MAX = 4
@@ -21,6 +21,7 @@ export class ServiceConnections {
   readonly #parts: ContextParts
   /** The oldest first. */
   readonly #connections = new Set<ServiceConnection>()
+  readonly #changes = new ChangeSignal(systemClock)
   #isClosing = false
 
   constructor(parts: ContextParts) {
@@ -44,6 +45,7 @@ export class ServiceConnections {
       request.socket.write(SWITCHING)
       const connection = new ServiceConnection(request.socket, service, this.#parts)
       this.#connections.add(connection)
+      connection.onAdminReady = () => this.#changes.notify()
       void connection.closed.then(() => this.#connections.delete(connection))
     }
   }
@@ -55,12 +57,10 @@ export class ServiceConnections {
     input: unknown,
     call: AdminCall,
   ): Promise<Result<unknown, AdminRefusal>> {
-    const endMs = performance.now() + ADMIN_WAIT_MS
-    while (!this.#isClosing && !call.signal.aborted && performance.now() < endMs) {
-      const connection = this.#of(service).findLast(({ isAdminReady }) => isAdminReady)
-      if (connection !== undefined) return connection.callAdmin(method, input, call)
-      await sleep(POLL_INTERVAL_MS)
-    }
+    const find = () => this.#of(service).findLast(({ isAdminReady }) => isAdminReady)
+    await this.#changes.until(() => this.#isClosing || find() !== undefined, ADMIN_WAIT_MS)
+    const connection = this.#isClosing || call.signal.aborted ? undefined : find()
+    if (connection !== undefined) return connection.callAdmin(method, input, call)
     const detail = `The service ${service} does not run on this node. It runs while a blueprint requires it.`
     return err({ kind: 'unavailable', detail, next: 'aether infra list' })
   }
@@ -77,6 +77,7 @@ export class ServiceConnections {
   /** Takes no more connections, and resolves when all are closed. */
   async close(): Promise<void> {
     this.#isClosing = true
+    this.#changes.notify()
     const connections = [...this.#connections]
     for (const connection of connections) connection.end()
     const limit = setTimeout(() => {

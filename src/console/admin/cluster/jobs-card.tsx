@@ -1,0 +1,73 @@
+import type { Infer } from '../../../api-types/endpoint.ts'
+import type { getJobs } from '../../../api-types/jobs.ts'
+import { call } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Badge, Loaded, Notice } from '../../components/feedback.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { Time } from '../../components/time.tsx'
+import { REGULARLY } from '../refresh.ts'
+
+type Job = Infer<typeof getJobs.response>['jobs'][number]
+
+/** One job on all nodes that run it. */
+type Row = readonly [name: string, onNodes: readonly Job[]]
+
+export function JobsCard() {
+  const load = (signal: AbortSignal) => call<typeof getJobs>('GET', '/cluster/jobs', { signal })
+  return (
+    <Card title="Background jobs">
+      <Loaded from={useLoad(load, [], REGULARLY)}>
+        {({ jobs, silent }) => (
+          <>
+            {silent.length > 0 && (
+              <Notice tone="warning">No answer from {silent.join(', ')}.</Notice>
+            )}
+            <Table
+              label="Background jobs"
+              columns={COLUMNS}
+              rows={rowsOf(jobs)}
+              keyOf={([name]) => name}
+            />
+          </>
+        )}
+      </Loaded>
+    </Card>
+  )
+}
+
+/** Failing jobs come first. */
+function rowsOf(jobs: readonly Job[]): Row[] {
+  const sorted = jobs.toSorted(
+    (a, b) => b.consecutiveFailures - a.consecutiveFailures || a.name.localeCompare(b.name),
+  )
+  return [...Map.groupBy(sorted, ({ name }) => name)]
+}
+
+const COLUMNS: readonly Column<Row>[] = [
+  { title: 'Job', cell: ([name]) => <code class="breakable">{name}</code> },
+  {
+    title: 'Last run',
+    cell: ([, onNodes]) => {
+      const failing = onNodes.flatMap((job) => (job.consecutiveFailures > 0 ? job.node : []))
+      const lastMs = Math.max(...onNodes.map(({ lastRunMs = 0 }) => lastRunMs))
+      return (
+        <div class="row">
+          {lastMs === 0 ? 'none yet' : <Time ms={lastMs} />}
+          {failing.length > 0 && <Badge tone="bad">failing on {failing.join(', ')}</Badge>}
+        </div>
+      )
+    },
+  },
+  {
+    title: 'Last error',
+    cell: ([, onNodes]) =>
+      onNodes
+        .filter(({ lastError }) => lastError !== undefined)
+        .map(({ node, lastError }) => (
+          <div key={node} class="breakable">
+            {node}: {lastError}
+          </div>
+        )),
+  },
+]
