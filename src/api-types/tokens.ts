@@ -55,11 +55,18 @@ export const Token = z.extend(ScopedRole, {
   records: z.optional(z.string()),
   /** The token was issued by a sign-in, and may manage the other tokens of its user. */
   isLogin: z.optional(z.boolean()),
+  /** The token is a kept password, which is valid only with this user name. */
+  userName: z.optional(z.string()),
 })
 export type Token = Infer<typeof Token>
 
 /** The text of a personal token. The group is the key of its owner's record. */
 export const PERSONAL_TOKEN = /^aether_u([0-9a-f]{24})_[\w-]{43}$/
+
+/** Whether a text begins as the tokens of Aether and JSON Web Tokens do. */
+export function looksLikeToken(text: string): boolean {
+  return /^(?:aether_|eyJ)/.test(text)
+}
 
 /** Only the answer to its creation has the text of a token. */
 export const NewToken = z.extend(Token, { token: Word, warning: z.optional(z.string()) })
@@ -73,6 +80,24 @@ export const TokenRequest = z.strictObject({
   lifetimeMs: z.optional(z.int().check(z.minimum(1), z.maximum(LIFETIME_MS_MAX))),
 })
 export type TokenRequest = Infer<typeof TokenRequest>
+
+/** A kept password bridges the time until the jobs have tokens. */
+const PASSWORD_LIFETIME_MS_MAX = 366 * 86_400_000
+
+export const PasswordRequest = z.strictObject({
+  ...ScopedRole.shape,
+  name: TokenName,
+  role: z.enum(['read', 'deploy'], 'must be read or deploy for a kept password'),
+  lifetimeMs: z
+    .int()
+    .check(z.minimum(1), z.maximum(PASSWORD_LIFETIME_MS_MAX, 'must be a year at most')),
+  userName: z.string().check(z.regex(/^[^:\p{C}]{1,200}$/u, 'must be a name without a colon')),
+  password: z.string().check(
+    z.minLength(1, 'must not be empty'),
+    z.maxLength(1_024),
+    z.refine((text) => !looksLikeToken(text), 'must not be a token'),
+  ),
+})
 
 const TokenList = z.object({ tokens: z.array(Token) })
 
@@ -100,6 +125,20 @@ export const createToken = endpoint({
   usage: CREATION_USAGE,
   status: 201,
   response: NewToken,
+})
+
+export const keepPassword = endpoint({
+  method: 'POST',
+  path: '/kept-passwords',
+  summary: "Accept the name and password of another server's account as a token that expires",
+  right: 'administer',
+  audit: { action: 'create' },
+  body: PasswordRequest,
+  usage:
+    'The body is as for a token with the role read or deploy, ' +
+    'and needs "lifetimeMs", "userName" and "password" too.',
+  status: 201,
+  response: Token,
 })
 
 export const revokeToken = endpoint({

@@ -90,6 +90,10 @@ export const FEATURES = {
   encryption: 6,
   /** The request `jobs`. Sent at once: older nodes refuse it, and count as silent. */
   jobs: 6,
+  /** Hosted files with the date of another server: older nodes would clean them up as unused. */
+  'file-history': 6,
+  /** Tokens that are the user name and password of another server's account. */
+  'kept-passwords': 6,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Socket } from 'node:net'
+import { looksLikeToken } from '../../api-types/tokens.ts'
 import { boundedMap } from '../../base/bounded-map.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { createPrincipal, type Principal, type Problem } from '../../slice/index.ts'
@@ -7,11 +8,14 @@ import {
   type Credential,
   digestOf,
   expiredToken,
+  loginOf,
   type TokenVerifier,
   tokenOf,
 } from './credential.ts'
+import { KeptPasswords } from './kept-passwords.ts'
 import { AccessPolicy, type AnonymousAccess } from './policy.ts'
 import { isExpired, type TokenRecord } from './token.ts'
+import type { ClientAddress } from './users/client-address.ts'
 
 export type Instances = {
   /** The blueprint or service whose instance has this token; undefined for other tokens. */
@@ -45,6 +49,7 @@ type ConnectionCredential = Credential & { readonly header: string }
 /** Finds out who sends a request. */
 export class Authenticator {
   readonly #access: Readonly<Record<'direct' | 'forwarded', AnonymousAccess>>
+  readonly #passwords = new KeptPasswords()
   #state: AccessState | undefined
   #policy = new AccessPolicy()
   #anonymous: Readonly<Record<'direct' | 'forwarded', Principal>>
@@ -79,6 +84,7 @@ export class Authenticator {
     this.#anonymous = this.#anonymousPrincipals()
     this.#tokens = new Map(state.tokens.map((token) => [token.sha256, token]))
     this.#byDigest = boundedMap(CACHED_MAX)
+    this.#passwords.use(state.tokens)
     this.#byConnection = new WeakMap()
     this.#byBlueprint.clear()
   }
@@ -109,10 +115,26 @@ export class Authenticator {
     if (cached !== undefined && nowMs < cached.validUntilMs && isSame(cached.header, header)) {
       return cached.principal
     }
-    const token = tokenOf(header)
-    const credential = token === undefined ? undefined : this.#lookUp(token, nowMs)
+    const credential = this.#lookUpHeader(header, nowMs)
     if (credential !== undefined) this.#byConnection.set(connection, { ...credential, header })
     return credential?.principal
+  }
+
+  /** As `verify`, for an `Authorization` header, which may also have a kept password. */
+  async verifyHeader(
+    header: string,
+    address: ClientAddress,
+  ): Promise<Result<Credential | undefined, Problem>> {
+    const login = loginOf(header)
+    if (login === undefined || looksLikeToken(login.password)) {
+      return this.verify(tokenOf(header) ?? '')
+    }
+    const isRight = await this.#passwords.check(login, address)
+    if (!isRight.ok) return err(tooManyFailures(isRight.error.waitMs))
+    const token = this.#passwords.known(login)
+    if (token === undefined) return this.verify(login.password)
+    const credential = this.#lookUpDigest(token.sha256, Date.now())
+    return credential ? ok(credential) : err(expiredToken(token.expiresMs ?? 0, ASK_ADMINISTRATOR))
   }
 
   /** The principal of a token of any kind; undefined for an unknown one. */
@@ -135,7 +157,16 @@ export class Authenticator {
   isRevoked(header: string): boolean {
     const token = tokenOf(header) ?? ''
     if (this.#state?.verifiers?.some((each) => each.recognises(token))) return false
-    return this.#lookUp(token, Date.now()) === undefined
+    return this.#lookUpHeader(header, Date.now()) === undefined
+  }
+
+  #lookUpHeader(header: string, nowMs: number): Credential | undefined {
+    const text = tokenOf(header)
+    if (text === undefined) return undefined
+    const credential = this.#lookUp(text, nowMs)
+    const login = credential === undefined ? loginOf(header) : undefined
+    const kept = login && this.#passwords.known(login)
+    return kept ? this.#lookUpDigest(kept.sha256, nowMs) : credential
   }
 
   /** Looked up by digest, so the time that it takes reveals nothing about the text of a token. */
@@ -143,7 +174,10 @@ export class Authenticator {
     const owner = this.#instances?.ownerOf(text)
     if (owner !== undefined)
       return { principal: this.#instancePrincipal(owner), validUntilMs: Infinity }
-    const sha256 = digestOf(text)
+    return this.#lookUpDigest(digestOf(text), nowMs)
+  }
+
+  #lookUpDigest(sha256: string, nowMs: number): Credential | undefined {
     const cached = this.#byDigest.get(sha256)
     if (cached !== undefined && nowMs < cached.validUntilMs) return cached
     const token = this.#tokens.get(sha256)
@@ -205,6 +239,12 @@ const NO_QUORUM: Problem = {
   title: 'Not ready',
   detail:
     'This node does not know this token, and cannot ask the others; /health/ready tells what it waits for.',
+}
+
+function tooManyFailures(waitMs: number): Problem {
+  const wait = `Try again in ${Math.ceil(waitMs / 1_000)} s, or use a token.`
+  const detail = `Too many wrong passwords were sent for this name or from this address. ${wait}`
+  return { status: 429, title: 'Too many wrong passwords', kind: 'rate-limited', detail }
 }
 
 function tokenPrincipal(token: TokenRecord, policy: AccessPolicy): Principal {

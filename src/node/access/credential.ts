@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer'
 import { hash } from 'node:crypto'
 import type { Result } from '../../base/result.ts'
 import type { Principal, Problem } from '../../slice/index.ts'
@@ -17,11 +18,20 @@ export type TokenVerifier = {
 export function tokenOf(header: string): string | undefined {
   const bearer = /^Bearer +(\S+)$/i.exec(header)
   if (bearer) return bearer[1]
+  return loginOf(header)?.password
+}
+
+export type Login = { readonly userName: string; readonly password: string }
+
+/** The two parts of `Basic`. Maven encodes them in Latin-1, and most other clients in UTF-8. */
+export function loginOf(header: string): Login | undefined {
   const basic = /^Basic +([A-Za-z0-9+/=_-]+)$/i.exec(header)
   if (!basic) return undefined
-  const credentials = Buffer.from(basic[1] as string, 'base64').toString('utf8')
+  const bytes = Buffer.from(basic[1] as string, 'base64')
+  const credentials = bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1')
   const colon = credentials.indexOf(':')
-  return colon < 0 ? undefined : credentials.slice(colon + 1)
+  if (colon < 0) return undefined
+  return { userName: credentials.slice(0, colon), password: credentials.slice(colon + 1) }
 }
 
 /** How a token is stored: its SHA-256 in hex. It has 256 random bits, so a fast hash is safe. */

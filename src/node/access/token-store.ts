@@ -74,11 +74,12 @@ export class TokenStore {
   /** Makes a token, which this node accepts when it resolves. Its text has to be shown now. */
   async create(
     fields: Token,
+    passwordHash?: string,
   ): Promise<Result<Token & { readonly token: string }, NameTaken | NoAnswer>> {
     const text = makeTokenText()
     const token = { ...fields, createdMs: Date.now() }
     const key = PREFIX + token.name
-    const value = formatToken({ ...token, sha256: digestOf(text) })
+    const value = formatToken({ ...token, sha256: digestOf(text), passwordHash })
     const written = await this.#table.write(
       [{ kind: 'put', key, value }],
       [{ key, revision: 'absent' }],

@@ -2,8 +2,14 @@ import { randomBytes } from 'node:crypto'
 import * as z from 'zod/mini'
 import { Role, Token } from '../../api-types/tokens.ts'
 
-/** A token with the digest of its text, which is stored nowhere. */
-export type TokenRecord = Token & { readonly sha256: string }
+/**
+ * A token with the digest of its text, which is stored nowhere. Nobody was given the text of a
+ * token that has a `passwordHash`.
+ */
+export type TokenRecord = Token & {
+  readonly sha256: string
+  readonly passwordHash?: string | undefined
+}
 
 /** Lets people and scanners for leaked secrets recognise a token. */
 const PREFIX = 'aether_'
@@ -26,7 +32,7 @@ export function isRestricted(
 
 /** The token as the API shows it. `lastUses` are by digest. */
 export function showToken(
-  { sha256, ...token }: TokenRecord,
+  { sha256, passwordHash: _passwordHash, ...token }: TokenRecord,
   lastUses?: ReadonlyMap<string, number>,
 ): Token {
   return { ...token, lastUsedMs: lastUses?.get(sha256) }
@@ -47,6 +53,7 @@ export function parseToken(name: string, json: unknown): TokenRecord | undefined
 
 const Fields = z.extend(z.omit(Token, { name: true }), {
   sha256: z.string().check(z.regex(/^[0-9a-f]{64}$/)),
+  passwordHash: z.optional(z.string()),
 })
 
 const Stored = z.union([

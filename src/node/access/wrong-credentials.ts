@@ -1,3 +1,4 @@
+import { looksLikeToken } from '../../api-types/tokens.ts'
 import type { Principal, Problem } from '../../slice/index.ts'
 import { tokenOf } from './credential.ts'
 
@@ -13,7 +14,7 @@ export function wrongCredentials(
 ): Problem {
   const sent = tokenOf(authorization) ?? authorization
   const isUnset = UNSET.test(sent)
-  const isPassword = hasSignIn && !isUnset && !TOKEN.test(sent)
+  const isPassword = hasSignIn && !isUnset && !looksLikeToken(sent)
   const open = (['read', 'deploy'] as const).filter((action) => anonymous.may(action)).join(' or ')
   const reasons = [
     ...(isUnset ? ['the variable for the token is not set'] : []),
@@ -40,9 +41,6 @@ const UNKNOWN_TOKEN =
 const NO_PASSWORDS =
   'This is no token, and the password of an account does not work here. ' +
   'Run aether login, which offers to put a token into the settings of Maven and Gradle.'
-
-/** How the tokens of Aether and JSON Web Tokens begin. */
-const TOKEN = /^(?:aether_|eyJ)/
 
 /**
  * What clients send for an unset variable: nothing, its name (Maven, Ivy, quotes in a shell,

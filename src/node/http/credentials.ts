@@ -2,12 +2,18 @@ import type { Socket } from 'node:net'
 import { CHALLENGE } from '../../slice/challenge.http.ts'
 import type { Authenticator } from '../access/authenticator.ts'
 import { tokenOf } from '../access/credential.ts'
+import { clientAddressOf } from '../access/users/client-address.ts'
 import { wrongCredentials } from '../access/wrong-credentials.ts'
 import type { HttpExchange } from './exchange.ts'
 import { RETRY_SOON } from './refusal.ts'
 
 /** A connection outlives its token, or a change of its rights, by at most this time. */
 const REVERIFY_MS = 5_000
+
+const HEADERS_BY_STATUS: Readonly<Record<number, Readonly<Record<string, string>>>> = {
+  401: CHALLENGE,
+  503: RETRY_SOON,
+}
 
 /**
  * Verifies credentials that the authenticator does not know at once, and sets the principal. False
@@ -19,10 +25,13 @@ export async function verifyCredentials(
 ): Promise<boolean> {
   const { headers } = exchange.request
   const { authorization = '' } = headers
-  const verified = await authenticator.verify(tokenOf(authorization) ?? '')
+  const verified = await authenticator.verifyHeader(
+    authorization,
+    clientAddressOf(exchange.request),
+  )
   if (exchange.response.destroyed) return false
   if (!verified.ok) {
-    exchange.refuse(verified.error, verified.error.status === 503 ? RETRY_SOON : CHALLENGE)
+    exchange.refuse(verified.error, HEADERS_BY_STATUS[verified.error.status])
     return false
   }
   if (verified.value === undefined) {

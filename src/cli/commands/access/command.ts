@@ -27,6 +27,10 @@ function defineToken(program: Command, run: Run): void {
   withRole(token.command('create <name>'))
     .description('make a token and print it, only now; --repository and --group limit it')
     .option('--expires <time>', 'its lifetime, such as 12h or 90d')
+    .option(
+      '--keep-password <user>',
+      'accept this user name with the password on stdin as the token, for a CI account of the server that you leave; needs --expires',
+    )
     .option(...personal)
     .action((name: string, flags: TokenFlags) =>
       run(async (session) => (await tokens()).tokenCreate(name, flags, session)),

@@ -2,8 +2,10 @@ import {
   createOwnToken,
   createToken,
   describeRole,
+  keepPassword,
   listOwnTokens,
   listTokens,
+  PasswordRequest,
   PERSONAL_TOKEN,
   revokeOwnToken,
   revokeToken,
@@ -15,12 +17,17 @@ import { parseDuration } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { askLine } from '../../input/prompt.ts'
 import { badUsage, type Failure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { checkUsage, type RoleFlags, scopedRoleOf, showDay, warn } from './role.ts'
 
-export type TokenFlags = RoleFlags & { readonly expires?: string; readonly personal?: boolean }
+export type TokenFlags = RoleFlags & {
+  readonly expires?: string
+  readonly personal?: boolean
+  readonly keepPassword?: string
+}
 
 /** `aether token create ci`: only the token goes to stdout, so that a script can take it. */
 export async function tokenCreate(name: string, flags: TokenFlags, session: Session): Outcome {
@@ -29,6 +36,7 @@ export async function tokenCreate(name: string, flags: TokenFlags, session: Sess
   if (flags.expires !== undefined && lifetimeMs === undefined) {
     return err(badUsage(`--expires ${flags.expires} is not a time`, 'Examples: 30m, 12h, 90d.'))
   }
+  if (flags.keepPassword !== undefined) return passwordKeep(name, lifetimeMs, flags, session)
   const body = checkUsage(TokenRequest, { name, ...scopedRoleOf(flags, session), lifetimeMs })
   if (!body.ok) return body
   const isOwn = await isPersonal(flags, session)
@@ -41,6 +49,38 @@ export async function tokenCreate(name: string, flags: TokenFlags, session: Sess
   const heading = `The token ${name} (${describeRole(body.value)}${until}), shown this once:`
   if (!session.json) session.environment.stderr.write(`${plain(heading)}\n`)
   return ok({ data: created.value, text: token })
+}
+
+/** `aether token create ci --keep-password jenkins`: the password is read from stdin. */
+async function passwordKeep(
+  name: string,
+  lifetimeMs: number | undefined,
+  flags: TokenFlags,
+  session: Session,
+): Outcome {
+  if (flags.personal) return err(badUsage('a kept password cannot be a personal token'))
+  if (lifetimeMs === undefined) {
+    const next = 'Add --expires 90d, or whenever its jobs will have a token.'
+    return err(badUsage('a kept password has to expire', next))
+  }
+  const { keepPassword: userName = '' } = flags
+  const question = `The password of ${plain(userName)}: `
+  const line = await askLine(question, session.environment, { isSecret: true })
+  // PowerShell pipes a byte order mark.
+  const password = line.replace(/^\uFEFF/, '')
+  // Checked apart, since `checkUsage` shows a wrong value.
+  if (!PasswordRequest.shape.password.safeParse(password).success) {
+    const next = 'Type it or pipe it to stdin. A token of Aether needs no keeping.'
+    return err(badUsage('the password is empty, too long, or a token', next))
+  }
+  const fields = { name, ...scopedRoleOf(flags, session), lifetimeMs, userName, password }
+  const body = checkUsage(PasswordRequest, fields)
+  if (!body.ok) return body
+  const kept = await callApi(session.server, keepPassword, { body: body.value })
+  if (!kept.ok) return kept
+  const until = showDay(kept.value.expiresMs, '')
+  const text = `The password of ${userName} is the token ${name} (${describeRole(body.value)}) until ${until}.`
+  return ok({ data: kept.value, text: plain(text) })
 }
 
 /** `aether token list`: never the tokens themselves. */
@@ -86,7 +126,9 @@ function rowOf(token: Token): string[] {
   const isExpired = expiresMs !== undefined && expiresMs <= Date.now()
   return [
     name,
-    isLogin ? 'sign-in' : describeRole(token),
+    isLogin
+      ? 'sign-in'
+      : describeRole(token) + (token.userName ? ` (password of ${token.userName})` : ''),
     showDay(createdMs, '?'),
     isExpired ? 'expired' : showDay(expiresMs, 'never'),
     showDay(lastUsedMs, '-'),

@@ -9,7 +9,6 @@ import { digestOf } from '../credential.ts'
 import { showToken } from '../token.ts'
 import type { TokenCipher } from '../token-cipher.ts'
 import type { ClientAddress } from './client-address.ts'
-import { FailureLimit } from './failure-limit.ts'
 import {
   type Account,
   GROUPS_MISSING,
@@ -22,6 +21,7 @@ import type { AuthorizationRequest, AuthorizationResponse, OidcProvider } from '
 import { whyOpenToAnyone } from './open-issuers.ts'
 import { makePersonalTokenText } from './personal-tokens.ts'
 import type { SignInSettings } from './settings.ts'
+import { type RateLimited, SignInLimits } from './sign-in-limits.ts'
 import { suspendIfUnconfirmed, UNCONFIRMED_MS_MAX } from './suspension.ts'
 import { afterSignIn, type UserRefusal, withoutToken, withToken } from './user.ts'
 import type { UserRecord, UserStore } from './user-store.ts'
@@ -40,26 +40,15 @@ export type AccountRefusal =
   | NoAnswer
   | { readonly kind: 'wrong-method' }
   | { readonly kind: 'rejected' | 'provider-unavailable'; readonly reason: string }
-  | { readonly kind: 'rate-limited'; readonly waitMs: number }
+  | RateLimited
   | { readonly kind: 'too-long'; readonly lifetimeMsMax: number }
 
 type RevokedToken = { readonly user: string; readonly name: string }
 
-/** In five minutes, on each node. Lower than what usually locks an account in a directory. */
-const FAILURES_OF_NAME_MAX = 5
-
-/** A whole office may share an address. */
-const FAILURES_OF_CLIENT_MAX = 100
-
-/** For all clients of a proxy together. It also bounds a client that only claims to be one. */
-const FAILURES_OF_PEER_MAX = 1_000
-
 /** Signs people in at the identity provider, and issues and revokes their tokens. */
 export class Accounts {
   readonly #options: AccountsOptions
-  readonly #failuresOfName = new FailureLimit(FAILURES_OF_NAME_MAX)
-  readonly #failuresOfClient = new FailureLimit(FAILURES_OF_CLIENT_MAX)
-  readonly #failuresOfPeer = new FailureLimit(FAILURES_OF_PEER_MAX)
+  readonly #limits = new SignInLimits()
   #provider: Promise<LdapProvider | OidcProvider> | undefined
 
   constructor(options: AccountsOptions) {
@@ -160,16 +149,8 @@ export class Accounts {
     { address, name }: { readonly address: ClientAddress; readonly name?: string },
     askProvider: () => Promise<SignInResult>,
   ): Promise<Result<SignedIn, AccountRefusal>> {
-    const nowMs = performance.now()
-    const limits = [
-      // With the peer, so that nobody uses up the attempts of an address by claiming it.
-      { limit: this.#failuresOfClient, key: `${address.peer} ${address.client}` },
-      { limit: this.#failuresOfPeer, key: address.peer },
-    ]
-    if (name !== undefined) limits.push({ limit: this.#failuresOfName, key: name })
-    const waitMs = Math.max(...limits.map(({ limit, key }) => limit.waitMs(key, nowMs)))
-    if (waitMs > 0) return err({ kind: 'rate-limited', waitMs })
-    const refunds = limits.map(({ limit, key }) => limit.begin(key, nowMs))
+    const refund = this.#limits.begin(address, name)
+    if (!refund.ok) return refund
     const account = await askProvider()
     if (!account.ok && account.error.kind === 'rejected') {
       // Without the name: people type their password there by mistake.
@@ -178,7 +159,7 @@ export class Accounts {
       this.#options.log.warn(fields, 'a sign-in was refused')
       return err({ kind: 'rejected', reason })
     }
-    for (const refund of refunds) refund()
+    refund.value()
     if (!account.ok) return err(this.#providerFailure(account.error.reason))
     return this.#issueLoginToken(account.value)
   }

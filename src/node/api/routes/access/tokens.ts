@@ -1,7 +1,16 @@
-import { createToken, describeRole, listTokens, revokeToken } from '../../../../api-types/tokens.ts'
+import {
+  createToken,
+  describeRole,
+  keepPassword,
+  listTokens,
+  revokeToken,
+} from '../../../../api-types/tokens.ts'
 import { err, ok } from '../../../../base/result.ts'
+import type { NoAnswer } from '../../../access/control-table.ts'
+import { hashPassword } from '../../../access/kept-passwords.ts'
 import { isRestricted, showToken } from '../../../access/token.ts'
-import { conflict, notFound, unanswered } from '../../api-refusal.ts'
+import type { NameTaken } from '../../../access/token-store.ts'
+import { type ApiRefusal, conflict, notFound, unanswered } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import { type AccessRouteParts, checkRepositories, checkRole, requireUpgrade } from './checks.ts'
 
@@ -31,9 +40,27 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
         await audit(`token ${name} (${describeRole(token)})`)
         return created
       }
-      if (created.error.kind !== 'name-taken') return err(unanswered(created.error, SEE_TOKENS))
-      const next = `Choose another name, or revoke that one first: aether token revoke ${name}`
-      return err(conflict(created.error.kind, `The token '${name}' exists already.`, next))
+      return err(notCreated(name, created.error))
+    }),
+
+    route(keepPassword, async ({ body: { lifetimeMs, password, ...fields }, audit }) => {
+      const { name, userName } = fields
+      const token = { ...fields, expiresMs: Date.now() + lifetimeMs }
+      const refusal =
+        checkRole(token) ??
+        (await checkRepositories(parts, token.repositories)) ??
+        (await requireUpgrade(access, 'kept-passwords'))
+      if (refusal !== undefined) return err(refusal)
+      const other = tokens.all.find((each) => each.userName === userName)?.name
+      if (other !== undefined) {
+        const detail = `The token '${other}' keeps a password of ${userName} already.`
+        return err(conflict('name-taken', detail, `Revoke it first: aether token revoke ${other}`))
+      }
+      const created = await tokens.create(token, await hashPassword(password))
+      if (!created.ok) return err(notCreated(name, created.error))
+      await audit(`token ${name} (${describeRole(token)}, the password of ${userName})`)
+      const { token: _text, ...shown } = created.value
+      return ok(shown)
     }),
 
     route(revokeToken, async ({ params: { name }, audit }) => {
@@ -57,6 +84,12 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
       return err(conflict(error.kind, detail, next))
     }),
   ]
+}
+
+function notCreated(name: string, error: NameTaken | NoAnswer): ApiRefusal {
+  if (error.kind !== 'name-taken') return unanswered(error, SEE_TOKENS)
+  const next = `Choose another name, or revoke that one first: aether token revoke ${name}`
+  return conflict(error.kind, `The token '${name}' exists already.`, next)
 }
 
 const SEE_TOKENS = 'See the current tokens: aether token list'
