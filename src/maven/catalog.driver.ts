@@ -66,7 +66,7 @@ export class ArtifactCatalog {
   readonly contents: ContentsService
   readonly search: SearchParts
   readonly details: DetailsParts
-  readonly nexus: NexusSearchParts
+  readonly nexus: Pick<NexusSearchParts, 'repositories' | 'search' | 'rootUrlOf'>
   readonly #parts: CatalogParts & { readonly jars: JarReader }
 
   constructor(parts: CatalogParts) {

@@ -17,6 +17,7 @@ import {
 } from '../slice/index.ts'
 import { RepositoryAdmin } from './admin/admin.driver.ts'
 import { createBackend, methodsForOlderNodes } from './admin/backend.ts'
+import { type FileLookupParts, fileLookupMethod } from './admin/file-lookup.ts'
 import { advisoryMethods } from './advisories/advisory-admin.ts'
 import { AdvisoryUpdates } from './advisories/advisory-updates.ts'
 import { Refusals } from './advisories/refusals.ts'
@@ -28,6 +29,7 @@ import { Deployer } from './deploy/deployer.ts'
 import { ComponentHttp } from './http/component.http.ts'
 import { MavenHttp } from './http/http.ts'
 import { recorded } from './http/mirror-recorder.http.ts'
+import { OLD_PREFIXES, oldUrlHandler } from './http/old-urls.http.ts'
 import { JsonService } from './json-service.ts'
 import { Lifecycle, lifecycleMethods } from './lifecycle.ts'
 import { FactSource } from './metadata/facts.ts'
@@ -58,6 +60,7 @@ const NO_AUDIT: AuditRecorder = { record: async () => {}, enqueue: () => {} }
 const admin = new RepositoryAdmin()
 
 let jobs: Jobs | undefined
+let lookup: FileLookupParts | undefined
 let service: ArtifactService | undefined
 let jsonService: JsonService | undefined
 let proxies: ProxyCache | undefined
@@ -90,6 +93,7 @@ export const slice = defineSlice({
       () => active(catalog),
       () => active(lifecycle),
     ),
+    fileLookupMethod(() => active(lookup)),
     defineAdminMethod(listPublicProxies, async (_, { principal }) => {
       const mayRead = (repository: string) => principal.may('read', { repository })
       return ok(publicProxies(active(lifecycle).repositories, mayRead))
@@ -195,7 +199,19 @@ export const slice = defineSlice({
     jsonService = new JsonService(service, repositories)
     const cacheImport = new CacheImport({ repositories, store, storage, tree, uploadBytesMax })
     const served = (found: FoundFile) => proxies?.served(found)
-    const carried = { repositories, reader, deployer, cacheImport, store, tree, blocks }
+    // A node of release 0.2.0 cannot tell.
+    const keepsHistory = async () => (await context.cluster?.supports('file-history')) === true
+    const carried = {
+      repositories,
+      reader,
+      deployer,
+      cacheImport,
+      store,
+      tree,
+      blocks,
+      keepsHistory,
+    }
+    lookup = { repositories, store, reader, downloads: lifecycle.downloads, keepsHistory }
     const http = new MavenHttp({ serverId, served, audit, remover, downloads, ...carried })
     const mirror = new Mirror({ ...context, ...carried, privateGroups, uploadBytesMax })
     catalog = new ArtifactCatalog({ context, serverId, jobs, sleep, ...carried })
@@ -203,12 +219,26 @@ export const slice = defineSlice({
     advisoryUpdates = new AdvisoryUpdates({ context, advisories, store, audit, jobs, sleep })
     advisoryUpdates.open()
     admin.open(context, createBackend({ registry, sources, catalog, proxies, mirror }))
-    context.http.mount('/repository/', recorded(http.handle, mirror))
-    context.http.mount('/service/', new ComponentHttp({ ...catalog.nexus, deployer, store }).handle)
+    const components = new ComponentHttp({
+      ...catalog.nexus,
+      deployer,
+      store,
+      tree,
+      blocks,
+      remover,
+      audit,
+      downloads: lifecycle.downloads,
+      flushDownloads: lifecycle.flushDownloads,
+    })
+    const handleRepository = recorded(http.handle, mirror)
+    const handleOld = oldUrlHandler(handleRepository, components.handle)
+    context.http.mount('/repository/', handleRepository)
+    for (const prefix of OLD_PREFIXES) context.http.mount(prefix, handleOld)
   },
 
   async stop(): Promise<void> {
     service = undefined
+    lookup = undefined
     admin.close()
     await Promise.all([jobs?.close(), catalog?.close(), storage?.close()])
     await lifecycle?.close()

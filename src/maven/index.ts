@@ -27,8 +27,10 @@ export {
   parseCoordinates,
 } from './model/coordinates.ts'
 export { METADATA_FILE, parseLayout } from './model/layout.ts'
+export { isImmutable } from './model/media-type.ts'
 export { checkPath, encodePath } from './model/path.ts'
 export { escapeXml, POM_BYTES_MAX, type PomFacts, parsePom, synthesizePom } from './model/pom.ts'
+export { repositoryNameFor } from './model/repository-name.ts'
 export { baseVersionOf, isSnapshot, sortVersions } from './model/version.ts'
 export { parseVersionRange, type VersionRange } from './model/version-range.ts'
 export { childrenOf, decodeXml, parseXml, textOf, textsOf, type XmlElement } from './model/xml.ts'

@@ -25,6 +25,7 @@ type MirrorParts = Pick<InlineContext, 'map' | 'blobs' | 'newRequestId'> &
     readonly deployer: Deployer
     readonly cacheImport: CacheImport
     readonly store: ArtifactStore
+    readonly keepsHistory: () => Promise<boolean>
   }
 
 /** A closed site as whoever fills bundles for it sees it. */

@@ -29,6 +29,8 @@ type PartImportParts = {
   readonly deployer: Deployer
   readonly cacheImport: CacheImport
   readonly importedBundles: ImportedBundles
+  /** Until this holds, hosted files get the date of their import. */
+  readonly keepsHistory: () => Promise<boolean>
 }
 
 /** What a part would change here. Files are named by their place in its manifest. */
@@ -126,11 +128,12 @@ export class PartImport {
       const kept = await this.#parts.importedBundles.keepSet(manifest, list)
       if (!kept.ok) return kept
     }
+    const keepsDates = await this.#parts.keepsHistory()
     for (const index of sent.files) {
       const file = manifest.files[index]
       if (file === undefined || failure !== undefined) break
       const body = await bodyIn(frame, file.sizeBytes)
-      const working = this.#store(manifest, file, body.bytes).then((stored) => {
+      const working = this.#store(manifest, file, body.bytes, keepsDates).then((stored) => {
         underWay.delete(working)
         if (!stored.ok && !OF_THE_FILE.has(stored.error.kind)) failure = stored.error
       })
@@ -204,6 +207,7 @@ export class PartImport {
     { site }: Manifest,
     file: PartFile,
     body: AsyncIterableIterator<Uint8Array, undefined>,
+    keepsDates: boolean,
   ): Promise<Result<unknown, Refusal>> {
     const { repositories, deployer, cacheImport, store } = this.#parts
     const { repository, path, sha256, origin } = file
@@ -219,7 +223,8 @@ export class PartImport {
     if (!content.ok) return content
     const isIntact = content.value.sums.sha256 === sha256
     const publisher = BUNDLE_PUBLISHER + site
-    const request = { repository: hosted.value, path, publisher }
+    const history = keepsDates ? { deployedMs: file.timeMs } : undefined
+    const request = { repository: hosted.value, path, publisher, history }
     const commit = isIntact ? await deployer.beginTaken(request, content.value) : undefined
     if (commit?.ok) return commit.value()
     await store.release(content.value)

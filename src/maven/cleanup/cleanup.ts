@@ -15,6 +15,7 @@ import { type Candidate, isRemovable } from '../repositories/cleanup-rules.ts'
 import type { HostedRepository, Repositories } from '../repositories/repository.ts'
 import { warningsOn } from '../repositories/warnings.ts'
 import { type Amount, addAmounts, amountIn, NOTHING } from '../store/entry-move.ts'
+import { decodeRecord, type FileRecord } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { auditFiles, type ChangedFiles } from '../store/version-audit.ts'
@@ -30,6 +31,7 @@ import type { Deletion } from '../trash/trash-index.ts'
 import type { CountGaps } from '../usage/count-gaps.ts'
 import type { DownloadStore } from '../usage/download-store.ts'
 import { dayOf } from '../usage/downloads.ts'
+import { importedDownloadMs, lastImportMs, uncountedUntilMs } from '../usage/imported-use.ts'
 import { Ranking } from './ranking.ts'
 import { Removals } from './removals.ts'
 import { RuleLimits } from './rule-limits.ts'
@@ -94,6 +96,7 @@ const UNWRITTEN_COUNTS = refusal(
 type Examined = {
   readonly version: string
   readonly facts: readonly FileFact[]
+  readonly records: readonly FileRecord[]
   /** Builds can resolve it: it is complete or was named, and is not blocked. */
   readonly isUsable: boolean
 }
@@ -294,7 +297,8 @@ export class Cleanup {
       if (!isListed.ok) return yield isListed
       const block =
         blocks.onVersion(artifactDirectory, version) ?? facts.find((it) => blocks.onChecksum(it))
-      yield ok({ version, files, facts, isUsable: isListed.value && block === undefined })
+      const records = files.map(({ value }) => decodeRecord(value))
+      yield ok({ version, files, facts, records, isUsable: isListed.value && block === undefined })
     }
   }
 
@@ -303,7 +307,7 @@ export class Cleanup {
     examined: Examined,
     ranking: Ranking,
   ): Promise<Result<Candidate, Refusal>> {
-    const { version, facts } = examined
+    const { version, facts, records } = examined
     const { name, keepVersions = 1, keepUsed, dropReleasedSnapshots } = this.#options.repository
     const key = { repository: name, artifactDirectory, version }
     const [isInUse, isDeploying, downloads, isReleased] = await Promise.all([
@@ -316,13 +320,14 @@ export class Cleanup {
     if (!isDeploying.ok) return isDeploying
     if (!downloads.ok) return downloads
     if (!isReleased.ok) return isReleased
+    const times = [downloads.value?.lastMs ?? 0, importedDownloadMs(records), this.#uncountedMs]
     return ok({
       isNewest: ranking.isNewest(version),
       isAmongNewest: ranking.isInTop(keepVersions, version),
       isBusy: isInUse.value || isDeploying.value,
       deployedMs: newestTimeMs(facts),
-      downloadedMs: Math.max(downloads.value?.lastMs ?? 0, this.#uncountedMs) || undefined,
-      countedSinceMs: this.#countedSinceMs,
+      downloadedMs: Math.max(...times) || undefined,
+      countedSinceMs: uncountedUntilMs(records, this.#countedSinceMs),
       isReleased: isReleased.value,
     })
   }
@@ -330,11 +335,15 @@ export class Cleanup {
   /** Whether more files may follow the version's last one. */
   async #isDeploying(
     artifactDirectory: string,
-    { version, facts }: Examined,
+    { version, facts, records }: Examined,
     ranking: Ranking,
   ): Promise<Result<boolean, Refusal>> {
+    const nowMs = this.#parts.store.reachedMs()
+    // An import that is under way may have yet to bring the versions that need this one.
+    const importMs = this.#options.isScheduled ? lastImportMs(records) : 0
+    if (importMs > 0 && isRecent({ timeMs: importMs }, [], nowMs)) return ok(true)
     const timeMs = newestTimeMs(facts)
-    if (!isRecent({ timeMs }, [], this.#parts.store.reachedMs())) return ok(false)
+    if (!isRecent({ timeMs }, [], nowMs)) return ok(false)
     const build = facts.findLast((file) => file.timeMs === timeMs)?.fileVersion ?? version
     const files = facts.filter((file) => file.fileVersion === build || file.assigned)
     // An artifact of which no version is complete is published without POMs.

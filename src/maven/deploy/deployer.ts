@@ -55,7 +55,7 @@ export class Deployer {
    * that build has such a file.
    */
   async beginTaken(
-    request: Pick<UploadRequest, 'repository' | 'path' | 'publisher' | 'from' | 'kind'>,
+    request: Pick<UploadRequest, 'repository' | 'path' | 'publisher' | 'from' | 'kind' | 'history'>,
     content: Content,
   ): Promise<Result<(build?: string) => Promise<Result<Stored, Refusal>>, Refusal>> {
     const { sizeBytes, sums, source } = content

@@ -24,6 +24,7 @@ import {
   isQuarantined,
 } from '../store/record.ts'
 import type { ArtifactStore, HeldClaims, RecordKey, StoredFile } from '../store/store.ts'
+import { importedFields } from './imported-fields.ts'
 import { isBlobLost, restoreBody } from './redeploy-repair.ts'
 import { checkReplacement, existsRefusal } from './replacement.ts'
 import { type Content, receiveBody, tooLarge } from './request-body.ts'
@@ -224,13 +225,13 @@ export class FileUpload implements Upload {
     { existing, checks, held, timeMs }: Decided,
   ): Promise<Result<'written' | 'changed', Refusal>> {
     const { store, tree, quotas, downloads } = this.#parts
-    const { repository, path, publisher, kind, layout } = this.#request
+    const { repository, path, publisher, kind, layout, history } = this.#request
     const isCalled = kind !== undefined && isAmbiguous(kind) && isOfSnapshot(layout)
     const checked = await this.#check(content, held.claims)
     if (!checked.ok) return checked
     const record: FileRecord = {
       sizeBytes: content.sizeBytes,
-      timeMs: Math.max(timeMs, existing?.record.timeMs ?? 0),
+      timeMs: existing === undefined ? timeMs : Math.max(store.nowMs(), existing.record.timeMs),
       inline: content.source.kind === 'inline',
       sums: content.sums,
       ...checked.value,
@@ -239,6 +240,7 @@ export class FileUpload implements Upload {
       ...(place.path === path ? {} : { assigned: true }),
       ...(isCalled ? { kind } : {}),
       ...(content.reference === undefined ? {} : { reference: content.reference }),
+      ...(history && existing === undefined && importedFields(history, store.nowMs())),
     }
     if (existing === undefined) {
       const added = await tree.add(repository.name, layout.artifactDirectory)
@@ -285,23 +287,23 @@ export class FileUpload implements Upload {
 
   /**
    * The request's path and time. For a literal SNAPSHOT name, the path in `build`, or in a new
-   * build that is later than all others by any clock.
+   * build that is later than all others by any clock. No history dates a file in the future.
    */
   async #target(build: string | undefined): Promise<Result<Target, Refusal>> {
-    const { layout, repository, path } = this.#request
+    const { layout, repository, path, history } = this.#request
     const { facts, store } = this.#parts
-    const nowMs = store.nowMs()
+    const timeMs = Math.min(store.nowMs(), history?.deployedMs ?? Number.POSITIVE_INFINITY)
     if (layout.kind !== 'artifact' || layout.snapshot?.kind !== 'literal') {
-      return ok({ path, timeMs: nowMs })
+      return ok({ path, timeMs })
     }
     const known = await facts.of(repository.name, layout.artifactDirectory)
     if (!known.ok) return known
     const { baseVersion, coordinates } = layout
     const files = known.value.files.filter((file) => file.baseVersion === baseVersion)
-    const version = build ?? timestampedVersion(baseVersion, nextSnapshotBuild(files, nowMs))
+    const version = build ?? timestampedVersion(baseVersion, nextSnapshotBuild(files, timeMs))
     return ok({
       path: artifactPath({ ...coordinates, version }),
-      timeMs: Math.max(nowMs, newestTimeMs(files)),
+      timeMs: Math.max(timeMs, newestTimeMs(files)),
     })
   }
 

@@ -1,4 +1,5 @@
 /** What all kinds of uploads have in common. */
+import type { FileHistory } from '../../api-types/import.ts'
 import type { Digest } from '../../base/ids.ts'
 import type { Result } from '../../base/result.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
@@ -37,6 +38,8 @@ export type UploadRequest = {
   readonly publisher: string
   /** The client's address. What a node stores for itself has none, and is not audited. */
   readonly from?: string | undefined
+  /** What another server has recorded of the file. Only a file that is new here keeps it. */
+  readonly history?: FileHistory | undefined
   /** Classifier and extension, if the client names them besides the path. */
   readonly kind?: FileKind
   /** The SHA-256 that the client announces in the request head. */

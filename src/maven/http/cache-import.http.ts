@@ -1,5 +1,6 @@
 import type { AuditRecorder, Exchange } from '../../slice/index.ts'
 import { announcedSums } from '../deploy/announced-sums.ts'
+import { announcedHistory } from '../deploy/history-headers.ts'
 import type { RequestPath } from '../model/path.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import type { CacheImport } from '../proxy/cache-import.ts'
@@ -29,8 +30,11 @@ export async function importCopy(
   if (isDirectory || path === '') return refusal('invalid', 'This is a directory.')
   const sums = announcedSums(request.headers)
   if (!sums.ok) return sums.error
+  const history = announcedHistory(request.headers, principal)
+  if (!history.ok) return history.error
   const url = String(request.headers[ORIGIN])
-  const file = { repository, path, sums: sums.value, origin: url === '' ? {} : { url } }
+  const origin = url === '' ? {} : { url }
+  const file = { repository, path, sums: sums.value, origin, history: history.value }
   const taken = await cacheImport.take(file, () => {
     exchange.acceptBody()
     return bodyOf(request)

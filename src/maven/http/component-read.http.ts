@@ -1,22 +1,30 @@
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { visibleRepositories } from '../access/readable.ts'
 import { forbidden, type Refusal } from '../model/refusal.ts'
+import { answerItem, type ComponentItemParts } from './component-item.http.ts'
+import { listAsNexus } from './component-list.http.ts'
 import { type NexusSearchParts, searchAsNexus } from './component-search.http.ts'
-import { generatedHead } from './head.http.ts'
-import { sendBytes } from './response.http.ts'
+import { sendJson } from './nexus-items.http.ts'
 
-export type ReadParts = NexusSearchParts
+export type ReadParts = NexusSearchParts & ComponentItemParts
 
-const TARGET = /^(?:https?:\/\/[^/]*)?\/service\/rest\/v1\/([\w/]+)(?:\?(.*))?$/i
+const TARGET = /^(?:https?:\/\/[^/]*)?\/service\/rest\/v1\/([\w/-]+)(?:\?(.*))?$/i
 
-/** What scripts read of the interface of Nexus; undefined for everything else. */
+const ITEM = /^(components|assets)\/([\w-]+)\/?$/
+
+/** What scripts read and delete through the interface of Nexus; undefined for everything else. */
 export function readOfNexus(
   parts: ReadParts,
   exchange: Exchange,
 ): Promise<Refusal | undefined> | undefined {
   const { method, url = '' } = exchange.request
   const [, path = '', query] = TARGET.exec(url) ?? []
-  if (method !== 'GET' && method !== 'HEAD') return undefined
+  const isReading = method === 'GET' || method === 'HEAD'
+  const [, kind, id] = ITEM.exec(path) ?? []
+  if (id !== undefined && (isReading || method === 'DELETE')) {
+    return answerItem(parts, exchange, kind === 'assets' ? 'assets' : 'components', id)
+  }
+  if (!isReading) return undefined
   switch (path.toLowerCase().replace(/\/$/, '')) {
     case 'status':
     case 'status/writable':
@@ -24,6 +32,10 @@ export function readOfNexus(
       return Promise.resolve(undefined)
     case 'repositories':
       return Promise.resolve(listRepositories(parts, exchange))
+    case 'components':
+      return listAsNexus(parts, exchange, 'components', new URLSearchParams(query))
+    case 'assets':
+      return listAsNexus(parts, exchange, 'assets', new URLSearchParams(query))
     case 'search':
       return searchAsNexus(parts, exchange, 'components', new URLSearchParams(query))
     case 'search/assets':
@@ -47,7 +59,5 @@ function listRepositories({ repositories }: ReadParts, exchange: Exchange): Refu
     type: repository.type,
     attributes: repository.type === 'proxy' ? { proxy: { remoteUrl: repository.url } } : {},
   }))
-  const bytes = Buffer.from(JSON.stringify(listed))
-  sendBytes(exchange, generatedHead('application/json', bytes), bytes)
-  return undefined
+  return sendJson(exchange, listed)
 }

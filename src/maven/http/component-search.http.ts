@@ -1,24 +1,21 @@
 /** `/service/rest/v1/search` of Nexus, with `/assets` and `/assets/download`. */
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
-import { mediaTypeOf } from '../model/media-type.ts'
 import { encodePath } from '../model/path.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
+import { repositoryNameFor } from '../model/repository-name.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { type NexusQuery, parseNexusQuery } from '../search/nexus-query.ts'
-import { type Component, findComponents, type Position } from '../search/nexus-search.ts'
+import { findComponents, type Position } from '../search/nexus-search.ts'
 import type { SearchParts } from '../search/search.ts'
-import { publishedMs, timesOf } from '../store/published.ts'
 import { type Scope, scopeOf } from '../stored/scope.ts'
 import type { VersionFile } from '../stored/stored-versions.ts'
-import { generatedHead } from './head.http.ts'
-import { sendBytes } from './response.http.ts'
+import { FOREIGN_TOKEN } from './component-list.http.ts'
+import { encodeId, type NexusItemParts, NexusItems, sendJson } from './nexus-items.http.ts'
 
-export type NexusSearchParts = {
+export type NexusSearchParts = NexusItemParts & {
   readonly repositories: Repositories
   readonly search: SearchParts
-  /** The root of the server as the client knows it, without a slash at its end. */
-  readonly rootUrlOf: (request: Exchange['request']) => string
 }
 
 /** Answers, or returns why not. */
@@ -28,12 +25,16 @@ export async function searchAsNexus(
   wanted: 'components' | 'assets' | 'download',
   parameters: URLSearchParams,
 ): Promise<Refusal | undefined> {
-  const { principal, request } = exchange
+  const { principal } = exchange
   if (!maySomewhere(principal, 'read')) return forbidden()
   const parsed = parseNexusQuery([...parameters])
   if (!parsed.ok) return parsed.error
   const query = wanted === 'download' ? forDownload(parsed.value) : parsed.value
-  const scope = scopeOf(parts.repositories, principal, query.repository)
+  const scope = scopeOf(
+    parts.repositories,
+    principal,
+    query.repository && repositoryNameFor(query.repository),
+  )
   if (!scope.ok) return scope.error
   if (wanted === 'download') return redirect(parts.search, exchange, scope.value, query)
   const position = positionOf(query.continuationToken)
@@ -41,15 +42,15 @@ export async function searchAsNexus(
   const page = await findComponents(parts.search, scope.value, query, position.value)
   if (!page.ok) return page.error
   const { components, next } = page.value
-  const root = parts.rootUrlOf(request)
+  const all = components.flatMap(({ files }) => files)
+  const shown = await NexusItems.of(parts, exchange, all, '')
+  if (!shown.ok) return shown.error
   const items =
     wanted === 'assets'
-      ? components.flatMap(({ matching }) => matching.map((file) => assetOf(file, root)))
-      : components.flatMap((component) => componentOf(component, root) ?? [])
-  const continuationToken = next === undefined ? null : encoded(JSON.stringify(next))
-  const bytes = Buffer.from(JSON.stringify({ items, continuationToken }))
-  sendBytes(exchange, generatedHead('application/json', bytes), bytes)
-  return undefined
+      ? components.flatMap(({ matching }) => matching.map((file) => shown.value.asset(file)))
+      : components.flatMap(({ files }) => shown.value.component(files) ?? [])
+  const continuationToken = next === undefined ? null : encodeId(JSON.stringify(next))
+  return sendJson(exchange, { items, continuationToken })
 }
 
 /** Scripts that name no checksum mean the main file, as builds would get it. */
@@ -89,43 +90,6 @@ async function redirect(
   return undefined
 }
 
-function componentOf({ files }: Component, root: string) {
-  const [first] = files
-  if (first === undefined) return undefined
-  const { repository, layout } = first
-  const { groupId, artifactId, version } = layout.coordinates
-  return {
-    id: encoded(`${repository}:${groupId}:${artifactId}:${version}`),
-    repository,
-    format: 'maven2',
-    group: groupId,
-    name: artifactId,
-    version,
-    assets: files.map((file) => assetOf(file, root)),
-  }
-}
-
-function assetOf({ repository, layout, stored: { record } }: VersionFile, root: string) {
-  const { path, coordinates, baseVersion } = layout
-  return {
-    downloadUrl: `${root}/repository/${repository}/${encodePath(path)}`,
-    path,
-    id: encoded(`${repository}:${path}`),
-    repository,
-    format: 'maven2',
-    checksum: record.sums,
-    contentType: mediaTypeOf(path),
-    lastModified: new Date(publishedMs(timesOf(record))).toISOString().replace('Z', '+00:00'),
-    uploader: record.origin === undefined ? record.publisher : null,
-    fileSize: record.sizeBytes,
-    maven2: { ...coordinates, baseVersion },
-  }
-}
-
-function encoded(text: string): string {
-  return Buffer.from(text).toString('base64url')
-}
-
 function positionOf(token: string | undefined): Result<Position | undefined, Refusal> {
   if (token === undefined) return ok(undefined)
   try {
@@ -136,5 +100,3 @@ function positionOf(token: string | undefined): Result<Position | undefined, Ref
     return err(FOREIGN_TOKEN)
   }
 }
-
-const FOREIGN_TOKEN = refusal('invalid', 'This continuationToken is not one of this server.')

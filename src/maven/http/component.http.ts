@@ -8,10 +8,12 @@ import { announcedSums, CheckedBody } from '../deploy/announced-sums.ts'
 import { type ComponentParts, ComponentUpload } from '../deploy/component-upload.ts'
 import { interrupted } from '../deploy/request-body.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
+import { repositoryNameFor } from '../model/repository-name.ts'
 import { notConditional, preconditionOf } from '../store/precondition.ts'
 import { bodyOf } from './body.http.ts'
 import { type ReadParts, readOfNexus } from './component-read.http.ts'
 import { refuse } from './problem.http.ts'
+import { isStaging, refuseStaging } from './staging.http.ts'
 
 /**
  * Enough for twenty files with their fields. Files of up to 64 KiB are in memory until the form has
@@ -35,7 +37,7 @@ const COMPONENTS = /^(?:https?:\/\/[^/]*)?\/service\/rest\/v1\/components(?:\?(.
 
 /**
  * What scripts use of the interface of Sonatype Nexus:
- * `POST /service/rest/v1/components?repository=<name>`, and some that read.
+ * `POST /service/rest/v1/components?repository=<name>`, and those that read and delete.
  */
 export class ComponentHttp {
   readonly #parts: ComponentParts & ReadParts
@@ -46,6 +48,7 @@ export class ComponentHttp {
   }
 
   readonly handle = async (exchange: Exchange): Promise<void> => {
+    if (isStaging(exchange)) return refuseStaging(exchange)
     const read = readOfNexus(this.#parts, exchange)
     if (read !== undefined) {
       const refused = await read
@@ -64,7 +67,8 @@ export class ComponentHttp {
       return err(maySomewhere(principal, 'read') ? refusal('not-found', ONLY_THIS) : forbidden())
     }
     const [name = '', ...others] = new URLSearchParams(target[1]).getAll('repository')
-    const repository = findWritable(this.#parts.repositories, principal, name, 'deploy')
+    const { repositories } = this.#parts
+    const repository = findWritable(repositories, principal, repositoryNameFor(name), 'deploy')
     if (!repository.ok) return repository
     if (others.length > 0) return err(refusal('invalid', ONE_REPOSITORY))
     if (preconditionOf(request.headers) !== undefined) return err(notConditional())
@@ -92,7 +96,7 @@ export class ComponentHttp {
 }
 
 const ONLY_THIS =
-  'Of the Nexus interface, only this is supported: POST /service/rest/v1/components?repository=<name>, and GET .../search, .../search/assets, .../search/assets/download, .../repositories and .../status.'
+  'Of the Nexus interface, only this is supported: POST /service/rest/v1/components?repository=<name>, GET and DELETE .../components/<id> and .../assets/<id>, and GET .../components, .../assets, .../search, .../search/assets, .../search/assets/download, .../repositories and .../status.'
 
 const ONE_REPOSITORY = 'The address names several repositories. Name one.'
 

@@ -2,14 +2,14 @@ import type { AuditRecorder, Exchange } from '../../slice/index.ts'
 import { checkDelete } from '../access/writable.ts'
 import type { RequestPath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import type { Repositories } from '../repositories/repository.ts'
+import type { Member, Repositories } from '../repositories/repository.ts'
 import { artifactChange } from '../store/artifact-change.ts'
 import { type Amount, addAmounts, NOTHING } from '../store/entry-move.ts'
 import { preconditionOf } from '../store/precondition.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { describeAmount } from '../store/version-audit.ts'
 import { findDeletable } from '../trash/delete-target.ts'
-import type { Remover } from '../trash/remover.ts'
+import type { RemoveOptions, Remover } from '../trash/remover.ts'
 import { newDeletion } from '../trash/trash-index.ts'
 
 export type DeleteRequestParts = {
@@ -25,16 +25,30 @@ const NOT_EXACT =
 
 /** Moves a file or directory to the trash and answers the request, or returns why not. */
 export async function answerDelete(
-  { repositories, store, remover, audit }: DeleteRequestParts,
-  { request, response, principal }: Exchange,
+  parts: DeleteRequestParts,
+  exchange: Exchange,
   { repository: name, path, isResolved }: RequestPath,
 ): Promise<Refusal | undefined> {
+  const { repositories, store } = parts
+  const { response, principal } = exchange
   const repository = findDeletable(repositories, principal, name)
   if (!repository.ok) return repository.error
   if (isResolved) return refusal('invalid', NOT_EXACT)
   if (path === '') return refusal('policy', 'A repository cannot be deleted as a whole.')
   const allowed = await checkDelete(store, principal, repository.value, path)
   if (!allowed.ok) return allowed.error
+  const refused = await deleteAudited(parts, exchange, { repository: repository.value, path })
+  if (refused === undefined) response.writeHead(204).end()
+  return refused
+}
+
+/** Removes what the request may delete, by default all at the path, and audits that. */
+export async function deleteAudited(
+  { store, remover, audit }: DeleteRequestParts,
+  { request, principal }: Exchange,
+  { repository, path }: { readonly repository: Member; readonly path: string },
+  remove = (options: RemoveOptions) => remover.remove(repository, path, options),
+): Promise<Refusal | undefined> {
   const from = request.socket.remoteAddress
   const precondition = preconditionOf(request.headers)
   const deletion = newDeletion(store, principal.name, 'delete')
@@ -42,10 +56,9 @@ export async function answerDelete(
   const onRemoved = async (files: Amount) => {
     taken = addAmounts(taken, files)
   }
-  const options = { deletion, precondition, onRemoved }
-  const removed = await remover.remove(repository.value, path, options)
+  const removed = await remove({ deletion, precondition, onRemoved })
   if (!removed.ok && taken.files === 0) return removed.error
-  const change = artifactChange({ change: 'deleted', repository: repository.value.name, path })
+  const change = artifactChange({ change: 'deleted', repository: repository.name, path })
   const detail = `${describeAmount(taken)}, deletion ${deletion.id}`
   const event = { by: principal.name, from, action: 'delete', subject: change.subject }
   if (!removed.ok) {
@@ -54,6 +67,5 @@ export async function answerDelete(
     return removed.error
   }
   await audit.record({ ...event, detail, artifact: change.artifact })
-  response.writeHead(204).end()
   return undefined
 }

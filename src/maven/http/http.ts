@@ -15,11 +15,13 @@ import type { Blocks } from '../blocks/blocks.ts'
 import { type AnnouncedSums, announcedSums, CheckedBody } from '../deploy/announced-sums.ts'
 import { knownBody, SEND_THE_FILE } from '../deploy/checksum-deploy.ts'
 import type { Deployer } from '../deploy/deployer.ts'
+import { announcedHistory } from '../deploy/history-headers.ts'
 import type { Stored, UploadRequest } from '../deploy/upload.ts'
 import { isVisibleDirectory } from '../listing/listing.ts'
 import { type LayoutPath, parseLayout } from '../model/layout.ts'
 import { parseRequestUrl, type RequestPath } from '../model/path.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
+import { repositoryNameFor } from '../model/repository-name.ts'
 import type { CacheImport } from '../proxy/index.ts'
 import { hasPassed, seenVia, viaOf } from '../proxy/index.ts'
 import type { Generated } from '../read/metadata-reader.ts'
@@ -46,6 +48,8 @@ export type MavenHttpParts = DeleteRequestParts & {
   readonly tree: Tree
   readonly blocks: Blocks
   readonly downloads: DownloadCounter
+  /** Whether all nodes know that an imported file may have been in use since its date. */
+  readonly keepsHistory: () => Promise<boolean>
   /** Names this server to others; see `via.ts`. */
   readonly serverId: string
   /** Called for each stored file that a client gets. */
@@ -114,15 +118,16 @@ export class MavenHttp {
     }
     const parsed = parseRequestUrl(request.url ?? '')
     if (!parsed.ok) return refusal('invalid', parsed.error.detail)
+    const target = withOwnName(parsed.value)
     switch (request.method) {
       case 'GET':
       case 'HEAD':
-        return this.#read(exchange, parsed.value)
+        return this.#read(exchange, target)
       case 'PUT':
       case 'DELETE':
-        if (parsed.value.hasQuery) return refusal('invalid', NO_QUERY)
-        if (request.method === 'PUT') return this.#write(exchange, parsed.value)
-        return answerDelete(this.#parts, exchange, parsed.value)
+        if (target.hasQuery) return refusal('invalid', NO_QUERY)
+        if (request.method === 'PUT') return this.#write(exchange, target)
+        return answerDelete(this.#parts, exchange, target)
       default:
         exchange.refuse(
           {
@@ -243,7 +248,7 @@ export class MavenHttp {
   }
 
   async #write(exchange: Exchange, target: RequestPath): Promise<Refusal | undefined> {
-    const { request, principal } = exchange
+    const { principal } = exchange
     const { repositories } = this.#parts
     if (isCacheImport(exchange)) return importCopy(this.#parts, exchange, target)
     const hosted = findWritable(repositories, principal, target.repository, 'deploy')
@@ -256,8 +261,9 @@ export class MavenHttp {
     if (prefixesAt(parseLayout(target.path)) !== undefined) {
       return refusal('read-only', 'The server makes this file itself.')
     }
-    const announced = announcementOf(request)
+    const announced = announcementOf(exchange)
     if ('kind' in announced) return announced
+    if (announced.history && !(await this.#parts.keepsHistory())) return NO_HISTORY_YET
     if (this.#uploads >= UPLOADS_MAX) {
       return refusal('unavailable', `${UPLOADS_MAX} uploads are under way already. Try again.`)
     }
@@ -337,16 +343,31 @@ const ROOT = /^\/repository\/+(?:\?|$)/
 /** A request is carried out or refused; nothing in it is ignored. */
 const NO_QUERY = 'A repository path takes no query here: leave out "?" and what follows it.'
 
+const NO_HISTORY_YET = refusal(
+  'unavailable',
+  'Some nodes have yet to be updated to an Aether that keeps the dates of imported files.',
+)
+
+/** Builds may still have the name that the repository had in Nexus. */
+function withOwnName(target: RequestPath): RequestPath {
+  const { repository } = target
+  return OLD_NAME.test(repository)
+    ? { ...target, repository: repositoryNameFor(repository) }
+    : target
+}
+
+const OLD_NAME = /[A-Z.]/
+
 function isReading({ method }: IncomingMessage): boolean {
   return method === 'GET' || method === 'HEAD'
 }
 
-type Announcement = Pick<UploadRequest, 'sizeBytes' | 'sha256' | 'precondition'> & {
+type Announcement = Pick<UploadRequest, 'sizeBytes' | 'sha256' | 'precondition' | 'history'> & {
   readonly sums: AnnouncedSums
 }
 
 /** What the headers say about the body, and about the file that it replaces. */
-function announcementOf(request: IncomingMessage): Announcement | Refusal {
+function announcementOf({ request, principal }: Exchange): Announcement | Refusal {
   const { headers } = request
   if (headers['content-encoding'] !== undefined || headers['content-range'] !== undefined) {
     return refusal(
@@ -359,9 +380,11 @@ function announcementOf(request: IncomingMessage): Announcement | Refusal {
   const precondition = preconditionOf(headers)
   const sums = announcedSums(headers)
   if (!sums.ok) return sums.error
+  const history = announcedHistory(headers, principal)
+  if (!history.ok) return history.error
   const { sha256 } = sums.value
   const digest = sha256 === undefined ? {} : { sha256: sha256 as Digest }
-  return { sizeBytes, precondition, sums: sums.value, ...digest }
+  return { sizeBytes, precondition, sums: sums.value, history: history.value, ...digest }
 }
 
 function answerStored({ response }: Exchange, { outcome }: Stored): void {

@@ -1,6 +1,8 @@
+import type { FileHistory } from '../../api-types/import.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type AnnouncedSums, CheckedBody } from '../deploy/announced-sums.ts'
 import { recordOperations } from '../deploy/file-upload.ts'
+import { importedFields } from '../deploy/imported-fields.ts'
 import { type Content, receiveBody } from '../deploy/request-body.ts'
 import type { Stored } from '../deploy/upload.ts'
 import { METADATA_BYTES_MAX, parseMetadataHint } from '../metadata/metadata-hint.ts'
@@ -45,6 +47,8 @@ export type ImportedCopy = {
    * file that can change is refreshed when it is first needed.
    */
   readonly origin?: Partial<Origin>
+  /** The date counts as the upstream's, and the last download decides what is evicted first. */
+  readonly history?: FileHistory | undefined
 }
 
 type CacheImportRequest = {
@@ -53,6 +57,7 @@ type CacheImportRequest = {
   readonly place: RecordKey
   readonly existing: StoredFile | undefined
   readonly origin: Origin
+  readonly history: FileHistory | undefined
 }
 
 /**
@@ -105,6 +110,7 @@ export class CacheImport {
     repository,
     path,
     origin,
+    history,
   }: ImportedCopy): Promise<Result<CacheImportRequest, Refusal>> {
     const found = this.#parts.repositories.find(repository)
     if (!found.ok) return found
@@ -119,12 +125,13 @@ export class CacheImport {
     const place = { partitionKey: `${repository}/${layout.artifactDirectory}`, path }
     const existing = await this.#parts.store.file(place)
     if (!existing.ok) return existing
-    const known = { url: proxy.url, checkedMs: 0, ...origin }
-    return ok({ proxy, layout, place, existing: existing.value, origin: known })
+    const lastModified = history?.deployedMs && new Date(history.deployedMs).toUTCString()
+    const known = { url: proxy.url, checkedMs: 0, ...(lastModified && { lastModified }), ...origin }
+    return ok({ proxy, layout, place, existing: existing.value, origin: known, history })
   }
 
   async #store(
-    { proxy, layout, place, existing, origin }: CacheImportRequest,
+    { proxy, layout, place, existing, origin, history }: CacheImportRequest,
     content: Content,
     expected: AnnouncedSums,
   ): Promise<Result<Stored, Refusal>> {
@@ -142,9 +149,11 @@ export class CacheImport {
     if (invalid.value !== undefined) return err(refusal('invalid', `${path}: ${invalid.value}.`))
     const added = await tree.add(proxy.name, layout.artifactDirectory)
     if (!added.ok) return added
+    const timeMs = store.nowMs()
+    const imported = history && importedFields(history, timeMs).imported
     const record: FileRecord = {
       sizeBytes,
-      timeMs: store.nowMs(),
+      timeMs,
       sums,
       mismatched: [],
       origin,
@@ -152,6 +161,8 @@ export class CacheImport {
       inline: source.kind === 'inline',
       publisher: proxy.name,
       ...(reference === undefined ? {} : { reference }),
+      ...(imported && { imported }),
+      ...(imported?.downloadedMs ? { usedMs: imported.downloadedMs } : {}),
     }
     const operations = recordOperations(place, record, source, existing)
     const written = await store.write(store.artifacts, place.partitionKey, operations)

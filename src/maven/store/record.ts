@@ -23,7 +23,10 @@ import type { VersionMark } from '../model/file-fact.ts'
  */
 export const INLINE_BODY_BYTES_MAX = 64 * 1_024
 
-/** One stored file. `timeMs` is when it was accepted, milliseconds since 1970. */
+/**
+ * One stored file. `timeMs` is when it was accepted, in milliseconds since 1970: here, or by the
+ * server from which it was imported.
+ */
 export type FileRecord = {
   readonly sizeBytes: number
   readonly timeMs: number
@@ -63,7 +66,12 @@ export type FileRecord = {
    * that.
    */
   readonly usedMs?: number
+  /** Present for a file that has brought its history from elsewhere. */
+  readonly imported?: Imported
 }
+
+/** When a file came here, and its last download before that: 0 for never, absent if unknown. */
+export type Imported = { readonly timeMs: number; readonly downloadedMs?: number | undefined }
 
 /**
  * What a remote repository said of a file. `checkedMs` is when it last confirmed that the file is

@@ -177,9 +177,9 @@ describe('the form of Nexus', () => {
 
   it('names what there is of the interface of Nexus', async () => {
     for (const [method, target] of [
-      ['GET', `${COMPONENTS}?repository=releases`],
+      ['GET', '/service/rest/v1/tasks'],
       ['POST', '/service/rest/v1/search'],
-      ['DELETE', `${COMPONENTS}/x`],
+      ['PUT', `${COMPONENTS}/x`],
     ] as const) {
       const answer = await client.send(method, target)
       expect([answer.status, detailOf(answer)]).toEqual([404, expect.stringContaining(COMPONENTS)])

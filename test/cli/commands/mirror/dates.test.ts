@@ -27,3 +27,19 @@ test("a proxy passes on the upstream's date, and so does a site that gets its bu
   await site.import(await connected.export('plant'))
   expect(await dateOf(site, small)).toBe(PUBLISHED)
 })
+
+test('a hosted file keeps its date at a site, and counts as used until it arrives', async () => {
+  const [connected, site] = await Promise.all([Side.start(), Side.start()])
+  onTestFinished(() => Promise.all([connected.stop(), site.stop()]))
+  const path = 'com/acme/app/1/app-1.jar'
+  await connected.client.put(`releases/${path}`, 'jar', {
+    Authorization: `Bearer ${connected.server.token}`,
+    'Aether-Deployed': new Date(PUBLISHED).toISOString(),
+  })
+  await connected.record('plant', path)
+  await site.import(await connected.export('plant'))
+  const { body } = await site.client.send('GET', '/service/rest/v1/assets?repository=releases')
+  const [{ lastModified, lastDownloaded }] = JSON.parse(String(body)).items
+  expect(Date.parse(lastModified)).toBe(Date.parse(PUBLISHED))
+  expect(Date.parse(lastDownloaded)).toBeGreaterThan(Date.parse(PUBLISHED))
+})

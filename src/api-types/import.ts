@@ -1,0 +1,49 @@
+/** What `aether import` tells the server of a file's history, and asks it about its files. */
+import * as z from 'zod/mini'
+import { adminSpec } from '../slice/index.ts'
+
+/** What the server from which a file comes has recorded. Times are milliseconds since 1970. */
+export type FileHistory = {
+  readonly deployedMs?: number | undefined
+  readonly deployedBy?: string | undefined
+  /** 0 for a file that was never downloaded; absent when that is not known. */
+  readonly downloadedMs?: number | undefined
+}
+
+/**
+ * The headers with which an administrator's PUT carries a history. Times are as in RFC 3339, the
+ * last download may be `never`, and the name is percent-encoded. The others need the first.
+ */
+export const HISTORY_HEADERS = {
+  deployedMs: 'aether-deployed',
+  deployedBy: 'aether-deployed-by',
+  downloadedMs: 'aether-last-download',
+} as const
+
+export const DEPLOYED_BY_LENGTH_MAX = 200
+
+/** One request stays below the size of a JSON body, whatever its paths. */
+export const LOOKUP_FILES_MAX = 50
+
+export const lookUpFiles = adminSpec({
+  name: 'look-up-files',
+  description:
+    'Get the SHA-1 of stored files without asking any upstream, and note when they were last ' +
+    'downloaded from the server that they are imported from',
+  right: 'administer',
+  input: z.strictObject({
+    files: z
+      .array(
+        z.strictObject({
+          repository: z.string(),
+          path: z.string(),
+          downloadedMs: z.optional(z.int().check(z.nonnegative())),
+        }),
+      )
+      .check(z.maxLength(LOOKUP_FILES_MAX)),
+  }),
+  output: z.object({
+    /** In the order of `files`; null for a file that the repository lacks. */
+    sha1s: z.array(z.nullable(z.string())),
+  }),
+})

@@ -1,0 +1,86 @@
+/** The admin method with which `aether import` finds out what is new, and compares two servers. */
+import type * as z from 'zod/mini'
+import { lookUpFiles } from '../../api-types/import.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
+import { parseLayout, partitionKeyOf } from '../model/layout.ts'
+import { checkPath } from '../model/path.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import type { Reader } from '../read/reader.ts'
+import type { Repositories } from '../repositories/repository.ts'
+import { type FileRecord, isQuarantined } from '../store/record.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { type Counted, type DownloadStore, sortKeyOf } from '../usage/download-store.ts'
+import { NO_DOWNLOADS } from '../usage/downloads.ts'
+import { MIXED_CLUSTER } from './parts.ts'
+
+export type FileLookupParts = {
+  readonly repositories: Repositories
+  readonly store: ArtifactStore
+  readonly reader: Reader
+  readonly downloads: DownloadStore
+  readonly keepsHistory: () => Promise<boolean>
+}
+
+type Asked = z.output<typeof lookUpFiles.input>['files'][number]
+
+/**
+ * The other server counts the import's own download too. Its clock may be ahead by this much, and
+ * Nexus notes no further download for twelve hours anyway.
+ */
+const OWN_DOWNLOAD_MS = 60 * 60_000
+
+export function fileLookupMethod(parts: () => FileLookupParts): AdminMethod {
+  return defineAdminMethod(lookUpFiles, ({ files }) => lookUp(parts(), files))
+}
+
+async function lookUp(parts: FileLookupParts, files: readonly Asked[]) {
+  if (!(await parts.keepsHistory())) return MIXED_CLUSTER
+  const records: (FileRecord | undefined)[] = []
+  for (const found of await Promise.all(files.map((file) => recordOf(parts, file)))) {
+    if (!found.ok) return found
+    records.push(found.value)
+  }
+  const uses = files.flatMap((file, index) => useOf(parts, file, records[index]) ?? [])
+  // Of several files of one version the last download counts.
+  const ascending = uses.sort((a, b) => a.counts.lastMs - b.counts.lastMs)
+  const latest = new Map(ascending.map((use) => [sortKeyOf(use), use]))
+  const unwritten = await parts.downloads.add([...latest.values()])
+  if (unwritten.length > 0) {
+    return err(refusal('unavailable', 'The last downloads cannot be written now. Try again.'))
+  }
+  return ok({ sha1s: records.map((record) => record?.sums.sha1 ?? null) })
+}
+
+async function recordOf(
+  { repositories, store, reader }: FileLookupParts,
+  { repository, path }: Asked,
+): Promise<Result<FileRecord | undefined, Refusal>> {
+  const found = repositories.find(repository)
+  if (!found.ok || !checkPath(path).ok) return ok(undefined)
+  const layout = parseLayout(path)
+  const isLiteral = layout.kind === 'artifact' && layout.snapshot?.kind === 'literal'
+  if (isLiteral && found.value.type === 'hosted') {
+    const newest = await reader.file(found.value, layout)
+    if (newest.ok) return ok(newest.value.stored.record)
+    return newest.error.kind === 'unavailable' ? newest : ok(undefined)
+  }
+  const stored = await store.file({ partitionKey: partitionKeyOf(repository, path), path })
+  if (!stored.ok) return stored
+  const record = stored.value?.record
+  return ok(record === undefined || isQuarantined(record) ? undefined : record)
+}
+
+function useOf(
+  { repositories, store }: FileLookupParts,
+  { repository, path, downloadedMs = 0 }: Asked,
+  record: FileRecord | undefined,
+): Counted | undefined {
+  const ownUntilMs = record?.imported === undefined ? 0 : record.imported.timeMs + OWN_DOWNLOAD_MS
+  if (downloadedMs <= ownUntilMs || !checkPath(path).ok) return undefined
+  const layout = parseLayout(path)
+  if (layout.kind !== 'artifact' || !repositories.find(repository).ok) return undefined
+  const { artifactDirectory, baseVersion: version } = layout
+  const counts = { ...NO_DOWNLOADS, lastMs: Math.min(downloadedMs, store.nowMs()) }
+  return { repository, artifactDirectory, version, counts }
+}

@@ -1,0 +1,121 @@
+/** `GET` and `DELETE` of `/service/rest/v1/components/<id>` and `/assets/<id>` of Nexus. */
+import { ok, type Result } from '../../base/result.ts'
+import type { Exchange } from '../../slice/index.ts'
+import { checkDelete } from '../access/writable.ts'
+import { artifactPath } from '../model/coordinates.ts'
+import { type LayoutPath, parseLayout } from '../model/layout.ts'
+import { checkPath } from '../model/path.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import { filesWith, type RepositoryFile } from '../stored/repository-files.ts'
+import { scopeOf } from '../stored/scope.ts'
+import { findDeletable } from '../trash/delete-target.ts'
+import { type ComponentListParts, type ItemKind, refuseAsNexus } from './component-list.http.ts'
+import { type DeleteRequestParts, deleteAudited } from './delete.http.ts'
+import { decodeId, NexusItems, sendJson } from './nexus-items.http.ts'
+
+export type ComponentItemParts = ComponentListParts & DeleteRequestParts
+
+/** What an id names: an asset's file, or for a component the place of its POM. */
+type Item = { readonly kind: ItemKind; readonly repository: string; readonly layout: LayoutPath }
+
+const NO_SUCH_ITEM = refusal('not-found', 'Nothing has this id. It may have been deleted.')
+
+/** Answers, or returns why not. */
+export async function answerItem(
+  parts: ComponentItemParts,
+  exchange: Exchange,
+  kind: ItemKind,
+  id: string,
+): Promise<Refusal | undefined> {
+  const item = itemOf(kind, id)
+  if (item === undefined) {
+    const list = `GET /service/rest/v1/${kind}?repository=<name>`
+    return refuseAsNexus(exchange, `This is no id of this server. Take it from ${list}`)
+  }
+  if (exchange.request.method === 'DELETE') return deleteItem(parts, exchange, item)
+  const files = await filesOfItem(parts, exchange, item)
+  if (!files.ok) return files.error
+  const [first] = files.value
+  if (first === undefined) return NO_SUCH_ITEM
+  const shown = await NexusItems.of(parts, exchange, files.value, '/')
+  if (!shown.ok) return shown.error
+  const json = kind === 'assets' ? shown.value.asset(first) : shown.value.component(files.value)
+  return sendJson(exchange, json)
+}
+
+function itemOf(kind: ItemKind, id: string): Item | undefined {
+  const [repository = '', ...names] = decodeId(id)
+  const [groupId = '', artifactId = '', version = ''] = names
+  if (names.length !== (kind === 'assets' ? 1 : 3) || names.includes('')) return undefined
+  const path =
+    kind === 'assets'
+      ? names.join()
+      : artifactPath({ groupId, artifactId, version, extension: 'pom' })
+  const layout = checkPath(path).ok ? parseLayout(path) : undefined
+  const isValid = layout !== undefined && (kind === 'assets' || layout.kind === 'artifact')
+  return isValid ? { kind, repository, layout } : undefined
+}
+
+async function filesOfItem(
+  parts: ComponentItemParts,
+  { principal }: Exchange,
+  { kind, repository, layout }: Item,
+): Promise<Result<readonly RepositoryFile[], Refusal>> {
+  const scope = scopeOf(parts.repositories, principal, repository)
+  if (!scope.ok) return scope
+  const { artifactDirectory } = layout
+  const version = layout.kind === 'artifact' ? layout.baseVersion : ''
+  const isWanted = ({ layout: other }: RepositoryFile) =>
+    kind === 'components' && layout.kind === 'artifact' && other.kind === 'artifact'
+      ? other.fileVersion === layout.fileVersion
+      : other.path === layout.path
+  const files: RepositoryFile[] = []
+  const key = { repository, artifactDirectory, version }
+  for await (const found of filesWith(parts, scope.value, key)) {
+    if (!found.ok) return found
+    if (isWanted(found.value)) files.push(found.value)
+  }
+  return ok(files)
+}
+
+/** Into the trash. A release goes as a whole; of a SNAPSHOT, only the files of the named build. */
+async function deleteItem(
+  parts: ComponentItemParts,
+  exchange: Exchange,
+  item: Item,
+): Promise<Refusal | undefined> {
+  const { principal, response } = exchange
+  const { store, remover } = parts
+  const { kind, layout } = item
+  const found = findDeletable(parts.repositories, principal, item.repository)
+  if (!found.ok) return found.error
+  const repository = found.value
+  const allowed = await checkDelete(store, principal, repository, layout.path)
+  if (!allowed.ok) return allowed.error
+  const files = await filesOfItem(parts, exchange, item)
+  if (!files.ok) return files.error
+  if (files.value.length === 0) return NO_SUCH_ITEM
+  if (kind === 'components' && layout.kind === 'artifact' && layout.snapshot === undefined) {
+    const { artifactDirectory, directory: path, baseVersion: version } = layout
+    const { groupId, artifactId } = layout.coordinates
+    const release = {
+      kind: 'artifact',
+      path,
+      groupId,
+      artifactId,
+      artifactDirectory,
+      version,
+    } as const
+    const refused = await deleteAudited(parts, exchange, { repository, path }, (options) =>
+      remover.removeArtifact(repository, release, options),
+    )
+    if (refused !== undefined) return refused
+  } else {
+    for (const { path } of files.value.map((file) => file.layout)) {
+      const refused = await deleteAudited(parts, exchange, { repository, path })
+      if (refused !== undefined) return refused
+    }
+  }
+  response.writeHead(204).end()
+  return undefined
+}

@@ -1,0 +1,117 @@
+/** `GET /service/rest/v1/components` and `/assets` of Nexus: all of a repository, page by page. */
+import { ok, type Result } from '../../base/result.ts'
+import type { Exchange } from '../../slice/index.ts'
+import { findBrowsable } from '../access/readable.ts'
+import { checkPath } from '../model/path.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import { repositoryNameFor } from '../model/repository-name.ts'
+import { membersOf, type Repositories } from '../repositories/repository.ts'
+import type { Stream } from '../store/walk.ts'
+import {
+  type RepositoryFile,
+  type RepositoryFilesParts,
+  repositoryFiles,
+} from '../stored/repository-files.ts'
+import { Scope } from '../stored/scope.ts'
+import {
+  decodeId,
+  encodeId,
+  type NexusItemParts,
+  NexusItems,
+  sendJson,
+} from './nexus-items.http.ts'
+
+export type ComponentListParts = NexusItemParts &
+  RepositoryFilesParts & { readonly repositories: Repositories }
+
+export type ItemKind = 'components' | 'assets'
+
+/** Some 70 KB of JSON. A page of components goes on to the end of its last version. */
+const PAGE_FILES = 100
+
+/** Answers, or returns why not. */
+export async function listAsNexus(
+  parts: ComponentListParts,
+  exchange: Exchange,
+  kind: ItemKind,
+  parameters: URLSearchParams,
+): Promise<Refusal | undefined> {
+  const { principal } = exchange
+  const name = parameters.get('repository')
+  if (!name) return refuseAsNexus(exchange, `Name the repository: /${kind}?repository=<name>`)
+  const unknown = [...parameters.keys()].find((key) => !PARAMETERS.includes(key))
+  if (unknown !== undefined) return refusal('invalid', `${unknown} filters nothing here. ${SEARCH}`)
+  const repository = findBrowsable(parts.repositories, principal, repositoryNameFor(name), '')
+  if (!repository.ok) return repository.error
+  const members = membersOf(repository.value)
+  const names = members.map((member) => member.name)
+  const token = parameters.get('continuationToken')
+  const [first = names[0] ?? '', after] = token ? decodeId(token) : []
+  if (token && !(names.includes(first) && checkPath(after ?? '').ok)) return FOREIGN_TOKEN
+  const scope = new Scope(principal, members)
+  const page = await pageOf(
+    filesOfAll(parts, scope, names.slice(names.indexOf(first)), after),
+    kind,
+  )
+  if (!page.ok) return page.error
+  const { files, hasMore } = page.value
+  const shown = await NexusItems.of(parts, exchange, files, '/')
+  if (!shown.ok) return shown.error
+  const items =
+    kind === 'assets'
+      ? files.map((file) => shown.value.asset(file))
+      : [...Map.groupBy(files, buildOf).values()].map((some) => shown.value.component(some))
+  const last = hasMore ? files.at(-1) : undefined
+  const continuationToken = last ? encodeId(`${last.repository}:${last.layout.path}`) : null
+  return sendJson(exchange, { items, continuationToken })
+}
+
+const PARAMETERS = ['repository', 'continuationToken']
+
+const SEARCH = 'To filter, use /service/rest/v1/search.'
+
+export const FOREIGN_TOKEN = refusal('invalid', 'This continuationToken is not one of this server.')
+
+/** With the status that Nexus has for a missing parameter and a malformed id. */
+export function refuseAsNexus(exchange: Exchange, detail: string): undefined {
+  exchange.refuse({ status: 422, title: 'Unprocessable content', detail })
+  return undefined
+}
+
+/** `after` is a path in the first of the repositories. */
+async function* filesOfAll(
+  parts: RepositoryFilesParts,
+  scope: Scope,
+  repositories: readonly string[],
+  after: string | undefined,
+): Stream<RepositoryFile> {
+  for (const [index, repository] of repositories.entries()) {
+    yield* repositoryFiles(parts, scope, repository, index === 0 ? after : undefined)
+  }
+}
+
+async function pageOf(
+  all: Stream<RepositoryFile>,
+  kind: ItemKind,
+): Promise<Result<{ files: readonly RepositoryFile[]; hasMore: boolean }, Refusal>> {
+  const files: RepositoryFile[] = []
+  for await (const found of all) {
+    if (!found.ok) return found
+    const file = found.value
+    if (kind === 'components' && file.layout.kind !== 'artifact') continue
+    const last = files.length < PAGE_FILES ? undefined : files.at(-1)
+    if (last && (kind === 'assets' || directoryOf(last) !== directoryOf(file))) {
+      return ok({ files, hasMore: true })
+    }
+    files.push(file)
+  }
+  return ok({ files, hasMore: false })
+}
+
+function directoryOf({ repository, layout: { path } }: RepositoryFile): string {
+  return `${repository}/${path.slice(0, path.lastIndexOf('/'))}`
+}
+
+function buildOf(file: RepositoryFile): string {
+  return `${directoryOf(file)}:${file.layout.kind === 'artifact' ? file.layout.fileVersion : ''}`
+}
