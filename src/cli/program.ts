@@ -198,7 +198,7 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
   program
     .command('import <directory>')
     .description(
-      'bring all artifacts of another server, or of Maven on this machine, over: from its files or its URL',
+      'bring all artifacts of another server, or of Maven on this machine, over with their dates: from its files or its URL; a second run takes only what is new',
     )
     .option('--dry-run', 'only say which files would go to which repository')
     .option('--as-cached', 'take files that an upstream has too as cached, not as deployed')

@@ -1,9 +1,9 @@
-import { createHash } from 'node:crypto'
 import { ok, type Result } from '../../../base/result.ts'
 import { artifactPath, type Coordinates, encodePath, parseLayout } from '../../../maven/index.ts'
 import type { Server } from '../../client/server.ts'
 import type { Failure } from '../../output/failure.ts'
 import type { SourceFile } from './source.ts'
+import { sha1Of } from './sum.ts'
 import type { Targets } from './target.ts'
 import { UpstreamChecksums } from './upstream-checksums.ts'
 
@@ -68,7 +68,9 @@ export class Copies {
     const { asCached } = this.#parts
     const remote = await this.#sourceOf(coordinates, asCached ? Infinity : SAMPLES_MAX)
     const sha1 = asCached && remote && (await this.#checksums.of(remote, file.path))
-    if (remote && sha1 && sha1 === (await sha1Of(file))) {
+    // A file that cannot be read is reported by its upload.
+    const own = sha1 ? await sha1Of(file).catch(() => undefined) : undefined
+    if (remote && sha1 && sha1 === own?.sha1) {
       const earlier = { repository: target.repository, sha1 }
       const sum = { algorithm: 'sha1', value: sha1 } as const
       const open = async () => ({ ...(await file.open()), sum })
@@ -151,17 +153,4 @@ export class Copies {
 
 function nameOf({ groupId, artifactId }: Coordinates): string {
   return `${groupId}:${artifactId}`
-}
-
-/** Undefined when the file cannot be read, which its upload then reports. */
-async function sha1Of(file: SourceFile): Promise<string | undefined> {
-  try {
-    const { sum, bytes } = await file.open()
-    if (sum?.algorithm === 'sha1') return sum.value.toLowerCase()
-    const hash = createHash('sha1')
-    for await (const piece of bytes()) hash.update(piece)
-    return hash.digest('hex')
-  } catch {
-    return undefined
-  }
 }

@@ -59,8 +59,8 @@ export class DirectoryTree implements FileTree<At> {
   }
 
   async open({ at }: Child<At>): Promise<Opened> {
-    const { size: sizeBytes } = await stat(at.path)
-    return { sizeBytes, sum: undefined, bytes: () => bytesOf(at.path, sizeBytes) }
+    const { size: sizeBytes, mtimeMs: modifiedMs } = await stat(at.path)
+    return { sizeBytes, sum: undefined, modifiedMs, bytes: () => bytesOf(at.path, sizeBytes) }
   }
 }
 

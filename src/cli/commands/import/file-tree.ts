@@ -1,4 +1,4 @@
-import type { LeftOut, Opened } from './source.ts'
+import type { LeftOut, Opened, Summary } from './source.ts'
 
 /** Directories and files somewhere. `At` is how that place addresses them. */
 export interface FileTree<At> {
@@ -9,6 +9,8 @@ export interface FileTree<At> {
   read(file: Child<At>, bytesMax: number): Promise<Uint8Array | undefined>
   /** The result has a checksum if the source names one. */
   open(file: Child<At>): Promise<Opened>
+  /** For trees in which that costs less than `open`. */
+  summary?(file: Child<At>): Promise<Summary>
 }
 
 export type Child<At> = {

@@ -1,6 +1,7 @@
 import { checksumExtension, METADATA_FILE } from '../../../maven/index.ts'
 import { parseProperties } from '../../input/properties.ts'
 import type { Child, FileTree } from './file-tree.ts'
+import { millisecondsIn } from './history.ts'
 import type { Finding, SourceFile } from './source.ts'
 
 /**
@@ -104,5 +105,9 @@ async function blobOf<At>(
     origin: undefined,
     place: `${repository}/${path} (${bytes.place})`,
     open,
+    history: async () => ({
+      deployedMs: millisecondsIn(known.get('creationTime')),
+      deployedBy: known.get('@BlobStore.created-by'),
+    }),
   }
 }

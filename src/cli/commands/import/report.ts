@@ -2,16 +2,16 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import type { Report, Session } from '../../client/session.ts'
 import type { Failure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
-import { megabytes, Progress } from '../../output/progress.ts'
+import { megabytes } from '../../output/progress.ts'
 import { table } from '../../output/table.ts'
+import type { Compared } from './comparison.ts'
 import type { Hidden } from './copies.ts'
-import type { Skipped, Source } from './source.ts'
+import type { ImportProgress } from './progress.ts'
+import type { ImportFlags, Skipped, Source } from './source.ts'
 import type { Taken } from './upload.ts'
 
 /** The JSON document lists no more; all are on stderr. */
 const LISTED_MAX = 10_000
-
-export type ImportFlags = { readonly dryRun?: boolean; readonly asCached?: boolean }
 
 type Count = { files: number; newFiles: number; bytes: number }
 
@@ -23,10 +23,12 @@ type Group = { files: number; readonly next: string }
  * after it.
  */
 export class ImportReport {
+  /** Set when the comparison of both servers has come to its end. */
+  compared: Compared | undefined
   readonly #from: string
   readonly #source: Source
   readonly #session: Session
-  readonly #progress: Progress
+  readonly #progress: ImportProgress
   readonly #counts = new Map<string, Count>()
   readonly #groups = new Map<string, Group>()
   readonly #missing: { readonly file: string; readonly why: string }[] = []
@@ -36,11 +38,16 @@ export class ImportReport {
   #missingFiles = 0
   #bytes = 0
 
-  constructor(from: string, source: Source, session: Session) {
+  constructor(from: string, source: Source, session: Session, progress: ImportProgress) {
     this.#from = from
     this.#source = source
     this.#session = session
-    this.#progress = new Progress(session, '', undefined)
+    this.#progress = progress
+  }
+
+  /** How many files have been taken, or found missing. */
+  get files(): number {
+    return this.#files
   }
 
   add({ place }: { readonly place: string }, taken: Taken): void {
@@ -55,7 +62,7 @@ export class ImportReport {
       this.#bytes += sizeBytes
       this.#counts.set(repository, count)
     }
-    this.#progress.show(this.#bytes, `${this.#files} files`)
+    this.#progress.show(this.#files, this.#bytes)
   }
 
   warn(text: string): void {
@@ -68,7 +75,7 @@ export class ImportReport {
 
   /** `failure` is what ended it early. */
   end(failure: Failure | undefined, hidden: Hidden, flags: ImportFlags): Result<Report, Failure> {
-    this.#progress.end()
+    this.#progress.clear()
     const data = {
       from: this.#from,
       kind: this.#source.kind,
@@ -81,15 +88,21 @@ export class ImportReport {
       warnings: this.#warnings,
       hidden: hidden.artifacts,
       unchecked: hidden.unchecked,
+      comparison: this.compared,
     }
     const counts = this.#lines(flags.dryRun ? 'are to come' : 'are new')
-    const lines = [...counts, ...warningsOf(hidden, this.#command(), flags).map(plain)]
+    const more = [...comparisonOf(this.compared), ...warningsOf(hidden, this.#command(), flags)]
+    const lines = [...counts, ...more.map(plain)]
     if (failure !== undefined) {
       const message = `the import ended early: ${failure.message}`
       return err({ ...failure, message, lines, next: failure.next ?? REPEAT, data })
     }
-    if (this.#missingFiles === 0) return ok({ data, text: lines.join('\n') })
-    const message = `${this.#missingFiles} of ${this.#files} files are missing on the server`
+    const different = this.compared?.differentFiles ?? 0
+    if (this.#missingFiles + different === 0) return ok({ data, text: lines.join('\n') })
+    const message =
+      this.#missingFiles > 0
+        ? `${this.#missingFiles} of ${this.#files} files are missing on the server`
+        : `${different} files differ after the copy, as when builds still deploy to the other server`
     return err({ kind: 'refused', message, lines, next: REPEAT, data })
   }
 
@@ -109,7 +122,7 @@ export class ImportReport {
       this.#groups.set(why, group)
       return
     }
-    this.#progress.end()
+    this.#progress.clear()
     this.#session.environment.stderr.write(`${plain(place)}: ${plain(why)}\n`)
     if (this.#missing.length < LISTED_MAX) this.#missing.push({ file: place, why })
   }
@@ -140,11 +153,29 @@ export class ImportReport {
 /** As many names as one reads; the JSON document has all. */
 const NAMES_MAX = 10
 
-function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags): readonly string[] {
-  const some = (names: readonly string[]) => [
+function some(names: readonly string[], count = names.length): readonly string[] {
+  return [
     ...names.slice(0, NAMES_MAX).map((name) => `  ${name}`),
-    ...(names.length > NAMES_MAX ? [`  and ${names.length - NAMES_MAX} more`] : []),
+    ...(count > NAMES_MAX ? [`  and ${count - NAMES_MAX} more`] : []),
   ]
+}
+
+function comparisonOf(compared: Compared | undefined): readonly string[] {
+  if (compared === undefined) return []
+  const { files, differentFiles, different, extraFiles, extra } = compared
+  const outcome = differentFiles === 0 ? 'all are here.' : `${differentFiles} differ.`
+  const onlyHere = `Warning: ${extraFiles} files are only here, such as those deleted there since:`
+  return [
+    `Compared the paths and checksums of ${files} files: ${outcome}`,
+    ...some(
+      different.map(({ file, why }) => `${file}: ${why}`),
+      differentFiles,
+    ),
+    ...(extraFiles === 0 ? [] : [onlyHere, ...some(extra, extraFiles)]),
+  ]
+}
+
+function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags): readonly string[] {
   const byUpstream = Map.groupBy(hidden.artifacts, ({ repository }) => repository)
   const lines = [...byUpstream].flatMap(([name, artifacts]) => [
     `Warning: ${name} has these artifacts too. Deployed here, they hide its other versions of them:`,

@@ -1,4 +1,14 @@
+import type { FileHistory } from '../../../api-types/import.ts'
 import type { ChecksumAlgorithm } from '../../../maven/index.ts'
+
+export type ImportFlags = {
+  readonly dryRun?: boolean
+  readonly asCached?: boolean
+  /** The `Authorization` header for the other server; by default from `~/.netrc`. */
+  readonly authorization?: string | undefined
+  /** Only these repositories of the other server are copied, each to the one named here. */
+  readonly repositories?: ReadonlyMap<string, string>
+}
 
 /**
  * What a place from which files are imported has, in an order in which a version's metadata follows
@@ -9,7 +19,16 @@ export type Source = {
   readonly kind: string
   /** The source is one repository, whose name may mean nothing. */
   readonly isSingle: boolean
-  readonly findings: AsyncIterable<Finding>
+  /** It has whole repositories, so a file that it lacks is a difference. */
+  readonly isWhole?: boolean
+  /** Call it first. Resolves with the number of findings; rejects when they cannot be kept. */
+  readonly list?: (onListed: (files: number) => void) => Promise<number>
+  readonly findings: () => AsyncIterable<Finding>
+  /** A running server's files as they are by now, in any order. */
+  readonly findAgain?: () => AsyncIterable<Finding>
+  readonly close?: () => void
+  /** Repositories that cannot be read at all. */
+  readonly leftOut?: readonly LeftOut[]
   /** What lies beside the repositories and belongs to none. */
   readonly others?: readonly string[]
 }
@@ -26,6 +45,10 @@ export type SourceFile = {
   /** How people find it. */
   readonly place: string
   open(): Promise<Opened>
+  /** Present where this costs less than `open`. */
+  readonly summary?: (() => Promise<Summary>) | undefined
+  /** Present where a server has kept records of the file. */
+  readonly history?: (() => Promise<FileHistory>) | undefined
 }
 
 /**
@@ -36,10 +59,15 @@ export type Origin = 'deployed' | Remote | 'fetched' | undefined
 
 export type Remote = { readonly remote: string; readonly url?: string }
 
-export type Opened = {
+export type Summary = {
   readonly sizeBytes: number
   /** A checksum that was kept beside the file, in hex. */
   readonly sum: KnownSum | undefined
+}
+
+export type Opened = Summary & {
+  /** The date of the file itself, which counts unless its history has one. */
+  readonly modifiedMs?: number | undefined
   /** Can be called again. */
   readonly bytes: () => AsyncIterable<Uint8Array>
 }

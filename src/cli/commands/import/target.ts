@@ -1,5 +1,5 @@
 import type { Repository } from '../../../api-types/repositories.ts'
-import { isSnapshot, parseLayout } from '../../../maven/index.ts'
+import { isSnapshot, parseLayout, repositoryNameFor } from '../../../maven/index.ts'
 import type { Remote, SourceFile } from './source.ts'
 
 /** A repository of the server, as it lists them. */
@@ -28,12 +28,20 @@ export class Targets {
   readonly #known: readonly Known[]
   readonly #named: Known | undefined
   readonly #isSingle: boolean
+  readonly #chosen: ReadonlyMap<string, string>
 
   /**
    * `named` is the user's choice for files whose own repository the server does not have. With
-   * `isSingle` the name of that does not have to mean anything.
+   * `isSingle` the name of that does not have to mean anything. `chosen` has the targets of
+   * repositories by their names in the source, and wins over everything else.
    */
-  constructor(known: readonly Known[], named: string | undefined, isSingle: boolean) {
+  constructor(
+    known: readonly Known[],
+    named: string | undefined,
+    isSingle: boolean,
+    chosen: ReadonlyMap<string, string> = new Map(),
+  ) {
+    this.#chosen = chosen
     this.#known = known
     const found = known.find(({ name }) => name === named)
     this.#named = found ?? (named === undefined ? undefined : { name: named, type: 'hosted' })
@@ -47,9 +55,13 @@ export class Targets {
 
   /** `versions` are those that a metadata file names. */
   of({ path, repository, origin }: SourceFile, versions: readonly string[] = []): Target {
+    const decided = this.#known.find(({ name }) => name === this.#chosen.get(repository ?? ''))
+    if (decided?.type === 'proxy') return copyIn(decided)
+    if (decided !== undefined) return { repository: decided.name }
     if (typeof origin === 'object') return this.#copyOf(origin)
     const kind = isOfSnapshot(path, versions) ? 'snapshot' : 'release'
-    const same = this.#known.find(({ name }) => name === repository)
+    const ownName = repositoryNameFor(repository ?? '')
+    const same = this.#known.find(({ name }) => name === ownName)
     const chosen = [same, this.#named].find((each) => each?.type === 'hosted' && takes(each, kind))
     if (origin === undefined) {
       const proxy = [same, this.#named].find((each) => each?.type === 'proxy')
@@ -64,7 +76,7 @@ export class Targets {
       return { missing: `${repository} is a group here`, next: OF_MEMBERS }
     return {
       missing: `the server has no repository ${repository}`,
-      next: `Add it with aether repo add ${repository} --type hosted, or with --url <its address> if it is a copy of another server.`,
+      next: `Add it with aether repo add ${ownName} --type hosted, or with --url <its address> if it is a copy of another server.`,
     }
   }
 

@@ -1,12 +1,24 @@
 import { createHash } from 'node:crypto'
-import { ok, type Result } from '../../../base/result.ts'
+import type { FileHistory } from '../../../api-types/import.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
-import { checkPath, isSnapshot, METADATA_FILE, parseMetadataHint } from '../../../maven/index.ts'
+import {
+  checkPath,
+  isImmutable,
+  isSnapshot,
+  METADATA_FILE,
+  parseLayout,
+  parseMetadataHint,
+} from '../../../maven/index.ts'
 import type { Server } from '../../client/server.ts'
 import type { SmallUploads } from '../../client/small-uploads.ts'
 import type { Failure } from '../../output/failure.ts'
 import { reasonOf } from './directory.ts'
+import { historyHeaders } from './history.ts'
+import { once, ServerGone } from './remote-server.ts'
 import type { KnownSum, Opened, SourceFile } from './source.ts'
+import type { StoredFiles } from './stored-files.ts'
+import { sha1Of } from './sum.ts'
 import type { Target, Targets } from './target.ts'
 
 /** Larger files are streamed, and sent only when the server lacks them. */
@@ -23,14 +35,24 @@ export type Taken =
   /** The server does not have it now. */
   | { readonly missing: string; readonly next?: string | undefined }
 
+type Found = Extract<Target, { repository: string }>
+
 /** Brings files to the server, each to the repository in which it belongs. */
 export class ImportUpload {
   readonly #server: Server
   readonly #small: SmallUploads
   readonly #targets: Targets
+  readonly #stored: StoredFiles | undefined
   readonly #large = new Semaphore(LARGE_MAX, Number.POSITIVE_INFINITY)
 
-  constructor(server: Server, small: SmallUploads, targets: Targets) {
+  /** Without `stored`, files are sent without their history, and small ones again in each run. */
+  constructor(
+    server: Server,
+    small: SmallUploads,
+    targets: Targets,
+    stored: StoredFiles | undefined,
+  ) {
+    this.#stored = stored
     this.#server = server
     this.#small = small
     this.#targets = targets
@@ -41,13 +63,46 @@ export class ImportUpload {
     const named = checkPath(file.path)
     if (!named.ok) return ok({ missing: named.error.detail })
     try {
-      if (file.path.endsWith(METADATA_FILE)) return await this.#takeMetadata(file)
       const target = this.#targets.of(file)
-      if ('missing' in target) return ok(target)
-      return await this.#send(file.path, await file.open(), target)
+      const isCopy = 'repository' in target && target.origin !== undefined
+      if (file.path.endsWith(METADATA_FILE) && !isCopy) return await this.#takeMetadata(file)
+      return 'missing' in target ? ok(target) : await this.#takeFile(file, target)
     } catch (error) {
-      return ok({ missing: reasonOf(error) })
+      return error instanceof ServerGone ? err(gone(error)) : ok({ missing: reasonOf(error) })
     }
+  }
+
+  /** How the server's file differs from the source's, as a clause; undefined if it does not. */
+  async difference(file: SourceFile, target: Found): Promise<Result<string | undefined, Failure>> {
+    const named = checkPath(file.path)
+    if (!named.ok) return ok(named.error.detail)
+    const { repository } = target
+    const stored = (await this.#stored?.sha1({ repository, path: file.path })) ?? ok(undefined)
+    if (!stored.ok) return stored
+    if (stored.value === undefined) return ok(`it is not in ${repository}`)
+    if (isRefreshed(file, target)) return ok(undefined)
+    try {
+      const { sha1 } = await sha1Of(file)
+      const why = `its SHA-1 is ${sha1} there, and ${stored.value} in ${repository}`
+      return ok(sha1 === stored.value ? undefined : why)
+    } catch (error) {
+      return error instanceof ServerGone ? err(gone(error)) : ok(reasonOf(error))
+    }
+  }
+
+  async #takeFile(file: SourceFile, target: Found): Promise<Result<Taken, Failure>> {
+    const { path } = file
+    if (this.#stored === undefined) return this.#send(path, await file.open(), target)
+    const { repository } = target
+    const history = (await file.history?.()) ?? {}
+    const stored = await this.#stored.sha1({ repository, path, downloadedMs: history.downloadedMs })
+    if (!stored.ok) return stored
+    if (stored.value !== undefined) {
+      if (isRefreshed(file, target)) return ok({ repository, isNew: false, sizeBytes: 0 })
+      const { sha1, sizeBytes } = await sha1Of(file)
+      if (sha1 === stored.value) return ok({ repository, isNew: false, sizeBytes })
+    }
+    return this.#send(path, await file.open(), target, history)
   }
 
   /**
@@ -76,18 +131,21 @@ export class ImportUpload {
   async #send(
     path: string,
     opened: Opened,
-    { repository, origin }: Extract<Target, { repository: string }>,
+    { repository, origin }: Found,
+    history?: FileHistory,
   ): Promise<Result<Taken, Failure>> {
     const { sizeBytes, sum } = opened
     if (sizeBytes === 0 && sum === undefined) return ok({ missing: 'it is empty' })
     const url = this.#server.urlOf(repository, path)
     const headers = {
       ...headersOf(sum),
+      ...(history && historyHeaders(history, opened.modifiedMs)),
       ...(origin === undefined ? {} : { 'aether-origin': origin }),
     }
     const isLarge = sizeBytes > SMALL_BYTES_MAX
     // Asking a copy of another server for a file would make it fetch the file.
-    const mayAsk = origin === undefined && (isLarge || isLiteral(path))
+    const mayAsk =
+      this.#stored === undefined && origin === undefined && (isLarge || isLiteral(path))
     if (mayAsk) {
       const known = await this.#has(url, opened)
       if (!known.ok) return known
@@ -129,6 +187,15 @@ export class ImportUpload {
   }
 }
 
+/** A copy that can change is refreshed from its upstream, so any version of it will do. */
+function isRefreshed({ path }: SourceFile, { origin }: Found): boolean {
+  return origin !== undefined && !isImmutable(parseLayout(path))
+}
+
+function gone({ message }: ServerGone): Failure {
+  return { kind: 'no-connection', message }
+}
+
 /** These refusals are about the file; others would meet all that follow. */
 function isOfFile({ statusCode = 0 }: Failure): boolean {
   return [400, 409, 412, 413].includes(statusCode)
@@ -153,8 +220,4 @@ async function wholeOf({ bytes }: Opened): Promise<Uint8Array> {
   for await (const piece of bytes()) pieces.push(piece)
   const [only] = pieces
   return pieces.length === 1 && only !== undefined ? only : Buffer.concat(pieces)
-}
-
-async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield bytes
 }

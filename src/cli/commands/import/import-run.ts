@@ -1,0 +1,161 @@
+import { tmpdir } from 'node:os'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { METADATA_FILE } from '../../../maven/index.ts'
+import type { Server } from '../../client/server.ts'
+import { type Failure, fileFailure } from '../../output/failure.ts'
+import { Comparison } from './comparison.ts'
+import type { Copies } from './copies.ts'
+import type { ImportProgress } from './progress.ts'
+import type { ImportReport } from './report.ts'
+import type { Finding, LeftOut, Skipped, Source, SourceFile } from './source.ts'
+import type { Targets } from './target.ts'
+import type { ImportUpload, Taken } from './upload.ts'
+
+/**
+ * The server syncs the files that arrive together at once, so many at a time are much faster than
+ * one after the other.
+ */
+export const UPLOADS_MAX = 64
+
+/** Counting reads the source's directories a second time, which a short import does not need. */
+const COUNT_AFTER_FILES = 500
+
+type RunParts = {
+  readonly server: Server
+  readonly source: Source
+  readonly targets: Targets
+  readonly copies: Copies
+  readonly upload: ImportUpload
+  readonly report: ImportReport
+  readonly progress: ImportProgress
+}
+
+/** The steps of one import. Each resolves with what has ended it early, if anything has. */
+export class ImportRun {
+  readonly #parts: RunParts
+  #isCopying = false
+
+  constructor(parts: RunParts) {
+    this.#parts = parts
+  }
+
+  /** With `isDryRun` it only finds out where the files would go. */
+  async copy(isDryRun: boolean): Promise<Failure | undefined> {
+    const { source, report, progress } = this.#parts
+    progress.begin('listing')
+    try {
+      progress.total = await source.list?.((files) => progress.show(files))
+    } catch (error) {
+      return fileFailure(`the list of files cannot be kept in ${tmpdir()}`, error)
+    }
+    progress.begin('copying')
+    const note = (finding: LeftOut | Skipped) =>
+      'skipped' in finding ? report.skip(finding) : report.add(finding, { missing: finding.why })
+    source.leftOut?.forEach(note)
+    this.#isCopying = true
+    const failure = await forEachFile(source.findings(), note, async (file) => {
+      const taken = await this.#take(file, isDryRun)
+      if (!taken.ok) return taken
+      report.add(file, taken.value)
+      if (progress.total === undefined && report.files === COUNT_AFTER_FILES) void this.#count()
+      return taken
+    })
+    this.#isCopying = false
+    return failure
+  }
+
+  /** `findings` are those of the source as it is now, with what was deployed during the copy. */
+  async compare(findings: AsyncIterable<Finding>): Promise<Failure | undefined> {
+    const { server, source, copies, targets, upload, report, progress } = this.#parts
+    const comparison = new Comparison()
+    progress.begin('comparing')
+    progress.total = report.files
+    let done = 0
+    const note = (finding: LeftOut | Skipped) => {
+      if ('why' in finding) comparison.add({ file: finding.place, why: finding.why })
+    }
+    source.leftOut?.forEach(note)
+    const failure = await forEachFile(findings, note, async (found) => {
+      const { file } = await copies.sort(found)
+      const target = targets.of(file)
+      done += 1
+      progress.show(done)
+      const isCopy = 'repository' in target && target.origin !== undefined
+      if (!isCopy && file.path.endsWith(METADATA_FILE)) return ok(undefined)
+      if (!isCopy && 'repository' in target) comparison.expect(target.repository, file.path)
+      const why = 'missing' in target ? ok(target.missing) : await upload.difference(file, target)
+      if (why.ok) comparison.add(why.value ? { file: file.place, why: why.value } : undefined)
+      return why
+    })
+    if (failure !== undefined) return failure
+    const searched = source.isWhole ? await comparison.findExtra(server) : ok(undefined)
+    if (!searched.ok) return searched.error
+    report.compared = comparison.result
+    return undefined
+  }
+
+  async #take(found: SourceFile, isDryRun: boolean): Promise<Result<Taken, Failure>> {
+    const { copies, targets, upload } = this.#parts
+    const sorted = await copies.sort(found)
+    if (isDryRun) {
+      const target = targets.of(sorted.file)
+      return ok('missing' in target ? target : { ...target, isNew: true, sizeBytes: 0 })
+    }
+    const taken = await upload.take(sorted.file)
+    if (!taken.ok || 'missing' in taken.value) return taken
+    const removed = await copies.removeEarlier(sorted)
+    return removed.ok ? taken : removed
+  }
+
+  /** Runs beside the copy, and gives up when that ends first. */
+  async #count(): Promise<void> {
+    let total = 0
+    for await (const finding of this.#parts.source.findings()) {
+      if (!this.#isCopying) return
+      if (!('skipped' in finding)) total += 1
+    }
+    if (this.#isCopying) this.#parts.progress.total = total
+  }
+}
+
+/**
+ * Works on many files at once, and on the metadata of a directory after all files in it. Ends with
+ * the failure that stopped it, if one did.
+ */
+async function forEachFile(
+  findings: AsyncIterable<Finding>,
+  note: (finding: LeftOut | Skipped) => void,
+  work: (file: SourceFile) => Promise<Result<unknown, Failure>>,
+): Promise<Failure | undefined> {
+  const underWay = new Map<Promise<void>, string>()
+  let next = Promise.withResolvers<void>()
+  let failure: Failure | undefined
+  const run = async (file: SourceFile) => {
+    const { path } = file
+    if (path.endsWith(METADATA_FILE)) {
+      const directory = path.slice(0, -METADATA_FILE.length)
+      const inside = [...underWay].filter(([, other]) => other.startsWith(directory))
+      await Promise.all(inside.map(([done]) => done))
+    }
+    const worked = failure === undefined ? await work(file) : err(failure)
+    if (!worked.ok) failure ??= worked.error
+  }
+  for await (const finding of findings) {
+    if (failure !== undefined) break
+    if (!('path' in finding)) {
+      note(finding)
+      continue
+    }
+    const done = run(finding).finally(() => {
+      underWay.delete(done)
+      next.resolve()
+    })
+    underWay.set(done, finding.path)
+    while (underWay.size >= UPLOADS_MAX) {
+      await next.promise
+      next = Promise.withResolvers()
+    }
+  }
+  await Promise.all(underWay.keys())
+  return failure
+}

@@ -1,0 +1,96 @@
+/** Recognises what a directory or a URL has. */
+import { stat } from 'node:fs/promises'
+import { basename, resolve, sep } from 'node:path'
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { Session } from '../../client/session.ts'
+import { type Failure, fileFailure, refused } from '../../output/failure.ts'
+import { DirectoryTree } from './directory.ts'
+import type { FileTree } from './file-tree.ts'
+import { filesOfCache, gradleCacheIn } from './gradle-cache.ts'
+import { isIvyCache } from './ivy-cache.ts'
+import { ListingTree } from './listing.ts'
+import { blobStoresIn, blobsIn } from './nexus.ts'
+import { hasAssets, NexusAssets } from './nexus-assets.ts'
+import { findRepositoryRoots } from './repository-roots.ts'
+import type { Finding, ImportFlags, Source } from './source.ts'
+import { filesBelow, type Position } from './tree.ts'
+
+export const GRADLE = "Gradle's cache"
+
+export function sourceAt(
+  from: string,
+  flags: ImportFlags,
+  { environment }: Session,
+): Promise<Result<Source, Failure>> {
+  return /^https?:/i.test(from)
+    ? serverAt(from, flags, environment.env)
+    : directoryAt(from, resolve(environment.cwd, from))
+}
+
+async function serverAt(
+  from: string,
+  { authorization, repositories }: ImportFlags,
+  env: Session['environment']['env'],
+): Promise<Result<Source, Failure>> {
+  const opened = await ListingTree.open(from, env, authorization)
+  if (!opened.ok) return opened
+  const tree = opened.value
+  const catalog = await tree.repositories(repositories && [...repositories.keys()])
+  const isSingle = catalog === undefined
+  const root = { repository: basename(from), directory: tree.root, path: [] }
+  const { positions, leftOut } = catalog ?? { positions: [root], leftOut: [] }
+  const kind = kindOf(isSingle ? [] : positions)
+  const ofNexus = positions.flatMap((position) => tree.nexusRepositoryAt(position) ?? [])
+  const [first] = ofNexus
+  if (first && ofNexus.length === positions.length && (await hasAssets(tree.remote, first))) {
+    const { list, findings, findAgain, close } = new NexusAssets(tree.remote, ofNexus)
+    return ok({ kind, isSingle, isWhole: true, leftOut, list, findings, findAgain, close })
+  }
+  const findings = () => filesOf(tree, positions)
+  const source = isSingle
+    ? await repositoriesIn(tree, from)
+    : { kind, isSingle, isWhole: true, leftOut, findings }
+  return ok({ ...source, findAgain: source.findings })
+}
+
+async function directoryAt(from: string, directory: string): Promise<Result<Source, Failure>> {
+  try {
+    if (!(await stat(directory)).isDirectory()) {
+      return err(refused(`${from} is a file`, 'Unpack it, and name the directory.'))
+    }
+  } catch (error) {
+    return err(fileFailure(from, error))
+  }
+  const tree = new DirectoryTree(directory)
+  const stores = await blobStoresIn(tree)
+  if (stores.length > 0) {
+    return ok({ kind: 'blobs of Nexus', isSingle: false, findings: () => blobsIn(tree, stores) })
+  }
+  const cache = await gradleCacheIn(tree, directory.split(sep))
+  if (cache) return ok({ kind: GRADLE, isSingle: true, findings: () => filesOfCache(tree, cache) })
+  if (await isIvyCache(tree)) {
+    const next = 'Run the build through the server instead: it keeps what it fetches.'
+    return err(refused(`${from} is Ivy's cache, which does not have Maven's layout`, next))
+  }
+  return ok(await repositoriesIn(tree, directory))
+}
+
+async function repositoriesIn<At>(tree: FileTree<At>, from: string): Promise<Source> {
+  const { positions, others } = await findRepositoryRoots(tree)
+  const [only] = positions
+  const isSingle = only !== undefined && only.repository === undefined
+  const named = isSingle ? [{ ...only, repository: basename(from) }] : positions
+  return { kind: kindOf(positions), isSingle, findings: () => filesOf(tree, named), others }
+}
+
+function kindOf(positions: readonly Position<unknown>[]): string {
+  const names = positions.flatMap(({ repository }) => repository ?? [])
+  return names.length === 0 ? 'a Maven repository' : `the repositories ${names.join(', ')}`
+}
+
+async function* filesOf<At>(
+  tree: FileTree<At>,
+  positions: readonly Position<At>[],
+): AsyncGenerator<Finding> {
+  for (const position of positions) yield* filesBelow(tree, position)
+}
