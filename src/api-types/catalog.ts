@@ -253,7 +253,7 @@ export const PomDetails = z.object({
   description: Text,
   url: Text,
   scmUrl: Text,
-  licenses: z.array(z.object({ name: z.string(), url: Text })),
+  licenses: z.array(z.object({ name: z.string(), spdx: Text, url: Text })),
   /** `g:a:v`. */
   parent: Text,
   dependencies: z.array(Dependency),

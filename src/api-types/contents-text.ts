@@ -1,5 +1,6 @@
 /** The words for contents that the command line and the console share. */
 import { showCount } from '../base/text.ts'
+import { firstOf } from './advisories.ts'
 import type { Affected, AffectedVersions, Contents, Match, RunningSlice } from './contents.ts'
 
 /** How a version has a library: `needs it through g:a:1 → g:b:2`, `in shop.war → lib/a.jar`. */
@@ -32,14 +33,15 @@ export function describeDoubts({
 /** Sentences that say what an answer of `affected` may lack. */
 export function describeCoverage(affected: Affected): string[] {
   const { coverage, runningIncomplete, isIndexing, isLimited } = affected
-  const { versions, notIndexed, incomplete } = coverage
+  const { versions, notIndexed, incomplete, incompleteArtifacts } = coverage
   const all = showCount(versions, 'hosted version')
   const sentences = [
     notIndexed > 0 && `Not indexed yet: ${notIndexed.toLocaleString('en')} of ${all}.`,
     isIndexing && notIndexed === 0 && 'Artifacts are being indexed, so some may be missing.',
     incomplete > 0 &&
-      `Only partly known: ${incomplete.toLocaleString('en')} of ${all}. ` +
-        'They have unidentified jars or classes, or need a POM that is not here.',
+      `Only partly known: ${incomplete.toLocaleString('en')} of ${all}, ` +
+        `for example of ${incompleteArtifacts.slice(0, 3).join(', ')}. ` +
+        'To see what is unknown of a version: aether sbom <group:artifact:version>.',
     runningIncomplete.length > 0 &&
       `Running and only partly known: ${runningIncomplete.join(', ')}.`,
     isLimited && 'Your rights may leave out some artifacts, applications and users.',
@@ -47,27 +49,17 @@ export function describeCoverage(affected: Affected): string[] {
   return sentences.filter((sentence) => sentence !== false)
 }
 
-/** What fits into a cell of a table. */
-const NAMES_SHOWN = 3
-
 /** `1.4 (latest), 1.3, 1.2 and 37 more` */
 export function describeVersions({ versions, totalVersions, latest }: AffectedVersions): string {
-  const names = versions.slice(0, NAMES_SHOWN).map((it) => (it === latest ? `${it} (latest)` : it))
-  return firstOf(names, totalVersions)
+  const names = versions.map((it) => (it === latest ? `${it} (latest)` : it))
+  return firstOf(names, undefined, totalVersions)
 }
 
 /** `2 on n1, n2 (canary)` */
 export function describeInstances({ instances, role }: RunningSlice): string {
   const nodes = [...new Set(instances.map(({ node }) => node))].sort()
-  const where =
-    nodes.length === 0 ? '' : ` on ${firstOf(nodes.slice(0, NAMES_SHOWN), nodes.length)}`
+  const where = nodes.length === 0 ? '' : ` on ${firstOf(nodes)}`
   return `${instances.length}${where}${ROLES[role]}`
 }
 
 const ROLES = { desired: '', canary: ' (canary)', previous: ' (being replaced)' }
-
-function firstOf(names: readonly string[], total: number): string {
-  const more =
-    total > names.length ? ` and ${(total - names.length).toLocaleString('en')} more` : ''
-  return names.join(', ') + more
-}

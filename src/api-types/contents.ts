@@ -1,6 +1,7 @@
 /** The admin methods of `artifact-repo` that say what a version contains, and who has a library. */
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
+import { AdvisorySummary, SetStatus } from './advisories.ts'
 import type { Infer } from './endpoint.ts'
 
 const Texts = z.array(z.string())
@@ -104,6 +105,8 @@ export const Coverage = z.object({
   notIndexed: z.int(),
   /** Indexed, with gaps or with something unidentified. */
   incomplete: z.int(),
+  /** `g:a` of the artifacts that those belong to, the latest deploy first; at most a hundred. */
+  incompleteArtifacts: Texts,
 })
 export type Coverage = Infer<typeof Coverage>
 
@@ -142,6 +145,9 @@ export type RecentDownload = Infer<typeof RecentDownload>
 export const RECENT_DAYS = 35
 
 export const Affected = z.object({
+  /** If an advisory was asked for: the records of that flaw, and the set that they are from. */
+  records: z.optional(z.array(AdvisorySummary)),
+  advisories: z.optional(SetStatus),
   running: z.array(z.extend(RunningSlice, { library: Match })),
   /** `<blueprint>.<slice>` of others, whose contents are not fully known. */
   runningIncomplete: Texts,

@@ -3,11 +3,16 @@ import type * as z from 'zod/mini'
 import * as api from '../api-types/contents.ts'
 import { ok } from '../base/result.ts'
 import { type AdminMethod, defineAdminMethod, type Principal } from '../slice/index.ts'
+import { summaryOf } from './advisories/advisory.ts'
 import type { ArtifactCatalog } from './catalog.driver.ts'
+import { findingsForSbom, librariesOf } from './contents/advisory-join.ts'
 import { findAffected, parseWanted } from './contents/affected.ts'
 import { renderCycloneDx } from './contents/cyclonedx.ts'
 import { withLicences } from './contents/licences.ts'
 import type { Lifecycle } from './lifecycle.ts'
+
+/** `CVE-2021-44228`, `GHSA-jfh8-c2jp-5v3q`, `MAL-2025-2552`; but not `log4j-core`. */
+const ADVISORY = /^(?:[A-Z][A-Z\d]+|cve|ghsa|mal)-[\w.-]+$/
 
 /** The getters are called for each request, since the service may be started again. */
 export function contentsMethods(
@@ -24,18 +29,33 @@ export function contentsMethods(
       return contents.ok ? licensed(principal, contents.value) : contents
     })
 
+  const targetOf = async (principal: Principal, text: string) => {
+    if (!ADVISORY.test(text)) {
+      const wanted = await catalog().within(principal, undefined, (all) =>
+        parseWanted(catalog().search, all, text),
+      )
+      return wanted.ok ? ok({ wanted: wanted.value }) : wanted
+    }
+    const matcher = await lifecycle().advisories.current()
+    if (!matcher.ok) return matcher
+    const found = matcher.value.find(text)
+    if (!found.ok) return found
+    const records = found.value.map(summaryOf)
+    return ok({ wanted: librariesOf(found.value), records, advisories: matcher.value.status })
+  }
+
   return [
     defineAdminMethod(api.getAffected, async (input, { principal }) => {
-      const { contents, search } = catalog()
       const { downloads, flushDownloads, store } = lifecycle()
-      const wanted = await catalog().within(principal, undefined, (all) =>
-        parseWanted(search, all, input.target),
-      )
-      if (!wanted.ok) return wanted
+      const target = await targetOf(principal, input.target)
+      if (!target.ok) return target
+      const { wanted, ...about } = target.value
       await flushDownloads()
-      return catalog().within(principal, input.repository, (scope) =>
-        findAffected({ contents, downloads, nowMs: store.nowMs() }, scope, wanted.value, input),
+      const parts = { contents: catalog().contents, downloads, nowMs: store.nowMs() }
+      const found = await catalog().within(principal, input.repository, (scope) =>
+        findAffected(parts, scope, wanted, input),
       )
+      return found.ok ? ok({ ...about, ...found.value }) : found
     }),
     defineAdminMethod(api.getContents, (input, { principal }) => contentsOf(principal, input)),
     defineAdminMethod(api.getRunningContents, ({ blueprint }, { principal }) =>
@@ -54,7 +74,10 @@ export function contentsMethods(
     defineAdminMethod(api.getSbom, async (input, { principal }) => {
       const contents = await contentsOf(principal, input)
       if (!contents.ok) return contents
-      return ok(renderCycloneDx(contents.value, { timeMs: lifecycle().store.nowMs(), notes: [] }))
+      const matcher = await lifecycle().advisories.current()
+      if (!matcher.ok) return matcher
+      const findings = findingsForSbom(matcher.value, contents.value, lifecycle().store.nowMs())
+      return ok(renderCycloneDx(contents.value, findings))
     }),
   ]
 }

@@ -47,7 +47,7 @@ export function filesOf({ groupId, artifactId, version, className }): [string, B
 }
 
 /** Uncompressed entries with one content. yazl would take longer than the server. */
-function zipOf(names: readonly string[], text: string): Buffer {
+export function zipOf(names: readonly string[], text: string): Buffer {
   const content = Buffer.from(text)
   const [local, central] = [[], []]
   let offset = 0

@@ -5,9 +5,8 @@
  */
 import { hash } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
-import { Agent, request } from 'node:http'
+import { Agent } from 'node:http'
 import { join } from 'node:path'
-import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { concurrently } from '../../src/base/concurrently.ts'
@@ -17,7 +16,7 @@ import { artifactAt, FILES_PER_VERSION, filesOf, LARGE, versionsFor } from './co
 import { describeMachine } from './machine.ts'
 import { cpuMsOf, mappedBytesOf, residentBytesOf } from './process.ts'
 import { round, spreadOf, table, verdict } from './report.ts'
-import type { Server } from './server.ts'
+import { type Server, sendBy, timed } from './server.ts'
 
 const ANSWER_MS_MAX = 200
 const GROWTH_MB_MAX = 20
@@ -30,6 +29,7 @@ const rounds = flags.quick ? 3 : 9
 const IDLE_MS = flags.quick ? 3_000 : 50_000
 
 const agent = new Agent({ keepAlive: true })
+const send = sendBy(agent)
 
 process.exitCode = await runBench({
   flags,
@@ -96,13 +96,6 @@ async function idleMemoryOf(nodes: readonly Server[]) {
   return nodes.map(({ process: { pid } }) => {
     return { residentMB: residentBytesOf(pid) / 1e6, mappedMB: mappedBytesOf(pid) / 1e6 }
   })
-}
-
-async function timed({ process: { pid } }: Server, work: () => Promise<void>) {
-  const [startMs, startCpuMs] = [performance.now(), cpuMsOf(pid)]
-  await work()
-  const seconds = (performance.now() - startMs) / 1_000
-  return { seconds, cpuSeconds: (cpuMsOf(pid) - startCpuMs) / 1_000 }
 }
 
 async function deployAll(node: Server): Promise<void> {
@@ -177,15 +170,4 @@ async function measurePages(node: Server) {
     measured.push({ name, firstMs: times[0], medianMs: spreadOf(times).median, cpuMs })
   }
   return measured
-}
-
-function send(node: Server, method: string, path: string, body?: Buffer): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const outgoing = request(node.origin + path, { method, agent }, async (response) => {
-      const answer = await text(response).catch(String)
-      if (response.statusCode < 300) resolve(answer)
-      else reject(new Error(`${method} ${path}: ${response.statusCode} ${answer}`))
-    })
-    outgoing.on('error', reject).end(body)
-  })
 }

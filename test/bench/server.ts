@@ -1,8 +1,9 @@
 import { readdir, truncate } from 'node:fs/promises'
-import { request } from 'node:http'
+import { type Agent, request } from 'node:http'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { PinnedProcess } from './process.ts'
+import { cpuMsOf, type PinnedProcess } from './process.ts'
 
 /** One of the two servers under measurement. Both answer to the same paths. */
 export type Server = {
@@ -86,4 +87,25 @@ function send(
     outgoing.on('error', reject)
     outgoing.end(bytes)
   })
+}
+
+/** The time that the work takes, and how much of it the server has computed. */
+export async function timed({ process: { pid } }: Server, work: () => Promise<void>) {
+  const [startMs, startCpuMs] = [performance.now(), cpuMsOf(pid)]
+  await work()
+  const seconds = (performance.now() - startMs) / 1_000
+  return { seconds, cpuSeconds: (cpuMsOf(pid) - startCpuMs) / 1_000 }
+}
+
+/** Sends requests over the agent's connections. Each resolves with the text of a 2xx answer. */
+export function sendBy(agent: Agent) {
+  return (node: Server, method: string, path: string, body?: Buffer): Promise<string> =>
+    new Promise((resolve, reject) => {
+      const outgoing = request(node.origin + path, { method, agent }, async (response) => {
+        const answer = await text(response).catch(String)
+        if (response.statusCode < 300) resolve(answer)
+        else reject(new Error(`${method} ${path}: ${response.statusCode} ${answer}`))
+      })
+      outgoing.on('error', reject).end(body)
+    })
 }

@@ -29,9 +29,8 @@ export async function parseWanted(
 ): Promise<Result<Wanted[], Refusal>> {
   const target = parseBlockTarget(text)
   if (!target.ok) {
-    return err(
-      refusal('invalid', target.error.detail.replace('cannot be blocked', 'is no library')),
-    )
+    const start = "is no library, and no advisory's id such as CVE-2021-44228"
+    return err(refusal('invalid', target.error.detail.replace('cannot be blocked', start)))
   }
   if (target.value.kind === 'versions') {
     return ok([{ ...idsOf(target.value.artifactDirectory), includes: target.value.includes }])

@@ -40,6 +40,9 @@ const LIBRARY_AGE_MS_MAX = 30_000
 /** The longest that a question waits for the index. Its answer then says how much is missing. */
 const WAIT_MS = 500
 
+/** So many incomplete artifacts are named in an answer. */
+const NAMED_MAX = 100
+
 /** An artifact in the catalog, in this index, or in both. */
 type Compared = ArtifactKey & { readonly line?: CatalogEntry; readonly summary?: Summary }
 
@@ -138,12 +141,15 @@ export class ContentsIndex {
       all = await visible()
     }
     const sum = (count: (artifact: Compared) => number) => all.reduce((n, it) => n + count(it), 0)
+    const current = all.flatMap(({ line }) => line ?? [])
+    const partly = all.flatMap(({ line, summary }) => (line && summary?.incomplete ? line : []))
     const coverage = {
       versions: sum(({ line }) => line?.versions ?? 0),
       notIndexed: sum(notIndexedOf),
       incomplete: sum(({ line, summary }) => (line && summary ? summary.incomplete : 0)),
+      incompleteArtifacts: namesOfLatest(partly),
     }
-    return { coverage, current: all.flatMap(({ line }) => line ?? []) }
+    return { coverage, current }
   }
 
   async #addOutdated(): Promise<void> {
@@ -223,6 +229,13 @@ export class ContentsIndex {
   #isHosted(repository: string): boolean {
     return this.#parts.repositories.hosted().some(({ name }) => name === repository)
   }
+}
+
+function namesOfLatest(lines: readonly CatalogEntry[]): string[] {
+  const ids = lines
+    .toSorted((a, b) => b.updatedMs - a.updatedMs)
+    .map((it) => idsOf(it.artifactDirectory))
+  return [...new Set(ids.map((it) => `${it.groupId}:${it.artifactId}`))].slice(0, NAMED_MAX)
 }
 
 function isOutdated({ line, summary }: Compared): boolean {

@@ -4,6 +4,7 @@ import { concurrently } from '../../base/concurrently.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { isValidGav } from '../dependencies/pom-source.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { spdxOf } from '../model/spdx.ts'
 import { baseVersionOf } from '../model/version.ts'
 import { orRefusal, orThrow } from '../store/read-failure.ts'
 import type { ArtifactStore } from '../store/store.ts'
@@ -11,7 +12,6 @@ import { PomAbout } from '../stored/pom-about.ts'
 import { artifactDirectoryOf, type Scope } from '../stored/scope.ts'
 import { readDescriptor } from '../stored/stored-poms.ts'
 import { fileOfKind, readVersions } from '../stored/stored-versions.ts'
-import { spdxOf } from './spdx.ts'
 
 /** Builds wait behind no more lookups than these. */
 const LOOKUPS_AT_ONCE = 8

@@ -4,6 +4,7 @@ import { ok, type Result } from '../../base/result.ts'
 import type { EffectivePom } from '../dependencies/effective-poms.ts'
 import { formatGav, isValidGav } from '../dependencies/pom-source.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { spdxOf } from '../model/spdx.ts'
 import { baseVersionOf } from '../model/version.ts'
 import { artifactDirectoryOf, type Scope } from '../stored/scope.ts'
 import { StoredPoms } from '../stored/stored-poms.ts'
@@ -50,6 +51,7 @@ export async function describePom(
     scmUrl: webUrlOf(pom.scmUrl),
     licenses: pom.licences.slice(0, LICENCES_MAX).map(({ name, url }) => ({
       name: proseOf(name ?? url) ?? 'unnamed',
+      spdx: spdxOf(name, url),
       url: webUrlOf(url),
     })),
     parent: pom.parent && formatGav(pom.parent),

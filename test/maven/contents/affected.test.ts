@@ -1,8 +1,11 @@
 import { hash } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Server } from '../../fixture/server.ts'
 import { Upstream } from '../../fixture/upstream.ts'
 import { type Actor, startCompany } from '../../node/access/fixture.ts'
+import { exportOf, affected as range, record } from '../advisories/osv.ts'
 import { pomOf, publish, read, stemOf, zipOf } from '../search/on-nodes/fixture.ts'
 import { affected, deployFiles, hostedWith, libraryOf, propertiesOf } from './fixture.ts'
 
@@ -97,7 +100,9 @@ describe('affected', () => {
     expect(text).toContain('perhaps in odd.jar → lib/log-core-2.3.jar')
     expect(text).toContain('1.10 (latest), 1.9')
     expect(text).toContain('These are the first 7. See all: --limit 8')
-    expect(text).toContain('Only partly known: 2 of 12 hosted versions.')
+    expect(text).toContain(
+      'Only partly known: 2 of 12 hosted versions, for example of com.acme:odd',
+    )
   })
 
   test('takes a checksum, and refuses what names no library', async () => {
@@ -172,6 +177,40 @@ describe('contents', () => {
       { ref: web, dependsOn: [log] },
       { ref: own, dependsOn: [web] },
     ])
+  })
+})
+
+describe('with advisories', () => {
+  beforeAll(async () => {
+    const entries = [range('org.log:log-core', 'introduced 2.0', 'fixed 2.17.1')]
+    const records = [record('GHSA-aaaa', 'CRITICAL', entries, { aliases: ['CVE-2021-1'] })]
+    writeFileSync(join(admin.home, 'all.zip'), await exportOf(records))
+    await admin.ok('advisories update all.zip')
+  })
+
+  test('affected gives the same answer for an alias as for its range', async () => {
+    const { records, advisories, ...answer } = await affected(admin, 'cve-2021-1')
+    expect(answer).toEqual(await affected(admin, RANGE))
+    const text = await admin.ok('affected CVE-2021-1')
+    expect(text).toMatch(/^GHSA-aaaa, CVE-2021-1 \(critical\): Summary.*\n1 advisory from/s)
+    expect((await admin.run('affected CVE-1999-1')).stderr).toContain('is called CVE-1999-1')
+  })
+
+  test('an SBOM has the findings, with the dismissals of its version', async () => {
+    const why = '--reason unused --until 9d --justification vulnerable_code_not_in_execute_path'
+    await admin.ok(`advisories dismiss CVE-2021-1 --for com.acme:core:1.9 ${why}`)
+    const findingsOf = async (name) => JSON.parse(await admin.ok(`sbom ${name}`)).vulnerabilities
+    expect(await findingsOf('com.acme:core:1.9')).toMatchObject([
+      {
+        id: 'GHSA-aaaa',
+        ratings: [{ severity: 'critical' }],
+        recommendation: 'Upgrade org.log:log-core to 2.17.1.',
+        analysis: { state: 'not_affected', justification: 'code_not_reachable' },
+        affects: [{ ref: 'pkg:maven/org.log/log-core@2.14.1' }],
+      },
+    ])
+    expect((await findingsOf('com.acme:core:1.10'))[0].analysis).toBeUndefined()
+    expect(await findingsOf('com.acme:fixed:1')).toEqual([])
   })
 })
 

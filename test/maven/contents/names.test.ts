@@ -5,7 +5,7 @@ import {
   parseFileName,
   parseGav,
 } from '../../../src/maven/contents/names.ts'
-import { spdxOf } from '../../../src/maven/contents/spdx.ts'
+import { spdxOf } from '../../../src/maven/model/spdx.ts'
 
 test.each([
   ['lib/guava-33.0-jre.jar', 'guava', '33.0-jre'],

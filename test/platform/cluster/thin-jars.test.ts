@@ -140,6 +140,30 @@ test('runs with the versions in the lock file of its build', async () => {
   expect(await answersOf('locked')).toEqual(['hello greeter1 small2'])
 })
 
+test('each node says which instances have a library, also after its version is deleted', async () => {
+  onTestFinished(() => site.delete('pinned'))
+  await deploy('com.acme:pinned:1', ['org.lib:greeter:1'])
+  expect(await apply('com.acme:pinned:1', 2)).toMatchObject({ exitCode: 0 })
+  const affected = async (at: string, target = 'org.lib:small:[1,2)') =>
+    JSON.parse((await site.run(['affected', target, '--json'], { at })).stdout)
+  const instances = (await site.instances('pinned')).map(({ id, node }) => ({ id, node }))
+  const library = { version: '1', evidence: 'class-path', neededBy: ['org.lib:greeter:1'] }
+  const hosted = async (at) => (await affected(at)).hosted.map(({ artifactId }) => artifactId)
+  for (const at of NODES) {
+    expect((await affected(at)).running).toMatchObject([
+      { blueprint: 'pinned', instances, library },
+    ])
+    await expect.poll(() => hosted(at), { timeout: 30_000 }).toContain('pinned')
+  }
+  expect((await affected('n2', 'org.lib:small:2')).running).toEqual([])
+  await succeed('delete', 'com.acme:pinned:1', '--purge')
+  await expect.poll(() => hosted('n3'), { timeout: 30_000 }).not.toContain('pinned')
+  expect(await succeed('affected', 'org.lib:small')).toContain('Running: 2 instances of 1 slice')
+  const reader = (await succeed('token', 'create', 'reader', '--role', 'read')).trim()
+  const hidden = JSON.parse(await succeed('affected', 'org.lib:small', '--json', '--token', reader))
+  expect(hidden).toMatchObject({ running: [], isLimited: true })
+})
+
 test('runs everywhere, and goes back to jars that no repository has any more', {
   tags: ['ci'],
 }, async () => {
@@ -166,6 +190,7 @@ test('runs everywhere, and goes back to jars that no repository has any more', {
     .toEqual(['hello shop2 small2 greeter1'])
   expect(upstream.requests.filter(({ path }) => !path.includes('small/2/'))).toEqual([])
 
+  await succeed('delete', 'com.acme:shop:1', '--purge')
   await succeed('delete', 'com.acme:own:1-SNAPSHOT', '--purge')
   await succeed('delete', 'org.lib:greeter:1', '--repository', 'upstream', '--purge')
   for (const id of NODES) {

@@ -12,6 +12,7 @@ import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
+import { describeSet } from '../advisories/set-status.ts'
 import { showTime } from '../lifecycle/format.ts'
 
 /** `aether affected CVE-2021-44228`, or `aether affected 'g:a:[2.0,2.17.1)'` */
@@ -27,8 +28,20 @@ export async function affected(
 
 /** The three parts, and then what they may lack. */
 export function describeAffected(answer: Affected): string {
-  const parts = [runningOf(answer), hostedOf(answer), downloadsOf(answer)]
-  return [...parts, describeCoverage(answer).map(plain).join('\n')].filter(Boolean).join('\n\n')
+  const { records = [], advisories } = answer
+  const titles = records.map((it) =>
+    plain(`${[it.id, ...it.aliases].join(', ')} (${it.severity}): ${it.summary}`),
+  )
+  const notes = describeCoverage(answer).map(plain)
+  if (advisories !== undefined) notes.push(describeSet(advisories, Date.now()))
+  const parts = [
+    titles.join('\n'),
+    runningOf(answer),
+    hostedOf(answer),
+    downloadsOf(answer),
+    notes.join('\n'),
+  ]
+  return parts.filter(Boolean).join('\n\n')
 }
 
 function runningOf({ running }: Affected): string {

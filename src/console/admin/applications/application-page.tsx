@@ -20,6 +20,7 @@ import { StateBadge } from '../components/state-badge.tsx'
 import { LIVE } from '../refresh.ts'
 import { loadPanels, PanelCard } from '../services/panel-card.tsx'
 import { ApplyButton } from './apply-button.tsx'
+import { Contents } from './contents.tsx'
 import { currentOf, History, loadHistory } from './history.tsx'
 import { Logs } from './logs.tsx'
 import { Overview } from './overview.tsx'
@@ -106,6 +107,7 @@ function Sections({ status, tab, onChange }: SectionsProps) {
   }
   const sections = [
     overview,
+    { id: 'contents', label: 'Contents', content: <Contents status={status} /> },
     { id: 'logs', label: 'Logs', content: <Logs status={status} /> },
     ...(isAdministrator ? [history] : []),
     ...(panels.value ?? [])

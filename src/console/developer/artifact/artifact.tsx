@@ -7,6 +7,7 @@ import { TabLinks } from '../../components/tabs.tsx'
 import { href, NODE_URL, useQueryParameter } from '../../location.ts'
 import type { PageProps } from '../../page-route.ts'
 import { type ArtifactId, artifactHref, browseCrumbs } from '../links.ts'
+import { Contents } from './contents.tsx'
 import { Dependencies, Dependents } from './dependencies.tsx'
 import { Overview } from './overview.tsx'
 import { loadArtifact, type ShownArtifact } from './shown-artifact.ts'
@@ -45,6 +46,7 @@ function Details({ shown, onChange }: DetailsProps) {
       Content: Dependencies,
       count: pom.dependencies.length,
     },
+    { id: 'contents', label: 'Contents', Content: Contents },
     { id: 'used-by', label: 'Used by', Content: Dependents },
   ]
   const { id: current = '', Content = Overview } = tabs.find(({ id }) => id === chosen) ?? {}

@@ -7,8 +7,9 @@ import { Empty, Loaded, Notice } from '../../components/feedback.tsx'
 import { MoreButton } from '../../components/more-button.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
+import { Affected } from '../affected.tsx'
 import { artifactHref } from '../links.ts'
-import { BlockedBadge, IndexingNotice } from '../marks.tsx'
+import { BlockedBadge } from '../marks.tsx'
 import type { ShownArtifact } from './shown-artifact.ts'
 
 type Props = { readonly shown: ShownArtifact }
@@ -49,32 +50,48 @@ const DEPENDENCY_COLUMNS: readonly Column<Dependency>[] = [
 ]
 
 export function Dependents({ shown: { name, artifact, version, isOneVersion } }: Props) {
-  const input = { artifact: name, version: isOneVersion ? version.version : undefined }
-  const listing = usePages(
-    (after, signal) =>
-      callRepository<typeof listDependents>('dependents', { ...input, after }, signal),
-    [input],
-  )
-  const none = isOneVersion ? (
-    <Empty title="Nothing that was deployed here depends on this version">
-      <Link href={`${artifactHref(artifact)}?tab=used-by`}>Show the users of all versions</Link>
-    </Empty>
-  ) : (
-    <Empty title="Nothing that was deployed here depends on it" />
-  )
+  const one = isOneVersion ? version.version : undefined
   return (
     <>
-      <IndexingNotice isIndexing={listing.value?.[0].isIndexing === true} />
+      {isOneVersion && (
+        <p>
+          <Link href={`${artifactHref(artifact)}?tab=used-by`}>Show the users of all versions</Link>
+        </p>
+      )}
+      <Affected target={one === undefined ? name : `${name}:${one}`} isOthersOnly />
+      <BuildDependents artifact={name} version={one} />
+    </>
+  )
+}
+
+/** Those that need it only to be built: as their parent or BOM, for tests, or as provided. */
+function BuildDependents(input: {
+  readonly artifact: string
+  readonly version: string | undefined
+}) {
+  const { artifact, version } = input
+  const listing = usePages(
+    (after, signal) =>
+      callRepository<typeof listDependents>(
+        'dependents',
+        { artifact, version, after, limit: 500 },
+        signal,
+      ),
+    [artifact, version],
+  )
+  const isForBuilds = ({ scope }: Dependent) => scope !== 'compile' && scope !== 'runtime'
+  return (
+    <>
       <Loaded from={listing}>
         {(pages) => (
-          <Card>
+          <Card title="Needed only to build">
             <Table
-              label="Used by"
+              label="Needed only to build"
               columns={DEPENDENT_COLUMNS}
-              rows={pages.flatMap(({ dependents }) => dependents)}
+              rows={pages.flatMap(({ dependents }) => dependents).filter(isForBuilds)}
               keyOf={(it) => [it.repository, it.groupId, it.artifactId, it.scope].join(':')}
               rowsMax={Infinity}
-              empty={none}
+              empty={<Empty title="No POM was found that has it as parent or BOM, or for tests" />}
             />
           </Card>
         )}

@@ -40,8 +40,8 @@ export function Overview({ shown }: Props) {
 
 function About({ shown: { version, pom } }: Props) {
   const isFetched = version.upstream !== undefined
-  const licences = pom.licenses.map(({ name, url }) => (
-    <div key={name}>{url === undefined ? name : <Outside url={url} text={name} />}</div>
+  const licences = pom.licenses.map(({ name, spdx = name, url }) => (
+    <div key={name}>{url === undefined ? spdx : <Outside url={url} text={spdx} />}</div>
   ))
   return (
     <Card title="About">

@@ -3,6 +3,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { ClusterFixture } from '../../../fixture/cluster.ts'
 import { temporaryDirectory } from '../../../fixture/server.ts'
 import { Actor, startCompany } from '../../../node/access/fixture.ts'
+import { hostedWith } from '../../contents/fixture.ts'
 import { hex } from '../../protocol/client.ts'
 import { found, publish, read, zipOf } from './fixture.ts'
 
@@ -33,9 +34,13 @@ test('each of three nodes finds what the others took, even if one dies', {
   const versions = async () => (await read(c, 'search', { q: 'shared' })).hits[0]?.versions
   await expect.poll(versions, EVENTUALLY).toBe(3)
 
-  await publish(a, 'com.acme:last:1', { classes: ['com.acme.LastWords'] })
+  await publish(a, 'com.acme:last:1', {
+    classes: ['com.acme.LastWords'],
+    needs: ['com.acme:first:1'],
+  })
   await nodes[0].kill()
   await expect.poll(() => found(b, 'LastWords'), EVENTUALLY).toEqual(['com.acme:last:1'])
+  expect(await hostedWith(c, 'com.acme:first')).toEqual(['first 1: itself', 'last 1: dependency'])
 })
 
 test('a restored server builds its index, which no backup has', async () => {
@@ -50,5 +55,6 @@ test('a restored server builds its index, which no backup has', async () => {
   )
   const restored = source.admin.at(target.server.url)
   await expect.poll(() => found(restored, 'Survivor'), EVENTUALLY).toEqual(['com.acme:kept:1'])
+  expect(await hostedWith(restored, 'com.acme:kept')).toEqual(['kept 1: itself'])
   await Promise.all([source.server.stop(), target.server.stop()])
 })

@@ -208,7 +208,7 @@ describe('details', () => {
   test('take licence and dependencies from the effective POM', async () => {
     expect(await read(admin, `artifacts/${CART}/versions/1.10/pom`)).toEqual({
       description: 'Holds what customers buy',
-      licenses: [{ name: 'MIT', url: 'https://example.com/mit' }],
+      licenses: [{ name: 'MIT', spdx: 'MIT', url: 'https://example.com/mit' }],
       parent: 'com.acme.shop:parent:1',
       dependencies: [
         { groupId: 'org.remote', artifactId: 'text', version: '3', scope: 'compile', isHere: true },

@@ -1,0 +1,79 @@
+import type { ComponentChildren } from 'preact'
+import { Link } from 'wouter-preact'
+import type { LicensedComponent, LicensedContents } from '../../api-types/contents.ts'
+import { describeChain, describeDoubts } from '../../api-types/contents-text.ts'
+import { href } from '../location.ts'
+import { Empty, Notice } from './feedback.tsx'
+import { Card } from './page.tsx'
+import { type Column, Table } from './table.tsx'
+
+type Props = {
+  readonly title: string
+  readonly contents: LicensedContents
+  readonly actions?: ComponentChildren
+}
+
+/** The libraries of a version or a running slice with their licences, and what is not known. */
+export function ContentsCard({ title, contents, actions }: Props) {
+  const doubts = describeDoubts(contents)
+  const libraries = contents.components.filter(({ evidence }) => evidence !== 'itself')
+  return (
+    <>
+      {doubts.length > 0 && (
+        <Notice tone="warning">
+          <details open={doubts.length <= DOUBTS_SHOWN}>
+            <summary>This list is incomplete, and what it lacks is not checked.</summary>
+            <ul class="anywhere">
+              {doubts.map((doubt) => (
+                <li key={doubt}>{doubt}</li>
+              ))}
+            </ul>
+          </details>
+        </Notice>
+      )}
+      <Card title={title} actions={actions}>
+        <Table
+          label={title}
+          columns={COLUMNS}
+          rows={libraries}
+          keyOf={(it) => `${nameOf(it)}:${it.version}`}
+          empty={
+            <Empty title="No other library was found in it, and it needs none that is known" />
+          }
+          isStacked
+        />
+      </Card>
+    </>
+  )
+}
+
+/** A longer list is folded. */
+const DOUBTS_SHOWN = 5
+
+const COLUMNS: readonly Column<LicensedComponent>[] = [
+  {
+    title: 'Library',
+    sortBy: nameOf,
+    cell: (it) => (
+      <Link class="anywhere" href={href`/search?q=${`${nameOf(it)}:${it.version}`}`}>
+        {nameOf(it)}
+      </Link>
+    ),
+  },
+  { title: 'Version', cell: ({ version }) => version },
+  {
+    title: 'Licence',
+    sortBy: licenceOf,
+    cell: (it) => licenceOf(it) || <span class="faint">unknown</span>,
+  },
+  { title: 'How', cell: (it) => <span class="faint anywhere">{describeChain(it)}</span> },
+]
+
+function nameOf({ groupId, artifactId }: LicensedComponent): string {
+  return `${groupId}:${artifactId}`
+}
+
+/** Words that name no one SPDX licence are quoted. */
+function licenceOf({ licenses }: LicensedComponent): string {
+  return [...new Set(licenses.map(({ name, spdx }) => spdx ?? `“${name}”`))].join(' OR ')
+}

@@ -1,0 +1,135 @@
+/** Who has a library: what runs, what is hosted, and who has downloaded it lately. */
+import { Link } from 'wouter-preact'
+import {
+  type AffectedVersions,
+  type Affected as Answer,
+  type getAffected,
+  type Match,
+  RECENT_DAYS,
+  type RecentDownload,
+} from '../../api-types/contents.ts'
+import {
+  describeChain,
+  describeCoverage,
+  describeInstances,
+  describeVersions,
+} from '../../api-types/contents-text.ts'
+import { callRepository } from '../api/client.ts'
+import { useSession } from '../api/session.ts'
+import { usePages } from '../api/use-pages.ts'
+import { Empty, Loaded, Notice } from '../components/feedback.tsx'
+import { MoreButton } from '../components/more-button.tsx'
+import { Card } from '../components/page.tsx'
+import { type Column, Table } from '../components/table.tsx'
+import { Time } from '../components/time.tsx'
+import { showNumber } from '../format.ts'
+import { href } from '../location.ts'
+import { artifactHref } from './links.ts'
+
+type Props = {
+  /** As `aether affected` takes it. */
+  readonly target: string
+  /** Leaves out the hosted versions of the library itself, on its own page. */
+  readonly isOthersOnly?: boolean
+}
+
+export function Affected({ target, isOthersOnly = false }: Props) {
+  const listing = usePages(
+    (after, signal) => callRepository<typeof getAffected>('affected', { target, after }, signal),
+    [target],
+  )
+  const isShown = ({ library }: AffectedVersions) => !isOthersOnly || library.evidence !== 'itself'
+  return (
+    <Loaded from={listing}>
+      {(pages) => (
+        <>
+          <Limits answer={pages[0]} />
+          <Card title="Running">
+            <Table
+              label="Running"
+              columns={RUNNING_COLUMNS}
+              rows={pages[0].running}
+              keyOf={(it) => JSON.stringify(it)}
+              empty={<Empty title="No application was found that runs with it" />}
+              isStacked
+            />
+          </Card>
+          <Card title="Hosted">
+            <Table
+              label="Hosted"
+              columns={HOSTED_COLUMNS}
+              rows={pages.flatMap(({ hosted }) => hosted).filter(isShown)}
+              keyOf={(it) => JSON.stringify({ ...it, versions: it.versions[0] })}
+              rowsMax={Infinity}
+              empty={<Empty title="No hosted version was found that contains or needs it" />}
+              isStacked
+            />
+          </Card>
+          <MoreButton more={listing.more} />
+          <Card title={`Downloaded in the last ${RECENT_DAYS} days`}>
+            <Table
+              label="Downloaded"
+              columns={DOWNLOAD_COLUMNS}
+              rows={pages[0].downloads}
+              keyOf={({ library, repository }) => `${library} ${repository}`}
+              empty={<Empty title="No downloads were counted" />}
+              isStacked
+            />
+          </Card>
+        </>
+      )}
+    </Loaded>
+  )
+}
+
+function Limits({ answer }: { readonly answer: Answer }) {
+  const sentences = describeCoverage(answer)
+  return sentences.length === 0 ? null : <Notice>{sentences.join(' ')}</Notice>
+}
+
+const LIBRARY_COLUMNS: readonly Column<{ readonly library: Match }>[] = [
+  { title: 'Library', cell: ({ library }) => `${library.artifactId} ${library.version}` },
+  {
+    title: 'How',
+    cell: ({ library }) => <span class="faint anywhere">{describeChain(library)}</span>,
+  },
+]
+
+const RUNNING_COLUMNS: readonly Column<Answer['running'][number]>[] = [
+  { title: 'Slice', cell: (it) => <SliceName blueprint={it.blueprint} slice={it.slice} /> },
+  { title: 'Artifact', cell: ({ artifact }) => <span class="anywhere">{artifact}</span> },
+  { title: 'Instances', cell: describeInstances },
+  ...LIBRARY_COLUMNS,
+]
+
+function SliceName({ blueprint, slice }: { readonly blueprint: string; readonly slice: string }) {
+  const name = `${blueprint}.${slice}`
+  if (!useSession().may('administer')) return <>{name}</>
+  return <Link href={href`/applications/${blueprint}/contents`}>{name}</Link>
+}
+
+const HOSTED_COLUMNS: readonly Column<AffectedVersions>[] = [
+  {
+    title: 'Artifact',
+    cell: (it) => (
+      <Link class="anywhere" href={`${artifactHref(it, it.versions[0])}?tab=contents`}>
+        {it.groupId}:{it.artifactId}
+      </Link>
+    ),
+  },
+  { title: 'Versions', cell: describeVersions },
+  { title: 'Repository', cell: ({ repository }) => repository },
+  ...LIBRARY_COLUMNS,
+]
+
+const DOWNLOAD_COLUMNS: readonly Column<RecentDownload>[] = [
+  { title: 'Library', cell: ({ library }) => library.split(':').slice(1).join(' ') },
+  { title: 'Repository', cell: ({ repository }) => repository },
+  { title: 'Downloads', kind: 'number', cell: ({ downloads }) => showNumber(downloads) },
+  { title: 'Last', cell: ({ lastUsedMs }) => <Time ms={lastUsedMs} /> },
+  {
+    title: 'By',
+    cell: ({ users }) =>
+      users?.map(({ name }) => name).join(', ') ?? <span class="faint">not shown to you</span>,
+  },
+]

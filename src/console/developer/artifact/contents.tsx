@@ -1,0 +1,34 @@
+import type { getContents } from '../../../api-types/contents.ts'
+import { callRepository } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { ContentsCard } from '../../components/contents-card.tsx'
+import { DownloadLink } from '../../components/download-link.tsx'
+import { Loaded } from '../../components/feedback.tsx'
+import { href } from '../../location.ts'
+import type { ShownArtifact } from './shown-artifact.ts'
+
+/** What the version contains, and needs when it runs. */
+export function Contents({ shown }: { readonly shown: ShownArtifact }) {
+  const { artifactId, version } = shown.version
+  const input = { artifact: shown.name, version }
+  const loading = useLoad(
+    (signal) => callRepository<typeof getContents>('contents', input, signal),
+    [shown.name, version],
+  )
+  const sbom = (
+    <DownloadLink
+      class="button"
+      path={href`/api/v1/artifacts/${shown.name}/versions/${version}/sbom`}
+      fileName={`${artifactId}-${version}.cdx.json`}
+    >
+      Download the SBOM
+    </DownloadLink>
+  )
+  return (
+    <Loaded from={loading}>
+      {(contents) => (
+        <ContentsCard title={`Libraries of ${version}`} contents={contents} actions={sbom} />
+      )}
+    </Loaded>
+  )
+}
