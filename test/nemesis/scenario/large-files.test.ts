@@ -92,17 +92,16 @@ test('40: an upload cut at any chunk boundary leaves nothing to be seen, and is 
   const path = pathOf('cut')
   const sizeBytes = 4 * CHUNK_BYTES
   const node = cluster.node('n2')
-  const stagedBefore = chunksOf(node).length
+  // The jar of a service may still be staged.
+  await expect.poll(() => chunksOf(node)).toEqual([])
   for (let boundary = CHUNK_BYTES; boundary < sizeBytes; boundary += CHUNK_BYTES) {
     const wire = await Wire.connect(node.httpPort)
     const authorization = `Authorization: ${cluster.credentials['Authorization']}`
     await wire.write(head(`PUT /repository/${path}`, authorization, `Content-Length: ${sizeBytes}`))
     for (let sent = 0; sent < boundary; sent += MiB) await wire.write(PIECE)
-    await expect
-      .poll(() => chunksOf(node).length, { timeout: 10_000 })
-      .toBeGreaterThan(stagedBefore)
+    await expect.poll(() => chunksOf(node).length, { timeout: 10_000 }).toBeGreaterThan(0)
     wire.destroy()
-    await expect.poll(() => chunksOf(node).length, { timeout: 10_000 }).toBe(stagedBefore)
+    await expect.poll(() => chunksOf(node), { timeout: 10_000 }).toEqual([])
     await expectAbsent(path)
   }
   expect(await uploadLarge(node.httpPort, `/repository/${path}`, sizeBytes)).toBe(201)
