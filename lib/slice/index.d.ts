@@ -149,6 +149,11 @@ export type SliceContext = {
    * arrives with the feed. Absent on nodes up to 0.3.0.
    */
   readonly deletionClock?: DeletionClock
+  /**
+   * Services only: writes to the audit log that the service has deleted data by itself, as for its
+   * age. Each text has at most 2,000 characters. Absent on nodes up to 0.3.0.
+   */
+  readonly auditPurge?: (subject: string, detail: string) => void
   /** Services only: its node, and where to listen. */
   readonly environment: ServiceEnvironment
   /** Services only: members, peers, blueprints and tokens. */

@@ -1,6 +1,7 @@
 import type { Log, ServiceView } from 'aether/slice'
 import { ownValue } from '../base/own-value.ts'
 import { ok } from '../base/result.ts'
+import { showCount } from '../base/text.ts'
 import { crossOriginHeaders, preflight, publicBucket, publicDownload } from './anonymous.ts'
 import type { Reply, ReplyHeaders } from './operations/call.ts'
 import { postObject } from './operations/form-upload.ts'
@@ -117,6 +118,9 @@ export class FileService {
       const store = this.storeOf(blueprint)
       const report = (expired: Expired) => {
         log.info({ blueprint, ...expired }, 'lifecycle rules have deleted what has expired')
+        const { bucket, objects, uploads } = expired
+        const amount = `${showCount(objects, 'object')} and ${showCount(uploads, 'open upload')}`
+        this.#host.auditPurge(`bucket ${blueprint}/${bucket}`, `${amount}, by lifecycle rules`)
       }
       const collected = await store.cleanUp(expiryMs)
       const cleaned = collected.ok ? await store.expiry.run(report) : collected

@@ -7,7 +7,7 @@ import type { Host } from './store/host.ts'
 
 type Given = Pick<
   SliceContext,
-  'environment' | 'blobs' | 'clock' | 'deletionClock' | 'newRequestId'
+  'environment' | 'blobs' | 'clock' | 'deletionClock' | 'newRequestId' | 'auditPurge'
 > &
   Pick<Host, 'map'>
 
@@ -19,6 +19,7 @@ export function hostOf(given: Given): Host {
     blobs,
     nowMs: () => clock.nowMs(),
     deletionClock: deletionClockOf(given),
+    auditPurge: (subject, detail) => given.auditPurge?.(subject, detail),
     newId() {
       // The first and the last group of a UUID are all random.
       const random = randomUUID().replace(/-.*-/, '')

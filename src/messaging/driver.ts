@@ -170,6 +170,7 @@ function storesOf(context: SliceContext): Stores {
     timers: systemClock,
     logger: log,
     warnings: new Warnings(log, systemClock),
+    auditPurge: (subject, detail) => context.auditPurge?.(subject, detail),
     newRequestId,
     newId,
   }

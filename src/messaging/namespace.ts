@@ -265,6 +265,7 @@ export class Namespace implements TopicOwner {
     for (const group of await this.offsetExpiry.expire(offsetRetention)) {
       const message = 'offsets of a group without members have expired (offset_retention)'
       this.#stores.logger.info({ blueprint: this.blueprint, group }, message)
+      this.#stores.auditPurge(`offsets ${this.blueprint}/${group}`, 'by offset_retention')
     }
   }
 

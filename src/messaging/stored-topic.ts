@@ -1,5 +1,6 @@
 import { concurrently } from '../base/concurrently.ts'
 import { ok } from '../base/result.ts'
+import { showCount } from '../base/text.ts'
 import type { BlueprintSettings, ConfigEntry, Outcome } from './broker.ts'
 import { compact } from './log/compaction.ts'
 import { Log, type LogOwner } from './log/log.ts'
@@ -43,6 +44,9 @@ export class StoredTopic implements LogOwner {
   readonly logs: Log[] = []
   readonly #stores: Stores
   readonly #owner: TopicOwner
+  /** Messages that the retention has deleted since the last entry in the audit log. */
+  #expiredCount = 0
+  #auditedMs = Number.NEGATIVE_INFINITY
   #record: TopicRecord
   #settings: { readonly of: BlueprintSettings; readonly value: TopicSettings } | undefined
 
@@ -125,6 +129,7 @@ export class StoredTopic implements LogOwner {
   }
 
   async closeLogs(): Promise<void> {
+    this.#auditExpired()
     await Promise.all(this.logs.map((log) => log.close()))
   }
 
@@ -133,8 +138,12 @@ export class StoredTopic implements LogOwner {
       const offset = retainedFrom(log.state, this.settings, this.#stores.deletionClock.reachedMs())
       if (offset <= log.startOffset) continue
       if (log.sizeBytes > this.settings.retentionBytes) this.#warnOfDefaultSize()
+      const before = log.startOffset
       await log.deleteBefore(offset)
+      this.#expiredCount += log.startOffset - before
     }
+    // A busy topic loses messages all the time, and must not flood the audit log.
+    if (this.#stores.timers.nowMs() - this.#auditedMs >= HOURLY_MS) this.#auditExpired()
   }
 
   async compact(): Promise<void> {
@@ -144,6 +153,14 @@ export class StoredTopic implements LogOwner {
       const fields = { topic: this.record.name, ...compacted.error }
       this.#stores.logger.warn(fields, 'a topic was not compacted')
     }
+  }
+
+  #auditExpired(): void {
+    if (this.#expiredCount === 0) return
+    const detail = `${showCount(this.#expiredCount, 'message')}, by the retention`
+    this.#stores.auditPurge(`messages ${this.#owner.blueprint}/${this.record.name}`, detail)
+    this.#expiredCount = 0
+    this.#auditedMs = this.#stores.timers.nowMs()
   }
 
   /** Kafka has no such default, so its users count on `retention.ms` alone. */

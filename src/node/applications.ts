@@ -107,6 +107,7 @@ export function createApplications(
     authenticator,
     http,
     registry,
+    audit: auditor,
     log: logger,
   })
   const admin = new ServiceAdmin({ platform, calls, connections, bundled })

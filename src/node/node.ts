@@ -285,11 +285,12 @@ function failureOf(ready: Promise<unknown>, url: string, options: NodeOptions): 
 }
 
 function backupsOf(
-  { cluster, metrics: { registry } }: NodeParts,
+  { cluster, metrics: { registry }, auditor }: NodeParts,
   { config, logger: log }: NodeOptions,
 ): NodeBackups {
   const parts = { ...cluster, version: VERSION, newRequestId }
-  return new NodeBackups({ parts, schedule: config.backup, jobs: cluster.jobs, registry, log })
+  const { jobs } = cluster
+  return new NodeBackups({ parts, schedule: config.backup, jobs, registry, audit: auditor, log })
 }
 
 /** The metrics that the runner measures, and those that instances report. */

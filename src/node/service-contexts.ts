@@ -4,6 +4,7 @@ import type { Cluster } from '../cluster/cluster.driver.ts'
 import { CONTEXT_MOUNT } from '../slice/context/index.ts'
 import { ServiceConnections } from '../slice/context/server/connections.http.ts'
 import type { FeedSource } from '../slice/context/server/feed.driver.ts'
+import type { AuditRecorder } from '../slice/index.ts'
 import type { Authenticator } from './access/authenticator.ts'
 import type { HttpServer } from './http/server.ts'
 
@@ -13,12 +14,13 @@ export type ServiceContextParts = {
   readonly authenticator: Authenticator
   readonly http: HttpServer
   readonly registry: Registry
+  readonly audit: AuditRecorder
   readonly log: Logger
 }
 
 /** Serves the contexts of services in their own processes, and shows their load in `/metrics`. */
 export function serveContexts(parts: ServiceContextParts): ServiceConnections {
-  const { cluster, feed, authenticator, http, registry, log } = parts
+  const { cluster, feed, authenticator, http, registry, audit, log } = parts
   const connections = new ServiceConnections({
     map: cluster.map,
     blobs: cluster.blobs,
@@ -28,6 +30,7 @@ export function serveContexts(parts: ServiceContextParts): ServiceConnections {
     feed,
     deletionClock: cluster.deletionClock,
     verifyToken: (token) => authenticator.verify(token),
+    audit,
     log,
   })
   http.mount(CONTEXT_MOUNT, (exchange) => connections.serve(exchange))

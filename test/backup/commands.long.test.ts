@@ -414,6 +414,8 @@ test('takes backups on a schedule, keeps the newest, and shows their age and fai
   await expect.poll(completed, { timeout: 60_000 }).toBeGreaterThan(2)
   expect(Number(await metric('age_seconds'))).toBeLessThan(600)
   expect(node.server.output.stderr).toContain('keep a copy on another machine')
+  const purges = async () => (await node.run('audit', '--action', 'purge')).stdout
+  await expect.poll(purges).toMatch(/backup \S+.*beyond keep = 2/)
   await node.server.stop()
   expect(filesIn(join(home, 'disk/out/locks'))).toEqual([])
   expect((await node.json('backup', 'list', 'disk/out')).backups).toHaveLength(2)

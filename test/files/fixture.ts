@@ -43,7 +43,8 @@ export class FilesFixture {
   }
 
   /** A further process on the same stores, as on another node. */
-  serviceOn(node: string, { map, blobs } = this.node.client('files')): FileService {
+  serviceOn(node: string, client = this.node.client('files')): FileService {
+    const { map, blobs } = client
     const clock = { nowMs: () => Date.now() + this.aheadMs }
     const { deletionClock } = this
     const host = hostOf({
@@ -53,6 +54,7 @@ export class FilesFixture {
       clock,
       deletionClock,
       newRequestId: randomUUID,
+      auditPurge: (subject, detail) => client.auditPurge?.(subject, detail),
     })
     const service = new FileService(host, ['localhost'])
     service.use(this.#blueprints)

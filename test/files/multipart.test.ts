@@ -84,6 +84,21 @@ test('a node whose clock is ahead aborts no upload of the others', async () => {
   expect(await s3.completeMultipartUpload(upload)).toMatchObject({ Key })
 })
 
+test('the audit log names an upload that was removed for its age', async () => {
+  await uploadParts(s3, Bucket, Key, ['one'])
+  files.aheadMs = 30 * DAY_MS
+  await files.serviceOn('n2').cleanUp(files.log)
+  files.aheadMs = 0
+  await expect
+    .poll(() => files.node.audited)
+    .toContainEqual({
+      by: 'service:files',
+      action: 'purge',
+      subject: expect.stringMatching(`^bucket \\w+/${Bucket}$`),
+      detail: `the open upload of ${Key}, by abort_uploads_after`,
+    })
+})
+
 test('refuses lists of parts that are wrong, and keeps the upload', async () => {
   const upload = await uploadParts(s3, Bucket, Key, ['one', 'two'], { ChecksumAlgorithm: 'SHA256' })
   const [one, two] = upload.MultipartUpload.Parts

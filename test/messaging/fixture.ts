@@ -65,6 +65,7 @@ export class World {
       timers: this.timers,
       logger,
       warnings: new Warnings(logger, this.timers),
+      auditPurge: (subject, detail) => this.node.audited.push({ subject, detail }),
       newRequestId: () => crypto.randomUUID(),
       newId: () => randomBytes(16).toString('hex'),
     })

@@ -181,6 +181,12 @@ test('retention deletes by age and by size, and releases the blobs', async () =>
   await broker.maintain()
   const next = await logOf(await world.takeOver())
   expect([next.startOffset, next.endOffset, next.sizeBytes]).toEqual([5, 5, 0])
+  // The first purge is audited at once, and those within the next hour together.
+  await world.timers.advance(3_600_000)
+  await broker.maintain()
+  await expect
+    .poll(() => world.node.audited.map(({ detail }) => detail))
+    .toEqual(['2 messages, by the retention', '3 messages, by the retention'])
 })
 
 test('retention goes by the time of the cluster, whatever the clock of the owner shows', async () => {

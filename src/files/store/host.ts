@@ -14,6 +14,7 @@ export type Host = {
   nowMs(): number
   /** For what is deleted by its age, and for the times that this is counted from. */
   readonly deletionClock: DeletionClock
+  auditPurge(subject: string, detail: string): void
   /** 32 hex digits, unique in the cluster. Later ones sort after earlier ones. */
   newId(): string
   newRequestId(): RequestId

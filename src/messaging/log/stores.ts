@@ -18,6 +18,7 @@ export type Stores = {
   readonly timers: MonotonicClock
   readonly logger: Log
   readonly warnings: Warnings
+  auditPurge(subject: string, detail: string): void
   newRequestId(): RequestId
   /** 32 random hex digits. */
   newId(): string

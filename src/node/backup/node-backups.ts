@@ -4,6 +4,7 @@ import type { ScheduleStatus } from '../../api-types/backup-status.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
 import type { Job, Jobs } from '../../base/jobs.ts'
 import { sleep } from '../../base/system-clock.driver.ts'
+import type { AuditRecorder } from '../../slice/index.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
 import type { BackupParts } from './cluster-access.ts'
 import { LAST_BACKUP } from './control-keys.ts'
@@ -13,6 +14,7 @@ export type NodeBackupsOptions = {
   /** Undefined without `[backup]`. */
   readonly schedule: BackupSchedule | undefined
   readonly registry: Registry
+  readonly audit: AuditRecorder
   readonly log: Logger
   readonly jobs: Jobs
 }
@@ -63,7 +65,7 @@ export class NodeBackups {
   }
 
   async #startJob(schedule: BackupSchedule): Promise<Job> {
-    const { parts, registry, log, jobs } = this.#options
+    const { parts, registry, audit, log, jobs } = this.#options
     const failures = new Counter({
       name: 'aether_backup_failures_total',
       help: 'Scheduled backups of this node that have failed or lack damaged files, since its start.',
@@ -74,7 +76,7 @@ export class NodeBackups {
       this.#failure = failure
       if (failure !== undefined) failures.inc()
     }
-    return startSchedule({ schedule, parts, log, jobs, onOutcome })
+    return startSchedule({ schedule, parts, audit, log, jobs, onOutcome })
   }
 
   /** The metric appears with the first backup, or with a schedule. */

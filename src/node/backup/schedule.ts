@@ -9,6 +9,7 @@ import { openBackups } from '../../backup/open.driver.ts'
 import { AetherError } from '../../base/fault.ts'
 import type { Job, Jobs } from '../../base/jobs.ts'
 import { errorMessage } from '../../base/text.ts'
+import type { AuditRecorder } from '../../slice/index.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
 import type { BackupParts } from './cluster-access.ts'
 import { ClusterSource } from './cluster-source.ts'
@@ -17,6 +18,7 @@ import { requireOutsideStore } from './outside-store.ts'
 export type ScheduleOptions = {
   readonly schedule: BackupSchedule
   readonly parts: BackupParts
+  readonly audit: AuditRecorder
   readonly log: Logger
   /** Called after each attempt, with the reason if it has failed. */
   readonly onOutcome: (failure: string | undefined) => void
@@ -97,6 +99,10 @@ async function backUpIfDue(options: ScheduleOptions, signal: AbortSignal): Promi
   const { id, keyId, sizeBytes, unreadableBlobs, unreadableRecords } = backup
   if (isNewKey) log.warn({ keyFile, keyId }, NEW_KEY)
   log.info({ directory, id, sizeBytes, addedBytes, removed, keyFile }, 'a backup is complete')
+  for (const old of removed) {
+    const detail = `beyond keep = ${keep}, from ${directory}`
+    options.audit.enqueue({ by: 'aether', action: 'purge', subject: `backup ${old}`, detail })
+  }
   if (damage !== undefined) log.warn({ directory, ...damage }, OLD_DAMAGE)
   if (archivedCount > 0) log.warn({ directory, archivedCount }, ARCHIVED)
   const isWhole = countUnreadable(backup) === 0

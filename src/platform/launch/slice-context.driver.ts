@@ -69,6 +69,8 @@ export function contextOf(
     cache: cachesOf(given.identity),
     clock: { nowMs: () => Date.now() },
     newRequestId: () => crypto.randomUUID() as ReturnType<SliceContext['newRequestId']>,
+    auditPurge: (subject: string, detail: string) =>
+      serviceOnly('auditPurge').auditPurge(subject, detail),
     reportLoad: (figures: readonly LoadFigure[]) => serviceOnly('reportLoad').reportLoad(figures),
   }
   // Not enumerable in an application, which may copy or log its context.

@@ -68,6 +68,7 @@ export const METHODS = {
   'control.revision': {},
   'control.changes': { isLongLived: true },
   'token.verify': {},
+  'audit.purge': { isSentOnce: true },
   'admin.audit': { isWrite: true, isSentOnce: true },
 } as const satisfies Record<string, MethodTraits>
 

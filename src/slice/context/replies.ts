@@ -52,6 +52,7 @@ export type Replies = {
     { principal: SentPrincipal; validUntilMs: number } | undefined,
     Unavailable
   >
+  'audit.purge': Result<void, never>
   'admin.audit': Result<void, never>
 }
 

@@ -38,6 +38,9 @@ const ControlOperation = z.discriminatedUnion('kind', [
 
 const reading = { reader: Count, digest, start: Count, end: z.optional(Count) }
 
+/** Room for a line with several names of the greatest length. */
+const AuditText = z.string().check(z.maxLength(2_000))
+
 export const REQUESTS = {
   'map.get': z.object({ ...partition, sortKey: z.string() }),
   'map.scan': z.object({
@@ -101,6 +104,8 @@ export const REQUESTS = {
         .check(z.maxLength(FIGURES_MAX)),
     ),
   }),
+
+  'audit.purge': z.object({ subject: AuditText, detail: AuditText }),
 
   'admin.ready': z.object({}),
   'admin.progress': z.object({

@@ -39,6 +39,7 @@ export class ContextNode {
   connections
   /** What the node has logged as warnings. */
   readonly warnings = []
+  readonly audited = []
   /** What services have reported, in order. */
   readonly reports = []
   isKnownByAll = true
@@ -114,6 +115,7 @@ export class ContextNode {
         reachedMs: () => Date.now() + this.clusterAheadMs,
         stampMs: () => Date.now() + this.clusterAheadMs,
       },
+      audit: { enqueue: (event) => this.audited.push(event) },
       verifyToken: (token) => authenticator.verify(token),
       isKnownByAll: () => this.isKnownByAll,
       log: { warn: (fields, message) => this.warnings.push({ ...fields, message }) },

@@ -46,6 +46,13 @@ export class ServiceClient {
     this.#connection.announce('load.report', { figures })
   }
 
+  auditPurge(subject: string, detail: string): void {
+    const log = () => this.#log.warn({ subject, detail }, 'a purge may be missing in the audit log')
+    this.#connection
+      .call('audit.purge', { subject, detail })
+      .then(({ json }) => json.ok || log(), log)
+  }
+
   /** Call it when the service has started. */
   serveAdmin(methods: readonly AdminMethod[]): void {
     serveAdmin(this.#connection, methods, this.#log)

@@ -4,7 +4,14 @@ import { AssertionError, assert } from '../../../base/assert.ts'
 import type { BlobStore, DistributedMap } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { errorMessage } from '../../../base/text.ts'
-import type { AdminCall, AdminRefusal, Log, Principal, Problem } from '../../index.ts'
+import type {
+  AdminCall,
+  AdminRefusal,
+  AuditRecorder,
+  Log,
+  Principal,
+  Problem,
+} from '../../index.ts'
 import { Channel, encode, type Incoming, type Outgoing } from '../channel.tcp.ts'
 import { costOf, METHODS, type Method, type MethodTraits, WINDOW_BYTES } from '../protocol.ts'
 import type { AdminRequest, Replies } from '../replies.ts'
@@ -26,6 +33,7 @@ export type ContextParts = {
   readonly deletionClock: DeletionClock
   readonly verifyToken: (token: string) => Promise<Result<Verified | undefined, Problem>>
   readonly isKnownByAll: (feature: 'service-data') => boolean
+  readonly audit: Pick<AuditRecorder, 'enqueue'>
   readonly log: Log
 }
 
@@ -113,8 +121,8 @@ export class ServiceConnection {
     this.#channel.close()
   }
 
-  #ownHandlers(): Handlers<'feed.' | 'token.' | 'load.' | 'admin.'> {
-    const { feed, deletionClock } = this.#parts
+  #ownHandlers(): Handlers<'feed.' | 'token.' | 'load.' | 'audit.' | 'admin.'> {
+    const { feed, deletionClock, audit } = this.#parts
     return {
       'feed.subscribe': async () => {
         this.#feed ??= new FeedSender(this.#channel, feed, this.service, deletionClock)
@@ -123,6 +131,10 @@ export class ServiceConnection {
       'token.verify': async ({ token }) => ({ json: await this.#verify(token) }),
       'load.report': async ({ figures }) => {
         this.load = { figures, atMs: performance.now() }
+      },
+      'audit.purge': async ({ subject, detail }) => {
+        audit.enqueue({ by: `service:${this.service}`, action: 'purge', subject, detail })
+        return { json: ok(undefined) }
       },
       'admin.ready': async () => {
         this.isAdminReady = true
