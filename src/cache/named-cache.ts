@@ -181,7 +181,7 @@ export class NamedCache {
 
   /** Until the result is called. */
   watch(key: Span, watcher: Watcher): () => void {
-    const name = nameOf(key)
+    const name = bytesAsLetters(key)
     const watchers = this.#watchers.get(name) ?? new Set()
     this.#watchers.set(name, watchers.add(watcher))
     return () => {
@@ -193,7 +193,7 @@ export class NamedCache {
   /** Notifies the key's watchers of a change. */
   touch(key: Span): void {
     if (this.#watchers.size === 0) return
-    for (const watcher of this.#watchers.get(nameOf(key)) ?? []) watcher.touched()
+    for (const watcher of this.#watchers.get(bytesAsLetters(key)) ?? []) watcher.touched()
   }
 
   readonly #removed = (why: Removal, entry: Entry): void => {
@@ -209,7 +209,7 @@ export class NamedCache {
 }
 
 /** A letter for each byte. */
-function nameOf({ bytes, start, end }: Span): string {
+function bytesAsLetters({ bytes, start, end }: Span): string {
   return textOfBytes(bytes, start, end)
 }
 

@@ -21,7 +21,7 @@ export type CacheSettings = Bounds & {
 export type CacheUse = {
   /** `groupId:artifactId` */
   readonly slice: string
-  /** Of its jar: another version may want other settings. */
+  /** The digest of its jar: another version may want other settings. */
   readonly digest: string
   readonly settings: CacheSettings
 }

@@ -20,7 +20,7 @@ export type ControlSalvage = 'intact' | 'earlier' | 'lost'
 type ControlSalvageOptions = {
   readonly from: string
   readonly to: string
-  /** Of `to`. */
+  /** The storage of `to`. */
   readonly storage: Storage
   readonly peering: Peering | undefined
 }

@@ -18,7 +18,7 @@ export class LastQuorum {
   readonly #options: LastQuorumOptions
   readonly #file: SnapshotFile
   readonly #committed: Map<PartitionId, Version>
-  /** By the wall clock; 0 if this node never had a quorum. */
+  /** The time of the last quorum by the wall clock; 0 if this node never had a quorum. */
   #quorumMs: number
   #savedQuorumMs: number
   #hasUnsavedWrites = false

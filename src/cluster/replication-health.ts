@@ -26,7 +26,7 @@ export type ReplicationHealth = {
     readonly damaged: number
     /** Chunks that were missing or damaged here and were fetched from another node. */
     readonly repaired: number
-    /** Of the missing ones, those that no node has. */
+    /** The missing chunks that no node has. */
     readonly lost: number
     /** The node has not checked all its chunks, or not tried to fetch all that it lacks. */
     readonly isCatchingUp: boolean

@@ -76,7 +76,7 @@ export class VitalSigns {
 }
 
 export type VitalSignsOptions = {
-  /** Of this program. */
+  /** The version of this program. */
   readonly version: string
   readonly isReady: () => boolean
   readonly freeSpace: () => Promise<{ readonly freeBytes: number; readonly totalBytes: number }>

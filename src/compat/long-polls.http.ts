@@ -25,7 +25,7 @@ export type ReleasedPlatform = {
   }
   readonly stopping: AbortSignal
   readonly changes: ChangeSignal
-  tokenOf(owner: string): string
+  readonly credentials: { tokenOf(owner: string): string }
 }
 
 export type LongPoll = {
@@ -64,7 +64,7 @@ export async function callReleasedAdmin(
 }
 
 function adminKeyOf(platform: ReleasedPlatform): string {
-  return platform.tokenOf(`service.${CACHING}.administration`)
+  return platform.credentials.tokenOf(`service.${CACHING}.administration`)
 }
 
 /** Answers when the routes differ from `after`, or when the router may be idle by now. */

@@ -15,7 +15,9 @@ export type BlueprintSettings = {
   readonly share?: string | undefined
 }
 
-/** The topics that one blueprint sees: its own, and `<blueprint>.<name>` for those shared with it. */
+/**
+ * The topics that one blueprint sees: its own, and `<blueprint>.<name>` for those shared with it.
+ */
 export interface Broker {
   readonly blueprint: string
   readonly settings: BlueprintSettings
@@ -141,7 +143,7 @@ export type ConfigEntry = {
 export type TopicPartition = { readonly topic: string; readonly partition: number }
 
 export type CommittedOffset = TopicPartition & {
-  /** Of the next record that the group reads. */
+  /** The offset of the next record that the group reads. */
   readonly offset: number
   readonly metadata?: string | undefined
 }

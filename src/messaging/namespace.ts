@@ -19,7 +19,9 @@ import { HOURLY_MS } from './warnings.ts'
 
 const TOPIC_PREFIX = 'topic/'
 
-/** Of all topics of a blueprint together. A takeover opens each within a few seconds. */
+/**
+ * The partitions of all topics of a blueprint together. A takeover opens each within a few seconds.
+ */
 const PARTITIONS_MAX = 1_000
 
 /** From this part of the quota on there are warnings, while there is still time to act. */

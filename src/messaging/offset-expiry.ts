@@ -88,7 +88,7 @@ export class OffsetExpiry {
     const gone = [...this.#emptiedMs.keys()].filter((group) => !present.has(group))
     if (gone.length === 0) return ok(undefined)
     for (const group of gone) this.#emptiedMs.delete(group)
-    return this.#catalog.write(gone.map((group) => [keyOf(group), undefined]))
+    return this.#catalog.write(gone.map((group) => [groupKey(group), undefined]))
   }
 
   #expiresMs({ group, committedMs, retentionMs }: OffsetRecord, defaultMs: number): number {
@@ -101,10 +101,10 @@ export class OffsetExpiry {
     if (this.#offsets.of(group).every(({ committedMs }) => committedMs === undefined)) return
     const record: EmptiedRecord = { group, emptiedMs: this.#stores.deletionClock.stampMs() }
     this.#emptiedMs.set(group, record.emptiedMs)
-    void this.#catalog.write([[keyOf(group), record]])
+    void this.#catalog.write([[groupKey(group), record]])
   }
 }
 
-function keyOf(group: string): string {
+function groupKey(group: string): string {
   return EMPTIED_PREFIX + JSON.stringify(group)
 }

@@ -94,14 +94,14 @@ export class Offsets {
   }
 
   get(group: string, topicId: string, partition: number): number | undefined {
-    return this.#groups.get(group)?.get(keyOf({ group, topicId, partition }))?.offset
+    return this.#groups.get(group)?.get(offsetKey({ group, topicId, partition }))?.offset
   }
 
   #remember(records: readonly OffsetRecord[]): void {
     for (const record of records) {
       const known = this.#groups.get(record.group) ?? new Map<string, OffsetRecord>()
       this.#count -= known.size
-      this.#groups.set(record.group, known.set(keyOf(record), record))
+      this.#groups.set(record.group, known.set(offsetKey(record), record))
       this.#count += known.size
     }
   }
@@ -118,7 +118,7 @@ export class Offsets {
       return refuse('quota-exceeded', `${limit}: ${next} in the blueprint.`)
     }
     this.#commits.add(records)
-    const written = await this.#catalog.write(records.map((record) => [keyOf(record), record]))
+    const written = await this.#catalog.write(records.map((record) => [offsetKey(record), record]))
     this.#commits.delete(records)
     if (written.ok) this.#remember(records)
     return written
@@ -131,11 +131,13 @@ export class Offsets {
 
   async delete(isMeant: (record: OffsetRecord) => boolean): Promise<Outcome<void>> {
     const records = this.all().filter(isMeant)
-    const written = await this.#catalog.write(records.map((it): Change => [keyOf(it), undefined]))
+    const written = await this.#catalog.write(
+      records.map((it): Change => [offsetKey(it), undefined]),
+    )
     if (!written.ok) return written
     for (const record of records) {
       const known = this.#groups.get(record.group)
-      if (known?.delete(keyOf(record))) this.#count--
+      if (known?.delete(offsetKey(record))) this.#count--
       if (known?.size === 0) this.#groups.delete(record.group)
     }
     return written
@@ -151,6 +153,6 @@ const INVALID_GROUP = refuse(
   `A group's name has at most ${GROUP_LENGTH_MAX} characters.`,
 )
 
-function keyOf({ group, topicId, partition }: Omit<OffsetRecord, 'offset'>): string {
+function offsetKey({ group, topicId, partition }: Omit<OffsetRecord, 'offset'>): string {
   return `${OFFSET_PREFIX}${topicId}/${partition}/${JSON.stringify(group)}`
 }

@@ -30,7 +30,7 @@ export class Peers {
   /** The connections that peers have made to this process, and authenticated. */
   readonly accepted = new WeakSet<Duplex>()
   readonly #boot: string
-  /** Its time-out is below the time for which the server keeps an idle connection. */
+  /** The agent's time-out is below the time for which the server keeps an idle connection. */
   readonly #agent = new Agent({ keepAlive: true, timeout: 30_000 })
   #view: ServiceView | undefined
 

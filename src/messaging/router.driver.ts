@@ -55,7 +55,7 @@ export class Router {
     const own = [...(ownership?.settings ?? [])].filter(([name]) => this.#ownerOf(name) === 'here')
     this.#brokers.assign({ settings: new Map(own), shares: ownership?.shares ?? [] })
     for (const [blueprint, { owner, ended }] of this.#tenures) {
-      if (owner === nameOf(this.#ownerOf(blueprint))) continue
+      if (owner === ownerName(this.#ownerOf(blueprint))) continue
       this.#tenures.delete(blueprint)
       setTimeout(() => ended.abort(), HANDOVER_MS).unref()
     }
@@ -136,12 +136,12 @@ export class Router {
     if (known !== undefined) return known.ended.signal
     const ended = new AbortController()
     setMaxListeners(0, ended.signal)
-    this.#tenures.set(blueprint, { owner: nameOf(this.#ownerOf(blueprint)), ended })
+    this.#tenures.set(blueprint, { owner: ownerName(this.#ownerOf(blueprint)), ended })
     return ended.signal
   }
 }
 
-function nameOf(owner: 'here' | Peer | undefined): string {
+function ownerName(owner: 'here' | Peer | undefined): string {
   return typeof owner === 'object' ? owner.boot : `${owner}`
 }
 

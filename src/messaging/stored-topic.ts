@@ -27,7 +27,7 @@ export type TopicRecord = {
   readonly id: string
   readonly partitions: number
   readonly config: TopicConfig
-  /** Its logs are still to be deleted. */
+  /** The topic's logs are still to be deleted. */
   readonly isDeleted?: true
 }
 

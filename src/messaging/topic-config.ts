@@ -28,7 +28,7 @@ export type TopicSettings = Retention &
     readonly timestampAfterMs: number
   }
 
-/** Of a partition, so that a forgotten topic does not take the whole quota. */
+/** The retained size of a partition, so that a forgotten topic does not take the whole quota. */
 const RETENTION_BYTES_DEFAULT = 1_024 ** 3
 
 /** Resetting a setting that does not exist succeeds: MirrorMaker resets all that its source has. */

@@ -64,7 +64,7 @@ export function createApplications(
   { http, authenticator, tokens, url, newRequestId, answers }: RunningNode,
 ): Applications {
   const { repository, bundled } = loaded
-  services.useHttp({ port: () => Number(new URL(url()).port), tls: http.tls })
+  services.useHttp(http)
   const platform: Platform = new Platform({
     self: cluster.members.status().self,
     directory: config.data,

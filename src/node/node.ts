@@ -1,32 +1,29 @@
-import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from 'pino'
 import type { PublicProxies } from '../base/build-setup.ts'
 import { closeInOrder } from '../base/closing.ts'
 import { makeDirectory } from '../base/directory.disk.ts'
-import type { RequestId } from '../base/ids.ts'
-import type { SlicePlatform } from '../bootstrap/hosted-slice.driver.ts'
 import { type Cluster, openCluster } from '../cluster/cluster.driver.ts'
 import type { Report } from '../cluster/index.ts'
 import { VitalSigns } from '../cluster/vital-signs.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
-import type { Principal, Remotes, RepositoryHost } from '../slice/index.ts'
+import type { Principal, RepositoryHost } from '../slice/index.ts'
 import { localDisk } from '../storage/disk.ts'
 import { Authenticator } from './access/authenticator.ts'
 import { Guard, isWildcard } from './access/guard.ts'
 import { accessFromElsewhere, accessSettingsOf, anonymousAccess } from './access-options.ts'
+import type { ApiParts } from './api/route-table.ts'
 import { createApplications } from './applications.ts'
 import { publicProxiesOf } from './artifacts.ts'
 import { type Auditor, auditorOf } from './audit/auditor.ts'
+import type { BackupParts } from './backup/cluster-access.ts'
 import { NodeBackups } from './backup/node-backups.ts'
 import { BringUp } from './bring-up.ts'
 import type { Config } from './config/config.ts'
-import { hostingFor } from './hosting.ts'
+import { Certificates } from './http/certificates.ts'
 import { lazyHandler } from './http/lazy-handler.ts'
 import { HttpServer } from './http/server.ts'
-import { TlsIdentity } from './http/tls.ts'
-import { BUNDLED_JAVA_LIBRARY } from './java-library.ts'
 import { showCertificates } from './metrics/certificate-metrics.ts'
 import { showClocks } from './metrics/clock-metrics.ts'
 import { consensusMeter, showCluster, syncMeter } from './metrics/cluster-metrics.ts'
@@ -40,7 +37,9 @@ import { objectStorageOf, showObjectStorage, storageReportOf } from './object-st
 import { VERSION } from './program-version.ts'
 import { reasonNotReady } from './readiness.ts'
 import { repositoryHost } from './repository-host.ts'
+import { newRequestId } from './request-id.ts'
 import { NodeServices } from './services/node-services.ts'
+import { slicePlatform } from './slice-platform.ts'
 import { LoadedSlices } from './slices.ts'
 import { isForThisMachine, stopDelaySeconds } from './stop-delay.ts'
 import { type OperationParts, operationListener } from './ui/operation.ts'
@@ -101,10 +100,10 @@ export type Readiness = {
 }
 
 /**
- * The composition root, the only place where all parts meet. Acquires in order: data directory,
- * port, the other nodes; and, once the control state answers, tokens and slices. Closing releases
- * them in the opposite order. Rejects with an AetherError for faults that an operator can fix, and
- * with the system's error when the port is taken.
+ * The composition root of a node; `Cluster` and `Platform` wire their own parts. Acquires in order:
+ * data directory, port, the other nodes; and, once the control state answers, tokens and slices.
+ * Closing releases them in the opposite order. Rejects with an AetherError for faults that an
+ * operator can fix, and with the system's error when the port is taken.
  */
 export async function openNode(options: NodeOptions): Promise<AetherNode> {
   const { config, logger } = options
@@ -143,7 +142,8 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
     showCopies(metrics.registry, () => cluster.members.status())
     showObjectStorage(metrics.registry, cluster)
     const auditor = auditorOf(cluster, newRequestId, logger)
-    return await openOn({ cluster, metrics, loaded, services, auditor }, options)
+    const tls = await tlsOf(config, report)
+    return await openOn({ cluster, metrics, loaded, services, auditor, tls }, options)
   } catch (cause) {
     await services.close()
     await cluster.close()
@@ -157,6 +157,7 @@ type NodeParts = {
   readonly metrics: NodeMetrics
   readonly services: NodeServices
   readonly auditor: Auditor
+  readonly tls: Certificates | undefined
 }
 
 async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNode> {
@@ -165,7 +166,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const { config, logger, newAdminToken = false } = options
   const authenticator = new Authenticator(anonymousAccess(config), accessFromElsewhere(config))
   const publicProxies = (reader?: Principal) => publicProxiesOf(loaded.repository, reader)
-  const http = httpOf(options, {
+  const http = httpOf(options, parts.tls, {
     metrics,
     authenticator,
     publicProxies,
@@ -178,8 +179,10 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const node = {
     http,
     authenticator,
+    // The platform needs the tokens only once the bring-up, which needs the platform, has read
+    // them.
     tokens: () => bringUp.access.tokens,
-    url: () => url,
+    url: () => urlOf(config, http.port),
     newRequestId,
     answers: {
       requests: async () => metrics.history.read(Date.now()),
@@ -190,7 +193,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   }
   const applications = createApplications(parts, options, node)
   const { platform, calls, adminServices } = applications
-  authenticator.useInstances(platform)
+  authenticator.useInstances(platform.credentials)
   metrics.showJobs('services', () => platform.feed.jobs())
   showServices(metrics.registry, () => platform.services.serving())
   const host = (): RepositoryHost =>
@@ -217,16 +220,19 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     slicePlatform: slicePlatform(parts, http, options, host),
   })
   authenticator.doubtWhile(() => bringUp.isOutdated || cluster.unavailableReason() !== undefined)
-  const shown = {
-    version: VERSION,
+  const api: ApiParts = {
+    ...backupPartsOf(cluster),
     isReady,
-    ...cluster,
+    map: cluster.map,
+    members: cluster.members,
+    verifier: cluster.verifier,
+    clockStatus: cluster.clockStatus,
+    keyStatus: cluster.keyStatus,
     restarts: bringUp.restarts,
     isOutdated: () => bringUp.isOutdated,
     adminServices,
     requestStop: (by: string) => options.onStopRequest?.(by),
     access: bringUp.access,
-    tokens: bringUp.access.tokens,
     isInline: (service: string) => [...slices].some(({ name }) => name === service),
     auditor: parts.auditor,
     authenticator,
@@ -234,13 +240,12 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     calls,
     ...metricsOfInstances(metrics, () => platform.own()),
     repository: loaded.repository,
-    newRequestId,
   }
   http.mount(
     '/api/',
     lazyHandler(
       () => import('./api/app.ts'),
-      ({ createApi }) => createApi(shown),
+      ({ createApi }) => createApi(api),
     ),
   )
   http.showConsole(
@@ -249,7 +254,8 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
       ({ createConsole }) => createConsole({ directory: CONSOLE, pathPrefix: config.pathPrefix }),
     ),
   )
-  const url = urlOf(config, await listen(http, vitals, parts, config))
+  await listen(http, vitals, parts, config)
+  const url = urlOf(config, http.port)
   const ready = bringUp.run(newAdminToken)
   return {
     url,
@@ -284,11 +290,15 @@ function failureOf(ready: Promise<unknown>, url: string, options: NodeOptions): 
   })
 }
 
+function backupPartsOf({ control, transfer, deletionClock, isKnownByAll }: Cluster): BackupParts {
+  return { control, transfer, deletionClock, isKnownByAll, version: VERSION, newRequestId }
+}
+
 function backupsOf(
   { cluster, metrics: { registry }, auditor }: NodeParts,
   { config, logger: log }: NodeOptions,
 ): NodeBackups {
-  const parts = { ...cluster, version: VERSION, newRequestId }
+  const parts = backupPartsOf(cluster)
   const { jobs } = cluster
   return new NodeBackups({ parts, schedule: config.backup, jobs, registry, audit: auditor, log })
 }
@@ -304,6 +314,7 @@ function metricsOfInstances(metrics: NodeMetrics, own: Platform['own']) {
 
 function httpOf(
   { config, logger }: NodeOptions,
+  tls: Certificates | undefined,
   parts: Omit<OperationParts, 'knows' | 'pathPrefix'>,
 ): HttpServer {
   const { metrics, authenticator } = parts
@@ -315,7 +326,7 @@ function httpOf(
     pathPrefix,
     logger,
     requestLog: config.requestLog,
-    tls: tlsOf(config, logger),
+    tls,
     idleMs: config.idleSeconds * 1_000,
     fallback: operationListener({ ...parts, ...placeOf(config) }),
   })
@@ -327,19 +338,18 @@ function placeOf({ host, hosts, pathPrefix }: Config): PublicAddress {
   return { knows: (name) => guard.knows(name), pathPrefix }
 }
 
-/** Takes the port, then connects to the other nodes; resolves with the port. */
+/** Takes the port, then connects to the other nodes. */
 async function listen(
   http: HttpServer,
   vitals: VitalSigns,
   { cluster, auditor }: NodeParts,
   config: Config,
-): Promise<number> {
-  const port = await http.listen(config.host, config.port)
+): Promise<void> {
+  await http.listen(config.host, config.port)
   try {
     await vitals.start()
     await cluster.start()
     auditor.start()
-    return port
   } catch (cause) {
     vitals.stop()
     await http.close()
@@ -358,47 +368,6 @@ function vitalSigns(cluster: Cluster, { data }: Config, isReady: () => boolean):
   })
 }
 
-function slicePlatform(
-  { cluster, metrics, loaded: { configurations }, auditor }: NodeParts,
-  server: HttpServer,
-  { config: { data }, logger }: NodeOptions,
-  host: () => RepositoryHost,
-): SlicePlatform {
-  return {
-    mountsOf: (name) => server.mountsOf(name),
-    contextOf: (identity, http) => ({
-      identity,
-      configuration: configurations.get(identity.name) ?? {},
-      log: logger.child({ slice: identity.name }),
-      metrics: metrics.forSlice(identity.name),
-      clock: { nowMs: () => Date.now() },
-      deletionClock: cluster.deletionClock,
-      control: cluster.control,
-      map: cluster.map,
-      blobs: cluster.blobs,
-      http,
-      remotes: REMOTES,
-      javaLibrary: BUNDLED_JAVA_LIBRARY,
-      audit: auditor,
-      hosting: hostingFor(identity.name, { cluster, data, newRequestId }),
-      ...host(),
-      newRequestId,
-    }),
-  }
-}
-
-/**
- * The HTTP client is loaded with the first question: it takes 4 MB, and most nodes ask no other
- * server.
- */
-const REMOTES: Remotes = {
-  get: async (...asked) => {
-    remotes ??= import('./remotes.ts').then(({ HttpRemotes }) => new HttpRemotes(VERSION))
-    return (await remotes).get(...asked)
-  },
-}
-let remotes: Promise<Remotes> | undefined
-
 /** Reports that the node is not ready, and waits until load balancers have noticed. */
 async function drain(
   { http, platform, vitals }: { http: HttpServer; platform: Platform; vitals: VitalSigns },
@@ -413,9 +382,9 @@ async function drain(
   await sleep(delaySeconds * 1_000)
 }
 
-function tlsOf({ tlsCertificate, tlsKey }: Config, logger: Logger): TlsIdentity | undefined {
+async function tlsOf({ tlsCertificate, tlsKey }: Config, report: Report) {
   if (tlsCertificate === undefined || tlsKey === undefined) return undefined
-  return new TlsIdentity({ certificate: tlsCertificate, key: tlsKey }, logger)
+  return Certificates.openPair(tlsCertificate, tlsKey, report)
 }
 
 /** An address that works on other machines too, since users copy it. */
@@ -431,12 +400,3 @@ function publicUrlOf({ hosts: [name], pathPrefix }: Config, url: string): string
   if (name !== undefined) shown.hostname = name
   return shown.origin + pathPrefix
 }
-
-/** 122 random bits of this process and a count, which is unique without coordination. */
-function newRequestId(): RequestId {
-  requestCount += 1
-  return `${PROCESS_ID}/${requestCount.toString(36)}` as RequestId
-}
-
-const PROCESS_ID = randomUUID()
-let requestCount = 0

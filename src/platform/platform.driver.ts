@@ -1,4 +1,3 @@
-import type { Socket } from 'node:net'
 import { join } from 'node:path'
 import type { BlueprintStatus, Instance } from '../api-types/blueprints.ts'
 import { ChangeSignal } from '../base/change-signal.ts'
@@ -10,16 +9,14 @@ import type { PeerNetwork } from '../cluster/wire/index.ts'
 import { releasedHostFields } from '../compat/index.ts'
 import { Agent } from './agent/agent.driver.ts'
 import { memoryForInstances, reasonForNoUsers } from './agent/host.process.ts'
-import { isInstanceToken, makeInstanceToken, ownerOfToken } from './agent/instance-token.ts'
+import { InstanceCredentials } from './agent/instance-credentials.tcp.ts'
 import { JarFiles } from './agent/jars.disk.ts'
 import { InstanceLogs } from './agent/logs.driver.ts'
 import { NodeLease } from './agent/node-lease.driver.ts'
 import { Preparation } from './agent/preparation.driver.ts'
 import { RunnerConnection } from './agent/runner-connection.driver.ts'
-import { ownerOfSocket } from './agent/socket-owner.disk.ts'
 import { StatusReports } from './agent/status-reports.driver.ts'
 import { classPathListsIn, digestsIn, LEASE_MS, leaseMsOf } from './agent/tasks.ts'
-import { isSliceUser } from './agent/users.disk.ts'
 import { Autoscaler } from './autoscaler/autoscaler.driver.ts'
 import { type AgedFigure, LoadMeter } from './autoscaler/load-meter.ts'
 import { SliceMaps } from './calls/slice-maps.driver.ts'
@@ -43,7 +40,6 @@ import {
 } from './services/service-parts.driver.ts'
 import type { Services } from './services/services.driver.ts'
 import { type NodeTopic, type PeerRequest, PlatformPeers } from './state/peers.driver.ts'
-import { versionsIn } from './state/records.ts'
 import type { InstanceReport, NodeReport } from './state/report.ts'
 import { PlatformState } from './state/state.driver.ts'
 
@@ -63,7 +59,7 @@ export type PlatformOptions = ServiceOptions & {
 /**
  * The applications of this node and its cluster. Until there is a blueprint it only follows the
  * control state. Then it starts the runner, reports its instances to the other nodes, and takes
- * part in placing them.
+ * part in placing them. It wires the platform's parts; the public ones serve the node's API.
  */
 export class Platform {
   readonly deployments: Deployments
@@ -80,9 +76,8 @@ export class Platform {
   readonly load = new LoadMeter(systemClock)
   readonly registered: RouteRegistry
   readonly routes: RouteTables
-  /** Whether this node has heard of the instances of the cluster since it has started. */
-  isKnown = false
-  /** Of the records, the reports of nodes, the members or the tokens. */
+  readonly credentials: InstanceCredentials
+  /** Signals a change of the records, the reports of nodes, the members or the tokens. */
   readonly changes = new ChangeSignal(systemClock)
   readonly #options: PlatformOptions
   readonly #peers: PlatformPeers
@@ -91,6 +86,7 @@ export class Platform {
   readonly #autoscaler: Autoscaler
   readonly #serviceParts: ServiceParts
   readonly #connection: RunnerConnection
+  #isKnown = false
   #tidying: Job | undefined
   #javas: readonly number[] | undefined
   readonly #stopping = new AbortController()
@@ -123,6 +119,12 @@ export class Platform {
     this.registered = new RouteRegistry({ control, state, newRequestId, isKnownByAll })
     this.routes = new RouteTables({ self, state, statusReports })
     this.#connection = this.#createRunnerConnection()
+    this.credentials = new InstanceCredentials({
+      state,
+      isKnown: () => this.#isKnown,
+      hasSliceUsers: () =>
+        this.#connection.runner !== undefined && this.#withoutUsers === undefined,
+    })
     this.#agent = this.#createAgent(this.jars)
     const services = createServices(options, {
       state,
@@ -143,6 +145,11 @@ export class Platform {
     state.onChange(() => void this.#publishJavas())
     this.#autoscaler = this.#createAutoscaler()
     this.deployments = this.#createDeployments(this.jars, this.history, services)
+  }
+
+  /** Whether this node has heard of the instances of the cluster since it has started. */
+  get isKnown(): boolean {
+    return this.#isKnown
   }
 
   #createRunnerConnection(): RunnerConnection {
@@ -252,7 +259,7 @@ export class Platform {
     await this.#connection.resume()
     this.#agent.update()
     if (this.state.records.blueprints.size > 0) await this.statusReports.ask()
-    this.isKnown = true
+    this.#isKnown = true
     this.changes.notify()
     this.#tidying = this.#options.jobs.start({
       name: 'unused-jars',
@@ -293,42 +300,6 @@ export class Platform {
   /** The instances that run on this node. */
   own(): readonly InstanceReport[] {
     return this.#agent.reports()
-  }
-
-  /** The principal's name for a token that an instance shows; undefined when it is none. */
-  ownerOf(token: string): string | undefined {
-    const { key } = this.state.records
-    return key === undefined ? undefined : ownerOfToken(Buffer.from(key, 'hex'), token)
-  }
-
-  /** Whether a version of the blueprint that may have instances requires the service inside. */
-  requiresRepository(blueprint: string): boolean {
-    const { blueprints, services } = this.state.records
-    const record = blueprints.get(blueprint)?.record
-    return (record === undefined ? [] : versionsIn(record)).some(({ requires }) =>
-      requires.some(({ service }) => services.get(service)?.record.isInside),
-    )
-  }
-
-  /** The token of the instances of a blueprint or service. */
-  tokenOf(owner: string): string {
-    return makeInstanceToken(Buffer.from(this.state.records.key ?? '', 'hex'), owner)
-  }
-
-  /** Whether it may have an owner once this node knows its instances. */
-  mayOwnLater(token: string): boolean {
-    return !this.isKnown && isInstanceToken(token)
-  }
-
-  /**
-   * Whether a connection comes from an instance on this machine, judged by the user of its process.
-   * Always false when slices have no users of their own: then instances have the rights of every
-   * local program.
-   */
-  isInstance(socket: Socket): boolean {
-    if (this.#connection.runner === undefined || this.#withoutUsers !== undefined) return false
-    const owner = ownerOfSocket(socket)
-    return owner !== undefined && isSliceUser(owner)
   }
 
   /** The node is about to stop: answers all waiting requests. */

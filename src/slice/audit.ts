@@ -31,7 +31,7 @@ export type ArtifactChange = {
   readonly version?: string | undefined
   readonly classifier?: string | undefined
   readonly extension?: string | undefined
-  /** Of a deployed file. */
+  /** The digest of a deployed file. */
   readonly sha256?: string | undefined
   readonly sizeBytes?: number | undefined
 }

@@ -38,7 +38,7 @@ export type Reclaim = {
 export type RunningJar = {
   readonly kind: 'blueprint' | 'service'
   readonly name: string
-  /** Of a blueprint. */
+  /** The slice, if a blueprint runs the jar. */
   readonly slice?: string
   /** The jar's coordinates, which end with its version. */
   readonly artifact: string

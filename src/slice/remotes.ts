@@ -18,7 +18,7 @@ export interface Remotes {
 }
 
 export type Remote = {
-  /** Of `http` or `https`, without a slash at its end. */
+  /** A URL of `http` or `https`, without a slash at its end. */
   readonly url: string
   /** Sent with the password, to this server only. */
   readonly username?: string | undefined

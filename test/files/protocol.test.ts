@@ -8,7 +8,7 @@ import { CRCS } from '../../src/files/protocol/crc.ts'
 import { Payload } from '../../src/files/protocol/payload.ts'
 import { parseRequest, percentEncodePath } from '../../src/files/protocol/request.ts'
 import { verifySignature } from '../../src/files/protocol/signature.ts'
-import { formatXml, parseXml, textOf } from '../../src/files/protocol/xml.ts'
+import { childText, formatXml, parseXml } from '../../src/files/protocol/xml.ts'
 import { readWhole } from '../../src/files/store/source.ts'
 
 const TEXT = fc.string({ unit: fc.constantFrom(...'a/.%+?&=#<>"\' ]\r\n\tä\u0085\u2028😀') })
@@ -152,7 +152,7 @@ test('decodes chunks the same wherever the bytes are cut, also damaged ones', ()
 test('reads the XML that it writes, and refuses other text without throwing', () => {
   const property = fc.property(TEXT, fc.nat(), fc.nat(255), (Key, at, byte) => {
     const bytes = formatXml('Delete', { Key })
-    expect(textOf(parseXml(bytes, 'Delete').value, 'Key')).toBe(Key)
+    expect(childText(parseXml(bytes, 'Delete').value, 'Key')).toBe(Key)
     bytes[at % bytes.length] = byte
     expect(parseXml(bytes, 'Delete').error?.kind ?? 'MalformedXML').toBe('MalformedXML')
   })

@@ -4,8 +4,23 @@ import { readSources, type SourceFile } from './source.ts'
 /** The folders that know a service by its descriptor alone. A blueprint has sections that name them. */
 const GENERIC = /^src\/(platform(?!\/blueprint\/)|node)\//
 
-/** The bundled services, and the protocol that one of them speaks. Comments count too. */
-const SERVICE_NAME = /\b(artifact-repo|http-routing|caching)\b|redis/i
+/**
+ * The bundled services, and the protocols that only they speak. Comments count too. `files` is an
+ * everyday word, so it counts where it stands as a service does. S3 is left out: the node is a
+ * client of it.
+ */
+const SERVICE_NAME = new RegExp(
+  [
+    /\b(artifact-repo|http-routing|caching)\b|redis|messaging|kafka/,
+    /\b(services?\W+|service[\w.]*\([^)]*'|name [!=]== ')files\b|\bfiles\W? service\b/,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+  'i',
+)
+
+/** It refuses a backup into the cluster's own `files`, which only that service's secret shows. */
+const EXCEPTION = /^src\/node\/backup\/outside-store\.ts:\d+ names .*files/
 
 function serviceNames(files: readonly SourceFile[]): string[] {
   return files
@@ -21,13 +36,20 @@ function serviceNames(files: readonly SourceFile[]): string[] {
 test('platform and node name no service', () => {
   const files = readSources('src')
   expect(files.filter(({ path }) => GENERIC.test(path)).length).toBeGreaterThan(100)
-  expect(serviceNames(files)).toEqual([])
+  expect(serviceNames(files).filter((found) => !EXCEPTION.test(found))).toEqual([])
 })
 
 test.each([
   ['src/platform/a.ts', "name === 'caching'", 1],
   ['src/node/a.ts', 'const CACHING = 1', 1],
   ['src/platform/launch/a.ts', "env['REDIS_URL']", 1],
+  ['src/node/a.ts', "env['MESSAGING_URL']", 1],
+  ['src/node/a.ts', '// For Kafka clients.', 1],
+  ['src/node/a.ts', "name === 'files'", 1],
+  ['src/node/a.ts', "services.get('files')", 1],
+  ['src/node/a.ts', "serviceSecretOf(key, 'files')", 1],
+  ['src/node/a.ts', 'in [services.files]', 1],
+  ['src/platform/a.ts', "join(home, 'files')", 0],
   ['src/bootstrap/a.ts', "'artifact-repo'", 0],
   ['src/compat/a.ts', "'http-routing'", 0],
 ])('in %s, %s is found %i times', (path, text, count) => {

@@ -9,7 +9,7 @@ export type Ending = typeof NEXT | typeof BREAK | typeof RETURN
 
 export type Execute = (frame: Frame) => Ending
 export type Evaluate = (frame: Frame) => Value
-/** Of a call, or of `...`. */
+/** All results of a call, or of `...`. */
 export type EvaluateAll = (frame: Frame) => Result
 
 /** A variable that functions share. */

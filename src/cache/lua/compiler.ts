@@ -59,7 +59,7 @@ export function compile(body: FunctionBody, library: Table): Code {
 
 class FunctionCompiler {
   readonly #library: Table
-  /** Of the expressions and statements since the block began. */
+  /** The number of the expressions and statements since the block began. */
   #steps = 0
   /** How deeply this place nests, and how deeply any has. */
   #level = 0
@@ -231,7 +231,7 @@ class FunctionCompiler {
     if (values.length === 1 && value.kind === 'call' && value.method === undefined) {
       const { of, args } = value
       this.#steps += CALL_STEPS
-      const call = tailCallNode(this.#value(of), this.#list(args), siteOf(value), nameOf(of))
+      const call = tailCallNode(this.#value(of), this.#list(args), siteOf(value), variableName(of))
       return (frame) => {
         call(frame)
         return RETURN
@@ -268,7 +268,7 @@ class FunctionCompiler {
     const of = this.#value(call.of)
     const args = this.#list(call.args)
     const site = siteOf(call)
-    if (call.method === undefined) return callNode(of, args, site, nameOf(call.of))
+    if (call.method === undefined) return callNode(of, args, site, variableName(call.of))
     return methodNode(of, args, site, placeOf(call.line, call.of))
   }
 
@@ -356,7 +356,7 @@ function severalNode(list: List): EvaluateAll {
 }
 
 /** What faults call an expression: nothing if it is no variable. */
-function nameOf(expression: Expression): string {
+function variableName(expression: Expression): string {
   switch (expression.kind) {
     case 'local':
       return `local '${expression.variable.name}'`
@@ -365,7 +365,7 @@ function nameOf(expression: Expression): string {
     case 'global':
       return `global '${expression.name}'`
     case 'single':
-      return nameOf(expression.of)
+      return variableName(expression.of)
     case 'index': {
       const { key } = expression
       return `field '${key.kind === 'constant' && typeof key.value === 'string' ? key.value : '?'}'`
@@ -376,11 +376,11 @@ function nameOf(expression: Expression): string {
 }
 
 function placeOf(line: number, left: Expression, right = left): OperandSite {
-  return { line, left: nameOf(left), right: nameOf(right) }
+  return { line, left: variableName(left), right: variableName(right) }
 }
 
 function siteOf({ of, method, line }: Call): Site {
-  const name = method ?? /'(.*)'/s.exec(nameOf(of))?.[1] ?? '?'
+  const name = method ?? /'(.*)'/s.exec(variableName(of))?.[1] ?? '?'
   return { line, name, isMethod: method !== undefined }
 }
 

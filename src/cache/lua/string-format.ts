@@ -28,7 +28,7 @@ export const format: Native = (run, args) => {
     }
     if (place >= args.length) throw badArgument(run, place, 'no value')
     const digits = precision === undefined ? undefined : Number(precision)
-    const written = textOf(run, args, place++, letter, digits, flags)
+    const written = formatArgument(run, args, place++, letter, digits, flags)
     result = run.append(result, padded(written, letter, flags, Number(width), digits))
   }
 }
@@ -40,7 +40,7 @@ const DIGIT_STEPS = 20
 const LETTERS = 'cdiouxXeEfgGqs'
 
 /** What a specifier makes of an argument, without its width. */
-function textOf(
+function formatArgument(
   run: Run,
   args: readonly Value[],
   place: number,

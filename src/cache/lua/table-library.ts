@@ -76,7 +76,7 @@ function itemText(run: Run, item: Value, place: number): string {
   throw run.fault(why)
 }
 
-/** By the function of the script, or ascending. */
+/** Compares by the function of the script, or ascending. */
 function orderOf(run: Run, order: Value): (a: Value, b: Value) => number {
   const isBefore = (a: Value, b: Value) => {
     run.spend(1)

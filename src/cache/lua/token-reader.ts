@@ -8,7 +8,7 @@ export class TokenReader {
   protected token: Token
   /** The look-ahead token, if it was read. */
   #ahead: Token | undefined
-  /** Of the last token that was taken. */
+  /** The line of the last token that was taken. */
   protected line = 1
   /** How deeply this place is nested. */
   protected levels = 0

@@ -57,7 +57,7 @@ export class Content {
     return this.#tiers[HIGH].words
   }
 
-  /** Of the entries that expire; 0 without any. */
+  /** The mean expiry of the entries that expire; 0 without any. */
   get averageExpiryMs(): number {
     return this.expiringCount === 0 ? 0 : this.#originMs + this.#expirySumMs / this.expiringCount
   }

@@ -29,7 +29,7 @@ export class ExpiryQueue {
     return high * LOW_RANGE + low
   }
 
-  /** Of an entry that is not waiting. `timeMs` is 0 for never. */
+  /** Adds an entry that is not waiting. `timeMs` is 0 for never. */
   add(entry: number, timeMs: number): void {
     const time = Math.min(timeMs, TIME_MAX)
     const high = Math.floor(time / LOW_RANGE)
@@ -38,7 +38,7 @@ export class ExpiryQueue {
     if (time !== 0) this.#wait(entry)
   }
 
-  /** Of any entry; it never expires then. */
+  /** Removes any entry, which then never expires. */
   remove(entry: number): void {
     if (this.#at(entry + EXPIRY) === 0 && this.#at(entry + KEY) >>> 16 === 0) return
     this.#leave(entry)
@@ -147,7 +147,7 @@ function slotIn(time: number, now: number): number {
 }
 
 const SLOTS = 32
-/** Of the lower 30 bits, and of the upper 16. */
+/** The levels of the lower 30 bits, and of the upper 16. */
 const LOW_LEVELS = 6
 const LEVELS = LOW_LEVELS + 4
 const LOW_RANGE = 2 ** 30

@@ -9,7 +9,7 @@ import { ITEM_HEAD_WORDS, ITEM_KEY_SIZE, ITEM_VALUE_SIZE, ItemTree } from './ite
  * An entry with items has a block with these words, whose place with a minus is in `VALUE_SIZE`.
  */
 const ROOT = 1
-/** Of all items and this block. */
+/** The size in words of all items and this block. */
 const WORDS = 2
 /** The next one of those that are of no more use. */
 const NEXT = 3

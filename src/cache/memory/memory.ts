@@ -36,7 +36,7 @@ export class Memory {
   nowMs: number
   /** Changes when the name of an entry may not hold any more. */
   generation = 0
-  /** By their numbers, which entries have. */
+  /** The contents by their numbers, which entries have. */
   readonly #contents: (Content | undefined)[] = []
   /** What caches had when they were cleared. */
   readonly #cleared: Content[] = []

@@ -8,7 +8,7 @@ export type PeerOptions = {
   readonly node: string
   readonly address: PeerAddress
   readonly secret: string
-  /** Of the table that this process uses. */
+  /** The epoch of the table that this process uses. */
   readonly epoch: () => number
   /** The peer has answered a heartbeat sent at that time, and uses the placement of this epoch. */
   readonly heard: (epoch: number, askedMs: number) => void

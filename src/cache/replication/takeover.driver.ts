@@ -9,7 +9,7 @@ type Taker = {
   readonly caches: Caches
   /** The node of this process. */
   readonly self: string
-  /** Of the table that makes it the leader. */
+  /** The epoch of the table that makes it the leader. */
   readonly epoch: number
   readonly peers: readonly Peer[]
 }

@@ -114,7 +114,7 @@ export class LocalMap {
     const opened = host.replica(location.partition)
     const replica = opened instanceof Promise ? await opened : opened
     for (const { kind, sortKey } of write.operations) {
-      if (kind !== 'check') cache.delete(nameOf(location, sortKey))
+      if (kind !== 'check') cache.delete(locatedEntryName(location, sortKey))
     }
     const previous = replica.orderedVersionOf(location.space, location.partitionKey)
     const outcome = await host.write(location.partition, replica, write)
@@ -167,7 +167,7 @@ export class LocalMap {
     const replica = this.#open(location)
     const own = replica && this.#lookUpIntact(location, sortKey, replica)
     if (own === undefined || !isSameVersion(own.version, entry.version)) return entry
-    const name = nameOf(location, sortKey)
+    const name = locatedEntryName(location, sortKey)
     if (!replica?.isPending(name)) this.#keep(name, own)
     return own
   }
@@ -215,7 +215,7 @@ export class LocalMap {
   /** The engine's current entry, committed or not. */
   #lookUp(location: KeyLocation, sortKey: string, replica: Replica): Versioned | undefined {
     const { engine, cache } = this.#parts
-    const name = nameOf(location, sortKey)
+    const name = locatedEntryName(location, sortKey)
     const cached = cache.get(name)
     if (cached !== undefined) return cached.entry
     const bytes = engine.get(entryKey(location.keys, sortKey))
@@ -234,7 +234,7 @@ export class LocalMap {
       if (operation.kind !== 'put' || operation.value.length > KEPT_BYTES_MAX) continue
       // A copy, since the value may be a piece of a message.
       const entry = { value: new Uint8Array(operation.value), version }
-      this.#keep(nameOf(location, operation.sortKey), entry)
+      this.#keep(locatedEntryName(location, operation.sortKey), entry)
     }
   }
 
@@ -269,7 +269,7 @@ const CONFIRMED: Confirmed = ok(undefined)
 /** Records are smaller, bodies are larger. */
 const KEPT_BYTES_MAX = 1_024
 
-function nameOf({ space, partitionKey }: KeyLocation, sortKey: string): string {
+function locatedEntryName({ space, partitionKey }: KeyLocation, sortKey: string): string {
   return entryName(space, partitionKey, sortKey)
 }
 

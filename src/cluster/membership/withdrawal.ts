@@ -41,7 +41,7 @@ export class Withdrawal {
 /** As `DiskProgress.waitMs`. */
 export type DiskWaits = {
   readonly ownMs: number
-  /** Of the other voters that are not down. */
+  /** The disk waits of the other voters that are not down. */
   readonly othersMs: readonly number[]
   /** The number of all voters. */
   readonly voters: number

@@ -49,8 +49,8 @@ export class MoveMeter {
     const moving = table.rows.filter(({ target }) => target !== undefined)
     if (moving.length === 0) return undefined
     const bytesLeft = this.#bytesLeft(table)
-    const bytesPerSecond = this.#pace('bytes')
-    const bySteps = stepsLeft(table) / this.#pace('steps')
+    const bytesPerSecond = this.#rate('bytes')
+    const bySteps = stepsLeft(table) / this.#rate('steps')
     const byBytes = bytesLeft / bytesPerSecond
     const estimates = [bySteps, byBytes].filter((seconds) => Number.isFinite(seconds))
     return {
@@ -63,8 +63,8 @@ export class MoveMeter {
     }
   }
 
-  /** By how much it has fallen per second. */
-  #pace(figure: 'bytes' | 'steps'): number {
+  /** How much the figure has fallen per second. */
+  #rate(figure: 'bytes' | 'steps'): number {
     const [first] = this.#samples
     const last = this.#samples.at(-1)
     if (first === undefined || last === undefined || first === last) return 0

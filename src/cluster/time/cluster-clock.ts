@@ -16,7 +16,10 @@ export type ClusterClockOptions = {
   readonly voters: () => readonly NodeId[]
   readonly wall: Clock
   readonly monotonic: Pick<MonotonicClock, 'nowMs'>
-  /** Of the node's previous process. Without it the wall clock is trusted as it is. */
+  /**
+   * The guard's state of the node's previous process. Without it the wall clock is trusted as it
+   * is.
+   */
   readonly guard?: GuardState | undefined
 }
 

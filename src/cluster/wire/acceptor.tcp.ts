@@ -242,7 +242,7 @@ type PendingHandshake = {
 type Guest = {
   readonly connection: Connection
   readonly hello: Hello
-  /** Its key among the pending ones, until it is admitted. */
+  /** The key of the connection in `#pending`, until it is admitted. */
   readonly key: string
   readonly host: string
   readonly handshake: AcceptingHandshake

@@ -59,7 +59,9 @@ export function blob(bytesMax: number): Field<Uint8Array> {
   return plain('bytes', (packed) => packed instanceof Uint8Array && packed.length <= bytesMax)
 }
 
-/** Of any length that fits a payload: the result is never much larger than the packed bytes. */
+/**
+ * A list of any length that fits a payload: the result is never much larger than the packed bytes.
+ */
 export function list<T>(field: Field<T>): Field<readonly T[]> {
   return {
     pack: (values) => values.map((value) => field.pack(value)),

@@ -45,7 +45,7 @@ export type Vitals = {
   readonly level: number
   /** Absent from nodes up to 0.2.0. */
   readonly storage?: StorageVitals | undefined
-  /** Its wall clock when it made this report. Absent from nodes up to 0.3.0. */
+  /** The node's wall clock when it made this report. Absent from nodes up to 0.3.0. */
   readonly clockMs?: number | undefined
   /** How old `chunksByCopies` is. Absent when that is empty, and from nodes up to 0.3.0. */
   readonly censusAgeMs?: number | undefined

@@ -9,12 +9,12 @@ import {
 } from '../protocol/checksum.ts'
 import { unquote } from '../protocol/conditions.ts'
 import type { Headers } from '../protocol/request.ts'
-import { childrenOf, malformedXml, textOf, type XmlElement } from '../protocol/xml.ts'
+import { childrenOf, childText, malformedXml, type XmlElement } from '../protocol/xml.ts'
 import { type Outcome, refuse } from '../refusal.ts'
 import type { PartRecord, UploadRecord } from '../store/records.ts'
 import type { Assembly } from '../store/uploads.ts'
 
-/** Of every part but the last, as in S3. */
+/** The least size of every part but the last, as in S3. */
 const PART_BYTES_MIN = 5 * 1_024 ** 2
 
 /** `document` is the body of CompleteMultipartUpload. Parts that it does not list are left out. */
@@ -43,7 +43,7 @@ export function assemble(
 
 /** The ETag of an object of the listed parts. Undefined when one of theirs is no MD5. */
 export function listedEtag(document: XmlElement): string | undefined {
-  const etags = childrenOf(document, 'Part').map((part) => unquote(textOf(part, 'ETag') ?? ''))
+  const etags = childrenOf(document, 'Part').map((part) => unquote(childText(part, 'ETag') ?? ''))
   return etags.every((etag) => /^[0-9a-f]{32}$/.test(etag)) ? multipartEtag(etags) : undefined
 }
 
@@ -51,8 +51,8 @@ function listedParts(document: XmlElement, stored: readonly PartRecord[]): Outco
   const byNumber = new Map(stored.map((part) => [part.number, part]))
   const parts: PartRecord[] = []
   for (const element of childrenOf(document, 'Part')) {
-    const number = Number(textOf(element, 'PartNumber'))
-    const etag = textOf(element, 'ETag')
+    const number = Number(childText(element, 'PartNumber'))
+    const etag = childText(element, 'ETag')
     if (!Number.isInteger(number) || etag === undefined) {
       return malformedXml('a <Part> needs <PartNumber> and <ETag>')
     }
@@ -70,7 +70,7 @@ function listedParts(document: XmlElement, stored: readonly PartRecord[]): Outco
 
 /** True also when the client lists none. */
 function hasChecksum(element: XmlElement, { checksum }: PartRecord): boolean {
-  const listed = checksum && textOf(element, `Checksum${checksum.algorithm}`)?.trim()
+  const listed = checksum && childText(element, `Checksum${checksum.algorithm}`)?.trim()
   return !listed || listed === checksum?.value
 }
 

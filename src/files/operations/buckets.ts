@@ -1,7 +1,7 @@
 import { ok } from '../../base/result.ts'
 import { isPublicByHeader, requirePrivateBucket } from '../protocol/acl.ts'
 import { INVALID_BUCKET_NAME, isBucketName, readCount } from '../protocol/request.ts'
-import { textOf } from '../protocol/xml.ts'
+import { childText } from '../protocol/xml.ts'
 import { notImplemented, refuse } from '../refusal.ts'
 import { BUCKETS } from '../store/records.ts'
 import { isoTime, NO_CONTENT, type Operation, ownerOf, readXml, xmlReply } from './call.ts'
@@ -43,7 +43,8 @@ export const createBucket: Operation = async (call) => {
     return name !== 'LocationConstraint' && children.length > 0
   })
   if (other !== undefined) return notImplemented(`<${other.name}> for a bucket`)
-  const location = configuration.value && textOf(configuration.value, 'LocationConstraint')?.trim()
+  const location =
+    configuration.value && childText(configuration.value, 'LocationConstraint')?.trim()
   if (!/^[\w.-]{0,64}$/.test(location ?? '')) {
     return refuse('InvalidArgument', 'LocationConstraint must be the name of a region.')
   }

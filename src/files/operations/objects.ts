@@ -10,7 +10,7 @@ import {
   splitOnce,
 } from '../protocol/request.ts'
 import { tagsOfHeader } from '../protocol/tags.ts'
-import { childrenOf, malformedXml, textOf, type XmlElement } from '../protocol/xml.ts'
+import { childrenOf, childText, malformedXml, type XmlElement } from '../protocol/xml.ts'
 import { notImplemented, type Outcome, refuse } from '../refusal.ts'
 import type { Precondition } from '../store/objects.ts'
 import type { Description, ObjectName, ObjectRecord } from '../store/records.ts'
@@ -25,7 +25,7 @@ import {
 } from './call.ts'
 import { checksumHeaders } from './downloads.ts'
 
-/** Of one request or part, as in S3. Larger objects are uploaded in parts. */
+/** The largest body of one request or part, as in S3. Larger objects are uploaded in parts. */
 export const BODY_BYTES_MAX = 5 * 1_024 ** 3
 
 /** As in S3. */
@@ -58,7 +58,9 @@ export function storedHeaders({ etag, checksum }: ObjectRecord) {
   return { etag: `"${etag}"`, ...checksumHeaders(checksum) }
 }
 
-/** The copy keeps the ETag and the checksum of its source, since no byte is read, but not its ACL. */
+/**
+ * The copy keeps the ETag and the checksum of its source, since no byte is read, but not its ACL.
+ */
 export const copyObject: Operation = async (call) => {
   const { request, store } = call
   const { headers } = request
@@ -111,14 +113,14 @@ export const deleteObjects: Operation = async (call) => {
   if (objects.length === 0 || objects.length > DELETES_MAX) {
     return malformedXml(`it must name 1 to ${DELETES_MAX} objects`)
   }
-  if (objects.some((object) => !textOf(object, 'Key'))) return malformedXml('a <Key> is missing')
+  if (objects.some((object) => !childText(object, 'Key'))) return malformedXml('a <Key> is missing')
   const results = await Promise.all(
     objects.map(async (object) => ({
-      name: { Key: textOf(object, 'Key'), VersionId: textOf(object, 'VersionId') },
+      name: { Key: childText(object, 'Key'), VersionId: childText(object, 'VersionId') },
       outcome: await deleteListed(call, object),
     })),
   )
-  const isQuiet = document.value && textOf(document.value, 'Quiet')?.trim() === 'true'
+  const isQuiet = document.value && childText(document.value, 'Quiet')?.trim() === 'true'
   return xmlReply('DeleteResult', {
     Deleted: results.flatMap(({ name, outcome }) => (outcome.ok && !isQuiet ? name : [])),
     Error: results.flatMap(({ name, outcome }) =>
@@ -147,14 +149,14 @@ export function checkCopySource(headers: Headers, source: ObjectRecord): Outcome
 }
 
 async function deleteListed({ request, store }: Call, object: XmlElement): Promise<Outcome> {
-  const key = textOf(object, 'Key') ?? ''
+  const key = childText(object, 'Key') ?? ''
   if (isKeyTooLong(key)) return KEY_TOO_LONG
-  if ((textOf(object, 'VersionId') || 'null') !== 'null') {
+  if ((childText(object, 'VersionId') || 'null') !== 'null') {
     return notImplemented('versions of objects')
   }
   const other = object.children.find(({ name }) => !['Key', 'VersionId', 'ETag'].includes(name))
   if (other !== undefined) return notImplemented(`the condition <${other.name}>`)
-  const etag = textOf(object, 'ETag') ?? '*'
+  const etag = childText(object, 'ETag') ?? '*'
   return store.objects.delete({ bucket: request.bucket, key }, (current) =>
     matches(etag, current?.etag ?? '') ? ok(undefined) : PRECONDITION_FAILED,
   )

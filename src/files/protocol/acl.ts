@@ -4,8 +4,8 @@ import { notImplemented, type Outcome } from '../refusal.ts'
 import type { Headers } from './request.ts'
 import {
   childrenOf,
+  childText,
   malformedXml,
-  textOf,
   type XmlElement,
   type XmlFields,
   XmlTyped,
@@ -32,12 +32,12 @@ export function isPublicByPolicy(document: XmlElement, owner: string): Outcome<b
   for (const grant of childrenOf(list, 'Grant')) {
     const [grantee] = childrenOf(grant, 'Grantee')
     if (grantee === undefined) return malformedXml('a <Grant> needs a <Grantee>')
-    const permission = textOf(grant, 'Permission')?.trim()
-    if (textOf(grantee, 'ID')?.trim() === owner && permission === 'FULL_CONTROL') {
+    const permission = childText(grant, 'Permission')?.trim()
+    if (childText(grantee, 'ID')?.trim() === owner && permission === 'FULL_CONTROL') {
       hasOwner = true
       continue
     }
-    if (textOf(grantee, 'URI')?.trim() !== ALL_USERS || permission !== 'READ') {
+    if (childText(grantee, 'URI')?.trim() !== ALL_USERS || permission !== 'READ') {
       return notImplemented(`other grants than FULL_CONTROL for ${owner} and READ for AllUsers`)
     }
     isPublic = true

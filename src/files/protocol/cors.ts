@@ -2,7 +2,7 @@
 import { ok } from '../../base/result.ts'
 import { type Outcome, refuse } from '../refusal.ts'
 import type { Headers } from './request.ts'
-import { childrenOf, malformedXml, textOf, type XmlElement, type XmlFields } from './xml.ts'
+import { childrenOf, childText, malformedXml, type XmlElement, type XmlFields } from './xml.ts'
 
 /** Origins and headers may have one `*`. */
 export type CorsRule = {
@@ -110,7 +110,14 @@ function parseRule(element: XmlElement): Outcome<CorsRule> {
     return refuse('InvalidRequest', `<ExposeHeader> takes the name of one header, not ${exposed}.`)
   }
   const maxAgeSeconds = maxAge === undefined ? undefined : Number(maxAge)
-  return ok({ id: textOf(element, 'ID'), origins, methods, headers, exposedHeaders, maxAgeSeconds })
+  return ok({
+    id: childText(element, 'ID'),
+    origins,
+    methods,
+    headers,
+    exposedHeaders,
+    maxAgeSeconds,
+  })
 }
 
 function matches(pattern: string, value: string): boolean {

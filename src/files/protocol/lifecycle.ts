@@ -2,7 +2,7 @@
 import { ok } from '../../base/result.ts'
 import { notImplemented, type Outcome, refuse } from '../refusal.ts'
 import { isKeyTooLong, KEY_TOO_LONG } from './request.ts'
-import { childrenOf, malformedXml, textOf, type XmlElement, type XmlFields } from './xml.ts'
+import { childrenOf, childText, malformedXml, type XmlElement, type XmlFields } from './xml.ts'
 
 export type LifecycleRule = {
   readonly id: string
@@ -80,15 +80,15 @@ function midnightAfter(startMs: number, days = Number.POSITIVE_INFINITY): number
 function parseRule(rule: XmlElement, defaultId: string): Outcome<LifecycleRule> {
   const known = checkChildren(rule)
   if (!known.ok) return known
-  const status = textOf(rule, 'Status')?.trim()
+  const status = childText(rule, 'Status')?.trim()
   if (status !== 'Enabled' && status !== 'Disabled') {
     return malformedXml('<Status> must be Enabled or Disabled')
   }
   const inner = (parent: string, name: string) => {
     const [element] = childrenOf(rule, parent)
-    return element && textOf(element, name)
+    return element && childText(element, name)
   }
-  const plainPrefix = textOf(rule, 'Prefix')
+  const plainPrefix = childText(rule, 'Prefix')
   const hasFilter = childrenOf(rule, 'Filter').length > 0
   // Without either, a rule whose filter was forgotten would empty the bucket.
   if (hasFilter === (plainPrefix !== undefined)) {
@@ -114,7 +114,7 @@ function parseRule(rule: XmlElement, defaultId: string): Outcome<LifecycleRule> 
     )
   }
   return ok({
-    id: textOf(rule, 'ID') || defaultId,
+    id: childText(rule, 'ID') || defaultId,
     isEnabled: status === 'Enabled',
     prefix,
     hasNoFilter: hasFilter ? undefined : true,

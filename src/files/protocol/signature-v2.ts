@@ -1,6 +1,7 @@
 /**
- * AWS Signature Version 2, in presigned URLs and forms only: boto3 and s3cmd make those with it by
- * default. See "Signing and authenticating REST requests" in the user guide of Amazon S3.
+ * AWS Signature Version 2 (SigV2), in presigned URLs and forms only: boto3 and s3cmd make those
+ * with it by default. See "Signing and authenticating REST requests" in the user guide of Amazon
+ * S3.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'

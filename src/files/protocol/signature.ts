@@ -1,6 +1,6 @@
 /**
- * AWS Signature Version 4, in the `Authorization` header, the query of a presigned URL or a form.
- * Any region is accepted. See "Authenticating Requests" in the API reference of Amazon S3.
+ * AWS Signature Version 4 (SigV4), in the `Authorization` header, the query of a presigned URL or a
+ * form. Any region is accepted. See "Authenticating Requests" in the API reference of Amazon S3.
  */
 import { createHmac, hash, timingSafeEqual } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
@@ -136,7 +136,7 @@ function verifyV4(request: Request, secretOf: SecretOf, nowMs: number): Outcome<
 
   const key = signingKeyOf(`${scope} ${secret}`)
   const isSignedWith = (path: string) => {
-    const canonical = canonicalRequest(request, path, names, payloadHash)
+    const canonical = hashCanonicalRequest(request, path, names, payloadHash)
     return isSignature(signature, key, [ALGORITHM, time, scope, canonical])
   }
   // Some HTTP libraries and proxies change which characters are encoded after the signing.
@@ -253,8 +253,8 @@ function mustBeSigned(name: string, signed: readonly string[]): boolean {
   return matters && !signed.includes(name)
 }
 
-/** Its SHA-256, in hex. */
-function canonicalRequest(
+/** The SHA-256 of SigV4's canonical request, in hex. */
+function hashCanonicalRequest(
   { method, parameters, headers }: Request,
   path: string,
   names: readonly string[],

@@ -2,7 +2,7 @@
 import { ok } from '../../base/result.ts'
 import { type Outcome, refuse } from '../refusal.ts'
 import { type Headers, percentDecode, splitOnce } from './request.ts'
-import { childrenOf, malformedXml, textOf, type XmlElement, type XmlFields } from './xml.ts'
+import { childrenOf, childText, malformedXml, type XmlElement, type XmlFields } from './xml.ts'
 
 /** Ascending by key. */
 export type Tags = readonly (readonly [key: string, value: string])[]
@@ -32,7 +32,7 @@ export function parseTags(document: XmlElement, countMax: number): Outcome<Tags 
   const [set] = childrenOf(document, 'TagSet')
   if (set === undefined) return malformedXml('<TagSet> is missing')
   const tags = childrenOf(set, 'Tag').map((tag) => {
-    return [textOf(tag, 'Key') ?? '', textOf(tag, 'Value') ?? ''] as const
+    return [childText(tag, 'Key') ?? '', childText(tag, 'Value') ?? ''] as const
   })
   return checkTags(tags, countMax)
 }

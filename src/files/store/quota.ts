@@ -23,10 +23,10 @@ export function chargedBytes({ objects, sizeBytes, uploads, uploadBytes }: Usage
 export class Quota {
   limitBytes = 0
   readonly #partition: Partition
-  /** As last read. */
+  /** The bytes in use at the last read. */
   #usedBytes = 0
   #reservedBytes = 0
-  /** By this node since then. */
+  /** The bytes that this node has stored since the last read. */
   #storedBytes = 0
   #readMs = Number.NEGATIVE_INFINITY
   #reading: Promise<Outcome> | undefined

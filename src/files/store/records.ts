@@ -52,7 +52,7 @@ export type Metadata = Readonly<Record<string, string>>
 export type Description = {
   readonly metadata: Metadata
   readonly tags?: Tags | undefined
-  /** Its ACL is `public-read`. */
+  /** The ACL is `public-read`. */
   readonly isPublic?: true | undefined
 }
 

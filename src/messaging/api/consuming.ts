@@ -12,9 +12,9 @@ import {
   between,
   MESSAGES_MAX,
   missing,
+  type OperationTarget,
   operation,
   Position,
-  type Target,
   WAIT_MS_MAX,
 } from './operation.ts'
 
@@ -136,7 +136,7 @@ export function done(outcome: Outcome<unknown>): Outcome<object> {
 }
 
 async function joinGroup(
-  { broker, name, consumer }: Target,
+  { broker, name, consumer }: OperationTarget,
   from: z.output<typeof Position>,
 ): Promise<Outcome<Consumable>> {
   const topic = await broker.ensureTopic(name)
@@ -146,14 +146,17 @@ async function joinGroup(
   return begun.ok ? ok(group) : begun
 }
 
-async function subscribe(target: Target, isTemporary = false): Promise<Outcome<Consumable>> {
+async function subscribe(
+  target: OperationTarget,
+  isTemporary = false,
+): Promise<Outcome<Consumable>> {
   const found = subscriptionOf(target)
   if (!found.ok) return found
   const id = { ...found.value.id, isTemporary: isTemporary && target.kind === 'topic' }
   return found.value.subscriptions.ensure(id, target.broker.blueprint)
 }
 
-function subscriptionOf({ broker, kind, name, consumer }: Target) {
+function subscriptionOf({ broker, kind, name, consumer }: OperationTarget) {
   const place = broker.place(kind, name)
   if (!place.ok) return place
   const { namespace, name: source } = place.value
@@ -165,7 +168,7 @@ function subscriptionOf({ broker, kind, name, consumer }: Target) {
   return ok({ subscriptions: namespace.subscriptions, id })
 }
 
-async function subscriptionsOf(target: Target) {
+async function subscriptionsOf(target: OperationTarget) {
   const found = subscriptionOf(target)
   if (!found.ok) return found
   const { subscriptions, id } = found.value
@@ -177,7 +180,10 @@ async function subscriptionsOf(target: Target) {
   return confirmed?.ok === false ? confirmed : ok(all)
 }
 
-async function withSource(target: Target, use: (source: Consumable) => Promise<Outcome<void>>) {
+async function withSource(
+  target: OperationTarget,
+  use: (source: Consumable) => Promise<Outcome<void>>,
+) {
   const { broker, kind, name, consumer } = target
   const topic = kind === 'stream' ? broker.topic(name) : undefined
   const found = subscriptionOf(target)

@@ -17,7 +17,7 @@ export type ApiRefusal = {
 export type Answer<T = object> = Result<T, ApiRefusal>
 
 /** What the path of a request names. */
-export type Target = {
+export type OperationTarget = {
   readonly broker: BlueprintBroker
   readonly kind: Kind
   readonly name: string
@@ -26,11 +26,11 @@ export type Target = {
   readonly caller: Caller
 }
 
-export type Operation = (target: Target, body: unknown) => Promise<Answer>
+export type Operation = (target: OperationTarget, body: unknown) => Promise<Answer>
 
 export function operation<Shape extends z.core.$ZodLooseShape>(
   shape: Shape,
-  run: (target: Target, input: z.output<z.ZodMiniObject<Shape>>) => Promise<Answer>,
+  run: (target: OperationTarget, input: z.output<z.ZodMiniObject<Shape>>) => Promise<Answer>,
 ): Operation {
   const schema = z.strictObject(shape)
   return async (target, body) => {
@@ -57,7 +57,7 @@ export const Position = z.union(
 )
 
 /** Says that something does not exist, once it is certain that this process would know. */
-export async function missing({ broker, kind, name }: Target): Promise<Answer<never>> {
+export async function missing({ broker, kind, name }: OperationTarget): Promise<Answer<never>> {
   const confirmed = await broker.confirm()
   return confirmed.ok ? refuse('unknown-topic', `There is no ${kind} '${name}'.`) : confirmed
 }

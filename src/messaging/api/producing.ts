@@ -6,7 +6,7 @@ import type { Reply } from '../consumers/replies.ts'
 import { encodeBatch, type NewRecord, partitionOfKey } from '../records/index.ts'
 import { refuse } from '../refusal.ts'
 import { contentOf, recordOf, SentMessage } from './message.ts'
-import { between, MESSAGES_MAX, operation, type Target } from './operation.ts'
+import { between, MESSAGES_MAX, type OperationTarget, operation } from './operation.ts'
 
 /** A reply that takes longer is better sent as a message of its own. */
 const REQUEST_MS_MAX = 300_000
@@ -86,7 +86,11 @@ export const reply = operation(
   },
 )
 
-async function logsOf({ broker, kind, name }: Target): Promise<Outcome<readonly Partition[]>> {
+async function logsOf({
+  broker,
+  kind,
+  name,
+}: OperationTarget): Promise<Outcome<readonly Partition[]>> {
   if (kind === 'stream') {
     const topic = await broker.ensureTopic(name)
     return topic.ok ? ok(topic.value.partitions) : topic

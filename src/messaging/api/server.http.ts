@@ -15,7 +15,10 @@ import { replyOf, TRY_AGAIN } from './reply.http.ts'
 /** The largest batch, with room for escapes or base64. */
 const BODY_BYTES_MAX = 8 * 1_024 ** 2
 
-/** Of all requests that are being read or answered. Parsed, they take several times as much. */
+/**
+ * The bodies of all requests that are being read or answered. Parsed, they take several times as
+ * much.
+ */
 const BODIES_BYTES_MAX = 48 * 1_024 ** 2
 
 /** Longer than clients keep an idle connection, so that it is not closed under a request. */

@@ -20,6 +20,7 @@ import {
 } from './delivery.ts'
 import { withFailure, withoutFailure } from './failure-header.ts'
 import { longPoll } from './long-poll.ts'
+import { positionOf, redrivenId } from './message-id.ts'
 import type { ReadAhead } from './read-ahead.ts'
 import { parseReceipts, receiptOf } from './receipt.ts'
 import { RecordReader } from './record-reader.ts'
@@ -31,7 +32,7 @@ const UNACKED_MAX = 10_000
 /** Bounds the answer to one `receive` together with the reader's limit. */
 const REDELIVERY_BYTES = 512 * 1_024
 
-/** A message's id is its offset; for a dead letter that is sent again, -1 less its offset. */
+/** What is stored of a subscription. `message-id.ts` explains the ids. */
 export type Progress = {
   /** The first offset that was never delivered. */
   readonly next: number
@@ -39,7 +40,7 @@ export type Progress = {
   readonly deadNext: number
   readonly redriveEnd: number
   readonly unacked: readonly (readonly [id: number, attempts: number])[]
-  /** Of the consumer that has received last. */
+  /** The retry policy of the consumer that has received last. */
   readonly policy: RetryPolicy
   readonly consumer: string
   /** In its receipts, so that they mean nothing to a later one of its name. Absent up to 0.3.0. */
@@ -105,7 +106,8 @@ export class Subscription implements Consumable {
     const { ackTimeoutMs, backoffMs } = progress.policy
     const dueMs = this.usedMs + (state === 'waiting' ? backoffMs : ackTimeoutMs)
     for (const [id, attempts] of progress.unacked) {
-      const isInLog = id >= 0 ? id < this.#next : -1 - id < this.#deadNext
+      const { log, offset } = positionOf(id)
+      const isInLog = offset < (log === 'dead' ? this.#deadNext : this.#next)
       if (isInLog) this.#unacked.set(id, { attempts, state, dueMs })
     }
   }
@@ -130,8 +132,8 @@ export class Subscription implements Consumable {
   get floors(): { readonly log: number; readonly dead: number } {
     const floors = { log: this.#next, dead: this.#deadNext }
     for (const id of this.#unacked.keys()) {
-      if (id >= 0) floors.log = Math.min(floors.log, id)
-      else floors.dead = Math.min(floors.dead, -1 - id)
+      const { log, offset } = positionOf(id)
+      floors[log] = Math.min(floors[log], offset)
     }
     return floors
   }
@@ -223,8 +225,9 @@ export class Subscription implements Consumable {
       const dueMs = timers.nowMs() + request.policy.ackTimeoutMs
       for (const [id, record] of found.value) {
         // In one step with `#unacked`, so that `floors` and `save` never miss the message.
-        if (id >= 0) this.#next = Math.max(this.#next, id + 1)
-        else this.#deadNext = Math.max(this.#deadNext, -id)
+        if (positionOf(id).log === 'dead')
+          this.#deadNext = Math.max(this.#deadNext, record.offset + 1)
+        else this.#next = Math.max(this.#next, record.offset + 1)
         const attempt = (this.#unacked.get(id)?.attempts ?? 0) + 1
         const isAbandoned = replies.isAbandoned(record)
         if (isAbandoned || request.isAtMostOnce) this.#unacked.delete(id)
@@ -253,7 +256,7 @@ export class Subscription implements Consumable {
       const count = Math.min(room, this.#redriveEnd - deadFrom)
       const read = await new RecordReader(dead).read(deadFrom, count)
       if (!read.ok) return read
-      return ok(read.value.map((record) => [-1 - record.offset, record]))
+      return ok(read.value.map((record) => [redrivenId(record.offset), record]))
     }
     const from = Math.max(this.#next, this.#parts.log.startOffset)
     const read = await this.#reader.read(from, room)
@@ -283,7 +286,8 @@ export class Subscription implements Consumable {
     id: number,
     readers: Map<Partition, RecordReader>,
   ): Promise<Outcome<StoredRecord | undefined>> {
-    const [log, offset] = id < 0 ? [this.#parts.deadLog(), -1 - id] : [this.#parts.log, id]
+    const { log: which, offset } = positionOf(id)
+    const log = which === 'dead' ? this.#parts.deadLog() : this.#parts.log
     if (log === undefined || offset < log.startOffset) return ok(undefined)
     const reader = readers.get(log) ?? new RecordReader(log)
     readers.set(log, reader)

@@ -64,7 +64,7 @@ export class Subscriptions {
   async restore(recordsIn: <T>(prefix: string) => T[]): Promise<Outcome<void>> {
     const writes = recordsIn<SubscriptionRecord>(SUBSCRIPTION_PREFIX).map(({ id, progress }) => {
       const log = this.#topics.topic(id.source)?.logs[0]
-      if (log === undefined) return this.#catalog.write([[keyOf(id), undefined]])
+      if (log === undefined) return this.#catalog.write([[subscriptionKey(id), undefined]])
       const subscription = this.#add(id, log, progress)
       return subscription.wasAheadOfLog ? subscription.save() : ok(undefined)
     })
@@ -76,7 +76,7 @@ export class Subscriptions {
   }
 
   find(id: SubscriptionId): Subscription | undefined {
-    return this.#all.get(keyOf(id))?.subscription
+    return this.#all.get(subscriptionKey(id))?.subscription
   }
 
   /** The log of a queue or topic, which is created if there is none. */
@@ -91,7 +91,7 @@ export class Subscriptions {
   async ensure(id: SubscriptionId, consumer: string): Promise<Outcome<Subscription>> {
     const log = await this.#ensureLog(id.source)
     if (!log.ok) return log
-    const known = this.#all.get(keyOf(id))
+    const known = this.#all.get(subscriptionKey(id))
     if (known !== undefined && !this.#isOrphan(known)) return ok(known.subscription)
     if (known !== undefined) {
       const deleted = await this.deleteOrphans()
@@ -105,7 +105,7 @@ export class Subscriptions {
     const instance = this.#stores.newId().slice(0, 12)
     const subscription = this.#add(id, log.value, { ...progress, consumer, instance })
     const saved = await subscription.save()
-    if (!saved.ok && this.find(id) === subscription) this.#all.delete(keyOf(id))
+    if (!saved.ok && this.find(id) === subscription) this.#all.delete(subscriptionKey(id))
     return saved.ok ? ok(subscription) : saved
   }
 
@@ -116,8 +116,8 @@ export class Subscriptions {
         const deadName = deadNameOf(subscribed)
         const deleted = this.#topics.topic(deadName) && (await this.#topics.delete(deadName))
         if (deleted?.ok === false) return deleted
-        this.#all.delete(keyOf(subscribed))
-        const written = await this.#catalog.write([[keyOf(subscribed), undefined]])
+        this.#all.delete(subscriptionKey(subscribed))
+        const written = await this.#catalog.write([[subscriptionKey(subscribed), undefined]])
         if (!written.ok) return written
       }
       return ok(undefined)
@@ -163,7 +163,7 @@ export class Subscriptions {
   }
 
   #add(id: SubscriptionId, log: Partition, progress: Progress): Subscription {
-    const key = keyOf(id)
+    const key = subscriptionKey(id)
     const isClosed = () => this.#topics.isClosed || this.find(id) !== subscription
     const subscription: Subscription = new Subscription(
       {
@@ -187,7 +187,7 @@ export class Subscriptions {
 
 type SubscriptionRecord = { readonly id: SubscriptionId; readonly progress: Progress }
 
-function keyOf({ source, name }: SubscriptionId): string {
+function subscriptionKey({ source, name }: SubscriptionId): string {
   return `${SUBSCRIPTION_PREFIX}${source}:${name}`
 }
 

@@ -45,7 +45,7 @@ export async function fetchRecords(
 
 /** Reads what is there now. */
 class FetchAttempt {
-  /** Of each partition before it was read. */
+  /** The end offset of each partition before it was read. */
   readonly endOffsets = new Map<Partition, number>()
   readonly #broker: Broker
   readonly #request: Request<'Fetch'>
@@ -113,7 +113,7 @@ class FetchAttempt {
   }
 }
 
-/** Of the record after the last batch in `pieces`. */
+/** The offset of the record after the last batch in `pieces`. */
 function offsetAfter(pieces: readonly Uint8Array[]): number {
   const last = pieces.slice(-1).flatMap(splitBatches).at(-1)
   return last === undefined ? 0 : batchHeader(last).lastOffset + 1

@@ -26,7 +26,7 @@ export class FrameSplitter {
   readonly #frameBytesMax: number
   #chunks: Uint8Array[] = []
   #bufferedBytes = 0
-  /** Of the frame that is arriving, once its first four bytes are there. */
+  /** The size of the frame that is arriving, once its first four bytes are there. */
   #frameBytes: number | undefined
 
   constructor(frameBytesMax: number) {

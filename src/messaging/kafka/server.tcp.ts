@@ -13,7 +13,10 @@ import { type Origin, Session } from './session.driver.ts'
 /** A login is three round trips. */
 const LOGIN_TIMEOUT_MS = 10_000
 
-/** Of one blueprint. A consumer has two or three, and each holds a response in memory. */
+/**
+ * The connections of one blueprint. A consumer has two or three, and each holds a response in
+ * memory.
+ */
 const CONNECTIONS_MAX = 2_000
 
 /** How long a connection outlives its token. */

@@ -99,7 +99,7 @@ export class Log implements Partition {
     return this.state.sealedBytes + this.state.tailBytes
   }
 
-  /** Of the appends that were admitted and are not answered yet. */
+  /** The bytes of the appends that were admitted and are not answered yet. */
   get unwrittenBytes(): number {
     return this.#unwrittenBytes
   }

@@ -27,7 +27,7 @@ export type Stores = {
 /** The time for which this process owns a blueprint's topics. */
 export type Term = {
   readonly isClosed: boolean
-  /** Its calls to the map that are under way, the oldest first. */
+  /** The calls to the map that are under way, the oldest first. */
   readonly waits: Set<Waiting>
   /** Ends it. What is in memory may be wrong by now; the next term reads it again. */
   close(reason: string): void

@@ -40,7 +40,7 @@ export class TailBudget {
     return this.tailBytes > 2 * THROTTLE_BYTES
   }
 
-  /** Of the tails that are not being sealed, if those alone are too much. */
+  /** The largest of the tails that are not being sealed, if those alone are too much. */
   #largest(): Sealable | undefined {
     let largest: Sealable | undefined
     let unsealedBytes = 0

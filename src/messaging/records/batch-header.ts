@@ -6,7 +6,7 @@ export type BatchHeader = {
   /** Compaction keeps it, so there may be fewer records than offsets. */
   readonly lastOffset: number
   readonly recordCount: number
-  /** Of the whole batch. */
+  /** The size of the whole batch. */
   readonly sizeBytes: number
   readonly maxTimestampMs: number
   /** -1 unless the producer is idempotent. */

@@ -24,7 +24,7 @@ export type BatchRefusal = {
 export type BatchRules = {
   readonly requireKeys?: boolean
   readonly bytesMax?: number | undefined
-  /** Of each record of a compressed batch. */
+  /** The largest size of each record of a compressed batch. */
   readonly unpackedRecordBytesMax?: number
   /** The range of the records' timestamps. */
   readonly earliestMs?: number

@@ -28,7 +28,7 @@ export type StoredRecord = NewRecord & { readonly offset: number }
 
 type BatchOptions = {
   readonly compression?: Compression
-  /** Of an idempotent producer; `sequence` is that of the first record. */
+  /** The state of an idempotent producer; `sequence` is that of the first record. */
   readonly producer?: { readonly id: number; readonly epoch: number; readonly sequence: number }
 }
 

@@ -5,7 +5,7 @@ const SHARED_BYTES_MIN = 4_096
 
 /** Writes the primitive types of Kafka's protocol. */
 export class WireWriter {
-  /** Of all that has been written. */
+  /** The size of all that has been written. */
   sizeBytes = 0
   readonly #parts: Uint8Array[] = []
   #bytes = new Uint8Array(256)

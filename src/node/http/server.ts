@@ -15,13 +15,13 @@ import type { AccessState, Authenticator } from '../access/authenticator.ts'
 import type { Guard } from '../access/guard.ts'
 import { mayReadStartPage } from '../access/rights.ts'
 import type { NodeMetrics } from '../metrics/metrics.ts'
+import type { Certificates } from './certificates.ts'
 import { connectionLimit } from './connection-limit.ts'
 import { Connections, SILENT_MS } from './connections.ts'
 import { closeWhenUnauthorized, verifyCredentials } from './credentials.ts'
 import { HttpExchange } from './exchange.ts'
 import { Mounts, SliceMounts } from './mounts.ts'
 import { routedTarget } from './path-prefix.ts'
-import type { TlsIdentity } from './tls.ts'
 
 /** A client that has not sent its head by then is slow on purpose. */
 const HEADERS_MS = 60_000
@@ -45,7 +45,7 @@ export type HttpParts = {
   readonly metrics: NodeMetrics
   readonly logger: Logger
   readonly requestLog: boolean
-  readonly tls: TlsIdentity | undefined
+  readonly tls: Certificates | undefined
   /** How long a connection is kept between two requests; two minutes at least. */
   readonly idleMs: number
   /**
@@ -67,6 +67,7 @@ export class HttpServer {
   readonly #mounts = new Mounts()
   readonly #connections: Connections
   #console: HttpHandler | undefined
+  #port = 0
   #draining = false
   /** Requests whose handlers have not ended, though their clients may be gone. */
   #inFlight = 0
@@ -109,7 +110,12 @@ export class HttpServer {
     this.#server.on('drop', () => this.#server.closeIdleConnections())
   }
 
-  get tls(): TlsIdentity | undefined {
+  /** 0 until it listens. */
+  get port(): number {
+    return this.#port
+  }
+
+  get tls(): Certificates | undefined {
     return this.#parts.tls
   }
 
@@ -149,7 +155,8 @@ export class HttpServer {
         this.#server.on('error', (cause) =>
           this.#parts.logger.warn({ err: cause }, 'a connection could not be accepted'),
         )
-        resolve((this.#server.address() as AddressInfo).port)
+        this.#port = (this.#server.address() as AddressInfo).port
+        resolve(this.#port)
       })
     })
   }
@@ -351,9 +358,10 @@ function isForConsole({ method, headers }: IncomingMessage, path: string): boole
   return /^\/(?:search|sign-in)(?:\?|$)/.test(path) || (wantsPage && /^\/(?:\?|$)/.test(path))
 }
 
-function tlsServer(options: ServerOptions, identity: TlsIdentity): Server {
-  const server = createTlsServer({ ...options, ...identity.current })
-  identity.follow(() => server.setSecureContext(identity.current))
+function tlsServer(options: ServerOptions, certificates: Certificates): Server {
+  const pair = () => ({ cert: certificates.current[0]?.chain, key: certificates.current[0]?.key })
+  const server = createTlsServer({ ...options, ...pair() })
+  certificates.onRenewed(() => server.setSecureContext(pair()))
   return server
 }
 

@@ -13,8 +13,7 @@ import {
   type SettingValues,
 } from '../../slice/service/index.ts'
 import type { Config } from '../config/config.ts'
-import type { TlsIdentity } from '../http/tls.ts'
-import { Certificates } from './certificates.ts'
+import { Certificates } from '../http/certificates.ts'
 import { bindListeners, fixedPortOf, reachableHost } from './listeners.ts'
 import { checkSettings, givenTableOf, selectKeys } from './service-settings.ts'
 
@@ -27,13 +26,13 @@ export type NodeServicesOptions = {
 }
 
 /** The node's HTTP server; its port is known before anything is started. */
-type HttpFacts = { readonly port: () => number; readonly tls: TlsIdentity | undefined }
+type HttpFacts = { readonly port: number; readonly tls: Certificates | undefined }
 
 type Refusal = { readonly detail: string }
 
 /** Applies the configuration of this node to the descriptors of services. */
 export class NodeServices implements ServiceHost {
-  #http: HttpFacts = { port: () => 0, tls: undefined }
+  #http: HttpFacts = { port: 0, tls: undefined }
   readonly #options: NodeServicesOptions
   /** Keyed by the paths that a setting names. */
   readonly #certificates = new Map<string, Promise<Certificates>>()
@@ -79,7 +78,7 @@ export class NodeServices implements ServiceHost {
     } catch (cause) {
       return err({ detail: errorMessage(cause) })
     }
-    const node = { host: config.host, httpPort: this.#http.port(), cluster: config.cluster }
+    const node = { host: config.host, httpPort: this.#http.port, cluster: config.cluster }
     const { listeners, listen } = bindListeners(descriptor, values, node)
     const atStart = Object.entries(descriptor.settings).filter(([, it]) => !isReloaded(it))
     return ok({
@@ -97,7 +96,7 @@ export class NodeServices implements ServiceHost {
     if (!read.ok) return read
     const { values } = read.value
     const ports = fixed.map(
-      ([name, it]) => [name, fixedPortOf(it, values, this.#http.port())] as const,
+      ([name, it]) => [name, fixedPortOf(it, values, this.#http.port)] as const,
     )
     return ok(Object.fromEntries(ports))
   }
@@ -114,14 +113,14 @@ export class NodeServices implements ServiceHost {
   tls(): NodeTls {
     const text = (pem: Uint8Array) => Buffer.from(pem).toString()
     const inner = this.#options.config.cluster?.tls
-    const http = this.#http.tls?.current
+    const http = this.#http.tls?.current[0]
     return {
       cluster: inner && {
         certificate: text(inner.certificate),
         key: text(inner.key),
         authority: text(inner.authority),
       },
-      http: http && { certificate: text(http.cert), key: text(http.key) },
+      http: http && { certificate: http.chain, key: http.key },
     }
   }
 

@@ -19,7 +19,7 @@ export type Task = {
   readonly blueprint: string
   readonly slice: DeployedSlice
   readonly isLeaving: boolean
-  /** Of a service. `isDeclared`: the descriptor is the one in its jar. */
+  /** The descriptor of a service. `isDeclared`: the descriptor is the one in its jar. */
   readonly service?: { readonly descriptor: ServiceDescriptor; readonly isDeclared: boolean }
 }
 

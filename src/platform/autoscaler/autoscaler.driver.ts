@@ -55,7 +55,7 @@ type Candidate = {
 export class Autoscaler {
   readonly #options: AutoscalerOptions
   readonly #clock: MonotonicClock
-  /** By `keyOf`. */
+  /** By `samplesKey`. */
   #samples = new Map<string, readonly Sample[]>()
   readonly #job: Job
 
@@ -92,7 +92,7 @@ export class Autoscaler {
     const loads = await this.#askNodes()
     if (signal.aborted) return
     const candidates = this.#candidates()
-    this.#samples = new Map(candidates.map((it) => [keyOf(it), this.#samplesOf(it, loads)]))
+    this.#samples = new Map(candidates.map((it) => [samplesKey(it), this.#samplesOf(it, loads)]))
     const { blueprints, assignments } = state.records
     const hosts = statusReports.hosts()
     const placer = placerOf({ blueprints, assignments, hosts, nodes: statusReports.nodes() })
@@ -128,7 +128,7 @@ export class Autoscaler {
     const observed = { blueprint, autoscaling, desired: slice.instances, instances }
     const sample = sampleOf(observed, loads, this.#clock.nowMs())
     if (sample === undefined) return []
-    return withSample(this.#samples.get(keyOf(candidate)) ?? [], sample, autoscaling)
+    return withSample(this.#samples.get(samplesKey(candidate)) ?? [], sample, autoscaling)
   }
 
   #decide(candidate: Candidate, placer: Placer): ScalingDecision | undefined {
@@ -140,7 +140,7 @@ export class Autoscaler {
     const verdict = decideScale({
       autoscaling,
       current: from,
-      samples: this.#samples.get(keyOf(candidate)) ?? [],
+      samples: this.#samples.get(samplesKey(candidate)) ?? [],
       nowMs: this.#clock.nowMs(),
       coolDownMs: coolDownMsOf(autoscaling, past, atMs),
       last,
@@ -171,7 +171,7 @@ export class Autoscaler {
 }
 
 /** Another version or number of instances has samples of its own. */
-function keyOf({ blueprint, slice }: Candidate): string {
+function samplesKey({ blueprint, slice }: Candidate): string {
   const { name, revision } = blueprint.record.desired
   return [name, revision, slice.name, slice.instances].join(' ')
 }

@@ -5,9 +5,9 @@ import type { NodeLoad } from '../state/report.ts'
 
 /** The load of all instances of a slice together, at one moment. */
 export type Sample = {
-  /** By a monotonic clock. */
+  /** The time of the sample, by a monotonic clock. */
   readonly atMs: number
-  /** Of the instances that have warmed up: a start takes processor time at any load. */
+  /** The CPU use of the instances that have warmed up: a start takes processor time at any load. */
   readonly cpuCores: number
   readonly requests: number
   /** The figures of services that the slice has targets for. */
@@ -34,7 +34,9 @@ export type Observed = {
 /** The answers of the nodes that are up; undefined for one that has given none. */
 export type Loads = ReadonlyMap<NodeId, NodeLoad | undefined>
 
-/** Adds up what the nodes have just answered. Undefined when a part of a figure is missing or stale. */
+/**
+ * Adds up what the nodes have just answered. Undefined when a part of a figure is missing or stale.
+ */
 export function sampleOf(
   { blueprint, autoscaling, desired, instances }: Observed,
   loads: Loads,

@@ -19,7 +19,7 @@ export type Facts = {
   readonly current: number
   /** Without a gap, oldest first, all taken since `current` was decided. */
   readonly samples: readonly Sample[]
-  /** By the clock of the samples. */
+  /** The time by the clock of the samples. */
   readonly nowMs: number
   /** The cool-down that applies; see `coolDownMsOf`. */
   readonly coolDownMs: number
@@ -135,7 +135,9 @@ function longestCoolDownMs({ coolDownMs }: Autoscaling): number {
   return BACK_OFF_FACTOR_MAX * coolDownMs
 }
 
-/** The samples with a further one. Those before a gap, or older than any rule reads, are dropped. */
+/**
+ * The samples with a further one. Those before a gap, or older than any rule reads, are dropped.
+ */
 export function withSample(
   samples: readonly Sample[],
   sample: Sample,

@@ -5,7 +5,10 @@ import type { Route } from './route.ts'
 import { routeText } from './route-pattern.ts'
 import type { SliceSpec } from './slice-spec.ts'
 
-/** The tables of a file that means the same as the blueprint, with all defaults written out. */
+/**
+ * The normalized blueprint: the tables of a file that means the same as the blueprint, with all
+ * defaults written out.
+ */
 export function normalizeBlueprint(blueprint: Blueprint): Readonly<Record<string, object>> {
   const { name, requires, slices, routes, caches, services } = blueprint
   return {

@@ -17,7 +17,7 @@ export type RegisteredRoute = RoutePattern & {
 /** A large interface has some hundred operations. */
 const ROUTES_MAX = 500
 
-/** Of the list as JSON, which is a value of the control state and has 64 KiB there. */
+/** The size of the list as JSON, which is a value of the control state and has 64 KiB there. */
 const BYTES_MAX = 60 * 1_024
 
 /** The longest delay of a timer, 24 days; a longer one fires at once. */

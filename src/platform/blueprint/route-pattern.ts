@@ -61,7 +61,7 @@ const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?'
 /** RFC 1123 §2.1 */
 const HOST = new RegExp(`^(?=.{1,253}$)(?:\\*\\.)?${LABEL}(?:\\.${LABEL})*$`)
 
-/** Of parameters and methods. */
+/** The names of parameters and methods. */
 export const NAME = /^[A-Za-z_][\w-]*$/
 
 /** The names in braces. */

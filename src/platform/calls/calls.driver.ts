@@ -50,7 +50,7 @@ export class PlatformCalls {
   readonly #options: CallsOptions
   readonly #peers: CallPeers
   readonly #links = new Map<CallLink, Caller>()
-  /** Of the instances on this node, by their ids. */
+  /** The ports of the instances on this node, by their ids. */
   #ports: ReadonlyMap<string, number> = new Map()
   /** By port. */
   readonly #instances = new Map<number, Instance>()

@@ -3,61 +3,30 @@ import type { BlobStore, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
-import type { JarFiles } from '../agent/jars.disk.ts'
-import type { StatusReports } from '../agent/status-reports.driver.ts'
-import {
-  type Blueprint,
-  examineBlueprint,
-  type FaultAt,
-  inOrder,
-  type Written,
-} from '../blueprint/index.ts'
-import {
-  mixedCluster,
-  type PlatformFeature,
-  type PlatformRefusal,
-  unavailable,
-} from '../refusal.ts'
-import { routeFeaturesOf, takenRoutes } from '../routes/owned-routes.ts'
-import type { Artifacts } from '../services/catalog.driver.ts'
-import type { Services } from '../services/services.driver.ts'
-import type { Records } from '../state/records.ts'
+import { examineBlueprint } from '../blueprint/index.ts'
+import { mixedCluster, type PlatformRefusal, unavailable } from '../refusal.ts'
+import { takenRoutes } from '../routes/owned-routes.ts'
 import {
   type BlueprintRecord,
   type DeployedSlice,
   type Deployment,
   versionsIn,
 } from '../state/records.ts'
-import type { PlatformState } from '../state/state.driver.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import { BlueprintStore } from './blueprint-store.driver.ts'
-import { canarySlices, isSame, withoutCanary, withVersion } from './canary.ts'
-import {
-  type Author,
-  invalidServiceSettings,
-  misfits,
-  overreachOf,
-  oversizeOf,
-  unknownSecrets,
-  usesProgramSettings,
-} from './checks.ts'
+import { isSame, withoutCanary, withVersion } from './canary.ts'
+import { type Author, overreachOf, unknownSecrets } from './checks.ts'
 import type { Past, PlatformHistory } from './history.driver.ts'
 import { KeptJars } from './kept-jars.driver.ts'
 import { type DeploymentPlan, planDeployment } from './plan.driver.ts'
-import { type ResolvedSlice, resolveSlice } from './slice-resolver.driver.ts'
+import { CANNOT_BE_APPLIED, Preflight, type PreflightOptions } from './preflight.driver.ts'
 
-export type DeploymentsOptions = {
+export type DeploymentsOptions = PreflightOptions & {
   readonly control: ControlStore
   readonly blobs: BlobStore
-  readonly jars: JarFiles
-  readonly state: PlatformState
-  readonly statusReports: StatusReports
   readonly history: PlatformHistory
   readonly audit: AuditRecorder
-  readonly services: Services
-  readonly artifacts: Artifacts
   readonly newRequestId: () => RequestId
-  readonly isKnownByAll: (feature: PlatformFeature) => boolean
   /**
    * Deletes the data directories of a blueprint's instances on all nodes, once these have ended.
    */
@@ -67,12 +36,6 @@ export type DeploymentsOptions = {
 
 export type Applied = Deployment & DeploymentPlan
 
-type Checked = {
-  readonly deployment: Deployment
-  readonly resolved: readonly ResolvedSlice[]
-  readonly records: Records
-}
-
 /**
  * Applies, rolls back and deletes blueprints. Everything is checked before anything is written, and
  * all faults are reported together. The reconciler does the rest.
@@ -81,11 +44,13 @@ export class Deployments {
   readonly #options: DeploymentsOptions
   readonly #kept: KeptJars
   readonly #store: BlueprintStore
+  readonly #preflight: Preflight
 
   constructor(options: DeploymentsOptions) {
     const { control, state, newRequestId } = options
     this.#options = options
     this.#kept = new KeptJars(options.blobs, options.artifacts)
+    this.#preflight = new Preflight(options, this.#kept)
     this.#store = new BlueprintStore({ control, state, newRequestId })
   }
 
@@ -105,12 +70,12 @@ export class Deployments {
     const feature = percent === undefined ? 'instances' : 'canaries'
     if (!(await waitForFeature(() => isKnownByAll(feature)))) return err(mixedCluster(feature))
     const { written: parsed, faults } = examineBlueprint(file)
-    const invalid = err<PlatformRefusal>({ kind: 'invalid', detail: NOT_UNDERSTOOD, faults })
+    const invalid = err<PlatformRefusal>({ kind: 'invalid', detail: CANNOT_BE_APPLIED, faults })
     if (parsed === undefined) return invalid
     const { text, blueprint } = parsed
-    const admitted = await this.#admit(blueprint, author)
+    const admitted = await this.#preflight.admit(blueprint, author)
     if (!admitted.ok) return faults.length > 0 ? invalid : admitted
-    const checked = await this.#check(parsed, faults, author, { isDryRun, percent })
+    const checked = await this.#preflight.check(parsed, faults, author, { isDryRun, percent })
     if (!checked.ok) return checked
     const { deployment, resolved, records } = checked.value
     const { slices } = deployment
@@ -132,87 +97,6 @@ export class Deployments {
       : written.error.kind === 'outcome-unknown'
     if (!isKept) await release()
     return written.ok ? ok({ ...written.value, ...plan }) : written
-  }
-
-  /** Refuses what the author or an older node may not get. Returns the current version. */
-  async #admit(
-    blueprint: Blueprint,
-    author: Author,
-  ): Promise<Result<Deployment | undefined, PlatformRefusal>> {
-    const { state, isKnownByAll } = this.#options
-    const features: PlatformFeature[] = [...routeFeaturesOf(blueprint)]
-    if (blueprint.slices.some(usesProgramSettings)) features.push('program-settings')
-    if (blueprint.slices.some(({ autoscaling }) => autoscaling)) features.push('autoscaling')
-    if (blueprint.slices.some(({ classpath }) => classpath)) features.push('class-paths')
-    if (blueprint.slices.some((it) => it.hasConfigSecrets)) features.push('config-secrets')
-    if (blueprint.caches !== undefined) features.push('cache-settings')
-    if (blueprint.services !== undefined) features.push('service-descriptors')
-    const lacking = features.find((needed) => !isKnownByAll(needed))
-    if (lacking !== undefined) return err(mixedCluster(lacking))
-    const read = await state.read()
-    if (!read.ok) return err(unavailable(read.error.reason))
-    const current = read.value.blueprints.get(blueprint.name)?.record.desired
-    const overreach = overreachOf(blueprint, author, current)
-    return overreach === undefined ? ok(current) : err({ kind: 'forbidden', detail: overreach })
-  }
-
-  /**
-   * Keeps the jars of a blueprint that can run. Else returns all faults, with those of its file.
-   */
-  async #check(
-    { blueprint, lineOf }: Written,
-    fileFaults: readonly FaultAt[],
-    { by, reader }: Author,
-    { isDryRun, percent }: { readonly isDryRun: boolean; readonly percent: number | undefined },
-  ): Promise<Result<Checked, PlatformRefusal>> {
-    const { services, statusReports, state, jars, artifacts, isKnownByAll } = this.#options
-    const required = await services.ensure(blueprint.requires, isDryRun || fileFaults.length > 0)
-    if (!required.ok && !['invalid', 'not-found'].includes(required.error.kind)) return required
-    await statusReports.ask()
-    const read = await state.read()
-    if (!read.ok) return err(unavailable(read.error.reason))
-    const records = read.value
-    const { secrets } = records
-    const descriptors = required.ok ? required.value : new Map()
-    const running = statusReports.instances()
-    const resolution = {
-      blueprint,
-      kept: this.#kept,
-      jars,
-      secrets,
-      running,
-      services: descriptors,
-      artifacts,
-      hosts: statusReports.hosts(),
-      reader,
-      isKnownByAll,
-    }
-    const results = await Promise.all(blueprint.slices.map((it) => resolveSlice(it, resolution)))
-    const resolved = results.flatMap((result) => (result.ok ? result.value : []))
-    const slices = resolved.map(({ slice }) => slice)
-    const deployment = { ...blueprint, slices, revision: 0, appliedMs: Date.now(), by }
-    const planned = withVersion(records.blueprints.get(blueprint.name)?.record, deployment, percent)
-    const wanted = planned.ok
-      ? [...planned.value.desired.slices, ...canarySlices(planned.value)]
-      : []
-    const tooLarge = oversizeOf(deployment, wanted)
-    const found = [
-      ...results.flatMap((result) => (result.ok ? [] : result.error)),
-      ...unknownSecrets(blueprint, records),
-      ...invalidServiceSettings(blueprint, descriptors),
-      ...takenRoutes(deployment, records),
-      ...(tooLarge === undefined ? [] : [{ path: ['slices'], detail: tooLarge }]),
-      ...misfits(blueprint.name, wanted, records, statusReports.hosts()),
-    ]
-    const located = found.map(({ path, detail }) => ({ line: lineOf(path), detail }))
-    const faults = inOrder([...fileFaults, ...located])
-    if (faults.length === 0 && required.ok && planned.ok)
-      return ok({ deployment, resolved, records })
-    await this.#kept.release(slices)
-    if (!required.ok) return err({ ...required.error, ...(faults.length > 0 && { faults }) })
-    if (!planned.ok && faults.length === 0) return planned
-    const detail = fileFaults.length > 0 ? NOT_UNDERSTOOD : `${blueprint.name} cannot run as it is`
-    return err({ kind: 'invalid', detail, faults })
   }
 
   /** Has the canary replace the version beside it. */
@@ -409,8 +293,6 @@ export class Deployments {
 
 const NOT_KEPT = 'a version of a blueprint is missing in its history, and nobody can go back to it'
 const NOT_FORGOTTEN = 'old versions of a blueprint could not be removed'
-
-const NOT_UNDERSTOOD = 'this blueprint cannot be applied'
 
 /** Each keeps its jars. */
 const VERSIONS_KEPT = 10

@@ -57,7 +57,7 @@ export async function resolveSlice(
 
 type Examined = {
   readonly javaLeast?: number
-  /** Its host listens for calls, so it is never a worker. */
+  /** The slice's host listens for calls, so it is never a worker. */
   readonly hasSliceClass?: boolean
   readonly classPath?: PinnedClassPath
 }

@@ -33,7 +33,7 @@ export type Library = { readonly artifact: string; readonly path: string }
 
 /** What a thin jar runs with. */
 export type ClassPath = {
-  /** Of the slice. */
+  /** The name of the slice. */
   readonly name: string
   /** Equal for equal libraries. */
   readonly fingerprint: string

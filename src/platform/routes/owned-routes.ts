@@ -24,7 +24,7 @@ export type OwnedRoute = RegisteredRoute & {
   readonly call?: RoutedCall | undefined
   readonly keepsPrefix?: true | undefined
   readonly skipsRewrite?: true | undefined
-  /** Of a registered route, the builds whose instances have it. */
+  /** The builds whose instances have registered the route, if any have. */
   readonly builds?: readonly string[]
   /** Whether the version that is to run has it; an earlier one may still need it. */
   readonly isWanted: boolean

@@ -13,15 +13,17 @@ export class HealthyTimes {
   complete(statuses: readonly InstanceStatus[], nowMs: number): readonly InstanceStatus[] {
     this.#isRunnerOutdated = statuses.some(({ healthyMs }) => healthyMs === undefined)
     const healthy = statuses.filter((it) => it.state === 'healthy' && it.healthyMs === undefined)
-    this.#sinceMs = new Map(healthy.map(keyOf).map((key) => [key, this.#sinceMs.get(key) ?? nowMs]))
+    this.#sinceMs = new Map(
+      healthy.map(processKey).map((key) => [key, this.#sinceMs.get(key) ?? nowMs]),
+    )
     return statuses.map((status) => {
-      const sinceMs = this.#sinceMs.get(keyOf(status))
+      const sinceMs = this.#sinceMs.get(processKey(status))
       return sinceMs === undefined ? status : { ...status, healthyMs: Math.round(nowMs - sinceMs) }
     })
   }
 }
 
 /** Changes with each restart, also one that falls between two reports. */
-function keyOf({ id, startedMs }: InstanceStatus): string {
+function processKey({ id, startedMs }: InstanceStatus): string {
   return `${id} ${startedMs}`
 }

@@ -37,7 +37,7 @@ export function socketPath(data: string): string {
 
 const SOCKET = 'socket'
 
-/** Of `sun_path`, without its last zero: macOS has 104 bytes, Linux 108. */
+/** The length of `sun_path`, without its last zero: macOS has 104 bytes, Linux 108. */
 const PATH_BYTES_MAX = process.platform === 'linux' ? 107 : 103
 
 const descriptors = new Map<string, number>()

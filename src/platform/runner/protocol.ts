@@ -103,7 +103,7 @@ export type InstanceStatus = {
   readonly pid?: number | undefined
   /** When its process was started last, in milliseconds since 1970. */
   readonly startedMs: number
-  /** Of this revision. */
+  /** The restarts of this revision. */
   readonly restarts: number
   /** For how long it had been healthy at its last passed health check. Older runners omit it. */
   readonly healthyMs?: number | undefined

@@ -45,7 +45,7 @@ export type Decision = {
   readonly name: string
   /** Undefined when nothing is left of it. */
   readonly assignment: Assignment | undefined
-  /** Of the canary if there is one. */
+  /** The progress of the canary if there is one. */
   readonly progress: Progress & { readonly slice?: string }
 }
 
@@ -77,7 +77,7 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
   const record = world.blueprints.get(name)?.record
   const read = world.assignments.get(name)
   const assigned = read?.record ?? { next: 1, instances: [] }
-  let { next } = assigned
+  let nextNumber = assigned.next
   const situationOf = (slice: string): Situation => ({
     healthOf: (id) => healthOf(world, assigned.instances, id),
     hasEnded: (instance) => hasEnded(instance, world, name),
@@ -85,7 +85,7 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
     isDraining: ({ node }) => world.hosts.some((it) => it.id === node && it.isDraining),
     placer,
     hasVersion: ({ build }) => sliceOf(record, build) !== undefined,
-    newId: () => `${name}.${slice}.${next++}`,
+    newId: () => `${name}.${slice}.${nextNumber++}`,
   })
   const wanted = record === undefined ? [] : desiredSlices(record)
   const tried = desiredCanarySlices(record)
@@ -109,18 +109,19 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
   const staying = steps.flatMap((one) => one.instances).filter(({ isLeaving }) => !isLeaving)
   const trials = tried.map((it) => {
     const current = assigned.instances.filter(({ build }) => build === it.build)
-    const next = step(it, current, isHeldBack(record?.canary?.version))
-    const others = staying.filter(({ slice }) => slice === it.slice)
-    // What the version before suffers from too, such as a missing database, speaks against neither.
-    const isBlamed = others.length === 0 || others.some((one) => isHealthy(one, situationOf('')))
-    const isExcused = next.progress.kind === 'failed' && !isBlamed
-    return isExcused ? { ...next, progress: { kind: 'under-way' as const } } : next
+    const trial = step(it, current, isHeldBack(record?.canary?.version))
+    const stable = staying.filter(({ slice }) => slice === it.slice)
+    const isStableUnhealthy =
+      stable.length > 0 && !stable.some((one) => isHealthy(one, situationOf(it.slice)))
+    // Do not fail the canary while the stable version is unhealthy: both may lack a database.
+    if (trial.progress.kind !== 'failed' || !isStableUnhealthy) return trial
+    return { instances: trial.instances, progress: { kind: 'under-way' as const } }
   })
   const instances = [...steps, ...trials].flatMap((one) => one.instances)
   const isOver = record === undefined && instances.length === 0
   return {
     name,
-    assignment: isOver ? undefined : { next, instances },
+    assignment: isOver ? undefined : { next: nextNumber, instances },
     progress: progressOfAll(tried.length > 0 ? trials : steps),
   }
 }

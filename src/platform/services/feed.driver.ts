@@ -105,7 +105,10 @@ export class ServiceFeed {
     return true
   }
 
-  /** Of the newest version that this node runs; undefined for a service that has never run. */
+  /**
+   * The descriptor of the newest version that this node runs; undefined for a service that has
+   * never run.
+   */
   descriptorOf(service: string): ServiceDescriptor | undefined {
     const { self, state } = this.#options
     const record = state.records.services.get(service)?.record

@@ -5,10 +5,10 @@ import type { MemberStatus } from '../../cluster/membership/index.ts'
 import { SERVICE_OWNER } from '../agent/tasks.ts'
 import type { InstanceReport, NodeReport } from '../state/report.ts'
 
-type Member = Pick<MemberStatus, 'id' | 'state' | 'isConnected' | 'vitals'>
+type MemberHealth = Pick<MemberStatus, 'id' | 'state' | 'isConnected' | 'vitals'>
 
 /** For the service that runs inside the nodes, and so serves where they are ready. */
-export function outagesInside(members: readonly Member[]): readonly Outage[] {
+export function outagesInside(members: readonly MemberHealth[]): readonly Outage[] {
   return members.flatMap((member) => {
     const notReady = member.vitals?.isReady ? undefined : 'the node is not ready'
     const reason = absenceOf(member) ?? notReady
@@ -19,7 +19,7 @@ export function outagesInside(members: readonly Member[]): readonly Outage[] {
 /** For a service with a process on each node. Without a current report it counts as not serving. */
 export function outagesOf(
   service: string,
-  members: readonly Member[],
+  members: readonly MemberHealth[],
   reports: readonly NodeReport[],
 ): readonly Outage[] {
   return members.flatMap((member) => {
@@ -42,7 +42,7 @@ export function processesOf(
   )
 }
 
-function absenceOf({ state, isConnected }: Member): string | undefined {
+function absenceOf({ state, isConnected }: MemberHealth): string | undefined {
   if (state === 'down') return 'the node is down'
   return isConnected ? undefined : 'not checked, since the node is not reached'
 }

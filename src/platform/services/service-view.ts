@@ -46,12 +46,14 @@ export function variablesFor(
   return Object.fromEntries(filled)
 }
 
-/** By which the processes of a service recognise each other. */
+/** The secret by which the processes of a service recognise each other. */
 export function peerSecretOf(service: string, key = ''): string {
   return makeInstanceToken(bytesOfHex(key), serviceOwner(`${service}.peers`))
 }
 
-/** The secret with which a blueprint signs in to a service. `key` is the value of `INSTANCE_KEY`. */
+/**
+ * The secret with which a blueprint signs in to a service. `key` is the value of `INSTANCE_KEY`.
+ */
 export function serviceSecretOf(key: string, service: string, blueprint: string): string {
   return deriveSecret(bytesOfHex(key), `${service} for ${blueprint}`)
 }

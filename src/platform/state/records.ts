@@ -34,7 +34,7 @@ export type Jar = {
 export type KeptClassPath = {
   /** The blob that lists them; see `class-path-list.ts`. */
   readonly list: Pick<Jar, 'digest' | 'reference'>
-  /** Of their names and bytes in their order, so equal for equal class paths. */
+  /** A hash of their names and bytes in their order, so equal for equal class paths. */
   readonly fingerprint: string
 }
 

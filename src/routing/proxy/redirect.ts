@@ -19,7 +19,7 @@ export function redirectOf(
   // A client that knows another port comes through one that leads here, and the same is done for
   // TLS.
   const port = Number(publicPort) === ports.http ? ports.https : 443
-  return `https://${nameOf(publicHost)}${port === 443 ? '' : `:${port}`}${prefix}${path}${query}`
+  return `https://${withoutPort(publicHost)}${port === 443 ? '' : `:${port}`}${prefix}${path}${query}`
 }
 
 /**
@@ -35,6 +35,6 @@ export function lacksSlash(method: string, path: string, prefix: string, accept 
 const JAVA_ACCEPT = 'text/html, image/gif, image/jpeg, *'
 
 /** Without the port. */
-export function nameOf(host: string): string {
+export function withoutPort(host: string): string {
   return host.replace(/:\d+$/, '')
 }

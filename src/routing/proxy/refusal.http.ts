@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http'
 import { showBytes } from '../../base/quantity.ts'
 import type { Route } from '../../slice/route-table/index.ts'
-import type { Outcome } from '../upstream/connection.tcp.ts'
+import type { ForwardOutcome } from '../upstream/connection.tcp.ts'
 import type { CallRefusal } from './call-request.ts'
 
 const TITLES = {
@@ -47,7 +47,7 @@ export function problemOf(status: keyof typeof TITLES, detail: string): string {
 
 /** Answers for a program that has failed. */
 export function refuseFor(
-  outcome: Exclude<Outcome, 'answered' | 'not-taken' | 'refused'> | CallRefusal,
+  outcome: Exclude<ForwardOutcome, 'answered' | 'not-taken' | 'refused'> | CallRefusal,
   response: ServerResponse,
   slice: string,
   bodyBytesMax: number,

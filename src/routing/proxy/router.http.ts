@@ -20,7 +20,7 @@ import { type Client, clientOf, TrustedProxies } from './client.tcp.ts'
 import { type ClientError, unreadableRequestOf } from './client-error.http.ts'
 import { Clients } from './clients.http.ts'
 import { Forwarder } from './forwarder.http.ts'
-import { lacksSlash, nameOf, redirectOf } from './redirect.ts'
+import { lacksSlash, redirectOf, withoutPort } from './redirect.ts'
 import { refuse } from './refusal.http.ts'
 import { faultOf, HEAD_BYTES_MAX } from './request-fault.ts'
 import type { Expectation } from './response.http.ts'
@@ -237,7 +237,7 @@ export class HttpRouter {
     const { http, https } = this.#ports
     if (https === undefined || isRouter || client.scheme === 'https') return undefined
     if (!this.#edge.redirects) return undefined
-    if (!this.#certificates.has(nameOf(client.publicHost))) return undefined
+    if (!this.#certificates.has(withoutPort(client.publicHost))) return undefined
     return redirectOf({ ...client, ...target }, { http, https })
   }
 

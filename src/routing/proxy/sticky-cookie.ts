@@ -1,13 +1,14 @@
+/** Session affinity by a cookie. */
 import type { Route } from '../../slice/route-table/index.ts'
 
 /** One for each slice, whatever the route. Names of blueprints and slices have no `_`. */
-function nameOf({ blueprint, slice }: Route): string {
+function cookieName({ blueprint, slice }: Route): string {
   return `aether_${blueprint}_${slice}`
 }
 
 /** The instance that the header `Cookie` names for the route's slice. */
 export function stickyInstanceOf(cookies: string | undefined, route: Route): string | undefined {
-  const start = `${nameOf(route)}=`
+  const start = `${cookieName(route)}=`
   const pairs = cookies?.split(';').map((pair) => pair.trim())
   return pairs?.find((pair) => pair.startsWith(start))?.slice(start.length)
 }
@@ -22,5 +23,5 @@ export function stickyCookie(
   { scheme, prefix }: { readonly scheme: string; readonly prefix: string },
 ): string {
   const secure = scheme === 'https' ? '; Secure; SameSite=None' : ''
-  return `${nameOf(route)}=${instance}; Path=${prefix || '/'}; HttpOnly${secure}`
+  return `${cookieName(route)}=${instance}; Path=${prefix || '/'}; HttpOnly${secure}`
 }

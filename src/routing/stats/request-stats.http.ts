@@ -28,7 +28,7 @@ export class RequestStats {
   /** Undefined when no line is wanted. */
   log: Log | undefined
 
-  /** Of all routes, and of requests that none takes. */
+  /** The traffic of all routes, and of requests that none takes. */
   get traffic(): readonly RouteTraffic[] {
     return [this.#unrouted, ...this.#byRoute.values()]
   }

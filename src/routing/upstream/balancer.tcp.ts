@@ -36,7 +36,7 @@ type Version = { readonly here: readonly Program[]; readonly elsewhere: readonly
 type Programs = Version & {
   readonly canary: Version
   readonly leaving: readonly Program[]
-  /** Of all routes to the slice. */
+  /** The retry budget of all routes to the slice. */
   readonly budget: RetryBudget
 }
 
@@ -59,7 +59,7 @@ export class Balancer {
     this.#random = random
   }
 
-  /** Instances with requests under way, by the names of `nameOf`. */
+  /** Instances with requests under way, by the names of `upstreamKey`. */
   get busy(): readonly string[] {
     return [...this.#upstreams].flatMap(([name, { inFlight }]) => (inFlight > 0 ? name : []))
   }
@@ -77,7 +77,7 @@ export class Balancer {
   /** Replaces the routes; requests under way are not affected. */
   use(routes: readonly Route[]): void {
     this.#programs = new Map(routes.map((route) => [route, this.#programsOf(route)]))
-    const known = new Set(routes.flatMap(targetsOf).map(nameOf))
+    const known = new Set(routes.flatMap(targetsOf).map(upstreamKey))
     for (const [name, upstream] of this.#upstreams) {
       if (known.has(name)) continue
       upstream.close()
@@ -163,7 +163,7 @@ export class Balancer {
   }
 
   #upstreamOf(target: Target): Upstream {
-    const name = nameOf(target)
+    const name = upstreamKey(target)
     const known = this.#upstreams.get(name)
     if (known !== undefined) return known
     const { hostname, port } =
@@ -225,6 +225,6 @@ function instanceIn(name: string): string {
 /**
  * An instance that starts again has another port, and may have requests under way at the old one.
  */
-function nameOf(target: Target): string {
+function upstreamKey(target: Target): string {
   return 'port' in target ? `${target.instance}:${target.port}` : target.router
 }

@@ -8,7 +8,7 @@ import { UpstreamSocket } from './upstream-socket.tcp.ts'
 export type Address = { readonly host: string; readonly port: number }
 
 /** The outcome of a forwarded request. */
-export type Outcome =
+export type ForwardOutcome =
   /** The client has its answer, or has disconnected. */
   | 'answered'
   /** The program has read nothing of it, so another one may be asked. */
@@ -46,18 +46,18 @@ export class Connection {
   readonly isMultiplexed: boolean
   readonly #socket: Wire
   readonly #idleTimer: IdleTimer
-  readonly #finished: (connection: Connection, outcome: Outcome) => void
+  readonly #finished: (connection: Connection, outcome: ForwardOutcome) => void
   #isOpen = true
   #wasTaken = false
   #hasFailed = false
   #upstreamRequest: UpstreamRequest | undefined
   #answer: ProxyResponse | undefined
-  #settle: (outcome: Outcome) => void = () => {}
+  #settle: (outcome: ForwardOutcome) => void = () => {}
 
   /** `finished` is called after each request. */
   constructor(
     to: Address | MultiplexedStream,
-    finished: (connection: Connection, outcome: Outcome) => void,
+    finished: (connection: Connection, outcome: ForwardOutcome) => void,
   ) {
     this.#finished = finished
     this.isMultiplexed = 'receive' in to
@@ -84,7 +84,7 @@ export class Connection {
     return this.#isOpen && this.#upstreamRequest === undefined
   }
 
-  /** Of the last answer, once it was sent to the client. */
+  /** The head of the last answer, once it was sent to the client. */
   get head(): ResponseHead | undefined {
     return this.#answer?.head
   }
@@ -103,7 +103,7 @@ export class Connection {
   }
 
   /** Forwards the request and its answer as they arrive. Never rejects. */
-  forward(upstreamRequest: UpstreamRequest): Promise<Outcome> {
+  forward(upstreamRequest: UpstreamRequest): Promise<ForwardOutcome> {
     this.#upstreamRequest = upstreamRequest
     this.#answer = new ProxyResponse(upstreamRequest, this.#socket)
     upstreamRequest.response.on('close', () => {
@@ -203,7 +203,7 @@ export class Connection {
   }
 
   /** `isWhole`: nothing more of the answer is to come. */
-  #finish(outcome: Outcome, isWhole = false): void {
+  #finish(outcome: ForwardOutcome, isWhole = false): void {
     const { request, response, body } = this.#upstreamRequest as UpstreamRequest
     this.#upstreamRequest = undefined
     const hasSentAll = body === undefined || request.readableEnded

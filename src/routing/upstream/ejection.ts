@@ -1,3 +1,4 @@
+/** Outlier detection, a passive health check: ejects a program that keeps failing. */
 /** The defaults of Envoy. */
 const FAILURES = 5
 const EJECTED_MS = 30_000

@@ -6,7 +6,7 @@ import {
 import { connectMultiplexer } from '../../slice/calls/multiplexer-connect.http.ts'
 import type { Answered } from '../../slice/route-table/index.ts'
 import type { UpstreamRequest } from '../proxy/response.http.ts'
-import { type Address, Connection, type Outcome } from './connection.tcp.ts'
+import { type Address, Connection, type ForwardOutcome } from './connection.tcp.ts'
 import { Ejection } from './ejection.ts'
 
 export type UpstreamOptions = {
@@ -68,7 +68,7 @@ export class Upstream {
   }
 
   /** Passes a request on and the answer back, both as they come. Never rejects. */
-  forward(upstreamRequest: UpstreamRequest): Promise<Outcome> {
+  forward(upstreamRequest: UpstreamRequest): Promise<ForwardOutcome> {
     this.#inFlight++
     const multiplexer = this.#multiplexer
     if (multiplexer === undefined)
@@ -108,7 +108,7 @@ export class Upstream {
     return connection
   }
 
-  readonly #release = (connection: Connection, outcome: Outcome): void => {
+  readonly #release = (connection: Connection, outcome: ForwardOutcome): void => {
     this.#inFlight--
     // If one connection was closed, the others are too, or will be soon.
     if (outcome === 'no-answer') this.closeIdle()
@@ -142,7 +142,7 @@ export class Upstream {
    * Undefined when it says nothing of the program: a client may leave, and a router is not to blame
    * for the instances behind it.
    */
-  #isFailure(outcome: Outcome, status: number | undefined): boolean | undefined {
+  #isFailure(outcome: ForwardOutcome, status: number | undefined): boolean | undefined {
     const { isRouter } = this.#options
     if (outcome === 'answered') return status === undefined ? undefined : status >= 500 && !isRouter
     if (outcome === 'not-taken') return true

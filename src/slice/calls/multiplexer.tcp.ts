@@ -14,7 +14,7 @@ const KIND = {
   gone: 3,
   /** The receiver has taken this many bytes: the detail of the frame. */
   taken: 4,
-  /** Of the multiplexer: no new streams, since its process is about to end. */
+  /** The sender takes no new streams, since its process is about to end. */
   leave: 5,
 } as const
 

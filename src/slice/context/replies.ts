@@ -16,10 +16,10 @@ import type { Principal } from '../index.ts'
 
 type Of<F extends (...input: never) => unknown> = Awaited<ReturnType<F>>
 
-type Entry = { readonly version: Version; readonly sizeBytes: number }
+type EntryHead = { readonly version: Version; readonly sizeBytes: number }
 
 type Page = {
-  readonly entries: readonly (Entry & { readonly sortKey: string })[]
+  readonly entries: readonly (EntryHead & { readonly sortKey: string })[]
   readonly next: string | undefined
   readonly version: Version
 }
@@ -31,7 +31,7 @@ type Changes = { readonly changes: readonly ControlChange[]; readonly revision: 
 export type SentPrincipal = Omit<Principal, 'may'>
 
 export type Replies = {
-  'map.get': Result<Entry | undefined, Unavailable>
+  'map.get': Result<EntryHead | undefined, Unavailable>
   'map.scan': Result<Page, Unavailable>
   'map.version': Of<MapSpace['version']>
   'map.write': Of<MapSpace['write']>

@@ -36,9 +36,9 @@ export type TrafficReport = {
   readonly run: string
   /** Programs that get no requests since they fail. */
   readonly ejected: number
-  /** Of the instances on this node, whichever router the requests came to first. */
+  /** The answers of the instances on this node, whichever router the requests came to first. */
   readonly answered: readonly Answered[]
-  /** Of all routes. */
+  /** The traffic of all routes. */
   readonly traffic: readonly RouteTraffic[]
 }
 

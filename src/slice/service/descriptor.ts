@@ -1,4 +1,6 @@
-/** `service.toml`: all that the platform knows of a service. See docs/extend/service-descriptor.md. */
+/**
+ * `service.toml`: all that the platform knows of a service. See docs/extend/service-descriptor.md.
+ */
 
 import * as z from 'zod/mini'
 import { utf8 } from '../../base/bytes.ts'
@@ -60,7 +62,9 @@ const File = z.strictObject({
   memory: z.prefault(schemaOfValue({ type: 'bytes', min: '32MB' }), '512MB'),
   /** A setting of the type `bytes` that is added to the limit, for memory outside the heap. */
   memorySetting: z.optional(SettingName),
-  /** Its working directory outlives the process. It is neither replicated nor in backups. */
+  /**
+   * The service's working directory outlives the process. It is neither replicated nor in backups.
+   */
   dataDirectory: z._default(z.boolean(), false),
   /**
    * With `replace` the old version ends first. With `overlap` both share their sockets until the
@@ -69,7 +73,7 @@ const File = z.strictObject({
   upgrade: z._default(z.enum(['replace', 'overlap']), 'replace'),
   /** In a cluster, stops the process 20 seconds after a majority has last heard its node. */
   lease: z._default(z.boolean(), true),
-  /** Its feed has a placement. */
+  /** The service's feed has a placement. */
   placement: z._default(z.boolean(), false),
   /** Further parts of its feed: `tokens`, `routes` or `tls`. */
   subscribe: z._default(z.array(z.enum(['tokens', 'routes', 'tls'])), []),
@@ -81,13 +85,13 @@ const File = z.strictObject({
   settings: z.prefault(Settings, {}),
   /** What a blueprint may write in `[services.<name>]`. */
   blueprintSettings: z.prefault(Settings, {}),
-  /** Its ports on every node, by name. */
+  /** The service's ports on every node, by name. */
   listeners: z._default(z.record(Name, Listener), {}),
   /** What the instances of blueprints that require it get, unless their `env` sets it. */
   variables: z._default(z.record(VariableName, z.string()), {}),
-  /** Its admin methods. The build writes these tables from the module. */
+  /** The service's admin methods. The build writes these tables from the module. */
   admin: z._default(z.array(z.strictObject(AdminMethodInfo.shape)), []),
-  /** Its sections in the console. */
+  /** The service's sections in the console. */
   panels: z.optional(z.array(Panel)),
   /** What `aether blueprint delete --data` does once the instances have ended. */
   onDelete: z.prefault(

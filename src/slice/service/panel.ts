@@ -14,9 +14,9 @@ const FieldPath = z
 
 /** A figure, or a column of a table. */
 const PanelField = z.strictObject({
-  /** Its heading. */
+  /** The heading. */
   label: Text,
-  /** Its field in the answer, with dots for nested ones. */
+  /** The field in the answer, with dots for nested ones. */
   field: FieldPath,
   /** `text`, `code`, `number`, `bytes`, `duration` in ms, `time`, or `percent` from 0 to 1. */
   format: z.optional(z.enum(['text', 'code', 'number', 'bytes', 'duration', 'time', 'percent'])),

@@ -22,7 +22,7 @@ export const Setting = z.strictObject({
   ]),
   /** One line on what it means. */
   description: z.optional(z.string()),
-  /** Its value if none is given. */
+  /** The value if none is given. */
   default: z.optional(z.unknown()),
   /** The least value of an integer, a size or a duration. */
   min: z.optional(Amount),

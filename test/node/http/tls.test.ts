@@ -3,9 +3,8 @@ import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
-import { pino } from 'pino'
 import { afterEach, expect, test } from 'vitest'
-import { TlsIdentity } from '../../../src/node/http/tls.ts'
+import { Certificates } from '../../../src/node/http/certificates.ts'
 import { temporaryDirectory } from '../../fixture/server.ts'
 
 const FIXTURES = join(import.meta.dirname, '../../fixture/tls')
@@ -24,10 +23,10 @@ function install(directory: string, name: string, kind: 'pem' | 'key'): void {
   copyFileSync(join(FIXTURES, `${name}.${kind}`), path)
 }
 
-function identityIn(directory: string, log: string[] = []): TlsIdentity {
-  const logger = pino({}, { write: (line) => log.push(line) })
-  const files = { certificate: join(directory, 'server.pem'), key: join(directory, 'server.key') }
-  const identity = new TlsIdentity(files, logger, POLL_INTERVAL_MS)
+async function identityIn(directory: string, log: string[] = []): Promise<Certificates> {
+  const [certificate, key] = ['server.pem', 'server.key'].map((name) => join(directory, name))
+  const report = (_level: string, message: string) => log.push(message)
+  const identity = await Certificates.openPair(certificate, key, report, POLL_INTERVAL_MS)
   open.push(() => identity.close())
   return identity
 }
@@ -45,24 +44,25 @@ test('a renewed certificate is in use without a restart, as soon as its key is t
   const directory = temporaryDirectory()
   for (const kind of ['pem', 'key'] as const) install(directory, 'node', kind)
   const log: string[] = []
-  const identity = identityIn(directory, log)
-  const server = createServer({ ...identity.current })
-  identity.follow(() => server.setSecureContext(identity.current))
+  const identity = await identityIn(directory, log)
+  const pair = () => ({ cert: identity.current[0].chain, key: identity.current[0].key })
+  const server = createServer(pair())
+  identity.onRenewed(() => server.setSecureContext(pair()))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   open.push(() => server.close())
   const { port } = server.address() as AddressInfo
   const before = await fingerprintAt(port)
   install(directory, 'stranger', 'pem')
-  await expect.poll(() => log.join('')).toContain('the old one stays')
+  await expect.poll(() => log.join('')).toContain('a certificate is unusable')
   expect(await fingerprintAt(port)).toBe(before)
   install(directory, 'stranger', 'key')
   await expect.poll(() => fingerprintAt(port)).not.toBe(before)
 })
 
-test('files that are no certificate are refused, with what is needed', () => {
+test('files that are no certificate are refused, with what is needed', async () => {
   const directory = temporaryDirectory()
   for (const kind of ['pem', 'key']) writeFileSync(join(directory, `server.${kind}`), 'no')
-  expect(() => identityIn(directory)).toThrow(
+  await expect(identityIn(directory)).rejects.toThrow(
     expect.objectContaining({ code: 'tls-refused', next: expect.stringContaining('PEM file') }),
   )
 })

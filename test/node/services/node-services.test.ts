@@ -27,7 +27,7 @@ async function open(...lines: string[]) {
     report: (_level, _message, detail) => warnings.push(detail),
   })
   onTestFinished(() => services.close())
-  services.useHttp({ port: () => 8080, tls: undefined })
+  services.useHttp({ port: 8080, tls: undefined })
   return { services, warnings }
 }
 

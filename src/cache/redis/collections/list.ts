@@ -28,7 +28,7 @@ export class List {
   push(end: End, element: Span): void {
     const next = this.#items.keyAt(end === 'left' ? 0 : this.count - 1)
     const number = next === undefined ? MIDDLE : numberIn(next) + (end === 'left' ? -1 : 1)
-    this.#items.set(spanOf(keyOf(number)), element)
+    this.#items.set(spanOf(itemKey(number)), element)
   }
 
   pop(end: End): Uint8Array | undefined {
@@ -65,7 +65,7 @@ export class List {
     const last = numberIn(this.#items.keyAt(this.count - 1) as Uint8Array)
     for (let left = this.count, number = last + 1; left > 0; left--, number++) {
       const element = this.at(0) as Uint8Array
-      this.#items.set(spanOf(keyOf(number)), spanOf(element))
+      this.#items.set(spanOf(itemKey(number)), spanOf(element))
       this.remove(0)
     }
   }
@@ -76,7 +76,7 @@ const MIDDLE = 2 ** 52
 /** After some 200 insertions into one gap. */
 const KEY_BYTES_MAX = 32
 
-function keyOf(number: number): Uint8Array {
+function itemKey(number: number): Uint8Array {
   const key = new Uint8Array(8)
   let rest = number
   for (let at = 7; at >= 0; at--) {

@@ -3,7 +3,7 @@ import { integerIn } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { randomIndexes } from './random-indexes.ts'
 
-/** Of which items some are shown. */
+/** The items from which some are chosen at random. */
 export type Choice = {
   readonly count: number
   /** Answers with the item after so many others. */

@@ -178,7 +178,7 @@ function sizeFields(name: string, bytes: number | undefined): Fields {
   return { [name]: bytes, [`${name}_human`]: `${amount}${'BKMG'[power]}` }
 }
 
-/** Of the chosen database, whichever node leads it. */
+/** The settings of the chosen database, whichever node leads it. */
 export function settingsOf({ service, space, database }: Client): CacheSettings {
   return service.caches.registry.settingsOf(`${space}/${database}`)
 }

@@ -122,7 +122,7 @@ const COMMAND: Parts = {
   getkeys: { arity: -3, usage: 'GETKEYS <command> [<arg> ...]', run: replyKeys },
 }
 
-/** Of the commands that clients may use. */
+/** The names of the commands that clients may use. */
 function namesOf({ service }: Client): readonly string[] {
   return Object.entries(service.commands).flatMap(([name, it]) => (it.isPeerOnly ? [] : name))
 }
@@ -132,7 +132,7 @@ function describeAll(client: Client, names: readonly string[]): undefined {
   for (const name of names) describe(client, name)
 }
 
-/** Of the request that follows as arguments. */
+/** Replies with the keys of the request that follows as arguments. */
 function replyKeys(client: Client): undefined {
   const { reply, service } = client
   const request = client.args.slice(2, client.count)

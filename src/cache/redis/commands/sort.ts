@@ -19,7 +19,7 @@ export const SORT_COMMANDS: Commands = {
 
 type Options = {
   isDescending: boolean
-  /** By their bytes, not as numbers. */
+  /** Items are compared by their bytes, not as numbers. */
   isAlphabetic: boolean
   /** The elements stay in the order that they have. */
   isUnsorted: boolean

@@ -65,7 +65,7 @@ export function doubleIn(text: string): number {
   return Number(text.replace('inf', 'Infinity'))
 }
 
-/** Of bytes that are letters and digits, if the client is right. */
+/** The text of bytes that are letters and digits, if the client is right. */
 export function textOf({ bytes, start, end }: Span): string {
   return textOfBytes(bytes, start, end)
 }

@@ -2,7 +2,7 @@
 export class ReplyCounter {
   /** How many messages that nobody asked for have ended. */
   messages = 0
-  /** Of the body of a string and its line end, still to come. */
+  /** The bytes of the body of a string and its line end, still to come. */
   #skipped = 0
   /** The beginning of a line that was cut off. */
   #line = ''

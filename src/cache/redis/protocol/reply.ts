@@ -134,12 +134,12 @@ export class Reply {
     this.#head(STAR, count)
   }
 
-  /** Of so many different items, which follow. */
+  /** Begins a set of so many different items, which follow. */
   set(count: number): undefined {
     this.#head(this.version === 3 ? TILDE : STAR, count)
   }
 
-  /** Of so many pairs of a key and a value, which follow. */
+  /** Begins a map of so many pairs of a key and a value, which follow. */
   map(pairCount: number): undefined {
     if (this.version === 3) this.#head(PERCENT, pairCount)
     else this.#head(STAR, pairCount * 2)
@@ -228,7 +228,7 @@ const TOO_LARGE = `ERR the request has run, but its reply has more than ${REPLY_
 const BYTES_MIN = 4 * 1_024
 /** From here on copying with a view of the memory is faster. */
 const FEW_BYTES = 64
-/** Of a 64-bit number with its sign. */
+/** The longest text of a 64-bit number with its sign. */
 const NUMBER_BYTES = 20
 
 const PLUS = 0x2b

@@ -5,9 +5,9 @@ import { textIn } from '../values.ts'
 export type Reading = 'request' | 'more' | 'too-large' | 'nonsense'
 
 export type ReaderLimits = {
-  /** Of a key or value. */
+  /** The largest size of a key or value. */
   readonly argumentBytesMax: number
-  /** Of all that one request brings. */
+  /** The largest size of all that one request brings. */
   readonly requestBytesMax: number
 }
 
@@ -37,7 +37,7 @@ export class RequestReader {
   #missing = -1
   /** The size of the argument that comes next; -1 before it is known. */
   #size = -1
-  /** Of a refused argument, still to come. */
+  /** The bytes of a refused argument, still to come. */
   #skipped = 0
   #isRefused = false
   /** Whether `#bytes` is our own, with room for more. */

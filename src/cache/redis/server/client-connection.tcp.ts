@@ -5,7 +5,7 @@ import type { Reply } from '../protocol/reply.ts'
 import type { ReaderLimits } from '../protocol/request-reader.ts'
 import type { Client } from './client.ts'
 import { ClientSocket } from './client-socket.tcp.ts'
-import { ForwardingConnection, keyOf } from './forwarding-connection.tcp.ts'
+import { ForwardingConnection, forwardingKey } from './forwarding-connection.tcp.ts'
 import { confirmWrites, type Location, type Locations } from './locations.ts'
 import type { Service } from './service.ts'
 import type { User } from './user.ts'
@@ -92,7 +92,9 @@ export class ClientConnection {
     if (places === undefined) return
     const isElsewhere = (cache: string, key?: string) => {
       const place = places.placeOf(cache)
-      return typeof place === 'object' ? keyOf(place, this.#client) !== key : place === 'here'
+      return typeof place === 'object'
+        ? forwardingKey(place, this.#client) !== key
+        : place === 'here'
     }
     const forwarding = this.#forwarding
     if (this.#wait !== undefined && places.placeOf(this.#client.cache.name) !== 'here') {
@@ -264,7 +266,7 @@ export class ClientConnection {
       client.fail('TRYAGAIN the cache is being moved to another node')
       return
     }
-    if (this.#forwarding !== undefined && this.#forwarding.key !== keyOf(place, client)) {
+    if (this.#forwarding !== undefined && this.#forwarding.key !== forwardingKey(place, client)) {
       if (this.#forwarding.waiting > 0) {
         this.#hold()
         return

@@ -23,5 +23,5 @@ export class Cursors {
   }
 }
 
-/** Of scans that were given up nobody hears. */
+/** Cursors are bounded, since clients give up scans without saying so. */
 const CURSORS_MAX = 10_000

@@ -56,7 +56,7 @@ export class ForwardingConnection {
   constructor(options: ForwardingConnectionOptions) {
     this.#options = options
     const { place, secret, client, lost, drained } = options
-    this.key = keyOf(place, client)
+    this.key = forwardingKey(place, client)
     this.#connection = new RedisConnection({
       ...place,
       secret,
@@ -165,7 +165,7 @@ export class ForwardingConnection {
   }
 }
 
-export function keyOf({ host, port, tls }: PeerAddress, client: Client): string {
+export function forwardingKey({ host, port, tls }: PeerAddress, client: Client): string {
   const { space, user, database, reply, name } = client
   return `${host} ${port} ${tls !== undefined} ${space} ${user?.name} ${database} ${reply.version} ${name}`
 }

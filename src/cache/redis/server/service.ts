@@ -66,7 +66,7 @@ export class Service implements ServerState<Client> {
   readonly startMs: number
   /** Forty random hexadecimal digits. */
   readonly runId: string
-  /** Of clients, without those of other processes. */
+  /** Connections and commands of clients, without those of other processes. */
   readonly counts = { connections: 0, commands: 0 }
   /** In a cluster the ids of clients begin with it, so that each node has others. */
   readonly #idBase: number

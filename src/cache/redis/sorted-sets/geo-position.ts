@@ -74,6 +74,6 @@ function middleOf(part: number, most: number): number {
 }
 
 export const EARTH_RADIUS_M = 6_372_797.560856
-/** Of each coordinate. Twice as many still make an exact number. */
+/** The bits of each coordinate. Twice as many still make an exact number. */
 export const BITS = 26
 const LETTERS = '0123456789bcdefghjkmnpqrstuvwxyz'

@@ -11,7 +11,7 @@ export type Query = {
   /** The centre, or the member that is there. */
   center?: Position | Span
   size?: Omit<Area, 'center'>
-  /** Of the distances in the reply. */
+  /** The unit of the distances in the reply. */
   unitM: number
   order?: 'asc' | 'desc'
   count?: number
@@ -104,7 +104,7 @@ function size(width: number, isRound: boolean): Option {
   }
 }
 
-/** Of all searches. */
+/** The options of all searches. */
 export const OPTIONS: Options = {
   asc: flag({ order: 'asc' }),
   desc: flag({ order: 'desc' }),

@@ -79,11 +79,11 @@ export class SortedSet {
 }
 
 function named(member: Span): Span {
-  return keyOf(NAMED, 1, member)
+  return prefixedMember(NAMED, 1, member)
 }
 
 function ranked(score: number, member: Span): Span {
-  const key = keyOf(RANKED, RANKED_BYTES, member)
+  const key = prefixedMember(RANKED, RANKED_BYTES, member)
   VIEW.setFloat64(0, score + 0)
   turn(score < 0)
   for (let at = 0; at < 8; at++) key.bytes[at + 1] = SCORE[at] as number
@@ -111,7 +111,7 @@ function turn(isNegative: boolean): void {
 }
 
 /** A member behind a letter, with room between them. */
-function keyOf(letter: number, headBytes: number, { bytes, start, end }: Span): Span {
+function prefixedMember(letter: number, headBytes: number, { bytes, start, end }: Span): Span {
   const key = new Uint8Array(headBytes + end - start)
   key[0] = letter
   for (let at = start; at < end; at++) key[headBytes + at - start] = bytes[at] as number

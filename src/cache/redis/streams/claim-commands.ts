@@ -100,7 +100,7 @@ function xclaim(client: Client): undefined {
 
 type Options = Omit<Claiming, 'idleMsMin'> & { readonly last: StreamId }
 
-/** Of XCLAIM; a text says what is wrong. */
+/** The options of XCLAIM; a text says what is wrong. */
 function optionsIn(client: Client, first: number, nowMs: number): Options | string {
   let timeMs = nowMs
   let count: number | undefined

@@ -13,7 +13,7 @@ export const ID_MAX: StreamId = 2n ** 128n - 1n
 
 export const INVALID_ID = 'ERR Invalid stream ID specified as stream command argument'
 
-/** Of the form `ms` or `ms-number`; undefined when it is of another one. */
+/** Reads an id of the form `ms` or `ms-number`; undefined when it is of another one. */
 export function idIn(span: Span, missing = 0n): StreamId | undefined {
   if (span.end - span.start > TEXT_MAX) return undefined
   const [, ms, number] = /^(\d{1,20})(?:-(\d{1,20}))?$/.exec(textOf(span)) ?? []

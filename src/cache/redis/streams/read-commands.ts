@@ -185,7 +185,7 @@ const encoder = new TextEncoder()
 
 /** Takes some 50 ms, in which nobody else is answered. */
 const AT_ONCE_MAX = 10_000
-/** Of the two items for each. */
+/** The size of the two items for each. */
 const PENDING_BYTES = 80
 const MEANINGLESS =
   'ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.'

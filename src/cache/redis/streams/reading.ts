@@ -7,7 +7,7 @@ import { replyEntries, type StreamEntry } from './entry.ts'
 
 /** What XREAD or XREADGROUP asks for. */
 export type Reading = {
-  /** Of each stream. */
+  /** The most entries to read from each stream. */
   readonly most: number
   /** How long it waits for something; undefined: not at all, and 0: for ever. */
   readonly waitMs: number | undefined

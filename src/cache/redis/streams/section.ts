@@ -60,7 +60,7 @@ export class Section<Key> {
     return this.#items.delete(this.#spanOf(key))
   }
 
-  /** Of the first one that is not before this key. */
+  /** The place of the first one that is not before this key. */
   placeOf(key: Key): number {
     return this.#items.placeOf(this.#spanOf(key))
   }

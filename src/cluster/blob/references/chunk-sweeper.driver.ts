@@ -1,3 +1,4 @@
+/** Garbage collection of the chunks that no blob refers to. */
 import { backOffMs } from '../../../base/back-off.ts'
 import type { Digest } from '../../../base/ids.ts'
 import type { Unavailable } from '../../../base/port.ts'

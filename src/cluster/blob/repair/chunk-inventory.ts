@@ -8,7 +8,7 @@ export type Tally = {
   /** The chunks that are missing or damaged on this node. */
   missing: number
   missingBytes: number
-  /** Of the missing ones, those that no node has. */
+  /** The missing chunks that no node has. */
   lost: number
 }
 

@@ -1,3 +1,6 @@
+/**
+ * Anti-entropy for chunks: finds those that this node lacks, and fetches them from other replicas.
+ */
 import { assert } from '../../../base/assert.ts'
 import { concurrently } from '../../../base/concurrently.ts'
 import type { Digest, PartitionId } from '../../../base/ids.ts'

@@ -1,7 +1,7 @@
 /**
- * Finds damaged, outdated and missing records on this node and repairs them from other replicas:
- * when a read meets damage, in a background comparison, and on request. Every node repairs only
- * itself, and never removes an intact entry (`replica/repair.ts`).
+ * Anti-entropy and read repair: finds damaged, outdated and missing records on this node and
+ * repairs them from other replicas: when a read meets damage, in a background comparison, and on
+ * request. Every node repairs only itself, and never removes an intact entry (`replica/repair.ts`).
  */
 import { compareBytes, hex } from '../../../base/bytes.ts'
 import { isDamage } from '../../../base/fault.ts'

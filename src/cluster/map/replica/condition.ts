@@ -1,3 +1,4 @@
+/** Compare-and-swap: whether the conditions of a write hold, also against the writes in flight. */
 import type { Condition, Conflict, Version } from '../../../base/port.ts'
 import { decodeEntry } from '../entry.ts'
 import { entryKey, entryName } from '../key.ts'

@@ -1,8 +1,8 @@
 /**
- * Finds the entries in which two replicas differ, without sending them. One replica reads a window
- * of its keys and sends a hash for each range of it. The other reads the same window and lists the
- * keys and versions of the ranges whose hashes differ. Hashes are computed on demand, so they cost
- * writes nothing, and every comparison reads and checks the stored bytes.
+ * Anti-entropy: finds the entries in which two replicas differ, without sending them. One replica
+ * reads a window of its keys and sends a hash for each range of it. The other reads the same window
+ * and lists the keys and versions of the ranges whose hashes differ. Hashes are computed on demand,
+ * so they cost writes nothing, and every comparison reads and checks the stored bytes.
  */
 import { encodeBinary } from '../../../base/binary.ts'
 import { compareBytes, hex } from '../../../base/bytes.ts'

@@ -4,7 +4,7 @@ import { ERROR, failureOf } from '../errors.ts'
 import { Group, type GroupInput, type GroupReply, type GroupRequest } from './group.ts'
 import { decodeMembership, encodeMembership, type Membership, memberBytes } from './member.ts'
 
-/** Of the groups of one blueprint: ten thousand ordinary consumers. */
+/** The memory of the groups of one blueprint: ten thousand ordinary consumers. */
 const GROUPS_BYTES_MAX = 16 * 1024 * 1024
 
 /** It has to fit into a value of the map. A larger group rebalances after a takeover instead. */
@@ -18,7 +18,9 @@ type Running = {
   release?: () => void
 }
 
-/** Runs the groups of one blueprint: their timers, their waiting requests, and their saved state. */
+/**
+ * Runs the groups of one blueprint: their timers, their waiting requests, and their saved state.
+ */
 export class Coordinator {
   readonly #broker: Broker
   /** Only groups with members are in memory. */

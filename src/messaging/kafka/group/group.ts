@@ -8,9 +8,9 @@ import { ERROR } from '../errors.ts'
 import type { Request, Response } from '../messages.ts'
 import {
   electProtocol,
+  type GroupMember,
   haveSameProtocols,
   MEMBER_OVERHEAD_BYTES,
-  type Member,
   type Membership,
   memberBytes,
   metadataOf,
@@ -37,10 +37,10 @@ export type GroupRequest =
 type Join = {
   readonly kind: 'join'
   /** If `isNew`, its id is one that no member has had. */
-  readonly member: Member
+  readonly member: GroupMember
   readonly isNew: boolean
   readonly protocolType: string
-  /** Of the JoinGroup request. */
+  /** The version of the JoinGroup request. */
   readonly version: number
 }
 
@@ -62,9 +62,9 @@ const MEMBER_ID_REQUIRED_FROM = 4
 const SKIP_ASSIGNMENT_FROM = 9
 
 type MemberSession = {
-  member: Member
+  member: GroupMember
   expiresAtMs: number
-  /** Of its JoinGroup or SyncGroup that waits. Meanwhile it needs no heartbeats. */
+  /** The ticket of its JoinGroup or SyncGroup that waits. Meanwhile it needs no heartbeats. */
   ticket: number | undefined
 }
 
@@ -95,7 +95,7 @@ export class Group {
     for (const member of saved.members) this.#addSession(member, undefined)
   }
 
-  get members(): Member[] {
+  get members(): GroupMember[] {
     return Array.from(this.#sessions.values(), ({ member }) => member)
   }
 
@@ -177,7 +177,7 @@ export class Group {
   }
 
   /** A follower that has only missed its answer gets it again. The leader wants to reassign. */
-  #rejoin(session: MemberSession, member: Member): GroupReply | undefined {
+  #rejoin(session: MemberSession, member: GroupMember): GroupReply | undefined {
     this.#reply(session, { errorCode: ERROR.rebalanceInProgress })
     const isRepetition =
       this.state === 'CompletingRebalance' ||
@@ -330,8 +330,8 @@ export class Group {
     this.#phaseEndsAtMs = this.#nowMs + timeoutMs
   }
 
-  #joined({ memberId }: Member): GroupReply {
-    const described = (member: Member) => ({
+  #joined({ memberId }: GroupMember): GroupReply {
+    const described = (member: GroupMember) => ({
       memberId: member.memberId,
       groupInstanceId: member.groupInstanceId,
       metadata: metadataOf(member, this.protocolName),
@@ -347,7 +347,7 @@ export class Group {
     }
   }
 
-  #synced({ assignment }: Member): GroupReply {
+  #synced({ assignment }: GroupMember): GroupReply {
     const { protocolType, protocolName } = this
     return { errorCode: ERROR.none, protocolType, protocolName, assignment }
   }
@@ -359,7 +359,7 @@ export class Group {
     this.#effects.push({ kind: 'save', membership })
   }
 
-  #addSession(member: Member, ticket: number | undefined): void {
+  #addSession(member: GroupMember, ticket: number | undefined): void {
     const expiresAtMs = this.#nowMs + member.sessionTimeoutMs
     this.#sessions.set(member.memberId, { member, expiresAtMs, ticket })
   }

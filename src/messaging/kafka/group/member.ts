@@ -7,9 +7,9 @@ import type { Fields } from '../messages.ts'
 /** An assignment strategy that a member offers, with its subscription. */
 export type Protocol = { readonly name: string; readonly metadata: Uint8Array }
 
-export type Member = {
+export type GroupMember = {
   readonly memberId: string
-  /** Of a static member, which keeps its partitions while it restarts. */
+  /** The id of a static member, which keeps its partitions while it restarts. */
   readonly groupInstanceId: string | null
   readonly clientId: string
   readonly clientHost: string
@@ -26,18 +26,18 @@ export type Membership = {
   readonly protocolType: string
   readonly protocolName: string
   readonly leader: string
-  readonly members: readonly Member[]
+  readonly members: readonly GroupMember[]
 }
 
 /** The protocol that all members offer and most of them prefer. */
-export function electProtocol(members: readonly Member[]): string | undefined {
+export function electProtocol(members: readonly GroupMember[]): string | undefined {
   const shared = sharedProtocols(members)
   const votes = members.map(({ protocols }) => protocols.find(({ name }) => shared.has(name))?.name)
   const tallies = [...Map.groupBy(votes, (name) => name)]
   return tallies.sort(([, a], [, b]) => b.length - a.length)[0]?.[0]
 }
 
-export function sharedProtocols(members: readonly Pick<Member, 'protocols'>[]): Set<string> {
+export function sharedProtocols(members: readonly Pick<GroupMember, 'protocols'>[]): Set<string> {
   let shared: Set<string> | undefined
   for (const { protocols } of members) {
     const names = protocols.map(({ name }) => name)
@@ -46,7 +46,7 @@ export function sharedProtocols(members: readonly Pick<Member, 'protocols'>[]): 
   return shared ?? new Set()
 }
 
-export function haveSameProtocols(a: Member, b: Member): boolean {
+export function haveSameProtocols(a: GroupMember, b: GroupMember): boolean {
   const isSame = ({ name, metadata }: Protocol, other?: Protocol) =>
     name === other?.name && compareBytes(metadata, other.metadata) === 0
   return (
@@ -55,12 +55,12 @@ export function haveSameProtocols(a: Member, b: Member): boolean {
   )
 }
 
-export function metadataOf(member: Member, protocolName: string): Uint8Array {
+export function metadataOf(member: GroupMember, protocolName: string): Uint8Array {
   return member.protocols.find(({ name }) => name === protocolName)?.metadata ?? new Uint8Array()
 }
 
 /** The topics that consumers subscribe to; undefined if a subscription cannot be read. */
-export function subscribedTopics(members: readonly Member[]): Set<string> | undefined {
+export function subscribedTopics(members: readonly GroupMember[]): Set<string> | undefined {
   const topicsIn = ({ metadata }: Protocol) => {
     const layout = { version: 0, isFlexible: false }
     const subscription = decodeMessage(new WireReader(metadata), SUBSCRIPTION_FIELDS, layout)
@@ -81,7 +81,7 @@ const SUBSCRIPTION_FIELDS: Fields = {
 }
 
 /** About what a member takes in memory. */
-export function memberBytes(member: Member): number {
+export function memberBytes(member: GroupMember): number {
   const texts = [member.memberId, member.groupInstanceId ?? '', member.clientId]
   let size = MEMBER_OVERHEAD_BYTES + member.assignment.length
   for (const text of texts) size += text.length

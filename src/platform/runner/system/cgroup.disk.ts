@@ -7,7 +7,9 @@ import { type CgroupTree, readControl, writeControl } from './cgroup-tree.proces
 export class Cgroup {
   readonly #path: string
   readonly #memoryBytes: number
-  /** Of an earlier process that had this group, if it could not be removed in between. */
+  /**
+   * The OOM kills of an earlier process that had this group, if it could not be removed in between.
+   */
   #oldKills: number
   #weight = USUAL_WEIGHT
   #countsAllMemory: boolean

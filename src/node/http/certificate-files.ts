@@ -30,7 +30,12 @@ export async function pemFilesIn(place: string): Promise<readonly PemFile[]> {
   }
   const { files } = await filesIn(dirname(place), false)
   const keys = files.filter(({ path }) => /key[^/]*$/i.test(path) && path !== place)
-  return [describe(place, true, await stat(place)), ...keys]
+  return [await pemFileAt(place), ...keys]
+}
+
+/** One file, without looking into its folder. Rejects when it is not there. */
+export async function pemFileAt(path: string): Promise<PemFile> {
+  return describe(path, true, await stat(path))
 }
 
 /**

@@ -1,7 +1,7 @@
 import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
-import { Certificates } from '../../../src/node/services/certificates.ts'
+import { Certificates } from '../../../src/node/http/certificates.ts'
 import { temporaryDirectory } from '../../fixture/server.ts'
 
 const FIXTURES = join(import.meta.dirname, '../../fixture/tls')

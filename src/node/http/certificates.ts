@@ -5,6 +5,7 @@ import type { Report } from '../../cluster/index.ts'
 import {
   type FoundCertificate,
   type PemFile,
+  pemFileAt,
   pemFilesIn,
   readCertificates,
 } from './certificate-files.ts'
@@ -16,11 +17,11 @@ import {
 const POLL_INTERVAL_MS = 5_000
 
 /**
- * The certificates of a service, which follow their files. One that becomes unusable is replaced
- * only by one that is not.
+ * The certificates of the node's HTTP server or of a service, reloaded when their files change. One
+ * that becomes unusable is replaced only by one that is not.
  */
 export class Certificates {
-  readonly #paths: readonly string[]
+  readonly #source: Source
   readonly #report: Report
   readonly #timer: NodeJS.Timeout | undefined
   /** Of the files that are in use, and of those that were seen last. */
@@ -28,44 +29,61 @@ export class Certificates {
   #seenVersion: string
   #current: readonly FoundCertificate[]
   #faults: ReadonlyMap<string, string> = new Map()
+  #renewed = () => {}
 
   /**
    * `paths` are files and folders. Rejects with `tls-refused` when one of them has no usable
    * certificate.
    */
-  static async open(
-    paths: readonly string[],
-    report: Report,
-    pollMs = POLL_INTERVAL_MS,
-  ): Promise<Certificates> {
+  static async open(paths: readonly string[], report: Report, pollMs = POLL_INTERVAL_MS) {
+    const source = { paths, list: pemFilesIn, settingOf: (path: string) => `certificates ${path}` }
+    return Certificates.#open(source, report, pollMs)
+  }
+
+  /** The one certificate of `tls_certificate` and `tls_key`. Rejects as `open` does. */
+  static openPair(certificate: string, key: string, report: Report, pollMs = POLL_INTERVAL_MS) {
+    const source = {
+      paths: [...new Set([certificate, key])],
+      list: async (path: string) => [await pemFileAt(path)],
+      settingOf: () => `tls_certificate ${certificate} and tls_key ${key}`,
+    }
+    return Certificates.#open(source, report, pollMs)
+  }
+
+  static async #open(source: Source, report: Report, pollMs: number): Promise<Certificates> {
     const files: PemFile[] = []
-    for (const path of paths) files.push(...(await filesOf(path)))
+    for (const path of source.paths) files.push(...(await filesOf(source, path)))
     const { certificates, faults } = await readCertificates(files)
-    for (const given of paths) {
+    for (const given of source.paths) {
       const isThere = (path: string) => path === given || path.startsWith(given + sep)
       if (certificates.some((it) => isThere(it.path) || isThere(it.keyPath))) continue
       const [reason = 'there is no certificate with its key'] = faults.values()
-      throw refusal(given, reason, PEM_NEEDED)
+      throw refusal(source.settingOf(given), reason, PEM_NEEDED)
     }
-    const opened = new Certificates(paths, report, pollMs, versionOf(files), certificates)
+    const opened = new Certificates(source, report, pollMs, versionOf(files), certificates)
     opened.#warnOnce(faults)
     return opened
   }
 
   private constructor(
-    paths: readonly string[],
+    source: Source,
     report: Report,
     pollMs: number,
     version: string,
     current: readonly FoundCertificate[],
   ) {
-    this.#paths = paths
+    this.#source = source
     this.#report = report
     this.#version = version
     this.#seenVersion = version
     this.#current = current
-    if (paths.length === 0) return
+    if (source.paths.length === 0) return
     this.#timer = setInterval(() => void this.#poll(), pollMs).unref()
+  }
+
+  /** Calls `listener` after each reload. */
+  onRenewed(listener: () => void): void {
+    this.#renewed = listener
   }
 
   get current(): readonly FoundCertificate[] {
@@ -78,14 +96,14 @@ export class Certificates {
 
   async #poll(): Promise<void> {
     try {
-      const files = (await Promise.all(this.#paths.map(pemFilesIn))).flat()
+      const files = (await Promise.all(this.#source.paths.map(this.#source.list))).flat()
       const version = versionOf(files)
       const isSettled = version === this.#seenVersion
       this.#seenVersion = version
       if (version === this.#version) this.#warnOnce(this.#faults)
       else if (isSettled) await this.#renew(files, version)
     } catch (cause) {
-      this.#warnOnce(new Map([[this.#paths.join(), errorMessage(cause)]]))
+      this.#warnOnce(new Map([[this.#source.paths.join(), errorMessage(cause)]]))
     }
   }
 
@@ -101,6 +119,7 @@ export class Certificates {
     }
     this.#current = files.flatMap(({ path }) => usable.get(path) ?? [])
     this.#version = version
+    this.#renewed()
     this.#warnOnce(faults)
     this.#report('info', 'changed certificates are in use', {
       names: [...new Set(this.#current.flatMap(({ names }) => names))],
@@ -118,17 +137,24 @@ export class Certificates {
   }
 }
 
-async function filesOf(path: string): Promise<readonly PemFile[]> {
+type Source = {
+  readonly paths: readonly string[]
+  readonly list: (path: string) => Promise<readonly PemFile[]>
+  /** The setting that names a path, for errors. */
+  readonly settingOf: (path: string) => string
+}
+
+async function filesOf(source: Source, path: string): Promise<readonly PemFile[]> {
   try {
-    return await pemFilesIn(path)
+    return await source.list(path)
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
-    throw refusal(path, message, code === 'EACCES' ? RIGHTS_NEEDED : PEM_NEEDED)
+    throw refusal(source.settingOf(path), message, code === 'EACCES' ? RIGHTS_NEEDED : PEM_NEEDED)
   }
 }
 
-function refusal(path: string, reason: string, next: string): AetherError {
-  return new AetherError('tls-refused', `certificates ${path} cannot be used: ${reason}`, next)
+function refusal(setting: string, reason: string, next: string): AetherError {
+  return new AetherError('tls-refused', `${setting} cannot be used: ${reason}`, next)
 }
 
 function versionOf(files: readonly PemFile[]): string {
@@ -142,6 +168,6 @@ function hasExpired({ untilMs }: FoundCertificate): boolean {
 const EXPIRED = 'it has expired'
 const UNUSABLE = 'a certificate is unusable; if there was another one in its place, that is used'
 const PEM_NEEDED =
-  'Name PEM files with a certificate and its key, or folders with them, such as /etc/letsencrypt/live.'
+  'Name PEM files with a certificate and its key. Where a setting takes folders, one such as /etc/letsencrypt/live will do.'
 const RIGHTS_NEEDED =
   'Start the node as root, or have the files copied to where its user may read them.'

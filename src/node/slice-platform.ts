@@ -1,0 +1,61 @@
+import type { Logger } from 'pino'
+import type { SlicePlatform } from '../bootstrap/hosted-slice.driver.ts'
+import type { Cluster } from '../cluster/cluster.driver.ts'
+import type { Remotes, RepositoryHost } from '../slice/index.ts'
+import type { Auditor } from './audit/auditor.ts'
+import { hostingFor } from './hosting.ts'
+import type { HttpServer } from './http/server.ts'
+import { BUNDLED_JAVA_LIBRARY } from './java-library.ts'
+import type { NodeMetrics } from './metrics/metrics.ts'
+import { VERSION } from './program-version.ts'
+import { newRequestId } from './request-id.ts'
+import type { LoadedSlices } from './slices.ts'
+
+type Opened = {
+  readonly cluster: Cluster
+  readonly metrics: NodeMetrics
+  readonly loaded: LoadedSlices
+  readonly auditor: Auditor
+}
+
+/** Makes the context of each slice that runs inside the node. */
+export function slicePlatform(
+  { cluster, metrics, loaded: { configurations }, auditor }: Opened,
+  server: HttpServer,
+  { config: { data }, logger }: { readonly config: { data: string }; readonly logger: Logger },
+  host: () => RepositoryHost,
+): SlicePlatform {
+  return {
+    mountsOf: (name) => server.mountsOf(name),
+    contextOf: (identity, http) => ({
+      identity,
+      configuration: configurations.get(identity.name) ?? {},
+      log: logger.child({ slice: identity.name }),
+      metrics: metrics.forSlice(identity.name),
+      clock: { nowMs: () => Date.now() },
+      deletionClock: cluster.deletionClock,
+      control: cluster.control,
+      map: cluster.map,
+      blobs: cluster.blobs,
+      http,
+      remotes: REMOTES,
+      javaLibrary: BUNDLED_JAVA_LIBRARY,
+      audit: auditor,
+      hosting: hostingFor(identity.name, { cluster, data, newRequestId }),
+      ...host(),
+      newRequestId,
+    }),
+  }
+}
+
+/**
+ * The HTTP client is loaded with the first request: it takes 4 MB, and most nodes ask no other
+ * server.
+ */
+const REMOTES: Remotes = {
+  get: async (...asked) => {
+    remotes ??= import('./remotes.ts').then(({ HttpRemotes }) => new HttpRemotes(VERSION))
+    return (await remotes).get(...asked)
+  },
+}
+let remotes: Promise<Remotes> | undefined

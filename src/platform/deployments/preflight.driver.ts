@@ -1,0 +1,137 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import type { JarFiles } from '../agent/jars.disk.ts'
+import type { StatusReports } from '../agent/status-reports.driver.ts'
+import { type Blueprint, type FaultAt, inOrder, type Written } from '../blueprint/index.ts'
+import {
+  mixedCluster,
+  type PlatformFeature,
+  type PlatformRefusal,
+  unavailable,
+} from '../refusal.ts'
+import { routeFeaturesOf, takenRoutes } from '../routes/owned-routes.ts'
+import type { Artifacts } from '../services/catalog.driver.ts'
+import type { Services } from '../services/services.driver.ts'
+import type { Deployment, Records } from '../state/records.ts'
+import type { PlatformState } from '../state/state.driver.ts'
+import { canarySlices, withVersion } from './canary.ts'
+import {
+  type Author,
+  invalidServiceSettings,
+  misfits,
+  overreachOf,
+  oversizeOf,
+  unknownSecrets,
+  usesProgramSettings,
+} from './checks.ts'
+import type { KeptJars } from './kept-jars.driver.ts'
+import { type ResolvedSlice, resolveSlice } from './slice-resolver.driver.ts'
+
+export type PreflightOptions = {
+  readonly jars: JarFiles
+  readonly state: PlatformState
+  readonly statusReports: StatusReports
+  readonly services: Services
+  readonly artifacts: Artifacts
+  readonly isKnownByAll: (feature: PlatformFeature) => boolean
+}
+
+type Checked = {
+  readonly deployment: Deployment
+  readonly resolved: readonly ResolvedSlice[]
+  readonly records: Records
+}
+
+export const CANNOT_BE_APPLIED = 'this blueprint cannot be applied'
+
+/** Checks a blueprint against its author's rights and the cluster, before anything is written. */
+export class Preflight {
+  readonly #options: PreflightOptions
+  readonly #kept: KeptJars
+
+  constructor(options: PreflightOptions, kept: KeptJars) {
+    this.#options = options
+    this.#kept = kept
+  }
+
+  /** Refuses what the author or an older node may not get. Returns the current version. */
+  async admit(
+    blueprint: Blueprint,
+    author: Author,
+  ): Promise<Result<Deployment | undefined, PlatformRefusal>> {
+    const { state, isKnownByAll } = this.#options
+    const features: PlatformFeature[] = [...routeFeaturesOf(blueprint)]
+    if (blueprint.slices.some(usesProgramSettings)) features.push('program-settings')
+    if (blueprint.slices.some(({ autoscaling }) => autoscaling)) features.push('autoscaling')
+    if (blueprint.slices.some(({ classpath }) => classpath)) features.push('class-paths')
+    if (blueprint.slices.some((it) => it.hasConfigSecrets)) features.push('config-secrets')
+    if (blueprint.caches !== undefined) features.push('cache-settings')
+    if (blueprint.services !== undefined) features.push('service-descriptors')
+    const lacking = features.find((needed) => !isKnownByAll(needed))
+    if (lacking !== undefined) return err(mixedCluster(lacking))
+    const read = await state.read()
+    if (!read.ok) return err(unavailable(read.error.reason))
+    const current = read.value.blueprints.get(blueprint.name)?.record.desired
+    const overreach = overreachOf(blueprint, author, current)
+    return overreach === undefined ? ok(current) : err({ kind: 'forbidden', detail: overreach })
+  }
+
+  /**
+   * Keeps the jars of a blueprint that can run. Else returns all faults, with those of its file.
+   */
+  async check(
+    { blueprint, lineOf }: Written,
+    fileFaults: readonly FaultAt[],
+    { by, reader }: Author,
+    { isDryRun, percent }: { readonly isDryRun: boolean; readonly percent: number | undefined },
+  ): Promise<Result<Checked, PlatformRefusal>> {
+    const { services, statusReports, state, jars, artifacts, isKnownByAll } = this.#options
+    const required = await services.ensure(blueprint.requires, isDryRun || fileFaults.length > 0)
+    if (!required.ok && !['invalid', 'not-found'].includes(required.error.kind)) return required
+    await statusReports.ask()
+    const read = await state.read()
+    if (!read.ok) return err(unavailable(read.error.reason))
+    const records = read.value
+    const { secrets } = records
+    const descriptors = required.ok ? required.value : new Map()
+    const running = statusReports.instances()
+    const resolution = {
+      blueprint,
+      kept: this.#kept,
+      jars,
+      secrets,
+      running,
+      services: descriptors,
+      artifacts,
+      hosts: statusReports.hosts(),
+      reader,
+      isKnownByAll,
+    }
+    const results = await Promise.all(blueprint.slices.map((it) => resolveSlice(it, resolution)))
+    const resolved = results.flatMap((result) => (result.ok ? result.value : []))
+    const slices = resolved.map(({ slice }) => slice)
+    const deployment = { ...blueprint, slices, revision: 0, appliedMs: Date.now(), by }
+    const planned = withVersion(records.blueprints.get(blueprint.name)?.record, deployment, percent)
+    const wanted = planned.ok
+      ? [...planned.value.desired.slices, ...canarySlices(planned.value)]
+      : []
+    const tooLarge = oversizeOf(deployment, wanted)
+    const found = [
+      ...results.flatMap((result) => (result.ok ? [] : result.error)),
+      ...unknownSecrets(blueprint, records),
+      ...invalidServiceSettings(blueprint, descriptors),
+      ...takenRoutes(deployment, records),
+      ...(tooLarge === undefined ? [] : [{ path: ['slices'], detail: tooLarge }]),
+      ...misfits(blueprint.name, wanted, records, statusReports.hosts()),
+    ]
+    const located = found.map(({ path, detail }) => ({ line: lineOf(path), detail }))
+    const faults = inOrder([...fileFaults, ...located])
+    if (faults.length === 0 && required.ok && planned.ok)
+      return ok({ deployment, resolved, records })
+    await this.#kept.release(slices)
+    if (!required.ok) return err({ ...required.error, ...(faults.length > 0 && { faults }) })
+    if (!planned.ok && faults.length === 0) return planned
+    const detail =
+      fileFaults.length > 0 ? CANNOT_BE_APPLIED : `${blueprint.name} cannot run as it is`
+    return err({ kind: 'invalid', detail, faults })
+  }
+}
