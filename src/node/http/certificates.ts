@@ -1,4 +1,5 @@
 import { sep } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { AetherError } from '../../base/fault.ts'
 import { errorMessage } from '../../base/text.ts'
 import type { Report } from '../../cluster/index.ts'
@@ -57,7 +58,7 @@ export class Certificates {
     for (const given of source.paths) {
       const isThere = (path: string) => path === given || path.startsWith(given + sep)
       if (certificates.some((it) => isThere(it.path) || isThere(it.keyPath))) continue
-      const [reason = 'there is no certificate with its key'] = faults.values()
+      const [reason = NO_PAIR] = faults.values()
       throw refusal(source.settingOf(given), reason, PEM_NEEDED)
     }
     const opened = new Certificates(source, report, pollMs, versionOf(files), certificates)
@@ -115,12 +116,17 @@ export class Certificates {
       const next = usable.get(old.path)
       if (next !== undefined && (hasExpired(old) || !hasExpired(next))) continue
       if (next !== undefined) faults.set(old.path, EXPIRED)
+      else if (!faults.has(old.path) && files.some(({ path }) => path === old.path)) {
+        faults.set(old.path, NO_PAIR)
+      }
       usable.set(old.path, old)
     }
+    const before = this.#current
     this.#current = files.flatMap(({ path }) => usable.get(path) ?? [])
     this.#version = version
-    this.#renewed()
     this.#warnOnce(faults)
+    if (isDeepStrictEqual(before, this.#current)) return
+    this.#renewed()
     this.#report('info', 'changed certificates are in use', {
       names: [...new Set(this.#current.flatMap(({ names }) => names))],
     })
@@ -165,6 +171,7 @@ function hasExpired({ untilMs }: FoundCertificate): boolean {
   return untilMs < Date.now()
 }
 
+const NO_PAIR = 'there is no certificate with its key'
 const EXPIRED = 'it has expired'
 const UNUSABLE = 'a certificate is unusable; if there was another one in its place, that is used'
 const PEM_NEEDED =
