@@ -28,27 +28,18 @@ import { LastQuorum } from './last-quorum.driver.ts'
 import { LastVitals } from './last-vitals.driver.ts'
 import { localDataOf } from './local-data.driver.ts'
 import { openReplicatedMap, type ReplicatedMap } from './map/map.driver.ts'
-import type { Founding } from './membership/consensus-directory.driver.ts'
-import { shouldFound } from './membership/discovery.driver.ts'
-import type { ClusterAdmin, Report, TransportCallbacks } from './membership/index.ts'
+import type { ClusterAdmin, Report } from './membership/index.ts'
 import { ClusterMember } from './membership/member.driver.ts'
 import { NodeBlobs } from './node-blobs.driver.ts'
 import { NodeChecks } from './node-checks.driver.ts'
 import type { PartitionDirectory } from './partition/directory.driver.ts'
+import { connectWith, foundingOf, namesOf, type Peering } from './peering.driver.ts'
 import type { ReplicationHealth } from './replication-health.ts'
 import { TakeoverLog } from './takeover-log.driver.ts'
 import type { ClockStatus } from './time/index.ts'
 import { NodeClock } from './time/node-clock.driver.ts'
 import type { Verifier } from './verify/index.ts'
-import {
-  type FrameCounts,
-  type PeerNetwork,
-  parseAddress,
-  type Transport,
-  type TransportTls,
-  type Vitals,
-} from './wire/index.ts'
-import { TcpTransport } from './wire/transport.tcp.ts'
+import type { FrameCounts, PeerNetwork, Vitals } from './wire/index.ts'
 
 export type ClusterOptions = {
   /** The data directory of this node. */
@@ -72,43 +63,6 @@ export type ClusterOptions = {
   /** Called with the time of each sync in the data directory. */
   readonly onSynced: (durationMs: number) => void
   readonly report: Report
-}
-
-/**
- * The settings of a node in a cluster. For a founder the peers are those that form the
- * cluster, itself included; for a joining node they are the nodes to ask. Once a node is a member,
- * the committed members count; the peers then only help to find members that are not at their
- * committed addresses.
- */
-export type Peering = {
-  /** The name of the cluster; nodes of another one are refused. */
-  readonly name: string
-  readonly id: NodeId
-  /** At least 32 bytes that all nodes share. */
-  readonly secret: Uint8Array
-  /** Accepted too, while the secret changes. */
-  readonly previousSecret?: Uint8Array | undefined
-  /** The node waits to be added to an existing cluster and never forms one. */
-  readonly join: boolean
-  /**
-   * The node adds those that ask to join. Unless it has `join`, it also finds out by itself whether
-   * it has to found the cluster: see `discovery.driver.ts`.
-   */
-  readonly autoJoin?: boolean | undefined
-  /** `host:port` to listen on. */
-  readonly listen: string
-  /** `host:port` under which the other nodes reach this one. */
-  readonly address: string
-  /** `host:port` of each node by its id. */
-  readonly peers: ReadonlyMap<NodeId, string>
-  /**
-   * Where this node is: the replicas of a partition are put into different ones. Without it the
-   * node is a zone of its own.
-   */
-  readonly zone: string | undefined
-  /** How long a member may be down before its copies are rebuilt; 30 minutes if absent. */
-  readonly replaceAfterMs?: number | undefined
-  readonly tls: TransportTls | undefined
 }
 
 /** The cluster as the node uses it; on one node it has one member. */
@@ -168,6 +122,8 @@ export type Cluster = {
    * are.
    */
   catchUpReason(): string | undefined
+  /** As `ClusterMember.newcomerReason`. */
+  newcomerReason(): string | undefined
   /**
    * Connects to the other nodes. Rejects with `listen-refused` when their address cannot be
    * listened on.
@@ -180,10 +136,6 @@ export type Cluster = {
   handOver(): Promise<void>
   close(): Promise<void>
 }
-
-/** The name of a single node, and of its cluster. */
-const ALONE = 'node-1' as NodeId
-const DEFAULT_NAME = 'aether'
 
 const KEPT =
   'no other node could take over these partitions: they are not served until one does or this node is back'
@@ -291,6 +243,7 @@ async function openOn(
       setVitals: (current) => vitals.set({ ...current, keys: keys.vitals() }),
       unavailableReason: () => member.unavailableReason(),
       catchUpReason: () => member.roles.catchUpReason(),
+      newcomerReason: () => member.newcomerReason(),
       start: async () => {
         clock.start()
         await start(member, peering?.listen)
@@ -355,7 +308,7 @@ function openMember(
     address: peering?.address ?? '',
     zone: peering?.zone,
     replaceAfterMs: peering?.replaceAfterMs,
-    ...connectionsOf(peering),
+    ...(peering && { connect: connectWith(peering) }),
     meter,
     report,
   })
@@ -409,37 +362,6 @@ function openMap(
     repaired,
     ...(isAlone ? {} : { cluster }),
   })
-}
-
-/** The names of the cluster and of the node with these settings. */
-export function namesOf(peering: Peering | undefined): { cluster: string; self: NodeId } {
-  return { cluster: peering?.name ?? DEFAULT_NAME, self: peering?.id ?? ALONE }
-}
-
-/** How a data directory with these settings begins. */
-export function foundingOf(peering: Peering | undefined, report: Report = () => {}): Founding {
-  if (peering === undefined) return { kind: 'form', founders: new Map([[ALONE, '']]) }
-  const { name: cluster, id: self, address, peers, join, autoJoin } = peering
-  const contacts = new Map([...peers].filter(([id]) => id !== self))
-  if (!autoJoin) return join ? { kind: 'join', contacts } : { kind: 'form', founders: peers }
-  const { connect } = connectionsOf(peering)
-  const discover = async () =>
-    !join &&
-    connect !== undefined &&
-    shouldFound({ cluster, self, address, contacts, connect, report })
-  return { kind: 'auto', contacts, address, shouldFound: discover }
-}
-
-function connectionsOf(peering: Peering | undefined): {
-  readonly connect?: (callbacks: TransportCallbacks) => Transport
-} {
-  if (peering === undefined) return {}
-  const { secret, previousSecret, tls } = peering
-  const listen = parseAddress(peering.listen) ?? { host: '127.0.0.1', port: 0 }
-  return {
-    connect: (callbacks) =>
-      new TcpTransport({ ...callbacks, secret, previousSecret, listen, ...(tls && { tls }) }),
-  }
 }
 
 async function start(member: ClusterMember, listen: string | undefined): Promise<void> {

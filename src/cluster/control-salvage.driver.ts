@@ -8,10 +8,10 @@ import { cutLogAtDamage } from '../storage/salvage/consensus-log.disk.ts'
 import { copyTree } from '../storage/salvage/file-copy.disk.ts'
 import type { Storage } from '../storage/storage.disk.ts'
 import { INDEXED_KEY } from './blob/references/index-backfill.driver.ts'
-import { foundingOf, namesOf, type Peering } from './cluster.driver.ts'
 import type { Consensus } from './control/consensus.driver.ts'
 import { replacement } from './control/index.ts'
 import { openConsensusDirectory } from './membership/consensus-directory.driver.ts'
+import { foundingOf, namesOf, type Peering } from './peering.driver.ts'
 import { NO_METER } from './recovery.driver.ts'
 
 /** `earlier`: the state before the damage in its log. `lost`: the node begins with an empty one. */

@@ -11,7 +11,6 @@ import {
   referencedChunks,
 } from './blob/index.ts'
 import { INDEXED_KEY } from './blob/references/index-backfill.driver.ts'
-import { foundingOf, type Peering } from './cluster.driver.ts'
 import { entriesIn, inspectReplica, PARTITIONS_MAX, salvageOperations } from './map/index.ts'
 import { isRefounding, openConsensusDirectory } from './membership/consensus-directory.driver.ts'
 import { beginRefounding, finishRefounding, noRoom } from './membership/refounding.driver.ts'
@@ -23,6 +22,7 @@ import {
   type SurvivingCopy,
   TABLE_KEY,
 } from './partition/index.ts'
+import { foundingOf, type Peering } from './peering.driver.ts'
 
 /** What a recovery will leave out, as far as the survivor can know. */
 export type RecoveryPlan = {

@@ -15,7 +15,6 @@ import {
   REFERENCE_SPACE,
   referencedChunks,
 } from './blob/index.ts'
-import type { Peering } from './cluster.driver.ts'
 import { type ControlSalvage, salvageControl } from './control-salvage.driver.ts'
 import {
   entriesIn,
@@ -28,6 +27,7 @@ import {
   tryParseEntryKey,
   upgradeRecords,
 } from './map/index.ts'
+import type { Peering } from './peering.driver.ts'
 
 export type EntryName = {
   readonly space: string

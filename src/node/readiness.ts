@@ -13,5 +13,8 @@ export function reasonNotReady(
   if (http.isDraining) return 'the node is stopping'
   if (cluster.disk.isStalled) return 'the disk of this node has stalled: it does not complete syncs'
   const reason = cluster.unavailableReason() ?? cluster.catchUpReason() ?? slices.notReadyReason()
-  return reason ?? (bringUp.isOutdated ? 'catches up with what the others have decided' : undefined)
+  if (reason !== undefined) return reason
+  return bringUp.isOutdated
+    ? 'catches up with what the others have decided'
+    : cluster.newcomerReason()
 }

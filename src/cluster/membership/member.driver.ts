@@ -66,6 +66,8 @@ export class ClusterMember implements ClusterAdmin {
   readonly #departure: Departure
   readonly #changes: MemberChanges
   readonly #fail: (fault: unknown) => void
+  /** The node has come by `auto_join` in this process, and partitions still lack copies. */
+  #isNewcomer: boolean
   #epoch = -1
   #tick = 0
 
@@ -102,6 +104,7 @@ export class ClusterMember implements ClusterAdmin {
       members: home.consensus.machine.membership,
       contacts: new Set(this.#contacts().keys()),
     })
+    this.#isNewcomer = options.founding.kind === 'auto' && !home.identity.hasJoined
     this.#isAlone = options.connect === undefined
     this.roles = new Roles({
       self,
@@ -211,6 +214,19 @@ export class ClusterMember implements ClusterAdmin {
       unaware: this.#departure.unaware,
       latest: this.#gate.latest,
     })
+  }
+
+  /**
+   * Why a node that has joined by itself does not call itself ready yet. Whoever started it takes
+   * readiness as permission to stop another node, which may still have the only copies.
+   */
+  newcomerReason(): string | undefined {
+    if (!this.#isNewcomer) return undefined
+    const lacking = this.status().partitions?.underReplicated
+    this.#isNewcomer = lacking !== 0 || this.#gate.ownEpoch === 0
+    return this.#isNewcomer
+      ? 'has joined, and waits until all partitions have their copies'
+      : undefined
   }
 
   add(id: NodeId): Promise<Result<ClusterStatus, AddRefusal>> {

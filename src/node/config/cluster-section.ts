@@ -5,7 +5,7 @@ import * as z from 'zod'
 import type { NodeId } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
-import type { Peering } from '../../cluster/cluster.driver.ts'
+import type { Peering } from '../../cluster/peering.driver.ts'
 import { BOTH_PURPOSES, parseAddress, SECRET_BYTES_MIN } from '../../cluster/wire/index.ts'
 import { boolean, durationWithUnit } from '../../slice/index.ts'
 import { isWildcard } from '../access/guard.ts'
@@ -79,7 +79,10 @@ export const ClusterSection = z.strictObject({
   tlsKey: z.string().min(1).optional(),
   /** A PEM file with the authority that signs the certificates of all nodes. */
   tlsAuthority: z.string().min(1).optional(),
-  /** `<id> = "host:port"` of the founding nodes, or of members that a joining node asks. */
+  /**
+   * `<id> = "host:port"` of the founding nodes, or of members that a joining node asks; with
+   * `auto_join`, of all nodes. As a variable: `n1=host1:8090,n2=host2:8090`.
+   */
   peers: Peers,
 })
 

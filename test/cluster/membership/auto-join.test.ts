@@ -1,6 +1,6 @@
 /** Nodes that all have the same settings, over TCP. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { foundingOf } from '../../../src/cluster/cluster.driver.ts'
+import { foundingOf } from '../../../src/cluster/peering.driver.ts'
 import { SECRET } from '../wire/fixture.ts'
 import { freeAddress, type RunningMember, startMember } from './member-at-peers.ts'
 
@@ -54,6 +54,9 @@ test('the first node founds the cluster when all others have answered, and adds 
   await start('n3')
   await first
   await allVote()
+  // These members hold no data, so no partition ever gets its copies.
+  expect(member('n2').newcomerReason()).toContain('until all partitions have their copies')
+  expect(member('n1').newcomerReason()).toBeUndefined()
   expect([...running.keys()].filter((id) => member(id).isFounder)).toEqual(['n1'])
 })
 

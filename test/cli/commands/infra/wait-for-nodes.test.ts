@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest'
+import { VERSION } from '../../../../src/node/program-version.ts'
+import { aether, startServer } from '../../fixture.ts'
+
+/** `infra upgrade` at a cluster whose node n2 has these versions in turn, and then the last. */
+async function upgrade(seconds: string, versions: readonly (string | undefined)[]) {
+  let asked = 0
+  const server = await startServer((request, response) => {
+    const members = [VERSION, versions[Math.min(asked++, versions.length - 1)]].map(
+      (version, at) => ({ id: `n${at + 1}`, vitals: { isReady: true, version } }),
+    )
+    const status = { cluster: 'c', epoch: 1, slot: 1, self: 'n1', hasQuorum: true, members, waiting: [] }
+    const services = [{ name: 'artifact-repo', version: VERSION }]
+    response.end(JSON.stringify(request.url === '/api/v1/cluster' ? status : { services }))
+    return true
+  })
+  const args = ['infra', 'upgrade', '--wait-for-nodes', seconds, '--server', server.url]
+  return { ran: await aether(args), requests: server.requests.map(({ line }) => line) }
+}
+
+test('services are looked at only when all nodes run the version of the command', async () => {
+  const { ran, requests } = await upgrade('20', [undefined, '0.0.1', VERSION])
+  expect(ran).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('n2 does not run') })
+  expect(requests).toEqual([...Array(3).fill('GET /api/v1/cluster'), 'GET /api/v1/services'])
+})
+
+test('a node that keeps its version ends it, and no service is touched', async () => {
+  const { ran, requests } = await upgrade('1', ['0.0.1'])
+  expect(ran.exitCode).toBe(1)
+  expect(ran.stderr).toContain(`no service was upgraded: n2 does not run ${VERSION} yet`)
+  expect(requests).not.toContain('GET /api/v1/services')
+})
