@@ -26,7 +26,17 @@ export const UNBUNDLED: readonly string[] = ['esbuild', 'level', 'msgpackr']
 const BUILT = fileURLToPath(new URL('../..', import.meta.url))
 
 /** What the package consists of. */
-const FILES = ['bin', 'dist', 'lib', 'LICENSE', 'README.md']
+const FILES = [
+  'bin',
+  // Not the whole folder, where a user may have put the secrets of Compose.
+  'deploy/aether.service',
+  'deploy/compose.yaml',
+  'deploy/helm',
+  'dist',
+  'lib',
+  'LICENSE',
+  'README.md',
+]
 
 /**
  * Packs the program that runs, however it was installed, as a package for npm. Gives the name of

@@ -1,0 +1,32 @@
+{{- if .Values.ingress.enabled }}
+{{- $defaults := dict
+  "nginx.ingress.kubernetes.io/proxy-body-size" "0"
+  "nginx.ingress.kubernetes.io/proxy-request-buffering" "off"
+  "nginx.ingress.kubernetes.io/backend-protocol" (include "aether.scheme" . | upper)
+}}
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: {{ include "aether.name" . }}
+  labels: {{- include "aether.labels" . | nindent 4 }}
+  annotations: {{- mergeOverwrite $defaults .Values.ingress.annotations | toYaml | nindent 4 }}
+spec:
+  {{- with .Values.ingress.className }}
+  ingressClassName: {{ quote . }}
+  {{- end }}
+  {{- with .Values.ingress.tlsSecret }}
+  tls:
+    - hosts: [{{ quote $.Values.ingress.host }}]
+      secretName: {{ quote . }}
+  {{- end }}
+  rules:
+    - host: {{ quote .Values.ingress.host }}
+      http:
+        paths:
+          - path: {{ .Values.settings.path_prefix | default "/" | quote }}
+            pathType: Prefix
+            backend:
+              service:
+                name: {{ include "aether.name" . }}
+                port: { number: {{ .Values.service.port }} }
+{{- end }}
