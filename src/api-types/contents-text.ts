@@ -3,6 +3,9 @@ import { showCount } from '../base/text.ts'
 import { firstOf } from './advisories.ts'
 import type { Affected, AffectedVersions, Contents, Match, RunningSlice } from './contents.ts'
 
+/** Downloads of this many days count as recent: a build that runs monthly is among them. */
+export const RECENT_DAYS = 35
+
 /** How a version has a library: `needs it through g:a:1 → g:b:2`, `in shop.war → lib/a.jar`. */
 export function describeChain({ groupId, evidence, chain, neededBy }: Match): string {
   const steps = chain.join(' → ')

@@ -141,9 +141,6 @@ export const RecentDownload = z.object({
 })
 export type RecentDownload = Infer<typeof RecentDownload>
 
-/** Downloads of this many days count as recent: a build that runs monthly is among them. */
-export const RECENT_DAYS = 35
-
 export const Affected = z.object({
   /** If an advisory was asked for: the records of that flaw, and the set that they are from. */
   records: z.optional(z.array(AdvisorySummary)),

@@ -114,7 +114,8 @@ async function untilIndexed(node: Server): Promise<void> {
     const { entries, isIndexing } = JSON.parse(await send(node, 'GET', '/api/v1/browse'))
     const indexed = entries.reduce((sum, entry) => sum + entry.files, 0)
     console.log(`indexed ${indexed} of ${files} files`)
-    if (!isIndexing) return
+    const { coverage } = JSON.parse(await send(node, 'GET', '/api/v1/affected?target=no:library'))
+    if (!isIndexing && coverage.notIndexed === 0) return
     await sleep(flags.quick ? 1_000 : 5_000)
   }
 }

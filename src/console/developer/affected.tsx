@@ -1,18 +1,18 @@
 /** Who has a library: what runs, what is hosted, and who has downloaded it lately. */
 import { Link } from 'wouter-preact'
-import {
-  type AffectedVersions,
-  type Affected as Answer,
-  type getAffected,
-  type Match,
-  RECENT_DAYS,
-  type RecentDownload,
+import type {
+  AffectedVersions,
+  Affected as Answer,
+  getAffected,
+  Match,
+  RecentDownload,
 } from '../../api-types/contents.ts'
 import {
   describeChain,
   describeCoverage,
   describeInstances,
   describeVersions,
+  RECENT_DAYS,
 } from '../../api-types/contents-text.ts'
 import { callRepository } from '../api/client.ts'
 import { useSession } from '../api/session.ts'

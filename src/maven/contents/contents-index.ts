@@ -102,6 +102,7 @@ export class ContentsIndex {
   close(): void {
     this.#isClosed = true
     this.#indexer.close()
+    this.#fetcher.close()
   }
 
   /** The search index has taken in a change, so the checksums of these versions can be found. */

@@ -53,6 +53,9 @@ export async function updateContents(
   return new ContentsUpdate(parts, request, writer, entries).run()
 }
 
+/** An artifact with many versions takes long, so builds get their turn after this time. */
+const TURN_MS = 200
+
 class ContentsUpdate {
   readonly #parts: ContentsUpdateParts
   readonly #request: UpdateRequest
@@ -65,6 +68,7 @@ class ContentsUpdate {
   readonly #unchanged = new Set<string | undefined>()
   readonly #missing = new Map<string, Gav>()
   #hasChanged: boolean
+  #workingSinceMs: number
 
   constructor(
     parts: ContentsUpdateParts,
@@ -79,6 +83,7 @@ class ContentsUpdate {
     this.#entries = entries
     this.#lists = request.isRebuilt ? new Set() : this.#listsInUse()
     this.#hasChanged = writer.wasInterrupted
+    this.#workingSinceMs = parts.store.nowMs()
   }
 
   async run(): Promise<boolean> {
@@ -112,14 +117,20 @@ class ContentsUpdate {
     const known = this.#entries.get(version)
     const isSame = !this.#request.isRebuilt && known?.fingerprint === fingerprintOf(records)
     if (isSame && (!known.isOpen || this.#unchanged.has(known.lists[0]))) return true
-    const startMs = this.#parts.store.nowMs()
+    await this.#giveWay()
     const { analysis, fat } = await this.#analyse(version, entries, known)
     const lists = listsOf(analysis, version)
     if (isSame && known.lists.join() === [...lists.keys()].join()) {
       this.#unchanged.add(known.lists[0])
     } else await this.#put(version, entryOf(records, analysis, lists, fat), lists, fat)
-    await this.#parts.pause(startMs)
     return true
+  }
+
+  async #giveWay(): Promise<void> {
+    const { store, pause } = this.#parts
+    if (store.nowMs() - this.#workingSinceMs < TURN_MS) return
+    await pause(this.#workingSinceMs)
+    this.#workingSinceMs = store.nowMs()
   }
 
   async #analyse(version: string, entries: readonly Entry[], known: VersionEntry | undefined) {

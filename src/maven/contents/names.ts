@@ -51,7 +51,7 @@ function stemOf(path: string): string {
 
 /** These have the projects of many teams directly below them. */
 const SHARED_ROOT =
-  /^(?:org\.(?:apache|eclipse|codehaus|jboss|glassfish)|(?:com|io)\.(?:github|gitlab)|com\.(?:google|sun)|net\.(?:sf|sourceforge)|[a-z]{2}\.(?:co|com|org|ac|gov))\./
+  /^(?:org\.(?:apache|eclipse|codehaus|jboss|glassfish)|(?:com|io)\.(?:github|gitlab)|net\.(?:sf|sourceforge)|[a-z]{2}\.(?:co|com|org|ac|gov))\./
 
 /** The part of a groupId or a package that tells who has made it: `com.acme`, `org.apache.kafka`. */
 export function organisationOf(name: string): string {
@@ -62,16 +62,16 @@ function isDomain(name: string): boolean {
   return /^(?:[a-z]{2,3}|info|javax?|jakarta)\./.test(name)
 }
 
-/** Where wars, Spring Boot and multi-release jars keep classes, and where builds relocate them. */
+/** Where multi-release jars keep classes, and where builds relocate them. */
 const CLASS_ROOT =
-  /^(?:(?:WEB|BOOT)-INF\/classes\/|META-INF\/versions\/\d+\/)?(?:.*\/(?:shaded?|shadow|repackaged|relocated|thirdparty)\/(?=.*\/))?/
+  /^(?:META-INF\/versions\/\d+\/)?(?:.*\/(?:shaded?|shadow|repackaged|relocated)\/(?=.*\/))?/
 
-/** Spring Boot's launcher is a part of each jar that it builds, and comes without coordinates. */
-const LAUNCHER = 'org/springframework/boot/loader/'
+/** An application's own classes in a war or for Spring Boot, and Spring Boot's launcher. */
+const NO_LIBRARY = /^(?:(?:WEB|BOOT)-INF\/classes|org\/springframework\/boot\/loader)\//
 
 /** The organisation of the class in this entry. Undefined in the default package. */
 export function packageOf(entry: string): string | undefined {
-  if (entry.startsWith(LAUNCHER)) return undefined
+  if (NO_LIBRARY.test(entry)) return undefined
   const path = entry.replace(CLASS_ROOT, '')
   const name = path.slice(0, Math.max(0, path.lastIndexOf('/'))).replaceAll('/', '.')
   return /^[\w.]{1,200}$/.test(name) ? organisationOf(name) : undefined
@@ -88,8 +88,11 @@ export function foreignPackages(
 ): string[] {
   const wordsOf = (all: readonly Gav[]) =>
     new Set(all.flatMap((it) => `${it.groupId}.${it.artifactId}`.toLowerCase().split(/[._-]/)))
-  const isOf = (words: ReadonlySet<string>, name: string) =>
-    words.has(name.slice(name.lastIndexOf('.') + 1).toLowerCase())
+  const isOf = (words: ReadonlySet<string>, name: string) => {
+    const last = name.slice(name.lastIndexOf('.') + 1).toLowerCase()
+    // `org.apache.http` is of `httpcomponents`.
+    return [...words].some((word) => word.startsWith(last))
+  }
   const [ofOwn, ofOthers] = [wordsOf(own ? [own] : []), wordsOf(libraries)]
   const foreign = packages.filter((name) => !isOf(ofOwn, name) && !isOf(ofOthers, name))
   const hasOwn = packages.some((name) => isOf(ofOwn, name))

@@ -31,6 +31,7 @@ export class PomFetcher {
   readonly #parts: PomFetcherParts
   readonly #wanted = new Map<string, { readonly gav: Gav; readonly mayAskUpstream: boolean }>()
   readonly #job: Job
+  #stop: (() => void) | undefined
 
   constructor(parts: PomFetcherParts) {
     this.#parts = parts
@@ -54,11 +55,19 @@ export class PomFetcher {
     if (this.#wanted.size > 0) this.#job.wake()
   }
 
+  close(): void {
+    this.#wanted.clear()
+    this.#stop?.()
+  }
+
   async #run(signal: AbortSignal): Promise<void> {
     for (const [name, { gav, mayAskUpstream }] of this.#wanted) {
       if (signal.aborted) return
       this.#wanted.delete(name)
-      await this.#fetch(gav, mayAskUpstream)
+      // An upstream that does not answer must not hold up the stop of the node.
+      const { promise: stopped, resolve } = Promise.withResolvers<void>()
+      this.#stop = resolve
+      await Promise.race([this.#fetch(gav, mayAskUpstream), stopped])
     }
   }
 

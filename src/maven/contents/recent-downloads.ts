@@ -1,4 +1,5 @@
-import { RECENT_DAYS, type RecentDownload } from '../../api-types/contents.ts'
+import type { RecentDownload } from '../../api-types/contents.ts'
+import { RECENT_DAYS } from '../../api-types/contents-text.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { Principal } from '../../slice/index.ts'
 import type { Refusal } from '../model/refusal.ts'

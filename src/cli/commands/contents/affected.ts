@@ -1,9 +1,10 @@
-import { type Affected, getAffected, type Match, RECENT_DAYS } from '../../../api-types/contents.ts'
+import { type Affected, getAffected, type Match } from '../../../api-types/contents.ts'
 import {
   describeChain,
   describeCoverage,
   describeInstances,
   describeVersions,
+  RECENT_DAYS,
 } from '../../../api-types/contents-text.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { ok } from '../../../base/result.ts'
