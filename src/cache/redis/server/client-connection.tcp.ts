@@ -61,7 +61,7 @@ export class ClientConnection {
       localAddress: `${socket.localAddress}:${socket.localPort}`,
       isPeer,
       reply: this.#reply,
-      user: parts.anonymous(socket.remoteAddress ?? ''),
+      user: isPeer ? undefined : parts.anonymous(socket.remoteAddress ?? ''),
       wake: () => this.#wake(),
     })
   }

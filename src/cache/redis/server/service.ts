@@ -282,7 +282,8 @@ function codeOf(bytes: Uint8Array, start: number, end: number): number {
 }
 
 function refusalOf(client: Client, command: Command): string | undefined {
-  if (client.user === undefined && command.isOpen !== true) return 'NOAUTH Authentication required.'
+  const isAuthenticated = client.user !== undefined || client.isPeer
+  if (!isAuthenticated && command.isOpen !== true) return 'NOAUTH Authentication required.'
   const { arity } = command
   if (arity > 0 ? client.count !== arity : client.count < -arity) {
     const name = textIn(client.arg(0)).toLowerCase()
