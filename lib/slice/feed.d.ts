@@ -113,6 +113,8 @@ export type ServiceClient = {
   readonly tokenSha256: string
   /** `{secret}` in its variables, for protocols that sign with a shared key. */
   readonly secret: string
+  /** While the secret changes: the old one, which is to be accepted too. */
+  readonly previousSecret?: string | undefined
   /** What the blueprint sets for this service. */
   readonly settings: SettingValues
 }

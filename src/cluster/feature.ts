@@ -94,6 +94,8 @@ export const FEATURES = {
   'file-history': 6,
   /** Tokens that are the user name and password of another server's account. */
   'kept-passwords': 6,
+  /** Changed secrets of blueprints for services: control keys below `platform/client-key/`. */
+  'client-keys': 6,
 } as const
 
 export type Feature = keyof typeof FEATURES

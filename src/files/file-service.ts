@@ -13,6 +13,7 @@ import {
   claimedAccessKey,
   claimedFormKey,
   MUST_BE_SIGNED,
+  type SecretOf,
   verifyForm,
   verifySignature,
 } from './protocol/signature.ts'
@@ -129,13 +130,23 @@ export class FileService {
     }
   }
 
+  /** While a blueprint's key changes, a signature with its previous secret is good too. */
+  #verify<T>(verify: (secretOf: SecretOf) => Outcome<T>): Outcome<T> {
+    const verified = verify((key) => this.secretOf(key))
+    if (verified.ok || verified.error.kind !== 'SignatureDoesNotMatch') return verified
+    const again = verify((key) => ownValue(this.#blueprints, key)?.previousSecret)
+    return again.ok ? again : verified
+  }
+
   async #answerSigned(sent: Request, body: Body): Promise<Answer> {
     const routed = route(sent)
     if (!routed.ok) return { operation: '', outcome: routed }
     const { route: found, request, unknownHeaders } = routed.value
     const operation = found.name
-    const secretOf = (key: string) => this.secretOf(key)
-    const signed = verifySignature(sent, secretOf, this.#host.nowMs(), request.headers)
+    const nowMs = this.#host.nowMs()
+    const signed = this.#verify((secretOf) =>
+      verifySignature(sent, secretOf, nowMs, request.headers),
+    )
     if (!signed.ok) return { operation, outcome: signed }
     const outcome = await found.run({
       request,
@@ -166,7 +177,7 @@ export class FileService {
     const outcome = await body.withForm(async (form) => {
       const blueprint = claimedFormKey(form.fields) ?? ''
       corsHeaders = await this.#corsHeaders(request, { blueprint, bucket: request.bucket })
-      const signer = verifyForm(form.fields, (key) => this.secretOf(key))
+      const signer = this.#verify((secretOf) => verifyForm(form.fields, secretOf))
       return signer.ok ? postObject(request, form, this.storeOf(signer.value)) : signer
     })
     return { operation: 'PostObject', outcome, corsHeaders }

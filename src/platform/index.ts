@@ -15,5 +15,13 @@ export { setMinVersion } from './services/min-version.ts'
 export { taken, takenBack } from './services/service-change.ts'
 export type { ServiceHost, ServiceSetup } from './services/service-host.ts'
 export { serviceSecretOf } from './services/service-view.ts'
-export { BLUEPRINTS, INSTANCE_KEY, type ServiceRecord, sliceOf } from './state/records.ts'
+export {
+  BLUEPRINTS,
+  CLIENT_KEYS,
+  type ClientKeyRecord,
+  decodeRecord,
+  INSTANCE_KEY,
+  type ServiceRecord,
+  sliceOf,
+} from './state/records.ts'
 export type { InstanceReport } from './state/report.ts'

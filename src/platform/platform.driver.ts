@@ -20,6 +20,7 @@ import { classPathListsIn, digestsIn, LEASE_MS, leaseMsOf } from './agent/tasks.
 import { Autoscaler } from './autoscaler/autoscaler.driver.ts'
 import { type AgedFigure, LoadMeter } from './autoscaler/load-meter.ts'
 import { SliceMaps } from './calls/slice-maps.driver.ts'
+import { ClientKeys } from './deployments/client-keys.driver.ts'
 import { Deployments, type DeploymentsOptions } from './deployments/deployments.driver.ts'
 import { PlatformHistory } from './deployments/history.driver.ts'
 import { instancesOf, statusesOf, type View } from './deployments/overview.ts'
@@ -66,6 +67,7 @@ export class Platform {
   readonly services: Services
   readonly jars: JarFiles
   readonly secrets: Secrets
+  readonly clientKeys: ClientKeys
   readonly history: PlatformHistory
   readonly logs: InstanceLogs
   readonly statusReports: StatusReports
@@ -116,6 +118,7 @@ export class Platform {
     this.history = new PlatformHistory(map, newRequestId)
     this.maps = new SliceMaps(map, newRequestId)
     this.secrets = new Secrets({ control, state, newRequestId })
+    this.clientKeys = new ClientKeys({ control, state, newRequestId, isKnownByAll })
     this.registered = new RouteRegistry({ control, state, newRequestId, isKnownByAll })
     this.routes = new RouteTables({ self, state, statusReports })
     this.#connection = this.#createRunnerConnection()

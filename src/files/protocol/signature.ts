@@ -51,7 +51,7 @@ export type Signed = {
   readonly chain?: SignatureChain
 }
 
-type SecretOf = (accessKeyId: string) => string | undefined
+export type SecretOf = (accessKeyId: string) => string | undefined
 
 /** What a request says of its signature. */
 type Claim = {

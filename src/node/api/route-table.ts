@@ -23,6 +23,7 @@ import { mapRoutes } from './routes/map.ts'
 import { type NodeRouteParts, nodeRoutes } from './routes/node.ts'
 import { nodeReportRoutes } from './routes/node-reports.ts'
 import { routeRoutes } from './routes/routes.ts'
+import { s3KeyRoutes } from './routes/s3-keys.ts'
 import { secretRoutes } from './routes/secrets.ts'
 import { type SelfParts, selfRoutes } from './routes/self.ts'
 import { serviceRoutes } from './routes/services.ts'
@@ -67,6 +68,7 @@ export function routeTable(parts: ApiParts): Route[] {
     ...serviceRoutes(parts.platform),
     ...onceCurrent(routeRoutes(parts.platform), parts),
     ...secretRoutes(parts.platform),
+    ...s3KeyRoutes(parts.platform),
     ...selfRoutes(parts),
     ...callRoutes(parts.calls, parts.isInline),
     ...controlRoutes(parts.control, parts.newRequestId),

@@ -1,5 +1,12 @@
 import { AetherError } from '../../base/fault.ts'
-import { BLUEPRINTS, INSTANCE_KEY, serviceSecretOf } from '../../platform/index.ts'
+import {
+  BLUEPRINTS,
+  CLIENT_KEYS,
+  type ClientKeyRecord,
+  decodeRecord,
+  INSTANCE_KEY,
+  serviceSecretOf,
+} from '../../platform/index.ts'
 import type { ObjectStore } from '../../storage/s3-client/index.ts'
 
 /**
@@ -13,7 +20,11 @@ export async function requireOutsideStore(
   const { accessKeyId: blueprint, secretAccessKey } = await store.credentials()
   if ((await read(BLUEPRINTS + blueprint)) === undefined) return
   const key = await read(INSTANCE_KEY)
-  if (key === undefined || secretAccessKey !== serviceSecretOf(key, 'files', blueprint)) return
+  if (key === undefined) return
+  const changed = await read(`${CLIENT_KEYS}files/${blueprint}`)
+  const { salt, previous } = (changed && decodeRecord<ClientKeyRecord>(changed)) || {}
+  const secrets = [salt, previous?.salt].map((it) => serviceSecretOf(key, 'files', blueprint, it))
+  if (!secrets.includes(secretAccessKey)) return
   throw new AetherError(
     'object-store-failed',
     `${store.url} is in this cluster's own service files (the access key is that of the blueprint ${blueprint}), and would be lost with the cluster`,

@@ -8,7 +8,7 @@ import { configOf, settingsOf } from '../deployments/instance-settings.ts'
 import { prepareLaunch } from '../launch/launch.driver.ts'
 import { descriptorOf } from '../services/descriptors.ts'
 import type { ServiceHost } from '../services/service-host.ts'
-import { variablesFor } from '../services/service-view.ts'
+import { clientKeyOf, variablesFor } from '../services/service-view.ts'
 import { versionsIn } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import type { Launch } from './agent.driver.ts'
@@ -121,7 +121,7 @@ export class Preparation {
   /** An application gets the variables of the services that its blueprint requires. */
   #setUp({ blueprint, slice }: Task): Result<Setup, Refusal> {
     const { host, state } = this.#options
-    const { blueprints, services, secrets, key = '' } = state.records
+    const { blueprints, services, secrets, clientKeys, key = '' } = state.records
     const record = blueprints.get(blueprint)?.record
     const versions = record === undefined ? [] : versionsIn(record)
     const version = versions.find(({ slices }) => slices.some((it) => it.build === slice.build))
@@ -130,7 +130,9 @@ export class Preparation {
       const descriptor = descriptorOf(service, services.get(service)?.record.current ?? {})
       const ports = host.portsOf(service, descriptor)
       if (!ports.ok) return ports
-      Object.assign(env, variablesFor(blueprint, service, descriptor, { key, ports: ports.value }))
+      const { salt } = clientKeyOf(clientKeys, service, blueprint)
+      const own = { key, salt, ports: ports.value }
+      Object.assign(env, variablesFor(blueprint, service, descriptor, own))
     }
     return ok({ env, config: configOf(slice, secrets) })
   }

@@ -91,7 +91,7 @@ export class Preflight {
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))
     const records = read.value
-    const { secrets } = records
+    const { secrets, clientKeys } = records
     const descriptors = required.ok ? required.value : new Map()
     const running = statusReports.instances()
     const resolution = {
@@ -99,6 +99,7 @@ export class Preflight {
       kept: this.#kept,
       jars,
       secrets,
+      clientKeys,
       running,
       services: descriptors,
       artifacts,

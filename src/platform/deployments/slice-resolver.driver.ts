@@ -10,6 +10,7 @@ import {
   secretsBelow,
 } from '../blueprint/index.ts'
 import { inspectJar } from '../launch/jar.disk.ts'
+import { clientKeyOf } from '../services/service-view.ts'
 import type { DeployedSlice, Jar, Records } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
 import { type ClassPathParts, type PinnedClassPath, pinClassPath } from './class-path.driver.ts'
@@ -19,6 +20,7 @@ export type Resolution = ClassPathParts & {
   readonly blueprint: Blueprint
   readonly jars: JarFiles
   readonly secrets: Records['secrets']
+  readonly clientKeys: Records['clientKeys']
   readonly running: readonly InstanceReport[]
   /** The descriptors of the services that the blueprint requires, by name. */
   readonly services: ReadonlyMap<string, ServiceDescriptor>
@@ -34,7 +36,7 @@ export async function resolveSlice(
   slice: SliceSpec,
   resolution: Resolution,
 ): Promise<Result<ResolvedSlice, Fault>> {
-  const { blueprint, kept, secrets, running, services } = resolution
+  const { blueprint, kept, secrets, clientKeys, running, services } = resolution
   const path = ['slices', slice.artifact]
   const found = await kept.keep(slice.artifact)
   if (!found.ok) return err({ path, detail: found.error })
@@ -48,7 +50,9 @@ export async function resolveSlice(
   const dependencies = classPath?.kept
   const isPortless = javaLeast !== undefined && !needsPort(slice, blueprint, running)
   const providers = [...services].flatMap(([name, { variables }]) =>
-    Object.keys(variables).length > 0 ? name : [],
+    Object.keys(variables).length > 0
+      ? name + clientKeyOf(clientKeys, name, blueprint.name).salt
+      : [],
   )
   const build = buildOf(slice, jar.digest + (dependencies?.fingerprint ?? ''), secrets, providers)
   const mayBeWorker = (isPortless && !examined.value.hasSliceClass) || undefined
@@ -98,7 +102,8 @@ function needsPort(
 
 /**
  * A digest of everything that an instance can notice, including changed secrets.
- * `digest` stands for its jars; `providers` are the services that give it variables.
+ * `digest` stands for its jars; `providers` are the services that give it variables, each with
+ * the salt of its secret.
  */
 export function buildOf(
   { instances, autoscaling, isSingleton, isSticky, ...slice }: SliceSpec,

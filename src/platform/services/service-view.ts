@@ -9,23 +9,25 @@ import {
 } from '../../slice/service/index.ts'
 import { deriveSecret, makeInstanceToken, serviceOwner } from '../agent/instance-token.ts'
 import { builtInSettingsFor } from '../blueprint/index.ts'
-import type { Records } from '../state/records.ts'
+import type { ClientKeyRecord, Records } from '../state/records.ts'
 
 /** The blueprints that require the service, with their credentials and settings. */
 export function clientsOf(
   service: string,
   { blueprintSettings }: ServiceDescriptor,
-  { blueprints, key = '' }: Pick<Records, 'blueprints' | 'key'>,
+  { blueprints, key = '', clientKeys }: Pick<Records, 'blueprints' | 'key' | 'clientKeys'>,
 ): ServiceView['blueprints'] {
   const clients = [...blueprints].flatMap(([name, { record }]) => {
     const { desired } = record
     if (desired.requires.every((it) => it.service !== service)) return []
-    const { token, secret } = credentialsOf(key, service, name)
+    const { salt, previous } = clientKeyOf(clientKeys, service, name)
+    const { token, secret } = credentialsOf(key, service, name, salt)
+    const previousSecret = previous && serviceSecretOf(key, service, name, previous.salt)
     const settings = {
       ...validSettings(blueprintSettings, desired.services?.[service] ?? {}),
       ...builtInSettingsFor(desired, service),
     }
-    return [[name, { tokenSha256: sha256Hex(token), secret, settings }] as const]
+    return [[name, { tokenSha256: sha256Hex(token), secret, previousSecret, settings }] as const]
   })
   return Object.fromEntries(clients)
 }
@@ -35,11 +37,19 @@ export function variablesFor(
   blueprint: string,
   service: string,
   { variables }: ServiceDescriptor,
-  { key, ports }: { readonly key: string; readonly ports: Readonly<Record<string, number>> },
+  {
+    key,
+    salt,
+    ports,
+  }: {
+    readonly key: string
+    readonly salt?: string
+    readonly ports: Readonly<Record<string, number>>
+  },
 ): Readonly<Record<string, string>> {
   const values = {
     blueprint,
-    ...credentialsOf(key, service, blueprint),
+    ...credentialsOf(key, service, blueprint, salt),
     ...Object.fromEntries(Object.entries(ports).map(([name, port]) => [`port:${name}`, `${port}`])),
   }
   const filled = Object.entries(variables).map(([name, it]) => [name, fillTemplate(it, values)])
@@ -54,14 +64,28 @@ export function peerSecretOf(service: string, key = ''): string {
 /**
  * The secret with which a blueprint signs in to a service. `key` is the value of `INSTANCE_KEY`.
  */
-export function serviceSecretOf(key: string, service: string, blueprint: string): string {
-  return deriveSecret(bytesOfHex(key), `${service} for ${blueprint}`)
+export function serviceSecretOf(
+  key: string,
+  service: string,
+  blueprint: string,
+  salt = '',
+): string {
+  return deriveSecret(bytesOfHex(key), `${service} for ${blueprint}${salt && ` ${salt}`}`)
 }
 
-function credentialsOf(key: string, service: string, blueprint: string) {
+/** The first secret of a blueprint has an empty salt. */
+export function clientKeyOf(
+  clientKeys: Records['clientKeys'],
+  service: string,
+  blueprint: string,
+): ClientKeyRecord {
+  return clientKeys.get(`${service}/${blueprint}`)?.record ?? { salt: '' }
+}
+
+function credentialsOf(key: string, service: string, blueprint: string, salt = '') {
   const bytes = bytesOfHex(key)
   return {
     token: makeInstanceToken(bytes, blueprint),
-    secret: serviceSecretOf(key, service, blueprint),
+    secret: serviceSecretOf(key, service, blueprint, salt),
   }
 }

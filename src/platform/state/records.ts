@@ -6,6 +6,7 @@
  *     platform/assignment/<name>    its instances and their nodes
  *     platform/service/<name>       an infrastructure service: which version runs, and which is to run
  *     platform/secret/<name>        a value for the variables or files of instances
+ *     platform/client-key/<service>/<blueprint>   the blueprint's secret there, once it was changed
  *     platform/placement/<name>     which processes of a service hold which of its rows
  *     platform/cleanup/<name>       the services that have yet to delete a deleted blueprint's data
  *     platform/route/<blueprint>/<slice>/<build>   the routes that its instances have registered
@@ -180,6 +181,16 @@ export type SecretRecord = {
   readonly changedMs: number
 }
 
+/**
+ * What makes a blueprint's secret for a service differ from its first one. It outlasts the
+ * blueprint, so that a retired secret never becomes valid again.
+ */
+export type ClientKeyRecord = {
+  readonly salt: string
+  /** The secret that is still accepted, and the builds whose instances may have it. */
+  readonly previous?: { readonly salt: string; readonly builds: readonly string[] } | undefined
+}
+
 /** Written together with the deletion of its blueprint. */
 export type CleanupRecord = { readonly services: readonly string[] }
 
@@ -194,6 +205,8 @@ export type Records = {
   readonly placements: ReadonlyMap<string, Read<Placement>>
   readonly cleanups: ReadonlyMap<string, Read<CleanupRecord>>
   readonly secrets: ReadonlyMap<string, Read<SecretRecord>>
+  /** By `<service>/<blueprint>`. */
+  readonly clientKeys: ReadonlyMap<string, Read<ClientKeyRecord>>
   /** By `<blueprint>/<slice>/<build>`. */
   readonly routes: ReadonlyMap<string, Read<RoutesRecord>>
   /** When somebody last got or gave up a route; undefined until then. */
@@ -208,6 +221,7 @@ export const BLUEPRINTS = `${PLATFORM}blueprint/`
 export const ASSIGNMENTS = `${PLATFORM}assignment/`
 export const SERVICES = `${PLATFORM}service/`
 export const SECRETS = `${PLATFORM}secret/`
+export const CLIENT_KEYS = `${PLATFORM}client-key/`
 export const CLEANUPS = `${PLATFORM}cleanup/`
 export const ROUTES = `${PLATFORM}route/`
 export const ROUTE_OWNERS = `${PLATFORM}routes`

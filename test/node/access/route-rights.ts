@@ -136,6 +136,8 @@ export const ROUTES = {
   'GET /status': READ_PART,
   'GET /cluster/jobs': ADMIN,
   'GET /storage': ADMIN,
+  'POST /blueprints/{name}/s3-key': ADMIN,
+  'DELETE /blueprints/{name}/s3-key/previous': ADMIN,
   'POST /stop': ADMIN,
   'POST /sign-out': ANYONE,
   'GET /tokens': ADMIN,

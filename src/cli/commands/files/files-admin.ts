@@ -5,9 +5,10 @@ import {
   publishBucket,
   unpublishBucket,
 } from '../../../api-types/files.ts'
+import { retireS3Key, rotateS3Key } from '../../../api-types/s3-keys.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
-import { callAdmin } from '../../client/api.ts'
+import { callAdmin, callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
@@ -64,6 +65,33 @@ export async function filesKey(blueprint: string, session: Session): Outcome {
     return `export ${name}='${plain(value).replaceAll("'", "'\\''")}'`
   })
   return ok({ data: key.value, text: lines.join('\n') })
+}
+
+/** `aether files rotate-key shop` */
+export async function filesRotateKey(name: string, { server }: Session): Outcome {
+  const rotated = await callApi(server, rotateS3Key, { params: { name } })
+  if (!rotated.ok) return rotated
+  const text = [
+    `${name} has a new key, and the old one still works. Next:`,
+    `  give it to the instances:     aether blueprint apply <file of ${name}>`,
+    `  give it to other clients:     aether files key ${name}`,
+    `  then end the old one:         aether files retire-key ${name}`,
+  ]
+  return ok({ data: rotated.value, text: text.map(plain).join('\n') })
+}
+
+/** `aether files retire-key shop` */
+export async function filesRetireKey(
+  name: string,
+  force: true | undefined,
+  { server }: Session,
+): Outcome {
+  const retired = await callApi(server, retireS3Key, { params: { name }, query: { force } })
+  if (!retired.ok) return retired
+  const lockedOut = retired.value.instances.join(', ')
+  const next =
+    lockedOut && ` ${lockedOut} may still use it: aether blueprint apply <file of ${name}>`
+  return ok({ data: retired.value, text: plain(`The old key of ${name} no longer works.${next}`) })
 }
 
 /** `aether files publish shop uploads --as shop-uploads` */

@@ -24,6 +24,19 @@ export function defineFiles(
       run(async (session) => (await admin()).filesKey(blueprint, session)),
     )
   files
+    .command('rotate-key <blueprint>')
+    .description('give a blueprint a new S3 key; the old one works until retire-key')
+    .action((blueprint: string) =>
+      run(async (session) => (await admin()).filesRotateKey(blueprint, session)),
+    )
+  files
+    .command('retire-key <blueprint>')
+    .description('end the old S3 key of a blueprint, and the URLs that were signed with it')
+    .option('--force', 'even if running instances still have it')
+    .action((blueprint: string, { force }: { force?: true }) =>
+      run(async (session) => (await admin()).filesRetireKey(blueprint, force, session)),
+    )
+  files
     .command('publish <blueprint> <bucket>')
     .description("let everybody read a bucket's objects that have the ACL public-read")
     .option(

@@ -1,0 +1,26 @@
+/** Changing the S3 key of a blueprint. The service `files` shows the current one. */
+import * as z from 'zod/mini'
+import { endpoint } from './endpoint.ts'
+
+/** `instances` may have the old key. */
+const KeyChange = z.object({ blueprint: z.string(), instances: z.array(z.string()) })
+
+export const rotateS3Key = endpoint({
+  method: 'POST',
+  path: '/blueprints/{name}/s3-key',
+  summary: 'Give a blueprint a new S3 key; the old one stays valid until it is retired',
+  right: 'administer',
+  audit: { action: 'rotate', subject: 'S3 key of {name}' },
+  status: 201,
+  response: KeyChange,
+})
+
+export const retireS3Key = endpoint({
+  method: 'DELETE',
+  path: '/blueprints/{name}/s3-key/previous',
+  summary: 'End the old S3 key of a blueprint',
+  right: 'administer',
+  audit: { action: 'retire', subject: 'old S3 key of {name}' },
+  query: z.object({ force: z.optional(z.stringbool()) }),
+  response: KeyChange,
+})

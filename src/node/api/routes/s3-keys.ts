@@ -1,0 +1,28 @@
+import { retireS3Key, rotateS3Key } from '../../../api-types/s3-keys.ts'
+import { err } from '../../../base/result.ts'
+import type { Platform } from '../../../platform/platform.driver.ts'
+import { conflict } from '../api-refusal.ts'
+import { fromPlatform } from '../platform-refusal.ts'
+import { type Route, route } from '../route.ts'
+
+/** The service that speaks S3. */
+export const FILES = 'files'
+
+/** Its released versions that accept one secret for each blueprint. */
+const WITH_ONE_SECRET = /^0\.[1-3]\./
+
+export function s3KeyRoutes({ clientKeys, state }: Platform): Route[] {
+  return [
+    route(rotateS3Key, async ({ params }) => {
+      const { current, next } = state.records.services.get(FILES)?.record ?? {}
+      const old = [current, next].find((it) => WITH_ONE_SECRET.test(it?.version ?? ''))
+      if (old === undefined) return fromPlatform(await clientKeys.rotate(FILES, params.name))
+      const detail = `${FILES} ${old.version} would refuse the old key at once.`
+      return err(conflict('policy', detail, `Upgrade it first: aether infra upgrade ${FILES}`))
+    }),
+
+    route(retireS3Key, async ({ params, query }) =>
+      fromPlatform(await clientKeys.retire(FILES, params.name, query.force ?? false)),
+    ),
+  ]
+}

@@ -1,0 +1,128 @@
+import { randomBytes } from 'node:crypto'
+import type { RequestId } from '../../base/ids.ts'
+import type { ControlStore } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import {
+  mixedCluster,
+  type PlatformFeature,
+  type PlatformRefusal,
+  unavailable,
+} from '../refusal.ts'
+import { clientKeyOf } from '../services/service-view.ts'
+import {
+  CLIENT_KEYS,
+  type ClientKeyRecord,
+  encodeRecord,
+  type Records,
+  versionsIn,
+} from '../state/records.ts'
+import type { PlatformState } from '../state/state.driver.ts'
+
+export type ClientKeysOptions = {
+  readonly control: ControlStore
+  readonly state: PlatformState
+  readonly newRequestId: () => RequestId
+  readonly isKnownByAll: (feature: PlatformFeature) => boolean
+}
+
+/** The instances that may still have the old secret. */
+export type KeyChange = { readonly blueprint: string; readonly instances: readonly string[] }
+
+type Changed = Promise<Result<KeyChange, PlatformRefusal>>
+
+/**
+ * Changes the secret with which a blueprint signs in to a service, in two steps. Between them the
+ * service accepts both, and the next apply replaces the instances.
+ */
+export class ClientKeys {
+  readonly #options: ClientKeysOptions
+
+  constructor(options: ClientKeysOptions) {
+    this.#options = options
+  }
+
+  /** The blueprints whose old secret the service still accepts. */
+  withPrevious(service: string): string[] {
+    const { blueprints, clientKeys } = this.#options.state.records
+    return [...blueprints.keys()].filter((name) => clientKeyOf(clientKeys, service, name).previous)
+  }
+
+  /** Makes a new secret. */
+  rotate(service: string, blueprint: string): Changed {
+    return this.#change(service, blueprint, ({ salt, previous }, records) => {
+      const record = records.blueprints.get(blueprint)?.record
+      if (!record?.desired.requires.some((it) => it.service === service)) {
+        const detail = `no blueprint "${blueprint}" requires ${service}`
+        return err({ kind: 'not-found', detail, next: 'aether blueprint list' })
+      }
+      if (previous !== undefined) {
+        const detail = `the key of ${blueprint} is being changed already`
+        return err({ kind: 'conflict', detail, next: `aether ${service} retire-key ${blueprint}` })
+      }
+      const slices = versionsIn(record).flatMap((version) => version.slices)
+      const builds = [...slices, ...instancesOf(records, blueprint)].map(({ build }) => build)
+      const next = randomBytes(8).toString('hex')
+      return ok({ salt: next, previous: { salt, builds: [...new Set(builds)] } })
+    })
+  }
+
+  /** Ends the old secret. Refused while instances may have it, unless `isForced`. */
+  retire(service: string, blueprint: string, isForced: boolean): Changed {
+    return this.#change(service, blueprint, (key, records) => {
+      if (key.previous === undefined) {
+        const detail = `${blueprint} has no old key`
+        return err({ kind: 'not-found', detail, next: `aether ${service} rotate-key ${blueprint}` })
+      }
+      const holders = holdersOf(key, records, blueprint)
+      if (holders.length === 0 || isForced) return ok({ salt: key.salt })
+      return err({
+        kind: 'conflict',
+        detail: `${holders.join(', ')} may still have the old key`,
+        next: `Replace them first: aether blueprint apply <file of ${blueprint}>. Or lock them out with --force.`,
+      })
+    })
+  }
+
+  async #change(
+    service: string,
+    blueprint: string,
+    change: (key: ClientKeyRecord, records: Records) => Result<ClientKeyRecord, PlatformRefusal>,
+  ): Changed {
+    const { control, state, newRequestId, isKnownByAll } = this.#options
+    if (!isKnownByAll('client-keys')) return err(mixedCluster('client-keys'))
+    const read = await state.read()
+    if (!read.ok) return err(unavailable(read.error.reason))
+    const records = read.value
+    const before = clientKeyOf(records.clientKeys, service, blueprint)
+    const after = change(before, records)
+    if (!after.ok) return after
+    const name = `${service}/${blueprint}`
+    const key = CLIENT_KEYS + name
+    const written = await control.write([{ kind: 'put', key, value: encodeRecord(after.value) }], {
+      preconditions: [{ key, revision: records.clientKeys.get(name)?.revision ?? 'absent' }],
+      requestId: newRequestId(),
+    })
+    await state.read()
+    if (written.ok) {
+      const withPrevious = before.previous === undefined ? after.value : before
+      return ok({ blueprint, instances: holdersOf(withPrevious, records, blueprint) })
+    }
+    const { kind } = written.error
+    const isConflict = kind === 'conflict'
+    return err({
+      kind,
+      detail: isConflict ? 'somebody else has just changed it' : written.error.reason,
+    })
+  }
+}
+
+function holdersOf({ previous }: ClientKeyRecord, records: Records, blueprint: string): string[] {
+  const old = instancesOf(records, blueprint).filter(({ build }) =>
+    previous?.builds.includes(build),
+  )
+  return old.map(({ id }) => id)
+}
+
+function instancesOf({ assignments }: Records, blueprint: string) {
+  return assignments.get(blueprint)?.record.instances ?? []
+}
