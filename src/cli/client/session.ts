@@ -37,7 +37,7 @@ export type StartFlags = StartOptions['flags'] & Pick<StartOptions, 'newAdminTok
 export type Report = {
   readonly data: object | undefined
   readonly text: string
-  /** The exit code of a program that the command has run; otherwise 0. */
+  /** Of a program that the command has run, or 1 when the report shows a failure; otherwise 0. */
   readonly exitCode?: number
 }
 

@@ -9,7 +9,7 @@ export function defineStorage(
   program
     .command('storage')
     .description(
-      'show how much content is in the object store and on the disks; for administrators',
+      'show how much content is in the object store and on the disks; exits with 1 on a failure',
     )
     .action(() => run(async (session) => (await import('./status.ts')).status(session)))
 }

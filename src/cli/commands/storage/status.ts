@@ -18,9 +18,10 @@ export async function status({ server }: Session): Outcome {
   if (!answer.ok) return answer
   const data = answer.value
   const failures = data.nodes.flatMap(failuresOf).map(plain)
+  const exitCode = failures.length > 0 ? 1 : 0
   if (data.silent.length === 0 && data.nodes.every(({ storage }) => storage === undefined)) {
     const summary = data.nodes.some(({ isCounting }) => isCounting) ? COUNTING : NONE
-    return ok({ data, text: failures.length > 0 ? failures.join('\n') : summary })
+    return ok({ data, text: failures.length > 0 ? failures.join('\n') : summary, exitCode })
   }
   const rows = data.nodes.map(({ node, storage }) => {
     if (storage === undefined) return [node, 'none', '', '', '']
@@ -29,10 +30,14 @@ export async function status({ server }: Session): Outcome {
     return [node, isMovingBack ? `${url}, moving back` : url, ...sizes]
   })
   const table = plainTable(['node', 'store', 'in the store', 'on disks', 'cached'], rows)
-  return ok({ data, text: [table, '', ...failures, summaryOf(data)].join('\n') })
+  return ok({ data, text: [table, '', ...failures, summaryOf(data)].join('\n'), exitCode })
 }
 
-function failuresOf({ node, storage, missingStore }: StorageStatus['nodes'][number]): string[] {
+export function failuresOf({
+  node,
+  storage,
+  missingStore,
+}: StorageStatus['nodes'][number]): string[] {
   const { failure = missingStore, deletionFailure } = storage ?? {}
   if (failure !== undefined) return [`${node}: ${failure}`]
   return deletionFailure === undefined
