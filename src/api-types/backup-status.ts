@@ -8,6 +8,8 @@ const ScheduleStatus = z.object({
   keep: z.int(),
   /** Those in the directory, newest first. */
   backups: z.array(z.object({ id: z.string(), createdMs: z.number(), sizeBytes: z.number() })),
+  /** Names the key of the newest one. Absent from nodes up to 0.3.0. */
+  keyId: z.optional(z.string()),
   /** Why the latest attempt has failed, or the directory cannot be read. */
   failure: z.optional(z.string()),
 })

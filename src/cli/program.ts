@@ -14,6 +14,7 @@ import { defineCluster } from './commands/cluster/command.ts'
 import { defineConfig } from './commands/config/command.ts'
 import { defineContents } from './commands/contents/command.ts'
 import type { DeployFlags } from './commands/deploy/deploy.ts'
+import { defineDoctor } from './commands/doctor/command.ts'
 import { defineFiles } from './commands/files/files.ts'
 import { defineLifecycle } from './commands/lifecycle/command.ts'
 import { defineLogin } from './commands/login/command.ts'
@@ -109,6 +110,7 @@ export function defineProgram(environment: CliEnvironment, exit: (code: number) 
   defineVerify(program, run)
   defineSalvage(program, run)
   defineStorage(program, run)
+  defineDoctor(program, run)
   defineLogin(program, run)
   defineAccess(program, run)
   defineAudit(program, run)

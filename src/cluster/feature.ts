@@ -96,6 +96,8 @@ export const FEATURES = {
   'kept-passwords': 6,
   /** Changed secrets of blueprints for services: control keys below `platform/client-key/`. */
   'client-keys': 6,
+  /** The question `diagnostics`. Sent at once: older nodes do not answer it. */
+  diagnostics: 6,
 } as const
 
 export type Feature = keyof typeof FEATURES

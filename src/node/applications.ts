@@ -17,7 +17,7 @@ import type { Config } from './config/config.ts'
 import type { HttpServer } from './http/server.ts'
 import { localUrl } from './local-url.ts'
 import { serveContexts } from './service-contexts.ts'
-import { bundledServices, compareVersions } from './services/bundled.ts'
+import { bundledServices, compareVersions, outdatedService } from './services/bundled.ts'
 import type { NodeServices } from './services/node-services.ts'
 import { platformCall, ServiceAdmin } from './services/service-admin.ts'
 import { serviceTokens } from './services/service-tokens.ts'
@@ -41,7 +41,7 @@ type RunningNode = {
   readonly newRequestId: () => RequestId
   /** What this node tells the others about itself. */
   readonly answers: Readonly<
-    Record<'requests' | 'backups' | 'storage' | 'jobs', () => Promise<unknown>>
+    Record<'requests' | 'backups' | 'storage' | 'jobs' | 'diagnostics', () => Promise<unknown>>
   >
 }
 
@@ -115,7 +115,11 @@ export function createApplications(
     platform,
     calls,
     adminServices: () => [
-      ...[...loaded.slices].map(({ name, adminMethods }) => ({ name, methods: adminMethods })),
+      ...[...loaded.slices].map(({ name, adminMethods, origin }) => ({
+        name,
+        methods: adminMethods,
+        outdated: outdatedService(bundled, { name, running: origin?.version, isInside: true }),
+      })),
       ...admin.services(),
     ],
     clusterFailed: cluster.failed.then(async (cause) => {

@@ -15,8 +15,17 @@ const WAITING_BYTES_MAX = 1_024 * 1_024
 /** When a log is closed, a reader that accepts nothing for this long has stopped for good. */
 const STALLED_MS = 1_000
 
+/** Kept for `aether doctor --bundle`: a start and some trouble after it, in under a megabyte. */
+const RECENT_LINES_MAX = 500
+const RECENT_LINE_LENGTH_MAX = 2_000
+
+/** Lines of requests would push all others out within a moment. */
+const END_OF_REQUEST_LINE = '"msg":"request"}\n'
+
 export type NodeLog = {
   readonly logger: Logger
+  /** The latest lines, oldest first, without those of requests. */
+  readonly recentLines: readonly string[]
   /** Resolves when every line is written, or the reader is gone or stuck. */
   close(): Promise<void>
 }
@@ -48,9 +57,17 @@ export function openLog(level: string): NodeLog {
   })
   const flush = setInterval(() => stream.flush(), FLUSH_INTERVAL_MS)
   flush.unref()
+  const recentLines: string[] = []
+  const write = (line: string) => {
+    stream.write(line)
+    if (line.endsWith(END_OF_REQUEST_LINE)) return
+    recentLines.push(line.slice(0, RECENT_LINE_LENGTH_MAX).trimEnd())
+    if (recentLines.length > RECENT_LINES_MAX) recentLines.shift()
+  }
   return {
+    recentLines,
     // Without `flushSync`, which pino would use and which tries for ever when the reader is gone.
-    logger: newLogger(level, { write: (line) => stream.write(line) }),
+    logger: newLogger(level, { write }),
     async close() {
       clearInterval(flush)
       isClosing = true

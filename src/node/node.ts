@@ -48,6 +48,8 @@ import type { PublicAddress } from './ui/shown-url.ts'
 export type NodeOptions = {
   readonly config: Config
   readonly logger: Logger
+  /** The latest lines of the log, which the logger keeps current. */
+  readonly recentLog?: readonly string[]
   /** Instead of the bundled jars: for tests of altered ones. */
   readonly slices?: string
   /** Replace the administrator's token by a new one. */
@@ -189,6 +191,10 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
       jobs: async () => metrics.jobs(),
       backups: () => backups.schedules(),
       storage: () => storageReportOf(cluster),
+      diagnostics: async () => {
+        const { diagnosticsOf } = await import('./diagnostics.ts')
+        return diagnosticsOf(config, http.tls?.current.cert, options.recentLog ?? [])
+      },
     },
   }
   const applications = createApplications(parts, options, node)

@@ -82,6 +82,7 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
     const node = await openNode({
       config: config.value,
       logger: log.logger,
+      recentLog: log.recentLines,
       newAdminToken: options.newAdminToken,
       onStopRequest: (by) => request.resolve({ by }),
       ...(slices === undefined ? {} : { slices }),

@@ -358,6 +358,7 @@ export class Platform {
       case 'backups':
       case 'storage':
       case 'jobs':
+      case 'diagnostics':
       case 'indexer':
         return this.#options.answer(request.kind)
       case 'delete-data':

@@ -2,7 +2,9 @@ import { getOpenApi } from '../../api-types/node.ts'
 import { ok } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
 import { type AdminService, adminRoutes } from './admin/admin-routes.ts'
+import { withUnknownPathAdvice } from './admin/outdated-service.ts'
 import { openApiDocument } from './openapi.ts'
+import { pathOf } from './request.ts'
 import { type Route, route } from './route.ts'
 import { type ApiParts, routeTable } from './route-table.ts'
 import { type AuditLog, createRouter } from './router.ts'
@@ -22,7 +24,10 @@ export function createApi(parts: ApiParts): (exchange: Exchange) => Promise<void
   const build = (services: readonly AdminService[]) => {
     const routes = adminRoutes(services, parts.platform.stopping)
     const endpoints = [...own, ...routes.map(({ endpoint }) => endpoint)]
-    const otherwise = createExplainer(endpoints)
+    const explain = createExplainer(endpoints)
+    const outdated = services.flatMap((service) => service.outdated ?? [])
+    const otherwise = (exchange: Exchange) =>
+      withUnknownPathAdvice(explain(exchange), pathOf(exchange), outdated)
     return { services, endpoints, serve: createRouter({ routes, audit, otherwise }) }
   }
   let built: ReturnType<typeof build> | undefined

@@ -51,7 +51,7 @@ export class NodeBackups {
     const { directory, every: everyMs, keep } = schedule
     const { listBackups } = await import('./schedule.ts')
     const found = await listBackups(schedule).then(
-      (backups) => ({ backups, failure: this.#failure }),
+      (listed) => ({ ...listed, failure: this.#failure }),
       (error: Error) => ({ backups: [], failure: this.#failure ?? error.message }),
     )
     return [{ directory, everyMs, keep, ...found }]

@@ -67,15 +67,15 @@ export function startSchedule(options: ScheduleOptions): Job {
 const LISTED_MAX = 50
 
 /** The newest backups of a schedule, without those whose table of contents is damaged. */
-export async function listBackups(schedule: BackupSchedule): Promise<ScheduleStatus['backups']> {
+export async function listBackups(
+  schedule: BackupSchedule,
+): Promise<Pick<ScheduleStatus, 'backups' | 'keyId'>> {
   using directory = await openBackups(schedule.directory, '.')
   const ids = (await directory.ids()).slice(-LISTED_MAX).reverse()
   const read = await Promise.all(ids.map((id) => directory.readBackup(id)))
-  return read.flatMap((backup) => {
-    if (!backup.ok) return []
-    const { id, createdMs, sizeBytes } = backup.value
-    return { id, createdMs, sizeBytes }
-  })
+  const intact = read.flatMap((backup) => (backup.ok ? backup.value : []))
+  const backups = intact.map(({ id, createdMs, sizeBytes }) => ({ id, createdMs, sizeBytes }))
+  return { backups, keyId: intact[0]?.keyId }
 }
 
 /** Resolves with the time until the next backup is due. */

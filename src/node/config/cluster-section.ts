@@ -185,7 +185,7 @@ function readSecret(setting: string, path: string): Result<Uint8Array, string> {
  * A file owned by root may be readable for this user's group, as in PostgreSQL; Kubernetes makes
  * such files.
  */
-function isOpenToOthers(path: string): boolean {
+export function isOpenToOthers(path: string): boolean {
   const { mode, uid } = statSync(path)
   return (mode & (uid === 0 ? 0o004 : 0o044)) !== 0
 }

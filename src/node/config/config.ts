@@ -8,7 +8,7 @@ import { SignInSection } from '../access/users/settings.ts'
 import { AdminTokenFile } from './admin-token-file.ts'
 import { BackupSection } from './backup-section.ts'
 import { type ClusterConfig, ClusterSection, readClusterConfig } from './cluster-section.ts'
-import { ENCRYPTION_SETTINGS, readEncryptionKeys } from './encryption-keys.ts'
+import { readEncryptionKeys } from './encryption-keys.ts'
 import { type ConfigRefusal, type Flags, GivenSettings, refuse, type Variables } from './given.ts'
 import { PathPrefix } from './path-prefix.ts'
 import { StorageSection } from './storage-section.ts'
@@ -92,7 +92,17 @@ const Settings = z.strictObject({
   tlsCertificate: z.string().optional(),
   /** A PEM file with the certificate's key. */
   tlsKey: z.string().optional(),
-  ...ENCRYPTION_SETTINGS,
+  /**
+   * The file of the key that encrypts secrets at rest: at least 32 characters, the same on all
+   * nodes, and outside the data directory.
+   */
+  encryptionKeyFile: z.string().min(1).optional(),
+  /** That key itself, for `AETHER_ENCRYPTION_KEY`. */
+  encryptionKey: z.unknown().optional(),
+  /** While the key changes: the file of the old one. */
+  previousEncryptionKeyFile: z.string().min(1).optional(),
+  /** The old key itself, for `AETHER_PREVIOUS_ENCRYPTION_KEY`. */
+  previousEncryptionKey: z.unknown().optional(),
   /** The keys that sign and verify bundles for closed networks. */
   mirror: z
     .strictObject({

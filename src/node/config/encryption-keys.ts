@@ -1,28 +1,16 @@
 /** The keys that encrypt secrets at rest, each from a file or from a variable. */
 import { readFileSync, realpathSync } from 'node:fs'
 import { resolve, sep } from 'node:path'
-import * as z from 'zod'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { EncryptionKeys } from '../../cluster/control/keyring.driver.ts'
 
-/** Checked below, since the message of a schema would show the value. */
-const Key = z.unknown().optional()
-
-export const ENCRYPTION_SETTINGS = {
-  /**
-   * The file of the key that encrypts secrets at rest: at least 32 characters, the same on all
-   * nodes, and outside the data directory.
-   */
-  encryptionKeyFile: z.string().min(1).optional(),
-  /** That key itself, for `AETHER_ENCRYPTION_KEY`. */
-  encryptionKey: Key,
-  /** While the key changes: the file of the old one. */
-  previousEncryptionKeyFile: z.string().min(1).optional(),
-  /** The old key itself, for `AETHER_PREVIOUS_ENCRYPTION_KEY`. */
-  previousEncryptionKey: Key,
+/** A key itself is checked here, since the message of a schema would show its value. */
+type EncryptionSettings = {
+  readonly encryptionKey?: unknown
+  readonly encryptionKeyFile?: string | undefined
+  readonly previousEncryptionKey?: unknown
+  readonly previousEncryptionKeyFile?: string | undefined
 }
-
-type EncryptionSettings = z.output<z.ZodObject<typeof ENCRYPTION_SETTINGS>>
 
 /** The setting that is wrong, as it is spelt in the file, and a sentence about it. */
 type Refusal = { readonly setting: string; readonly detail: string }

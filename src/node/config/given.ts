@@ -63,6 +63,11 @@ export class GivenSettings {
     return Object.fromEntries(picked.map(({ key, value }) => [key, value]))
   }
 
+  /** A table of all settings, secrets included. */
+  all(): Readonly<Record<string, unknown>> {
+    return Object.fromEntries(this.#all.map(({ key, value }) => [key, value]))
+  }
+
   /** The faults of settings with other names. */
   strangers(names: readonly string[]): string[] {
     const strangers = this.#all.filter(({ key }) => !names.some((name) => isSameName(name, key)))

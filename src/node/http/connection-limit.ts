@@ -10,10 +10,14 @@ const SHARE_OF_OPEN_FILES = 0.25
 
 /** The most concurrent connections, by the system's limit of open files. */
 export function connectionLimit(): number {
+  return Math.min(CONNECTIONS_MAX, Math.floor((openFilesMax() ?? Infinity) * SHARE_OF_OPEN_FILES))
+}
+
+/** Undefined where the system sets no limit. */
+export function openFilesMax(): number | undefined {
   const { userLimits } = process.report.getReport() as {
     readonly userLimits?: { readonly open_files?: { readonly soft: number | 'unlimited' } }
   }
   const openFiles = userLimits?.open_files?.soft
-  if (typeof openFiles !== 'number') return CONNECTIONS_MAX
-  return Math.min(CONNECTIONS_MAX, Math.floor(openFiles * SHARE_OF_OPEN_FILES))
+  return typeof openFiles === 'number' ? openFiles : undefined
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { coerce, compare, parse } from 'semver'
 import type { Bundled } from '../../platform/services/catalog.driver.ts'
 import { readServiceJar } from '../../slice/jar.disk.ts'
+import type { OutdatedService } from '../api/admin/outdated-service.ts'
 
 /** By path, with the state of the file that was read. Reading a jar takes dozens of requests. */
 const known = new Map<string, { readonly state: string; readonly services: readonly Bundled[] }>()
@@ -31,6 +32,16 @@ async function servicesIn(path: string): Promise<readonly Bundled[]> {
   const { manifest, descriptor } = jar.value
   const { artifactId: name, version } = manifest
   return [{ name, version, descriptor, read: () => createReadStream(path) }]
+}
+
+/** Undefined unless a newer version than the running one is among `all`. */
+export function outdatedService(
+  all: readonly Bundled[],
+  { name, running, isInside }: { name: string; running: string | undefined; isInside: boolean },
+): OutdatedService | undefined {
+  const bundled = all.find((service) => service.name === name)?.version
+  if (running === undefined || bundled === undefined || running === bundled) return undefined
+  return compareVersions(running, bundled) < 0 ? { name, running, bundled, isInside } : undefined
 }
 
 /** Two builds of one version are equal. Users may write `1.2`. */

@@ -7,6 +7,7 @@ import type { ServiceConnections } from '../../slice/context/server/connections.
 import { type AdminCall, createPrincipal } from '../../slice/index.ts'
 import type { AdminService } from '../api/admin/admin-routes.ts'
 import { describedMethods } from '../api/admin/described-methods.ts'
+import { outdatedService } from './bundled.ts'
 
 export type ServiceAdminOptions = {
   readonly platform: Platform
@@ -47,7 +48,8 @@ export class ServiceAdmin {
     const methods = describedMethods(descriptor?.admin ?? [], (method, input, call) =>
       this.#call(name, method, input, call),
     )
-    const service = { name, methods, panels: descriptor?.panels, digest }
+    const outdated = outdatedService(bundled, { name, running: version?.version, isInside: false })
+    const service = { name, methods, panels: descriptor?.panels, outdated, digest }
     this.#known.set(name, service)
     return service
   }

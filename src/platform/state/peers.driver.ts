@@ -31,10 +31,10 @@ export type PeerRequest =
 
 /**
  * What each node knows only of itself: how upstream repositories answer it, its last hour of
- * requests, its scheduled backups, its object store, whether it has indexed its deploys, and its
- * background jobs.
+ * requests, its scheduled backups, its object store, whether it has indexed its deploys, its
+ * background jobs, and its settings and log.
  */
-export type NodeTopic = 'remotes' | 'requests' | 'backups' | 'storage' | 'indexer' | 'jobs'
+export type NodeTopic = 'remotes' | 'requests' | 'backups' | 'storage' | 'indexer' | 'jobs' | 'diagnostics'
 
 /** Requests between the nodes about instances: JSON over a channel of their own. */
 export class PlatformPeers {

@@ -136,6 +136,7 @@ export const ROUTES = {
   'GET /status': READ_PART,
   'GET /cluster/jobs': ADMIN,
   'GET /storage': ADMIN,
+  'GET /diagnostics': ADMIN,
   'POST /blueprints/{name}/s3-key': ADMIN,
   'DELETE /blueprints/{name}/s3-key/previous': ADMIN,
   'POST /stop': ADMIN,

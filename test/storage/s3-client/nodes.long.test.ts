@@ -90,12 +90,17 @@ describe.each(SERVERS)('with %s as the store', (server) => {
     store.link.cut()
     onTestFinished(() => store.link.heal())
     expect(await node.digest(jarPath('app'))).toBe(503)
-    expect(await summary()).toContain('cannot read from')
+    expect(await node.run('storage')).toMatchObject({
+      exitCode: 1,
+      stdout: expect.stringContaining('cannot read from'),
+    })
+    expect((await node.run('doctor')).stdout).toMatch(/^PROBLEM +object-store +.*cannot read from/m)
     await expect.poll(summary).toContain('get 503')
     expect(await node.text('/metrics')).toContain('aether_storage_failing 1')
     expect((await node.run('verify')).stdout).toContain('not checked completely: cannot read from')
     store.link.heal()
     await expect.poll(summary, SLOW).toContain('All content')
+    expect((await node.run('storage')).exitCode).toBe(0)
     expect(await node.digest(jarPath('other'))).toBe(sha256(bytesOf('other', MiB)))
 
     const keys = await store.keys('alone/')
@@ -131,6 +136,7 @@ describe.each(SERVERS)('with %s as the store', (server) => {
     const node = await start({ data: bare })
     const named = `is in s3://${BUCKET}/copied, and this node has no [storage]`
     await expect.poll(summaryOf(node), SLOW).toContain(named)
+    expect((await node.run('storage', '--json')).exitCode).toBe(1)
     expect(await node.text('/metrics')).toContain('aether_storage_failing 1')
     expect(await node.run('verify')).toMatchObject({
       exitCode: 1,

@@ -14,27 +14,29 @@ import { acceptStream, queryOf, readJson } from '../request.ts'
 import { type ApiRequest, auditDeclared, type Route, rawRoute, route } from '../route.ts'
 import { adminRefusal } from './admin-refusal.ts'
 import { AdminResponse, isDownload } from './admin-response.ts'
+import { type OutdatedService, withInputAdvice } from './outdated-service.ts'
 
 /** A service with its admin methods. `methods` is the same array until the service changes. */
 export type AdminService = {
   readonly name: string
   readonly methods: readonly AdminMethod[]
   readonly panels?: readonly Panel[] | undefined
+  readonly outdated?: OutdatedService | undefined
 }
 
 /** The routes of all admin methods and their aliases. `stopping` aborts the calls in flight. */
 export function adminRoutes(services: readonly AdminService[], stopping: AbortSignal): Route[] {
-  const methods = services.flatMap(({ name: service, methods }) =>
-    methods.map((method) => ({ service, method, info: method.describe() })),
+  const methods = services.flatMap(({ name: service, methods, outdated }) =>
+    methods.map((method) => ({ service, outdated, method, info: method.describe() })),
   )
-  const routes = methods.flatMap(({ service, method, info }) => {
+  const routes = methods.flatMap(({ service, outdated, method, info }) => {
     const path = adminMethodPath(service, info.name)
     const own = (info.readOnly ? (['GET', 'POST'] as const) : (['POST'] as const)).map((verb) => ({
       method: verb,
       path,
     }))
     return [...own, ...(info.aliases ?? [])].map((alias) => {
-      return adminRoute(method, info, alias, stopping)
+      return adminRoute({ method, info, outdated }, alias, stopping)
     })
   })
   const list = route(listAdminMethods, ({ params: { name } }) => {
@@ -47,9 +49,14 @@ export function adminRoutes(services: readonly AdminService[], stopping: AbortSi
   return [list, ...routes]
 }
 
+type DescribedMethod = {
+  readonly method: AdminMethod
+  readonly info: AdminMethodInfo
+  readonly outdated: OutdatedService | undefined
+}
+
 function adminRoute(
-  method: AdminMethod,
-  info: AdminMethodInfo,
+  { method, info, outdated }: DescribedMethod,
   alias: AdminAlias,
   stopping: AbortSignal,
 ): Route {
@@ -63,7 +70,9 @@ function adminRoute(
     const body = () => acceptStream(exchange)
     const call = { principal, signal, progress, audit, ...(info.streams === 'request' && { body }) }
     const result = await method.invoke(input.value, call)
-    if (!result.ok) return response.refuse(adminRefusal(result.error, principal))
+    if (!result.ok) {
+      return response.refuse(withInputAdvice(adminRefusal(result.error, principal), outdated))
+    }
     await auditDeclared(endpoint, request, input.value)
     if (isDownload(result.value)) return await response.download(result.value)
     return response.send(alias.status ?? 200, result.value ?? {})

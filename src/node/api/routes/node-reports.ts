@@ -1,5 +1,6 @@
 import { getBackupStatus, type ScheduleStatus } from '../../../api-types/backup-status.ts'
 import { getJobs } from '../../../api-types/jobs.ts'
+import { getDiagnostics, type NodeDiagnostics } from '../../../api-types/diagnostics.ts'
 import { getRequestHistory, type NodeHistory } from '../../../api-types/request-history.ts'
 import { getStorageStatus, type StorageReport } from '../../../api-types/storage.ts'
 import type { JobStatus } from '../../../base/jobs.ts'
@@ -10,6 +11,7 @@ import { LAST_BACKUP } from '../../backup/control-keys.ts'
 import { HISTORY_STEP_MS, HISTORY_WINDOW_MS } from '../../metrics/request-history.ts'
 import { unanswered } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
+import { FILES } from './s3-keys.ts'
 
 /** What each node knows only of itself, collected from all by the node that is asked. */
 export function nodeReportRoutes(platform: Platform, control: ControlStore): Route[] {
@@ -30,6 +32,12 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
     route(getStorageStatus, async () => {
       const { told, silent } = await platform.askAll<StorageReport>('storage')
       return ok({ nodes: told.map(({ node, answer }) => ({ node, ...answer })), silent })
+    }),
+
+    route(getDiagnostics, async () => {
+      const { told, silent } = await platform.askAll<NodeDiagnostics>('diagnostics')
+      const nodes = told.map(({ node, answer }) => ({ node, ...answer }))
+      return ok({ nodes, silent, oldS3Keys: platform.clientKeys.withPrevious(FILES) })
     }),
 
     route(getBackupStatus, async () => {

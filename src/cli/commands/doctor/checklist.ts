@@ -1,0 +1,52 @@
+import {
+  checkBackup,
+  checkBackupKey,
+  checkClocks,
+  checkCopies,
+  checkDisks,
+  checkJobs,
+  checkLimits,
+  checkObjectStore,
+  checkVersions,
+} from './data-checks.ts'
+import type { Facts } from './facts.ts'
+import type { Check, Finding } from './finding.ts'
+import {
+  checkAnonymousAccess,
+  checkClusterTls,
+  checkEncryption,
+  checkKeys,
+  checkPrivateGroups,
+  checkTls,
+  checkTokens,
+} from './security-checks.ts'
+
+/** The names are part of `--json`. A check that does not apply to the server has no finding. */
+const CHECKLIST: Readonly<Record<string, Check>> = {
+  tls: checkTls,
+  'cluster-tls': checkClusterTls,
+  encryption: checkEncryption,
+  keys: checkKeys,
+  'anonymous-access': checkAnonymousAccess,
+  tokens: checkTokens,
+  'private-groups': checkPrivateGroups,
+  backup: checkBackup,
+  'backup-key': checkBackupKey,
+  copies: checkCopies,
+  clocks: checkClocks,
+  disks: checkDisks,
+  'object-store': checkObjectStore,
+  limits: checkLimits,
+  jobs: checkJobs,
+  versions: checkVersions,
+}
+
+export type NamedFinding = Finding & { readonly check: string }
+
+/** The findings of all checks, each once. */
+export function runChecklist(facts: Facts): NamedFinding[] {
+  const findings = Object.entries(CHECKLIST).flatMap(([check, run]) =>
+    run(facts).map((finding) => ({ check, ...finding })),
+  )
+  return [...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values()]
+}

@@ -1,0 +1,19 @@
+import type { Command } from 'commander'
+import type { Outcome, Session } from '../../client/session.ts'
+
+/** Adds `aether doctor`. `run` executes a command and prints its result. */
+export function defineDoctor(
+  program: Command,
+  run: (work: (session: Session) => Outcome) => Promise<void>,
+): void {
+  program
+    .command('doctor')
+    .description('check a server against the production checklist; exits with 1 on a problem')
+    .option(
+      '--bundle [file]',
+      'also write status, settings and recent logs into one file, without secrets',
+    )
+    .action(({ bundle }: { bundle?: string | true }) =>
+      run(async (session) => (await import('./doctor.ts')).doctor(bundle, session)),
+    )
+}

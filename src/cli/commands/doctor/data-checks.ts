@@ -1,0 +1,200 @@
+/** Whether data would survive: backups, copies, clocks, disks, limits and versions. */
+import { weakness } from '../../../api-types/cluster-strength.ts'
+import { showBytes } from '../../../base/quantity.ts'
+import { roughDuration } from '../../output/duration.ts'
+import { describeClocks } from '../cluster/clocks.ts'
+import { failuresOf } from '../storage/status.ts'
+import type { Facts } from './facts.ts'
+import {
+  type Finding,
+  given,
+  good,
+  notChecked,
+  OLD_SERVER,
+  onEachNode,
+  orGood,
+  problem,
+  THEN_RESTART,
+  unanswered,
+  warning,
+} from './finding.ts'
+
+const STATUS = 'aether cluster status'
+
+/** A backup is overdue when it has missed two turns; without a schedule, two days. */
+const USUAL_BACKUP_INTERVAL_MS = 86_400_000
+
+/** Fewer copies do not survive the loss of a node with a majority left. */
+const COPIES_MIN = 3
+
+/** Leaves days, not hours, to enlarge a disk. */
+const FREE_SHARE_MIN = 0.15
+
+/** A quarter of them are for connections: 4,096, enough for some hundred builds at once. */
+const OPEN_FILES_MIN = 16_384
+
+export function checkBackup(facts: Facts): Finding[] {
+  const create = 'aether backup create <directory on another machine>'
+  return given(facts.backup, ({ lastMs, schedules, silent }) => {
+    const findings = schedules.flatMap(({ node, directory, failure }) =>
+      failure === undefined
+        ? []
+        : problem(`${node}: ${failure}`, `aether backup verify ${directory}`),
+    )
+    const diagnosed = facts.diagnostics.ok ? facts.diagnostics.value.nodes : []
+    for (const { node, backup } of diagnosed) {
+      if (!backup?.isOnDataDisk) continue
+      const next = `set directory in [backup] to another disk or to s3://<bucket>, ${THEN_RESTART}`
+      findings.push(warning(`${node}: ${backup.directory} is on the disk of the data`, next))
+    }
+    findings.push(...unanswered(silent))
+    if (lastMs === undefined) {
+      return [
+        problem('there has never been one', `${create}, or schedule them in [backup]`),
+        ...findings,
+      ]
+    }
+    const ageMs = facts.nowMs - lastMs
+    const summary = `the last one began ${roughDuration(ageMs)} ago`
+    const intervals = schedules.map(({ everyMs }) => everyMs)
+    const everyMs = intervals.length > 0 ? Math.min(...intervals) : USUAL_BACKUP_INTERVAL_MS
+    return [ageMs > 2 * everyMs ? problem(summary, create) : good(summary), ...findings]
+  })
+}
+
+export function checkBackupKey(facts: Facts): Finding[] {
+  const schedules = facts.backup.ok ? facts.backup.value.schedules : []
+  const findings = onEachNode(facts, ({ node, backup }) => {
+    if (backup === undefined) return []
+    const { directory, keyFile, keyId, isKeyInData } = backup
+    const verify = `aether backup verify ${directory} --key ${keyFile}`
+    if (isKeyInData) {
+      const next = `move it, set key_file in [backup], ${THEN_RESTART}`
+      return problem(`${keyFile} would be lost with the data directory`, next)
+    }
+    const wanted = schedules.find((schedule) => schedule.node === node)?.keyId
+    if (wanted === undefined) return notChecked(`no backup in ${directory} was read`, verify)
+    if (keyId === wanted) return good(`${keyFile} is the key of the newest backup`)
+    return problem(
+      `${keyFile} is not the key of the newest backup`,
+      `put your copy there, then: ${verify}`,
+    )
+  })
+  const next = 'on another machine: aether backup verify <directory> --key <your copy>'
+  return [...findings, notChecked('whether you have a copy of the key elsewhere', next)]
+}
+
+export function checkCopies({ cluster }: Facts): Finding[] {
+  return given(cluster, (status) => {
+    const reason = weakness(status)
+    if (reason !== undefined) return [problem(reason, STATUS)]
+    const holders = status.members.filter(({ replicas }) => replicas > 0).length
+    const copies = Math.min(holders, status.partitions?.replicas ?? COPIES_MIN)
+    if (copies >= COPIES_MIN) return [good(`everything has its ${copies} copies`)]
+    const summary = `everything has only ${copies === 1 ? 'one copy' : `${copies} copies`}`
+    return [
+      warning(
+        summary,
+        'start further nodes with join = true, and for each: aether cluster add <id>',
+      ),
+    ]
+  })
+}
+
+export function checkClocks({ cluster }: Facts): Finding[] {
+  return given(cluster, (status) => {
+    const { clocks, hasQuorum, members } = status
+    if (clocks === undefined) return [OLD_SERVER]
+    if (!hasQuorum || !clocks.isKnown)
+      return [notChecked('too few nodes report their time', STATUS)]
+    const [fault] = describeClocks(status)
+    if (fault !== undefined) {
+      return [problem(fault.replace(/^clocks?: /, ''), 'on each machine: timedatectl set-ntp true')]
+    }
+    if (members.length === 1) return [good('the clock has not jumped')]
+    const compared = clocks.offsets.map(({ node }) => node)
+    const others = members.map(({ id }) => id).filter((id) => !compared.includes(id))
+    return [good(`the clocks of ${compared.join(', ')} agree`), ...unanswered(others)]
+  })
+}
+
+export function checkDisks({ cluster }: Facts): Finding[] {
+  const next = 'enlarge the disk, or see what takes the space: aether usage'
+  return given(cluster, ({ members }) => {
+    const findings = members.flatMap(({ id, state, vitals }) => {
+      if (state === 'down' || !vitals?.diskTotalBytes) return unanswered([id])
+      const { diskFreeBytes, diskTotalBytes, isFull } = vitals
+      const summary = `${id}: ${showBytes(diskFreeBytes)} of ${showBytes(diskTotalBytes)} are free`
+      if (isFull) return problem(summary, next)
+      return diskFreeBytes < diskTotalBytes * FREE_SHARE_MIN ? warning(summary, next) : []
+    })
+    return orGood(findings, `at least ${FREE_SHARE_MIN * 100}% of each disk is free`)
+  })
+}
+
+export function checkObjectStore({ storage }: Facts): Finding[] {
+  const next = 'aether storage'
+  return given(storage, ({ nodes, silent }) => {
+    const failures = nodes.flatMap(failuresOf).map((failure) => problem(failure, next))
+    if (nodes.every((node) => node.storage === undefined)) return failures
+    const unchecked = nodes.flatMap(({ node, storage }) => (storage?.isChecked ? [] : node))
+    const unknown = unchecked.map((node) => notChecked(`${node} has not read from it`, next))
+    return orGood([...failures, ...unknown, ...unanswered(silent)], 'every node can read it')
+  })
+}
+
+export function checkLimits(facts: Facts): Finding[] {
+  const files = onEachNode(facts, ({ openFilesMax = Infinity }) => {
+    if (openFilesMax >= OPEN_FILES_MIN) return []
+    const next =
+      'set LimitNOFILE=65536 in: systemctl edit aether; or before the start: ulimit -n 65536'
+    return warning(`only ${openFilesMax} files may be open, which limits connections`, next)
+  })
+  const growth = given(facts.repositories, ({ repositories }) => {
+    const hosted = repositories.filter((it) => it.type === 'hosted' && !it.adminOnly && !it.quota)
+    const proxies = repositories.filter((it) => it.type === 'proxy' && !it.storageBytesMax)
+    return [...unlimited(hosted, '--quota'), ...unlimited(proxies, '--storage-bytes-max')]
+  })
+  return orGood([...files, ...growth], 'enough files may be open, and repositories have limits')
+}
+
+function unlimited(repositories: readonly { readonly name: string }[], flag: string): Finding[] {
+  if (repositories.length === 0) return []
+  const names = repositories.map(({ name }) => name).join(', ')
+  const next = `for each: aether repo set <name> ${flag} <size>`
+  return [warning(`these can grow until the disks are full: ${names}`, next)]
+}
+
+export function checkJobs({ jobs }: Facts): Finding[] {
+  return given(jobs, (listed) => {
+    const failing = listed.jobs
+      .filter(({ consecutiveFailures }) => consecutiveFailures > 0)
+      .map(({ node, name, lastError }) => `${node}: ${name} fails: ${lastError}`)
+      .map((summary) => warning(summary, 'read the log in: aether doctor --bundle'))
+    return orGood([...failing, ...unanswered(listed.silent)], 'no background job is failing')
+  })
+}
+
+export function checkVersions({ diagnostics, services }: Facts): Finding[] {
+  const ofNodes = given(diagnostics, ({ nodes, silent }) => {
+    const versions = [...new Set(nodes.map(({ version }) => version))]
+    const listed = nodes.map(({ node, version }) => `${node} runs ${version}`).join(', ')
+    const mixed = warning(listed, `install one version on all nodes, ${THEN_RESTART}`)
+    return [...(versions.length > 1 ? [mixed] : []), ...unanswered(silent)]
+  })
+  const ofServices = given(services, (listed) =>
+    listed.services.flatMap(({ name, version, newer, failure, state }) => {
+      if (state === 'FAILED') return problem(`${name} ${version} has failed`, `aether logs ${name}`)
+      if (newer === undefined) return []
+      const tried = failure?.version === newer ? `, but did not start on ${failure.node}` : ''
+      return warning(
+        `${name} is at ${version}, and ${newer} is there${tried}`,
+        `aether infra upgrade ${name}`,
+      )
+    }),
+  )
+  return orGood(
+    [...ofNodes, ...ofServices],
+    'the nodes run one version, and the services their newest',
+  )
+}

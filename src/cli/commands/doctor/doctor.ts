@@ -1,0 +1,58 @@
+import { writeFile } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { redact } from '../../../base/redaction.ts'
+import { err, ok } from '../../../base/result.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { fileFailure } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { type NamedFinding, runChecklist } from './checklist.ts'
+import { type Answers, ask } from './facts.ts'
+
+const LABELS = { ok: 'ok', warning: 'warning', problem: 'PROBLEM', 'not-checked': 'not checked' }
+
+/** `aether doctor`. Exits with 1 on a problem, and when the server has not answered everything. */
+export async function doctor(bundle: string | true | undefined, session: Session): Outcome {
+  const { url } = session.server
+  const answers = await ask(session.server)
+  if (!answers.cluster.ok && answers.cluster.error.kind === 'no-connection') return answers.cluster
+  const time = new Date()
+  const findings = runChecklist({ ...answers, url, nowMs: time.getTime() })
+  const hasProblem = findings.some(({ status }) => status === 'problem')
+  const exitCode = hasProblem || Object.values(answers).some((answer) => !answer.ok) ? 1 : 0
+  const lines = [...findings.flatMap(linesOf), '', summaryOf(findings)]
+  const data = { server: url, findings }
+  if (bundle === undefined) return ok({ data, text: lines.join('\n'), exitCode })
+
+  const stamp = time.toISOString().replace(/[-:]|\.\d+/g, '')
+  const file = resolve(
+    session.environment.cwd,
+    bundle === true ? `aether-doctor-${stamp}.json` : bundle,
+  )
+  const content = redact({ time: time.toISOString(), ...data, status: statusOf(answers) })
+  try {
+    await writeFile(file, `${JSON.stringify(content, null, 2)}\n`, { mode: 0o600 })
+  } catch (cause) {
+    return err(fileFailure(file, cause))
+  }
+  lines.push(`Wrote ${file}. It has no secrets, but names of hosts, users and repositories.`)
+  return ok({ data: { ...data, bundle: file }, text: lines.join('\n'), exitCode })
+}
+
+function linesOf({ check, status, summary, next }: NamedFinding): string[] {
+  const head = `${LABELS[status].padEnd(13)}${check.padEnd(18)}`
+  const remedy = next === undefined ? [] : [`${' '.repeat(head.length)}→ ${plain(next)}`]
+  return [head + plain(summary), ...remedy]
+}
+
+function summaryOf(findings: readonly NamedFinding[]): string {
+  const count = (status: string) => findings.filter((it) => it.status === status).length
+  return `problems: ${count('problem')}, warnings: ${count('warning')}, not checked: ${count('not-checked')}, ok: ${count('ok')}`
+}
+
+/** Each answer, or why there is none. */
+function statusOf(answers: Answers): object {
+  const entries = Object.entries(answers).map(([name, answer]) => {
+    return [name, answer.ok ? answer.value : { error: answer.error.message }]
+  })
+  return Object.fromEntries(entries)
+}

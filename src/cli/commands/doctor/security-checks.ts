@@ -1,0 +1,141 @@
+/** Who can read and change things: TLS, keys, anonymous access, tokens. */
+import { isSameName } from '../../../slice/index.ts'
+import { roughDuration } from '../../output/duration.ts'
+import { describeEncryption, describeSecretChange } from '../cluster/keys.ts'
+import type { Facts } from './facts.ts'
+import {
+  type Finding,
+  given,
+  good,
+  notChecked,
+  OLD_SERVER,
+  onEachNode,
+  orGood,
+  problem,
+  THEN_RESTART,
+  warning,
+} from './finding.ts'
+
+/** Automatic renewals come a month before the end, so by now several have failed. */
+const CERTIFICATE_WARNING_MS = 14 * 86_400_000
+
+export function checkTls(facts: Facts): Finding[] {
+  const next = `set tls_certificate and tls_key, ${THEN_RESTART}`
+  return onEachNode(facts, ({ certificateEndsMs, isLocalOnly }) => {
+    if (certificateEndsMs !== undefined) {
+      const renew =
+        'replace the files of tls_certificate and tls_key, and after a minute: aether doctor'
+      return certificate(certificateEndsMs - facts.nowMs, renew)
+    }
+    if (facts.url.startsWith('https:')) return good(`TLS ends at the proxy ${facts.url}`)
+    if (isLocalOnly) return good('no TLS, and only its own machine can connect')
+    const orProxy = 'Behind a proxy with TLS: aether doctor --server https://<proxy>'
+    return problem('no TLS, so tokens travel in the clear', `${next}. ${orProxy}`)
+  })
+}
+
+export function checkClusterTls(facts: Facts): Finding[] {
+  if (facts.cluster.ok && facts.cluster.value.members.length === 1) return []
+  const settings = 'tls_certificate, tls_key and tls_authority in [cluster]'
+  return onEachNode(facts, ({ clusterCertificateEndsMs: endsMs }) => {
+    if (endsMs !== undefined) {
+      return certificate(endsMs - facts.nowMs, `replace the files of ${settings}, ${THEN_RESTART}`)
+    }
+    const next = `on all nodes: aether stop, set ${settings}, aether start`
+    return warning('traffic between nodes is authenticated, and not encrypted', next)
+  })
+}
+
+function certificate(leftMs: number, next: string): Finding {
+  if (leftMs <= 0) return problem(`the certificate ended ${roughDuration(-leftMs)} ago`, next)
+  const summary = `the certificate ends in ${roughDuration(leftMs)}`
+  return leftMs < CERTIFICATE_WARNING_MS ? warning(summary, next) : good(summary)
+}
+
+export function checkEncryption({ cluster }: Facts): Finding[] {
+  return given(cluster, ({ keys, hasQuorum }) => {
+    if (keys === undefined) return [OLD_SERVER]
+    if (!hasQuorum) return [notChecked('the cluster has no quorum', 'aether cluster status')]
+    const { keyId, nextKeyId, waitingFor, withPreviousKey } = keys.encryption
+    const summary = describeEncryption(keys.encryption)
+    if (nextKeyId !== undefined) {
+      const judge = keyId === undefined ? problem : warning
+      return [judge(summary, `give every node the same encryption_key_file, ${THEN_RESTART}`)]
+    }
+    if (keyId === undefined) {
+      const make = '(umask 077; openssl rand -hex 32 > encryption.key)'
+      const next = `${make}, name it in encryption_key_file on every node, ${THEN_RESTART}`
+      return [problem('secrets are stored in the clear', next)]
+    }
+    if (waitingFor.length > 0) return [notChecked(summary, 'aether cluster status')]
+    if (withPreviousKey.length === 0) return [good(summary)]
+    return [warning(summary, `remove previous_encryption_key_file, ${THEN_RESTART}`)]
+  })
+}
+
+export function checkKeys(facts: Facts): Finding[] {
+  const { cluster, diagnostics } = facts
+  const findings = onEachNode(facts, ({ openKeyFiles }) =>
+    openKeyFiles.map((file) => problem(`other users may read ${file}`, `chmod 600 ${file}`)),
+  )
+  const secret = cluster.ok ? cluster.value.keys?.secret : undefined
+  const change = secret && describeSecretChange(secret)
+  if (secret !== undefined && change !== undefined) {
+    const step =
+      secret.waitingFor.length > 0
+        ? 'give every node the new secret_file'
+        : 'remove previous_secret_file'
+    findings.push(warning(`the cluster's secret: ${change}`, `${step}, ${THEN_RESTART}`))
+  }
+  for (const name of diagnostics.ok ? diagnostics.value.oldS3Keys : []) {
+    findings.push(
+      warning(`the old S3 key of ${name} still works`, `aether files retire-key ${name}`),
+    )
+  }
+  return orGood(findings, 'the keys for encryption, TLS, backups and the cluster are closed to other users')
+}
+
+export function checkAnonymousAccess(facts: Facts): Finding[] {
+  const bySettings = onEachNode(facts, ({ anonymous }) => {
+    if (anonymous === 'none') return []
+    return anonymous === 'read'
+      ? warning('anyone may read without a token', `set anonymous_read = false, ${THEN_RESTART}`)
+      : problem(
+          'every user of its machine may deploy without a token',
+          `set hosts = ["<name of the server>"], ${THEN_RESTART}`,
+        )
+  })
+  const byGrants = given(facts.grants, ({ grants, artifactGrants = [] }) => {
+    const open = [...grants, ...artifactGrants].filter(({ subject }) => subject === 'anonymous')
+    if (open.length === 0) return []
+    const actions = [...new Set(open.map(({ action }) => action))].join(', ')
+    const judge = actions === 'read' ? warning : problem
+    const next = 'aether access list anonymous, then: aether access revoke anonymous <action>'
+    return [judge(`grants allow this without a token: ${actions}`, next)]
+  })
+  return orGood([...bySettings, ...byGrants], 'every request needs a token')
+}
+
+export function checkTokens({ tokens }: Facts): Finding[] {
+  return given(tokens, (listed) => {
+    const endless = listed.tokens.filter(({ expiresMs }) => expiresMs === undefined)
+    if (endless.length === 0) return [good('every token has an end')]
+    const names = endless.map(({ name, role }) => `${name} (${role})`).join(', ')
+    const next =
+      'for each: aether token create <new> --role <role> --expires 90d, then: aether token revoke <old>'
+    return [warning(`these never end: ${names}`, next)]
+  })
+}
+
+/** Only a server with proxies can be given a stranger's artifact in place of its own. */
+export function checkPrivateGroups(facts: Facts): Finding[] {
+  return given(facts.repositories, ({ repositories }) => {
+    if (repositories.every(({ type }) => type !== 'proxy')) return []
+    return onEachNode(facts, ({ settings }) => {
+      const [, groups = ''] = Object.entries(settings).find(([name]) => isSameName(name, 'private_groups')) ?? []
+      if (`${groups}` !== '') return good(`no upstream is asked for ${groups}`)
+      const next = `set private_groups = ["com.example"], ${THEN_RESTART}`
+      return warning('upstreams are asked for your own groups too', next)
+    })
+  })
+}

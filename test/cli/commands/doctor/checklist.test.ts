@@ -1,0 +1,91 @@
+import { expect, test } from 'vitest'
+import { err, ok } from '../../../../src/base/result.ts'
+import { runChecklist } from '../../../../src/cli/commands/doctor/checklist.ts'
+
+const DAY_MS = 86_400_000
+const NOW_MS = 100 * DAY_MS
+
+const SOURCES = [
+  'cluster',
+  'diagnostics',
+  'backup',
+  'storage',
+  'services',
+  'tokens',
+  'grants',
+  'repositories',
+  'jobs',
+]
+
+/** The findings of one check when the server has answered only `answers`. */
+function findings(check: string, answers: object, url = 'http://repo'): string[] {
+  const silence = SOURCES.map((name) => [name, err({ kind: 'refused', message: 'no quorum' })])
+  const all = runChecklist({ ...Object.fromEntries(silence), ...answers, url, nowMs: NOW_MS })
+  return all
+    .filter((it) => check === '' || it.check === check)
+    .map((it) => `${it.status}: ${it.summary}`)
+}
+
+function nodes(...all: object[]) {
+  const named = all.map((node, at) => ({ node: `n${at + 1}`, openKeyFiles: [], ...node }))
+  return { diagnostics: ok({ nodes: named, silent: [], oldS3Keys: [] }) }
+}
+
+test('nothing is good when nothing could be read', () => {
+  expect(findings('', {}).filter((it) => !it.startsWith('not-checked'))).toEqual([])
+})
+
+test('judges the certificate of each node, and names equal ones together', () => {
+  const ending = (days: number) => ({ certificateEndsMs: NOW_MS + days * DAY_MS })
+  expect(findings('tls', nodes(ending(60), ending(3), ending(60), ending(-2), {}))).toEqual([
+    'ok: n1, n3: the certificate ends in 60 d',
+    'warning: n2: the certificate ends in 3 d',
+    'problem: n4: the certificate ended 2 d ago',
+    'problem: n5: no TLS, so tokens travel in the clear',
+  ])
+  expect(findings('tls', nodes({}), 'https://repo')).toEqual([
+    'ok: n1: TLS ends at the proxy https://repo',
+  ])
+})
+
+test.each([
+  [1, [], 'ok'],
+  [3, [], 'problem'],
+  [3, [{ everyMs: 7 * DAY_MS }], 'ok'],
+  [1, [{ everyMs: DAY_MS / 4 }], 'problem'],
+])('a backup of %i days ago with the schedules %j is %s', (days, schedules, status) => {
+  const backup = ok({ lastMs: NOW_MS - days * DAY_MS, schedules, silent: [] })
+  expect(findings('backup', { backup })).toEqual([
+    expect.stringMatching(`^${status}: the last one`),
+  ])
+})
+
+test.each([
+  [[], 'ok: every request needs a token'],
+  [[{ subject: 'anonymous', action: 'read' }], 'warning: grants allow this without a token: read'],
+  [
+    [{ subject: 'anonymous', action: 'deploy' }],
+    'problem: grants allow this without a token: deploy',
+  ],
+])('with the grants %j anonymous access is %s', (grants, finding) => {
+  const answers = { ...nodes({ anonymous: 'none' }), grants: ok({ grants }) }
+  expect(findings('anonymous-access', answers)).toEqual([finding])
+})
+
+test('a clock that differs is a problem, and one that is unknown is not checked', () => {
+  const members = ['n1', 'n2', 'n3'].map((id) => ({ id }))
+  const clusterWith = (aheadMs: number) => {
+    const offsets = [
+      { node: 'n1', aheadMs: 0 },
+      { node: 'n2', aheadMs },
+    ]
+    return { cluster: ok({ members, hasQuorum: true, clocks: { isKnown: true, offsets } }) }
+  }
+  expect(findings('clocks', clusterWith(DAY_MS))).toEqual([
+    expect.stringMatching(/^problem: .*n2 is 24 h ahead/),
+  ])
+  expect(findings('clocks', clusterWith(5))).toEqual([
+    'ok: the clocks of n1, n2 agree',
+    'not-checked: n3: down, slow or of an older version',
+  ])
+})

@@ -1,0 +1,133 @@
+/** `aether doctor` against real nodes. */
+import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { Admin, startNode } from '../../../backup/fixture.ts'
+import { unpackReleased030Program } from '../../../fixture/released.ts'
+import { startServer, temporaryDirectory } from '../../../fixture/server.ts'
+import { Arena } from '../../../nemesis/arena.ts'
+import { aether, writeJar } from '../../fixture.ts'
+
+const KEY = 'c3'.repeat(32)
+
+const SLOW = { timeout: 60_000, interval: 500 }
+
+/** `check: status` of each finding. */
+async function findingsOf(admin: Admin): Promise<string[]> {
+  const { findings } = JSON.parse((await admin.run('doctor', '--json')).stdout)
+  for (const { status, next } of findings) expect(next === undefined).toBe(status === 'ok')
+  return findings.map(({ check, status }) => `${check}: ${status}`)
+}
+
+test('a node as it first starts has problems, each with its command', async () => {
+  const node = await startNode()
+  const { exitCode, stdout } = await node.run('doctor')
+  expect(exitCode).toBe(1)
+  expect(stdout).toMatch(/^PROBLEM +backup +there has never been one\n +→ aether backup create/m)
+  expect(await findingsOf(node)).toEqual(
+    expect.arrayContaining([
+      'encryption: problem',
+      'anonymous-access: problem',
+      'tokens: warning',
+      'clocks: ok',
+    ]),
+  )
+})
+
+test('a prepared node has no problem, and its bundle has no secret', async () => {
+  const cwd = temporaryDirectory()
+  const settings = `hosts = ["repo.example"]
+    [backup]
+    directory = "backups"
+    key_file = "backup.key"`
+  writeFileSync(join(cwd, 'aether.toml'), settings)
+  const node = await startNode(cwd, { cwd, env: { AETHER_ENCRYPTION_KEY: KEY } })
+  const add = ['repo', 'add', 'vendor', '--url', 'https://127.0.0.1:1/', '--username', 'u']
+  await aether([...add, '--password'], { env: node.env, stdin: 'upstream password' })
+  await node.send('PUT', '/api/v1/secrets/db', 'application secret')
+  const problems = async () => (await findingsOf(node)).filter((it) => it.endsWith('problem'))
+  await expect.poll(problems, SLOW).toEqual(['tls: problem'])
+  expect(await findingsOf(node)).toEqual(
+    expect.arrayContaining([
+      'backup: ok',
+      'backup: warning',
+      'backup-key: ok', 'private-groups: warning',
+      'backup-key: not-checked',
+    ]),
+  )
+
+  await node.run('doctor', '--bundle', 'bundle.json')
+  const bundle = readFileSync(join(cwd, 'bundle.json'), 'utf8')
+  expect(statSync(join(cwd, 'bundle.json')).mode & 0o777).toBe(0o600)
+  const backupKey = readFileSync(join(cwd, 'backup.key'), 'utf8').trim()
+  for (const secret of [KEY, backupKey, node.token, 'upstream password', 'application secret']) {
+    expect(bundle).not.toContain(secret)
+  }
+  const [own] = JSON.parse(bundle).status.diagnostics.nodes
+  expect(own.settings).toMatchObject({ encryption_key: '[hidden]', hosts: ['repo.example'] })
+  expect(own.log.join()).toContain('a backup is complete')
+  expect(own.log.join()).not.toContain('"msg":"request"')
+
+  writeFileSync(join(cwd, 'backup.key'), 'd4'.repeat(32))
+  chmodSync(join(cwd, 'backup.key'), 0o644)
+  expect(await problems()).toEqual(['tls: problem', 'keys: problem', 'backup-key: problem'])
+
+  const { token } = await node.json('token', 'create', 'reader', '--role', 'read')
+  const reader = new Admin(node.url, token, cwd)
+  expect(await findingsOf(reader)).toEqual(
+    expect.arrayContaining(['tls: not-checked', 'encryption: ok']),
+  )
+  expect((await reader.run('doctor')).exitCode).toBe(1)
+})
+
+test('a node that is down is not checked, and the others are', async () => {
+  const arena = await Arena.open({ seed: 1, founders: ['n1', 'n2', 'n3'] })
+  onTestFinished(() => arena.close())
+  await arena.start()
+  const token = arena.cluster.credentials.Authorization.replace('Bearer ', '')
+  const admin = new Admin(arena.node('n1').origin, token, temporaryDirectory())
+  const report = async () => (await admin.run('doctor')).stdout
+  await expect.poll(report, SLOW).toContain('everything has its 3 copies')
+  expect(await report()).toMatch(/cluster-tls +n1, n2, n3: traffic/)
+  await arena.node('n3').kill()
+  await expect.poll(report, SLOW).toMatch(/^PROBLEM +copies +n3 is down/m)
+  expect(await report()).toMatch(/^not checked +tls +n3: down/m)
+  expect(await report()).not.toMatch(/^ok +(keys|versions|disks|anonymous-access)/m)
+})
+
+test('after an upgrade, doctor and the commands that need a newer service name infra upgrade', async () => {
+  const home = temporaryDirectory()
+  const launcher = join(unpackReleased030Program(home), 'bin/aether.mjs')
+  const old = await startNode(home, { launcher })
+  const manifest = 'Slice-Artifact: com.acme:idle:1.0\nSlice-Main: main.mjs\n'
+  const jar = await writeJar(home, 'idle-1.0.jar', {
+    'META-INF/MANIFEST.MF': `Manifest-Version: 1.0\n${manifest}\n`,
+    'main.mjs': 'export const fetch = () => new Response()',
+  })
+  await old.json('deploy', jar, '--group', 'com.acme', '--artifact', 'idle', '--version', '1.0')
+  await old.json('infra', 'install', 'files')
+  const blueprint = '[blueprint]\nname = "shop"\nrequires = ["files"]\n[slices]\n"com.acme:idle:1.0" = 1'
+  expect((await old.send('POST', '/api/v1/blueprints', blueprint)).ok).toBe(true)
+  expect(await findingsOf(old)).toEqual(
+    expect.arrayContaining(['tls: not-checked', 'encryption: not-checked']),
+  )
+  await old.server.stop()
+
+  const server = await startServer({ data: old.server.data })
+  const admin = new Admin(server.url, old.token, home)
+  expect((await admin.run('doctor')).stdout).toContain('→ aether infra upgrade artifact-repo')
+  for (const [service, command] of [
+    ['artifact-repo', 'affected com.acme:lib'],
+    ['artifact-repo', 'sbom com.acme:lib:1.0'],
+    ['artifact-repo', 'advisories dismissals'],
+    ['artifact-repo', 'repo set releases --refuse malicious'],
+    ['files', 'files publish shop box'],
+    ['files', 'files rotate-key shop'],
+  ]) {
+    const { exitCode, stderr } = await admin.run(...command.split(' '))
+    expect([exitCode, stderr]).toEqual([
+      1,
+      expect.stringContaining(`aether infra upgrade ${service}`),
+    ])
+  }
+})
