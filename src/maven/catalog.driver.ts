@@ -41,7 +41,6 @@ import { Catalog } from './search/catalog.ts'
 import { SEARCH_SPACE } from './search/index-store.ts'
 import { type SearchParts, search } from './search/search.ts'
 import { SearchIndex } from './search/search-index.ts'
-import { JsonEntry } from './store/json-entry.ts'
 import type { ArtifactStore } from './store/store.ts'
 import type { Tree } from './store/tree.ts'
 import { type Scope, scopeOf } from './stored/scope.ts'
@@ -74,7 +73,8 @@ export class ArtifactCatalog {
     const { log, hosting } = context
     const space = context.map.space(SEARCH_SPACE)
     const tickets = new Tickets({
-      entry: new JsonEntry(store, space, 'state', 'ticket-key'),
+      control: context.control,
+      newRequestId: () => context.newRequestId(),
       newKey: () => randomBytes(32).toString('hex'),
       nowMs: () => store.nowMs(),
     })

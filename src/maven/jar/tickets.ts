@@ -4,9 +4,10 @@
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
-import { ok, type Result } from '../../base/result.ts'
-import type { Refusal } from '../model/refusal.ts'
-import type { JsonEntry } from '../store/json-entry.ts'
+import type { RequestId } from '../../base/ids.ts'
+import type { ControlStore } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
 
 export type JarName = {
   readonly classifier: 'javadoc' | 'sources'
@@ -16,11 +17,14 @@ export type JarName = {
 }
 
 export type TicketParts = {
-  /** Where all nodes find the key. */
-  readonly entry: JsonEntry<string>
+  readonly control: ControlStore
+  readonly newRequestId: () => RequestId
   readonly newKey: () => string
   readonly nowMs: () => number
 }
+
+/** In the control state, which is encrypted at rest. */
+const TICKET_KEY = 'tickets/key'
 
 /** A revoked token opens the jar for at most this long. */
 const LIFETIME_MS = 60 * 60_000
@@ -59,13 +63,26 @@ export class Tickets {
   }
 
   async #sign(jar: JarName, repository: string, expiry: string): Promise<Result<string, Refusal>> {
-    const { entry, newKey } = this.#parts
-    while (this.#key === undefined) {
-      const key = await entry.update((known) => (known === undefined ? newKey() : undefined))
+    if (this.#key === undefined) {
+      const key = await this.#readKey()
       if (!key.ok) return key
       this.#key = key.value
     }
     const signed = `${contentsPath(jar)}${repository}/${expiry}`
     return ok(createHmac('sha256', utf8(this.#key)).update(signed).digest('hex').slice(0, 32))
+  }
+
+  /** Makes it if there is none. If several nodes do so at once, all read the key of the first. */
+  async #readKey(): Promise<Result<string, Refusal>> {
+    const { control, newKey, newRequestId } = this.#parts
+    const found = await control.get(TICKET_KEY)
+    if (!found.ok) return err(storeRefusal(found.error))
+    if (found.value !== undefined) return ok(found.value.value)
+    const written = await control.write([{ kind: 'put', key: TICKET_KEY, value: newKey() }], {
+      preconditions: [{ key: TICKET_KEY, revision: 'absent' }],
+      requestId: newRequestId(),
+    })
+    const exists = written.ok || written.error.kind === 'conflict'
+    return exists ? this.#readKey() : err(storeRefusal(written.error))
   }
 }

@@ -9,6 +9,9 @@ export const LAST_BACKUP = 'backup/last'
 /** The restore into this cluster, if there was one: `<id of the backup> <running|finished>`. */
 export const RESTORE = 'backup/restore'
 
+/** Signs links into jars that last an hour. A restored server makes its own. */
+const TICKET_KEY = 'tickets/key'
+
 const TOKENS = 'tokens/'
 const REPOSITORIES = 'repository/'
 const SERVICES = 'platform/service/'
@@ -21,7 +24,7 @@ const BOUND_TO_NODES = /^(cluster\/|platform\/(assignment\/|placement\/|route\/|
 const SERVICE_NODES = /^service\/[^/]+\/nodes\//
 
 export function isBackedUp(key: string): boolean {
-  if (SERVICE_NODES.test(key)) return false
+  if (SERVICE_NODES.test(key) || key === TICKET_KEY) return false
   return !BOUND_TO_NODES.test(key) && key !== LAST_BACKUP && key !== RESTORE
 }
 

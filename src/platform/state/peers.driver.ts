@@ -34,7 +34,14 @@ export type PeerRequest =
  * requests, its scheduled backups, its object store, whether it has indexed its deploys, its
  * background jobs, and its settings and log.
  */
-export type NodeTopic = 'remotes' | 'requests' | 'backups' | 'storage' | 'indexer' | 'jobs' | 'diagnostics'
+export type NodeTopic =
+  | 'remotes'
+  | 'requests'
+  | 'backups'
+  | 'storage'
+  | 'indexer'
+  | 'jobs'
+  | 'diagnostics'
 
 /** Requests between the nodes about instances: JSON over a channel of their own. */
 export class PlatformPeers {

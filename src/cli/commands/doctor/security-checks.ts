@@ -92,7 +92,10 @@ export function checkKeys(facts: Facts): Finding[] {
       warning(`the old S3 key of ${name} still works`, `aether files retire-key ${name}`),
     )
   }
-  return orGood(findings, 'the keys for encryption, TLS, backups and the cluster are closed to other users')
+  return orGood(
+    findings,
+    'the keys for encryption, TLS, backups and the cluster are closed to other users',
+  )
 }
 
 export function checkAnonymousAccess(facts: Facts): Finding[] {
@@ -132,7 +135,8 @@ export function checkPrivateGroups(facts: Facts): Finding[] {
   return given(facts.repositories, ({ repositories }) => {
     if (repositories.every(({ type }) => type !== 'proxy')) return []
     return onEachNode(facts, ({ settings }) => {
-      const [, groups = ''] = Object.entries(settings).find(([name]) => isSameName(name, 'private_groups')) ?? []
+      const [, groups = ''] =
+        Object.entries(settings).find(([name]) => isSameName(name, 'private_groups')) ?? []
       if (`${groups}` !== '') return good(`no upstream is asked for ${groups}`)
       const next = `set private_groups = ["com.example"], ${THEN_RESTART}`
       return warning('upstreams are asked for your own groups too', next)

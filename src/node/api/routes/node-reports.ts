@@ -1,6 +1,6 @@
 import { getBackupStatus, type ScheduleStatus } from '../../../api-types/backup-status.ts'
-import { getJobs } from '../../../api-types/jobs.ts'
 import { getDiagnostics, type NodeDiagnostics } from '../../../api-types/diagnostics.ts'
+import { getJobs } from '../../../api-types/jobs.ts'
 import { getRequestHistory, type NodeHistory } from '../../../api-types/request-history.ts'
 import { getStorageStatus, type StorageReport } from '../../../api-types/storage.ts'
 import type { JobStatus } from '../../../base/jobs.ts'

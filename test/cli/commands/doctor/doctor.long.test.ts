@@ -51,7 +51,8 @@ test('a prepared node has no problem, and its bundle has no secret', async () =>
     expect.arrayContaining([
       'backup: ok',
       'backup: warning',
-      'backup-key: ok', 'private-groups: warning',
+      'backup-key: ok',
+      'private-groups: warning',
       'backup-key: not-checked',
     ]),
   )
@@ -106,7 +107,8 @@ test('after an upgrade, doctor and the commands that need a newer service name i
   })
   await old.json('deploy', jar, '--group', 'com.acme', '--artifact', 'idle', '--version', '1.0')
   await old.json('infra', 'install', 'files')
-  const blueprint = '[blueprint]\nname = "shop"\nrequires = ["files"]\n[slices]\n"com.acme:idle:1.0" = 1'
+  const blueprint =
+    '[blueprint]\nname = "shop"\nrequires = ["files"]\n[slices]\n"com.acme:idle:1.0" = 1'
   expect((await old.send('POST', '/api/v1/blueprints', blueprint)).ok).toBe(true)
   expect(await findingsOf(old)).toEqual(
     expect.arrayContaining(['tls: not-checked', 'encryption: not-checked']),
