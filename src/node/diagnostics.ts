@@ -11,10 +11,10 @@ import { openFilesMax } from './http/connection-limit.ts'
 import { VERSION } from './program-version.ts'
 import { isForThisMachine } from './stop-delay.ts'
 
-/** `certificate` is the one that clients get now. */
+/** `certificateEndsMs` is of the certificate that clients get now. */
 export async function diagnosticsOf(
   config: Config,
-  certificate: Uint8Array | undefined,
+  certificateEndsMs: number | undefined,
   log: readonly string[],
 ): Promise<NodeDiagnostics> {
   const { encryptionKeyFile, previousEncryptionKeyFile, tlsKey, backup, cluster } = config
@@ -30,7 +30,7 @@ export async function diagnosticsOf(
     runtime: `Node ${process.version} on ${process.platform} ${process.arch}`,
     isLocalOnly: isForThisMachine(config),
     anonymous: anonymousAccess(config),
-    certificateEndsMs: endOf(certificate),
+    certificateEndsMs,
     clusterCertificateEndsMs: endOf(cluster?.tls?.certificate),
     openFilesMax: openFilesMax(),
     openKeyFiles: keyFiles.flatMap((file) =>

@@ -193,7 +193,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
       storage: () => storageReportOf(cluster),
       diagnostics: async () => {
         const { diagnosticsOf } = await import('./diagnostics.ts')
-        return diagnosticsOf(config, http.tls?.current.cert, options.recentLog ?? [])
+        return diagnosticsOf(config, http.tls?.current[0]?.untilMs, options.recentLog ?? [])
       },
     },
   }
