@@ -1,7 +1,8 @@
 /** The admin methods of `artifact-repo` for advisories, their updates and dismissals. */
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
-import { AdvisorySummary, Dismissal, JUSTIFICATIONS, SetStatus } from './advisories.ts'
+import { AdvisorySummary, Dismissal, SetStatus } from './advisories.ts'
+import { JUSTIFICATIONS } from './advisories-text.ts'
 import type { Infer } from './endpoint.ts'
 import { REFUSABLE } from './repository-settings.ts'
 

@@ -1,6 +1,6 @@
 /** The words for contents that the command line and the console share. */
 import { showCount } from '../base/text.ts'
-import { firstOf } from './advisories.ts'
+import { firstOf } from './advisories-text.ts'
 import type { Affected, AffectedVersions, Contents, Match, RunningSlice } from './contents.ts'
 
 /** Downloads of this many days count as recent: a build that runs monthly is among them. */

@@ -52,7 +52,8 @@ export const nextPart = adminSpec({
   description: 'Get the next part for a site: a line of JSON, then the bytes of its files',
   right: 'administer',
   streams: 'response',
-  input: z.object({ site: z.string() }),
+  /** With `advisories`, the last part has those of this server, if the site lacks them. */
+  input: z.object({ site: z.string(), advisories: z.optional(z.boolean()) }),
   output: z.object({ isComplete: z.literal(true) }),
   aliases: [{ method: 'GET', path: '/mirror/sites/{site}/next' }],
 })
@@ -94,6 +95,8 @@ export const Examined = z.object({
   forSnapshots: z.optional(Texts),
   /** Proxy repositories that are not offline. */
   online: z.optional(Texts),
+  /** Of a part with advisories. `outdated`: the server has newer ones. */
+  advisories: z.optional(z.enum(['lacking', 'present', 'outdated'])),
   signers: z.optional(Texts),
 })
 export type Examined = Infer<typeof Examined>

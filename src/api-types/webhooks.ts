@@ -1,7 +1,11 @@
 import * as z from 'zod/mini'
 import { endpoint, type Infer, Word } from './endpoint.ts'
 
-export const WebhookEvent = z.enum(['deploy', 'delete'])
+export const WebhookEvent = z.enum(['deploy', 'delete', 'advisory'])
+export type WebhookEvent = Infer<typeof WebhookEvent>
+
+/** Those of a webhook that names none. */
+export const DEFAULT_EVENTS: readonly WebhookEvent[] = ['deploy', 'delete']
 
 const Name = z.string().check(z.regex(/^[a-z0-9][a-z0-9_-]{0,62}$/))
 
@@ -47,7 +51,7 @@ export const addWebhook = endpoint({
   }),
   usage:
     'A webhook has a name of lowercase letters, digits, - and _, and an http or https URL. ' +
-    'It may be limited to the events deploy or delete, a repository, and a groupId like com.acme.',
+    'It may name the events deploy, delete or advisory, a repository, and a groupId like com.acme.',
   status: 201,
   response: z.extend(Webhook, { secret: Word }),
 })

@@ -5,6 +5,7 @@ import type { Jobs } from '../base/jobs.ts'
 import { ok } from '../base/result.ts'
 import { sleep, systemJobs } from '../base/system-clock.driver.ts'
 import {
+  type AdvisoryQuery,
   type AuditRecorder,
   type ClassPathQuery,
   defineAdminMethod,
@@ -26,6 +27,9 @@ import { ArtifactCatalog, catalogMethods } from './catalog.driver.ts'
 import { contentsMethods } from './contents.driver.ts'
 import { BundledLibrary } from './deploy/bundled-library.ts'
 import { Deployer } from './deploy/deployer.ts'
+import { Alerts } from './findings/alerts.ts'
+import { findingMethods } from './findings/finding-admin.ts'
+import { FindingWarnings } from './findings/warnings.ts'
 import { ComponentHttp } from './http/component.http.ts'
 import { MavenHttp } from './http/http.ts'
 import { recorded } from './http/mirror-recorder.http.ts'
@@ -69,6 +73,7 @@ let registry: RepositoryRegistry | undefined
 let sources: ArtifactSources | undefined
 let lifecycle: Lifecycle | undefined
 let catalog: ArtifactCatalog | undefined
+let findingWarnings: FindingWarnings | undefined
 let advisoryUpdates: AdvisoryUpdates | undefined
 
 /**
@@ -83,6 +88,7 @@ export const slice = defineSlice({
     ...lifecycleMethods(
       () => active(lifecycle),
       () => active(registry),
+      (versions, reader) => active(findingWarnings).ofVersions(versions, reader),
     ),
     ...catalogMethods(() => active(catalog)),
     ...advisoryMethods(
@@ -94,6 +100,10 @@ export const slice = defineSlice({
       () => active(lifecycle),
     ),
     fileLookupMethod(() => active(lookup)),
+    ...findingMethods(() => {
+      const { advisories, repositories } = active(lifecycle)
+      return { advisories, repositories, contents: active(catalog).contents }
+    }),
     defineAdminMethod(listPublicProxies, async (_, { principal }) => {
       const mayRead = (repository: string) => principal.may('read', { repository })
       return ok(publicProxies(active(lifecycle).repositories, mayRead))
@@ -121,6 +131,9 @@ export const slice = defineSlice({
     ),
     listedClassPath: defineMethod(z.custom<ClassPathQuery>(), (query) =>
       active(service).classPath(query),
+    ),
+    advisoryWarnings: defineMethod(z.custom<AdvisoryQuery>(), async (query) =>
+      ok(await active(findingWarnings).ofJars(query)),
     ),
     artifacts: defineMethod(z.object({ repository: z.string(), groupId: z.string() }), (input) =>
       active(service).artifacts(input.repository, input.groupId),
@@ -213,11 +226,22 @@ export const slice = defineSlice({
     }
     lookup = { repositories, store, reader, downloads: lifecycle.downloads, keepsHistory }
     const http = new MavenHttp({ serverId, served, audit, remover, downloads, ...carried })
-    const mirror = new Mirror({ ...context, ...carried, privateGroups, uploadBytesMax })
-    catalog = new ArtifactCatalog({ context, serverId, jobs, sleep, ...carried })
-    catalog.open()
     advisoryUpdates = new AdvisoryUpdates({ context, advisories, store, audit, jobs, sleep })
     advisoryUpdates.open()
+    const { update } = advisoryUpdates
+    const mirror = new Mirror({
+      ...context,
+      ...carried,
+      advisories,
+      update,
+      privateGroups,
+      uploadBytesMax,
+    })
+    catalog = new ArtifactCatalog({ context, serverId, jobs, sleep, ...carried })
+    catalog.open()
+    const findings = { advisories, repositories, store, sleep, contents: catalog.contents }
+    findingWarnings = new FindingWarnings(findings)
+    new Alerts({ ...findings, update, audit, jobs, metrics: context.metrics }).open()
     admin.open(context, createBackend({ registry, sources, catalog, proxies, mirror }))
     const components = new ComponentHttp({
       ...catalog.nexus,

@@ -1,6 +1,6 @@
 /** Connects what decides which artifacts stay: trash, clean-up, quotas, blocks, download counts. */
 
-import { NO_ADVISORIES } from '../api-types/advisories.ts'
+import { NO_ADVISORIES } from '../api-types/advisories-text.ts'
 import { bytesToFree } from '../base/disk-shortage.ts'
 import type { Jobs } from '../base/jobs.ts'
 import { err, ok, type Result } from '../base/result.ts'
@@ -15,7 +15,7 @@ import { CleanupSchedule } from './cleanup/cleanup-schedule.ts'
 import { checkLimits } from './cleanup/rule-limits.ts'
 import type { FactSource } from './metadata/facts.ts'
 import { type Refusal, refusal } from './model/refusal.ts'
-import { promotionMethod } from './promotion/promotion-admin.ts'
+import { promotionMethod, type WarnOfFindings } from './promotion/promotion-admin.ts'
 import type { RemoteStorage } from './proxy/index.ts'
 import { Quotas } from './repositories/quotas.ts'
 import type { HostedRepository, Member, Repositories } from './repositories/repository.ts'
@@ -244,12 +244,13 @@ const OLD_NODE = refusal('policy', 'This node runs an older Aether. Upgrade all 
 export function lifecycleMethods(
   lifecycle: () => Lifecycle,
   registry: () => RepositoryRegistry,
+  warnOfFindings: WarnOfFindings,
 ): readonly AdminMethod[] {
   return [
     ...trashMethods(lifecycle),
     cleanupMethod(lifecycle, registry),
     ...blockMethods(lifecycle),
-    promotionMethod(lifecycle),
+    promotionMethod(lifecycle, warnOfFindings),
     usageMethod(lifecycle),
   ]
 }

@@ -24,6 +24,10 @@ export function artifactsOf(slice: HostedSlice): Artifacts {
         detail: `${slice.name} is too old for that: aether infra upgrade ${slice.name}`,
       })
     },
+    async advisoryWarnings(query) {
+      const warnings = await methods.advisoryWarnings(query)
+      return warnings.ok ? warnings.value : []
+    },
     async store(repository, artifact, content) {
       const stored = await methods.deploy({ repository, artifact, content, publisher: 'aether' })
       return stored.ok ? ok(undefined) : stored

@@ -18,6 +18,23 @@ export type AuditEvent = {
   readonly subject: string
   readonly detail?: string | undefined
   readonly artifact?: ArtifactChange | undefined
+  /** Only for webhooks; the log does not keep it. */
+  readonly alert?: AdvisoryAlert | undefined
+}
+
+/** A new advisory, and what it hits. */
+export type AdvisoryAlert = {
+  readonly advisory: { readonly id: string; readonly severity: string }
+  readonly running: readonly (AlertHit & { readonly blueprint: string; readonly slice: string })[]
+  /** Of each artifact, its latest affected release. */
+  readonly released: readonly (AlertHit & { readonly repository: string })[]
+}
+
+type AlertHit = {
+  /** These two are `g:a:v`: what has the library, and the library. */
+  readonly artifact: string
+  readonly component: string
+  readonly fixedIn?: string | undefined
 }
 
 /** A file or directory that has appeared in a hosted repository, or has left it. */

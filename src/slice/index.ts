@@ -17,7 +17,7 @@ export {
   jsonSchemaOf,
   type WriteAudit,
 } from './admin-method.ts'
-export type { ArtifactChange, AuditEvent, AuditRecorder } from './audit.ts'
+export type { AdvisoryAlert, ArtifactChange, AuditEvent, AuditRecorder } from './audit.ts'
 export type {
   Exchange,
   HttpHandler,
@@ -70,6 +70,7 @@ export {
 export type { Problem } from './problem.ts'
 export type { Remote, RemoteAnswer, RemoteFailure, Remotes } from './remotes.ts'
 export type {
+  AdvisoryQuery,
   ClassPathQuery,
   IndexerReport,
   RepositoryHost,

@@ -5,6 +5,7 @@ import type { PublicProxies } from '../base/build-setup.ts'
 import type { Digest } from '../base/ids.ts'
 import type { Result } from '../base/result.ts'
 import type { AdminRefusal } from './admin-method.ts'
+import type { RunningBuild } from './hosting.ts'
 import type { Principal } from './principal.ts'
 
 type Outcome<T> = Promise<Result<T, { readonly kind: string; readonly detail: string }>>
@@ -34,6 +35,12 @@ export type ResolvedClassPath = {
   readonly warnings: readonly string[]
 }
 
+/** The jars of a blueprint that is being applied. */
+export type AdvisoryQuery = {
+  readonly builds: readonly Pick<RunningBuild, 'jar' | 'classPath'>[]
+  readonly caller: Principal
+}
+
 /** The methods that the node calls. `artifact` is coordinates such as `g:a:v`. */
 export type RepositoryMethods = {
   /** Without a repository: from any hosted one. */
@@ -42,6 +49,8 @@ export type RepositoryMethods = {
   classPath(input: ClassPathQuery): Outcome<ResolvedClassPath>
   /** The same for a query with a `list`, which `classPath` of 0.3.0 would ignore. */
   listedClassPath(input: ClassPathQuery): Outcome<ResolvedClassPath>
+  /** Sentences for whoever applies them. Repositories before 0.4.0 lack this method. */
+  advisoryWarnings(input: AdvisoryQuery): Outcome<readonly string[]>
   deploy(input: {
     repository: string
     artifact: string

@@ -95,6 +95,7 @@ const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
     'search',
     'details',
     'contents',
+    'findings',
     'cleanup',
     'promotion',
     'bundles',

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import { onTestFinished } from 'vitest'
 import { Cleanup } from '../../src/maven/cleanup/cleanup.ts'
+import { FindingWarnings } from '../../src/maven/findings/warnings.ts'
 import { lifecycleMethods } from '../../src/maven/lifecycle.ts'
 import { parseLayout } from '../../src/maven/model/layout.ts'
 import { bytesOf } from '../../src/maven/store/content.ts'
@@ -21,7 +22,12 @@ export async function openLifecycle(settings = {}) {
   const staging = { type: 'hosted', versions: 'any', adminOnly: false }
   lifecycle.repositories.use([{ name: 'staging', settings: staging, since: 1, revision: 1 }])
   const repositoryOf = (name) => unwrap(lifecycle.repositories.find(name))
-  const methods = lifecycleMethods(() => lifecycle)
+  const warnings = new FindingWarnings({ advisories: lifecycle.advisories })
+  const methods = lifecycleMethods(
+    () => lifecycle,
+    undefined,
+    (...query) => warnings.ofVersions(...query),
+  )
   const audited = []
 
   /** The outcome of an upload, or the kind of its refusal. */

@@ -8,6 +8,8 @@ import type { Command } from 'commander'
 export const TAKES_REPOSITORY: ReadonlyMap<string, 'one' | 'several'> = new Map([
   ['access check', 'several'],
   ['access revoke', 'several'],
+  ['advisories check', 'one'],
+  ['advisories list', 'one'],
   ['affected', 'one'],
   ['audit', 'one'],
   ['block', 'one'],

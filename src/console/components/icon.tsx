@@ -1,6 +1,7 @@
 /** Outlines on a grid of 24 by 24. */
 const PATHS = {
   logo: 'M12 3 3.5 20h17zM7.5 14.5c3-2.5 6 2.5 9 0',
+  alert: 'M12 4 2.5 20h19zM12 10v5M12 17.5h.01',
   home: 'M4 11l8-7 8 7v9h-5v-6H9v6H4z',
   search: 'M4 11a7 7 0 1 0 14 0 7 7 0 0 0-14 0M16 16l4.5 4.5',
   folder: 'M3 5h6l2 3h10v11H3z',

@@ -28,6 +28,17 @@ export const DEVELOPER_ROUTES: readonly PageRoute[] = [
     link: { section: '', label: 'Browse', href: '/browse', icon: 'folder' },
   },
   {
+    path: '/findings/:tab?',
+    load: async () => (await import('./advisories/findings-page.tsx')).FindingsPage,
+    isAllowed: mayRead,
+    link: { section: '', label: 'Findings', href: '/findings', icon: 'alert' },
+  },
+  {
+    path: '/advisories/:name',
+    load: async () => (await import('./advisories/advisory-page.tsx')).AdvisoryPage,
+    isAllowed: mayRead,
+  },
+  {
     path: '/upload',
     load: async () => (await import('./upload/upload.tsx')).Upload,
     isAllowed: (session) => session.maySomewhere('deploy'),

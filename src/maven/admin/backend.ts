@@ -2,7 +2,7 @@ import type { SearchResult } from '../../api-types/repositories.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { Principal, Slice } from '../../slice/index.ts'
 import type { Frame, Manifest } from '../bundle-format/index.ts'
-import type { Mirror } from '../bundles/index.ts'
+import type { Mirror, Sending } from '../bundles/index.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { ArtifactSources, ProxyCache } from '../proxy/index.ts'
 import type { RepositoryRegistry } from '../repositories/repository-registry.ts'
@@ -22,7 +22,7 @@ type Change = { name: string; settings: Readonly<Record<string, unknown>> }
 type Question = { repository: string; artifact: string; caller?: Principal }
 type ForSite = { site: string }
 type ForPart = { manifest: Manifest }
-type Arriving = ForPart & { files: readonly number[]; hasSet: boolean; frame: Frame }
+type Arriving = ForPart & Sending & { frame: Frame }
 
 /**
  * The operations behind the admin methods. Their names and inputs are those of the slice methods
@@ -53,7 +53,8 @@ export function createBackend({ registry, sources, catalog, proxies, mirror }: B
     },
     mirrorSites: () => mirror.list(),
     mirrorOpen: ({ site }: ForSite) => mirror.sites.open(site),
-    mirrorNext: ({ site }: ForSite) => mirror.export.next(site),
+    mirrorNext: ({ site, advisories }: ForSite & { readonly advisories?: boolean | undefined }) =>
+      mirror.export.next(site, advisories === true),
     mirrorAgain: ({ site }: ForSite) => mirror.sites.sendAgain(site),
     mirrorSent: ({ manifest }: ForPart) => mirror.export.confirm(manifest),
     mirrorExamine: ({ manifest }: ForPart) => mirror.import.examine(manifest),

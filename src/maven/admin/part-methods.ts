@@ -26,6 +26,7 @@ const Head = z.object({
   allowUntrusted: z._default(z.boolean(), false),
   files: z._default(z.array(z.int().check(z.gte(0))), []),
   hasSet: z._default(z.boolean(), false),
+  hasAdvisories: z._default(z.boolean(), false),
 })
 type Head = z.output<typeof Head>
 
@@ -68,11 +69,18 @@ export function partMethods(parts: () => AdminParts): AdminMethod[] {
     defineAdminMethod(api.importPart, async (_, call) => {
       const part = await receive(call, (head) => verify(head, parts().keys))
       if (!part.ok) return part
-      const { manifest, files, hasSet, frame } = part.value
-      const imported = await parts().backend.mirrorTake({ manifest, files, hasSet, frame })
+      const { manifest, files, hasSet, hasAdvisories, frame } = part.value
+      const imported = await parts().backend.mirrorTake({
+        manifest,
+        files,
+        hasSet,
+        hasAdvisories,
+        frame,
+      })
       await frame.close()
       if (!imported.ok) return explained(imported)
-      await call.audit(`part for site ${manifest.site}`)
+      const detail = hasAdvisories ? `${manifest.advisories?.records} advisories` : undefined
+      await call.audit(`part for site ${manifest.site}`, { detail })
       return ok({})
     }),
   ]

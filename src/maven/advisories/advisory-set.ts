@@ -1,5 +1,6 @@
 /** All advisories of one export, by their names and by the artifacts that they affect. */
-import { compareSeverities, isAtLeast, type Severity } from '../../api-types/advisories.ts'
+import type { Severity } from '../../api-types/advisories.ts'
+import { compareSeverities, isAtLeast } from '../../api-types/advisories-text.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { ZipEntry } from '../../base/zip-directory.ts'
 import { type Advisory, type AffectedPackage, affects, fixOf, namesOf } from './advisory.ts'

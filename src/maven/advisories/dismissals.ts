@@ -22,11 +22,21 @@ export class Dismissals {
     this.#byArtifact = Map.groupBy(this.all, ({ artifact }) => artifact)
   }
 
+  /** Whether any dismissal is for this version. */
+  concerns(artifact: Gav): boolean {
+    return this.#for(artifact).length > 0
+  }
+
   /** The dismissal of the advisory for this version or for all, unless it has ended. */
   of(advisory: AdvisorySummary, artifact: Gav, nowMs: number): Dismissal | undefined {
-    if (this.all.length === 0) return undefined
-    return [gavText(artifact), `${artifact.groupId}:${artifact.artifactId}`]
-      .flatMap((name) => this.#byArtifact.get(name) ?? [])
-      .find((it) => nowMs < it.untilMs && namesOf(advisory).includes(it.advisory.toUpperCase()))
+    return this.#for(artifact).find(
+      (it) => nowMs < it.untilMs && namesOf(advisory).includes(it.advisory.toUpperCase()),
+    )
+  }
+
+  #for(artifact: Gav): readonly Dismissal[] {
+    if (this.all.length === 0) return []
+    const names = [gavText(artifact), `${artifact.groupId}:${artifact.artifactId}`]
+    return names.flatMap((name) => this.#byArtifact.get(name) ?? [])
   }
 }

@@ -1,5 +1,6 @@
 /** Joins components with the advisories and the dismissals that are in force. */
-import { type Finding, NO_ADVISORIES, type SetStatus } from '../../api-types/advisories.ts'
+import type { Finding, SetStatus } from '../../api-types/advisories.ts'
+import { NO_ADVISORIES } from '../../api-types/advisories-text.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { baseVersionOf } from '../model/version.ts'

@@ -1,6 +1,7 @@
 /** Reads one record in the format of OSV (ossf.github.io/osv-schema), as far as it is of Maven. */
 import * as z from 'zod/mini'
-import { compareSeverities, type Severity } from '../../api-types/advisories.ts'
+import type { Severity } from '../../api-types/advisories.ts'
+import { compareSeverities } from '../../api-types/advisories-text.ts'
 import { ownValue } from '../../base/own-value.ts'
 import {
   type Advisory,

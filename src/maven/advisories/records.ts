@@ -17,6 +17,8 @@ export type SetRecord = Omit<SetStatus, 'isDaily' | 'failure'> & {
   readonly index: KeptBlob
   /** The index of an earlier set, until it was announced what this one adds. */
   readonly baseline?: KeptBlob | undefined
+  /** When a node began to announce that. */
+  readonly announcingMs?: number | undefined
   /** For a conditional request to the URL that it came from. */
   readonly origin?: { readonly url: string; readonly etag: string } | undefined
 }

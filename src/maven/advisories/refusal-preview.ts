@@ -1,5 +1,6 @@
 /** Whose builds a refusal by advisory would break, by the downloads of a proxy repository. */
-import { NO_ADVISORIES, type Severity } from '../../api-types/advisories.ts'
+import type { Severity } from '../../api-types/advisories.ts'
+import { NO_ADVISORIES } from '../../api-types/advisories-text.ts'
 import type { RefusedVersion } from '../../api-types/advisory-methods.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'

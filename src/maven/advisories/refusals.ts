@@ -1,11 +1,6 @@
 /** Keeps jars with advisories from builds, in the proxy repositories that have `refuse`. */
-import {
-  commonName,
-  type Finding,
-  isAtLeast,
-  SEVERITIES,
-  type Severity,
-} from '../../api-types/advisories.ts'
+import type { Finding, Severity } from '../../api-types/advisories.ts'
+import { commonName, isAtLeast, SEVERITIES } from '../../api-types/advisories-text.ts'
 import type { ArtifactPath, LayoutPath } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { compareVersions } from '../model/version.ts'

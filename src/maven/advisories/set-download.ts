@@ -87,7 +87,7 @@ export class SetDownload {
     })
     if (!claimed.ok) return claimed
     if (claimed.value === undefined) return ok(undefined)
-    return this.download({ url: claimed.value.url }, { signal, progress: () => {} })
+    return this.download({ url: claimed.value.url }, { signal })
   }
 
   async #fetch({ url, force }: DownloadRequest, run: UpdateRun): Promise<Result<Updated, Refusal>> {
@@ -98,7 +98,7 @@ export class SetDownload {
     const known = isIntact && !force && set?.origin?.url === url ? set : undefined
     const headers = known?.origin ? { 'if-none-match': known.origin.etag } : {}
     const { origin, pathname, search } = new URL(url)
-    run.progress({ message: 'downloading advisories' })
+    run.progress?.({ message: 'downloading advisories' })
     const answer = await remotes.get({ url: origin }, pathname.slice(1) + search, headers)
     if (!answer.ok) return err(refusal('unavailable', `It gave no answer: ${answer.error.reason}.`))
     const { status, body, discard } = answer.value
@@ -106,7 +106,7 @@ export class SetDownload {
       if (status === 304 && known !== undefined) return await update.confirm(known.archive.digest)
       if (status !== 200) return err(refusal('invalid', `It answered with status ${status}.`))
       const { etag } = answer.value.headers
-      const bytes = this.#untilDeadline(body, run.signal)
+      const bytes = this.#untilDeadline(body, run)
       const from = etag === undefined ? undefined : { url, etag }
       return await update.replace({ bytes, source: shownUrl(url), origin: from, force }, run)
     } finally {
@@ -114,11 +114,11 @@ export class SetDownload {
     }
   }
 
-  async *#untilDeadline(body: AsyncIterable<Uint8Array>, signal: AbortSignal) {
+  async *#untilDeadline(body: AsyncIterable<Uint8Array>, { signal }: UpdateRun) {
     const { nowMs } = this.#options
     const deadlineMs = nowMs() + DOWNLOAD_MS_MAX
     for await (const piece of body) {
-      if (signal.aborted) throw new Error('the update was interrupted')
+      if (signal?.aborted) throw new Error('the update was interrupted')
       if (nowMs() > deadlineMs) throw new Error('the download takes more than 30 minutes')
       yield piece
     }

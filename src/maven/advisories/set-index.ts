@@ -34,8 +34,8 @@ export type BuiltIndex = {
 }
 
 export type IndexRun = {
-  readonly signal: AbortSignal
-  readonly progress: (event: AdminProgress) => void
+  readonly signal?: AbortSignal | undefined
+  readonly progress?: ((event: AdminProgress) => void) | undefined
   readonly sleep: (ms: number) => Promise<void>
 }
 
@@ -70,8 +70,8 @@ export async function buildIndex(
     indexBytes += turn.lines.length
     turn = { lines: '', readBytes: 0 }
     if (indexBytes > INDEX_BYTES_MAX) return err(refusal('invalid', 'Its records are too large.'))
-    if (signal.aborted) return err(refusal('unavailable', 'The update was interrupted.'))
-    progress({ message: 'reading advisories', done, total })
+    if (signal?.aborted) return err(refusal('unavailable', 'The update was interrupted.'))
+    progress?.({ message: 'reading advisories', done, total })
     await sleep(0)
   }
   return ok({ blocks, ...counts, attribution: [...attribution].sort() })

@@ -4,13 +4,17 @@
  */
 export { Frame, frameHead, inBlocks } from './frame.ts'
 export {
+  ADVISORIES,
   ANSWERS_BYTES_MAX,
+  FORMAT_WITH_ADVISORIES,
   type Listed,
   MANIFEST,
   MANIFEST_BYTES_MAX,
   type Manifest,
+  NOTICE,
   nameOf,
   PART_FILES_MAX,
+  type PartAdvisories,
   type PartFile,
   type PluginName,
   parseManifest,

@@ -8,6 +8,8 @@ export const MANIFEST = 'manifest.json'
 export const SIGNATURE = 'manifest.dsse.json'
 export const SBOM = 'sbom.cdx.json'
 export const SET = 'set.sha256'
+export const ADVISORIES = 'advisories.zip'
+export const NOTICE = 'NOTICE.txt'
 
 /** More make manifests that are slow to read; 10,000 small files have about 100 MB. */
 export const PART_FILES_MAX = 10_000
@@ -66,8 +68,23 @@ const File = z.object({
   ),
 })
 
+/** An export of OSV, as it came. */
+const Advisories = z.object({
+  sha256: Sha256,
+  sizeBytes: Size,
+  records: Size,
+  /** When its source last had no newer one, and the latest change of any record. */
+  checkedMs: Size,
+  newestMs: Size,
+  /** The text of `NOTICE`: the attribution that the licences of the records ask for. */
+  notice: z.string(),
+})
+
+/** Only a part with advisories has this format: older programs refuse it, and take all others. */
+export const FORMAT_WITH_ADVISORIES = 2
+
 const Manifest = z.object({
-  format: z.literal(1),
+  format: z.literal([1, FORMAT_WITH_ADVISORIES]),
   site: z.string().check(z.regex(SITE_NAME)),
   /**
    * Milliseconds since 1970. Of two statements about a file the later one holds, in whatever order
@@ -95,6 +112,7 @@ const Manifest = z.object({
   versions: z.optional(
     z.readonly(z.array(z.object({ ...Place, versions: z.readonly(z.array(z.string())) }))),
   ),
+  advisories: z.optional(Advisories),
   sbom: z.object({ sha256: Sha256 }),
   /** Everything that the site should have: this part, all others, and what it was sent before. */
   set: z.object({ sha256: Sha256, sizeBytes: Size, files: Size }),
@@ -104,6 +122,7 @@ const Manifest = z.object({
 export type Manifest = z.output<typeof Manifest>
 export type PartFile = Manifest['files'][number]
 export type Withdrawn = Manifest['withdrawn'][number]
+export type PartAdvisories = z.output<typeof Advisories>
 export type PluginName = Manifest['plugins'][number]
 export type VersionList = NonNullable<Manifest['versions']>[number]
 
@@ -115,7 +134,7 @@ export function parseManifest(bytes: Uint8Array): Result<Manifest, PartRefusal> 
   const given = parseJson(bytes)
   if (given === undefined) return malformed('the manifest is not JSON')
   const { format } = given as { readonly format?: unknown }
-  if (typeof format === 'number' && format > 1) {
+  if (typeof format === 'number' && format > FORMAT_WITH_ADVISORIES) {
     return malformed(`the manifest has format ${format}, which a newer Aether writes`)
   }
   const { data, error } = z.safeParse(Manifest, given)

@@ -1,6 +1,8 @@
 /** Mirrors across an air gap: signed bundles carry what builds need into a closed network. */
 import { ok, type Result } from '../../base/result.ts'
 import type { InlineContext } from '../../slice/index.ts'
+import type { AdvisoryStore } from '../advisories/advisory-store.ts'
+import type { SetUpdate } from '../advisories/set-update.ts'
 import type { Blocks } from '../blocks/blocks.ts'
 import { type Listed, nameOf } from '../bundle-format/index.ts'
 import type { Deployer } from '../deploy/deployer.ts'
@@ -10,6 +12,7 @@ import type { Refusal } from '../model/refusal.ts'
 import type { CacheImport } from '../proxy/index.ts'
 import type { Reader } from '../read/reader.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import { BundledAdvisories } from './bundled-advisories.ts'
 import { ImportedBundles } from './imported-bundles.ts'
 import { MetadataImport } from './metadata-import.ts'
 import { PartExport } from './part-export.ts'
@@ -26,6 +29,8 @@ type MirrorParts = Pick<InlineContext, 'map' | 'blobs' | 'newRequestId'> &
     readonly cacheImport: CacheImport
     readonly store: ArtifactStore
     readonly keepsHistory: () => Promise<boolean>
+    readonly advisories: AdvisoryStore
+    readonly update: SetUpdate
   }
 
 /** A closed site as whoever fills bundles for it sees it. */
@@ -61,9 +66,11 @@ export class Mirror {
     this.#importedBundles = new ImportedBundles(parts)
     this.sites = new SiteStore(parts)
     this.answers = new SiteAnswers(parts.store)
-    this.export = new PartExport({ ...parts, sites: this.sites, answers: this.answers })
+    const advisories = new BundledAdvisories({ ...parts, answers: this.answers })
+    this.export = new PartExport({ ...parts, advisories, sites: this.sites, answers: this.answers })
     this.import = new PartImport({
       ...parts,
+      advisories,
       importedBundles: this.#importedBundles,
       metadata: new MetadataImport(parts),
     })

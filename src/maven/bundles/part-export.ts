@@ -5,6 +5,7 @@ import { ok, type Result } from '../../base/result.ts'
 import type { Block, Blocks } from '../blocks/blocks.ts'
 import {
   type Component,
+  FORMAT_WITH_ADVISORIES,
   type Manifest,
   nameOf,
   PART_FILES_MAX,
@@ -25,12 +26,14 @@ import { bytesOf, pieces } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { PomAbout } from '../stored/pom-about.ts'
+import type { BundledAdvisories } from './bundled-advisories.ts'
 import type { Answers, SiteAnswers } from './site-answers.ts'
 import type { Sent, Site, SiteStore } from './site-store.ts'
 
 type PartExportParts = {
   readonly sites: SiteStore
   readonly answers: SiteAnswers
+  readonly advisories: BundledAdvisories
   readonly repositories: Repositories
   readonly reader: Reader
   readonly store: ArtifactStore
@@ -95,9 +98,12 @@ export class PartExport {
 
   /**
    * The next part for the site; undefined when it has everything. The same again until `confirm`
-   * was called.
+   * was called. The advisories come last, in a part of their own.
    */
-  async next(siteName: string): Promise<Result<NextPart | undefined, Refusal>> {
+  async next(
+    siteName: string,
+    withAdvisories: boolean,
+  ): Promise<Result<NextPart | undefined, Refusal>> {
     const read = await this.#parts.sites.read(siteName)
     if (!read.ok) return read
     const site = read.value
@@ -111,7 +117,14 @@ export class PartExport {
     const withdrawn = await this.#withdrawn(site, new Set(present.map(({ file }) => nameOf(file))))
     if (!withdrawn.ok) return withdrawn
     const lacking = present.filter(({ file }) => !has(site, nameOf(file), file.sha256))
-    if (lacking.length === 0 && withdrawn.value.length === 0 && hasAnswers.value) {
+    const hasFiles = lacking.length === 0 && withdrawn.value.length === 0 && hasAnswers.value
+    const unsent =
+      hasFiles && withAdvisories
+        ? await this.#parts.advisories.unsent(siteName, site.round)
+        : ok(undefined)
+    if (!unsent.ok) return unsent
+    const advisories = unsent.value
+    if (hasFiles && advisories === undefined) {
       this.#lastStock = undefined
       return ok(undefined)
     }
@@ -123,12 +136,13 @@ export class PartExport {
       createdMs,
     })
     const manifest: Manifest = {
-      format: 1,
+      format: advisories === undefined ? 1 : FORMAT_WITH_ADVISORIES,
       site: siteName,
       createdMs,
       withdrawn: withdrawn.value,
       ...answers.value,
       files: chosen.map(({ file }) => file),
+      advisories,
       sbom: { sha256: sha256Hex(sbom) as Digest },
       set: {
         sha256: sha256Hex(set) as Digest,
@@ -141,8 +155,8 @@ export class PartExport {
       manifest: `${JSON.stringify(manifest, null, 1)}\n`,
       sbom,
       set,
-      sizeBytes,
-      bytes: this.#bytesOf(chosen),
+      sizeBytes: advisories?.sizeBytes ?? sizeBytes,
+      bytes: advisories ? this.#parts.advisories.bytesOf(advisories) : this.#bytesOf(chosen),
       gone,
       left: {
         files: lacking.length - chosen.length,
@@ -157,6 +171,8 @@ export class PartExport {
     const read = await this.#parts.sites.read(site)
     if (!read.ok) return read
     const { round } = read.value
+    const { advisories } = manifest
+    if (advisories) return this.#parts.answers.noteAdvisories(site, round, advisories.sha256)
     const sent = new Map<string, Sent>()
     for (const file of files) sent.set(nameOf(file), { sha256: file.sha256, round })
     for (const file of withdrawn) {

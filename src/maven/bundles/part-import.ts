@@ -17,6 +17,7 @@ import { type CacheImport, declareAbsent } from '../proxy/index.ts'
 import { checkVersionPolicy, type Repositories } from '../repositories/repository.ts'
 import { INLINE_BODY_BYTES_MAX } from '../store/record.ts'
 import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
+import type { AdvisoriesState, BundledAdvisories } from './bundled-advisories.ts'
 import type { ImportedBundles } from './imported-bundles.ts'
 import type { MetadataImport } from './metadata-import.ts'
 import { type NeededRepositories, neededRepositories } from './needed-repositories.ts'
@@ -26,6 +27,7 @@ type PartImportParts = {
   readonly store: ArtifactStore
   readonly blocks: Blocks
   readonly metadata: MetadataImport
+  readonly advisories: BundledAdvisories
   readonly deployer: Deployer
   readonly cacheImport: CacheImport
   readonly importedBundles: ImportedBundles
@@ -43,10 +45,16 @@ export type Examined = NeededRepositories & {
   readonly refused: readonly { readonly name: string; readonly why: string }[]
   /** Files that a later part has withdrawn. */
   readonly withdrawn: readonly string[]
+  /** Of a part with advisories. */
+  readonly advisories: AdvisoriesState | undefined
 }
 
-/** What a frame has: the list of the set perhaps, then these files of the manifest. */
-export type Sending = { readonly files: readonly number[]; readonly hasSet: boolean }
+/** What a frame has: the list of the set and the advisories perhaps, then these files. */
+export type Sending = {
+  readonly files: readonly number[]
+  readonly hasSet: boolean
+  readonly hasAdvisories?: boolean
+}
 
 /** Writes of small files under way at the same time: they are synced together. */
 const WRITES_MAX = 64
@@ -96,7 +104,9 @@ export class PartImport {
       }
     }
     const needed = neededRepositories(files, this.#parts.repositories)
-    return ok({ lacking, refused, withdrawn, wantsSet, ...needed })
+    const advisories = await this.#parts.advisories.examine(manifest)
+    if (!advisories.ok) return advisories
+    return ok({ lacking, refused, withdrawn, wantsSet, advisories: advisories.value, ...needed })
   }
 
   /**
@@ -129,6 +139,10 @@ export class PartImport {
       if (!kept.ok) return kept
     }
     const keepsDates = await this.#parts.keepsHistory()
+    if (sent.hasAdvisories) {
+      const taken = await this.#parts.advisories.take(manifest, frame)
+      if (!taken.ok) return taken
+    }
     for (const index of sent.files) {
       const file = manifest.files[index]
       if (file === undefined || failure !== undefined) break

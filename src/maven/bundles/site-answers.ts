@@ -26,6 +26,7 @@ export type SiteFile = {
 const ABSENT = 'absent:'
 const LISTED = 'listed:'
 const SENT = 'sent'
+const SENT_ADVISORIES = 'advisories'
 
 /**
  * The answers other than files that each site's recorded builds got: 404s, and lists of versions.
@@ -85,6 +86,20 @@ export class SiteAnswers {
 
   noteSent(site: string, round: number, answers: Answers): Promise<Result<void, Refusal>> {
     return this.#put(site, SENT, digestOf(round, answers))
+  }
+
+  /** Whether the site was sent the export of advisories with this digest in this round. */
+  async hasAdvisories(
+    site: string,
+    round: number,
+    sha256: string,
+  ): Promise<Result<boolean, Refusal>> {
+    const sent = await this.#get(site, SENT_ADVISORIES)
+    return sent.ok ? ok(sent.value === `${round} ${sha256}`) : sent
+  }
+
+  noteAdvisories(site: string, round: number, sha256: string): Promise<Result<void, Refusal>> {
+    return this.#put(site, SENT_ADVISORIES, `${round} ${sha256}`)
   }
 
   async #get(site: string, key: string): Promise<Result<string | undefined, Refusal>> {

@@ -1,11 +1,6 @@
 /** Where contents meet advisories: the libraries of an advisory, and the findings of an SBOM. */
-import {
-  type Dismissal,
-  type Finding,
-  NO_ADVISORIES,
-  type Severity,
-  staleness,
-} from '../../api-types/advisories.ts'
+import type { Dismissal, Finding, Severity } from '../../api-types/advisories.ts'
+import { NO_ADVISORIES, staleness } from '../../api-types/advisories-text.ts'
 import type { Contents } from '../../api-types/contents.ts'
 import { type Advisory, affects } from '../advisories/advisory.ts'
 import { attributionOf } from '../advisories/attribution.ts'

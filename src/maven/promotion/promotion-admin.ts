@@ -8,6 +8,7 @@ import {
   type AdminMethod,
   defineAdminMethod,
   type Permission,
+  type Principal,
 } from '../../slice/index.ts'
 import { artifactAt } from '../access/group-id.ts'
 import { StoredNeeds } from '../details/stored-needs.ts'
@@ -21,11 +22,24 @@ import { Promotion, type PromotionParts } from './promotion.ts'
 
 type Parts = PromotionParts & { readonly repositories: Repositories }
 
-export function promotionMethod(parts: () => Parts): AdminMethod {
+/** Sentences on the advisories for versions `g:a:v` of a repository. */
+export type WarnOfFindings = (
+  versions: readonly string[],
+  reader: { readonly principal: Principal; readonly repository: string },
+) => Promise<readonly string[]>
+
+export function promotionMethod(parts: () => Parts, warnOfFindings: WarnOfFindings): AdminMethod {
   return defineAdminMethod(promote, async (input, call) => {
     const promoted = await run(parts(), input, call)
+    if (promoted.ok) {
+      const { artifacts, warnings } = promoted.value
+      const versions = artifacts.map(({ artifact }) => artifact)
+      const reader = { principal: call.principal, repository: input.from }
+      const findings = await warnOfFindings(versions, reader)
+      return ok({ ...promoted.value, warnings: [...warnings, ...findings] })
+    }
     // The node has a status for neither kind.
-    const isPolicy = !promoted.ok && ['blocked', 'quota'].includes(promoted.error.kind)
+    const isPolicy = ['blocked', 'quota'].includes(promoted.error.kind)
     return isPolicy ? err(refusal('policy', promoted.error.detail)) : promoted
   })
 }

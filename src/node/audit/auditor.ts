@@ -92,7 +92,10 @@ export class Auditor implements AuditRecorder {
     const entry = entryOf(event, this.nowMs())
     this.#count += 1
     this.log.append(entry, this.#idOf(COUNT_MAX - this.#count))
-    this.webhooks.publish(entry, this.#idOf(this.#count))
+    this.webhooks.publish(
+      event.alert ? { ...entry, alert: event.alert } : entry,
+      this.#idOf(this.#count),
+    )
   }
 
   /** Call it when no request is under way, and while the map still takes writes. */

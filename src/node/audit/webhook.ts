@@ -1,6 +1,7 @@
 /** What a webhook is, which events it gets, and how they are signed (Standard Webhooks 1.0). */
 import { createHmac, randomBytes } from 'node:crypto'
-import type { ArtifactChange } from '../../slice/index.ts'
+import type { WebhookEvent } from '../../api-types/webhooks.ts'
+import type { AdvisoryAlert, ArtifactChange } from '../../slice/index.ts'
 import type { AuditEntry } from './audit-entry.ts'
 
 export type Webhook = {
@@ -16,8 +17,6 @@ export type Webhook = {
   readonly groupId?: string | undefined
   readonly createdMs: number
 }
-
-export type WebhookEvent = 'deploy' | 'delete'
 
 /** The body of a request, and the id that stays the same when it is repeated. */
 export type WebhookMessage = { readonly id: string; readonly body: string }
@@ -46,6 +45,32 @@ export function messageOf(entry: AuditEntry, artifact: ArtifactChange): WebhookM
   const { change, ...fields } = artifact
   const data = { ...fields, by: entry.by, action: entry.action }
   return newMessage(`artifact.${change}`, entry.timeMs, data)
+}
+
+/** Of each kind. Receivers limit the size of a body, and the queue that of a message. */
+const HITS_MAX = 100
+
+/** Undefined when the webhook wants none of the hits. What runs is in no repository. */
+export function alertMessageOf(
+  { events, repository, groupId }: Webhook,
+  alert: AdvisoryAlert,
+  timeMs: number,
+): WebhookMessage | undefined {
+  if (!events.includes('advisory')) return undefined
+  const isInGroup = ({ artifact }: { readonly artifact: string }) =>
+    groupId === undefined || artifact.replace(':', '.:').startsWith(`${groupId}.`)
+  const running = alert.running.filter(isInGroup)
+  const released = alert.released
+    .filter(isInGroup)
+    .filter((hit) => repository === undefined || hit.repository === repository)
+  if (running.length + released.length === 0) return undefined
+  return newMessage('advisory.found', timeMs, {
+    advisory: alert.advisory,
+    running: running.slice(0, HITS_MAX),
+    totalRunning: running.length,
+    released: released.slice(0, HITS_MAX),
+    totalReleased: released.length,
+  })
 }
 
 export function newMessage(type: string, timeMs: number, data: object): WebhookMessage {

@@ -9,7 +9,14 @@ import { sleep } from '../../base/system-clock.driver.ts'
 import type { Log } from '../../slice/index.ts'
 import type { AuditEntry } from './audit-entry.ts'
 import type { BatchWriter } from './batch-writer.ts'
-import { isSubscribed, messageOf, newMessage, newSecret, type Webhook } from './webhook.ts'
+import {
+  alertMessageOf,
+  isSubscribed,
+  messageOf,
+  newMessage,
+  newSecret,
+  type Webhook,
+} from './webhook.ts'
 import { type QueueStatus, WebhookQueue } from './webhook-queue.ts'
 import { deliver } from './webhook-request.ts'
 import { startSender } from './webhook-sender.ts'
@@ -73,11 +80,15 @@ export class Webhooks {
 
   /** Queues the entry for the webhooks that want it. */
   publish(entry: AuditEntry, id: string): void {
-    const { artifact, timeMs } = entry
-    if (artifact === undefined) return
+    const { artifact, alert, timeMs } = entry
+    if (artifact === undefined && alert === undefined) return
     this.#early?.push([entry, id])
     for (const { webhook, queue } of this.#running.values()) {
-      if (isSubscribed(webhook, artifact)) queue.add(messageOf(entry, artifact), timeMs, id)
+      const isWanted = artifact !== undefined && isSubscribed(webhook, artifact)
+      const message = isWanted
+        ? messageOf(entry, artifact)
+        : alert && alertMessageOf(webhook, alert, timeMs)
+      if (message !== undefined) queue.add(message, timeMs, id)
     }
   }
 

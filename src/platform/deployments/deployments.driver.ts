@@ -66,7 +66,7 @@ export class Deployments {
       percent,
     }: { readonly isDryRun?: boolean; readonly percent?: number | undefined } = {},
   ): Promise<Result<Applied, PlatformRefusal>> {
-    const { isKnownByAll, jars } = this.#options
+    const { isKnownByAll, jars, blobs, artifacts } = this.#options
     const feature = percent === undefined ? 'instances' : 'canaries'
     if (!(await waitForFeature(() => isKnownByAll(feature)))) return err(mixedCluster(feature))
     const { written: parsed, faults } = examineBlueprint(file)
@@ -80,7 +80,14 @@ export class Deployments {
     const { deployment, resolved, records } = checked.value
     const { slices } = deployment
     const release = () => this.#kept.release(slices)
-    const plan = await planDeployment(admitted.value, deployment, { records, resolved, jars })
+    const plan = await planDeployment(admitted.value, deployment, {
+      records,
+      resolved,
+      jars,
+      blobs,
+      artifacts,
+      reader: author.reader,
+    })
     if (isDryRun) {
       await release()
       return ok({ ...deployment, ...plan })

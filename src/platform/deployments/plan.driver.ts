@@ -1,8 +1,12 @@
 import type { SliceChange } from '../../api-types/blueprints.ts'
+import type { BlobStore } from '../../base/port.ts'
+import type { Principal } from '../../slice/index.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
 import { normalizeBlueprint } from '../blueprint/index.ts'
 import { lackedMethods } from '../launch/module-methods.disk.ts'
 import { ownedRoutes, type RouteRecords, superfluousRoutes } from '../routes/owned-routes.ts'
+import type { Artifacts } from '../services/catalog.driver.ts'
+import { readClassPathList } from '../state/class-path-list.ts'
 import type { Deployment } from '../state/records.ts'
 import { changesOf } from './changes.ts'
 import { unreplacedSecrets } from './checks.ts'
@@ -25,13 +29,18 @@ type PlanParts = {
   readonly records: RouteRecords
   readonly resolved: readonly ResolvedSlice[]
   readonly jars: JarFiles
+  readonly blobs: BlobStore
+  readonly artifacts: Artifacts
+  /** Who applies it. */
+  readonly reader: Principal
 }
 
 export async function planDeployment(
   current: Deployment | undefined,
   next: Deployment,
-  { records, resolved, jars }: PlanParts,
+  parts: PlanParts,
 ): Promise<DeploymentPlan> {
+  const { records, resolved, jars } = parts
   const thin = resolved.flatMap(({ slice: { name }, classPath }) =>
     classPath === undefined ? [] : { name, ...classPath },
   )
@@ -42,8 +51,24 @@ export async function planDeployment(
     superfluous: superfluousRoutes(next, ownedRoutes(records)),
     settings: normalizeBlueprint(next),
     classPaths: thin.length > 0 ? classPaths : undefined,
-    notes: [...warnings, ...unreplacedSecrets(next), ...(await missingMethods(next, jars))],
+    notes: [
+      ...warnings,
+      ...unreplacedSecrets(next),
+      ...(await missingMethods(next, jars)),
+      ...(await advisoryWarnings(next, parts)),
+    ],
   }
+}
+
+async function advisoryWarnings(
+  { slices }: Deployment,
+  { blobs, artifacts, reader }: PlanParts,
+): Promise<readonly string[]> {
+  const builds = slices.map(async ({ jar, dependencies }) => {
+    const listed = dependencies && (await readClassPathList(blobs, dependencies.list.digest))
+    return { jar, classPath: listed?.ok ? listed.value : undefined }
+  })
+  return artifacts.advisoryWarnings({ builds: await Promise.all(builds), caller: reader })
 }
 
 /** Says which methods in `[routing]` their slices do not have, as far as their jars show that. */

@@ -2,7 +2,12 @@ import { utf8 } from '../../base/bytes.ts'
 import type { Digest } from '../../base/ids.ts'
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { type ClassPathQuery, type ResolvedClassPath, SERVICE_GROUP } from '../../slice/index.ts'
+import {
+  type AdvisoryQuery,
+  type ClassPathQuery,
+  type ResolvedClassPath,
+  SERVICE_GROUP,
+} from '../../slice/index.ts'
 import { readServiceJar } from '../../slice/jar.disk.ts'
 import type { ServiceDescriptor } from '../../slice/service/index.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
@@ -17,6 +22,8 @@ export type Artifacts = {
   open(artifact: string, repository?: string): Promise<Result<Opened, Refusal>>
   /** The runtime dependencies of a thin jar, by its POM or its build's list. */
   classPath(query: ClassPathQuery): Promise<Result<ResolvedClassPath, Refusal>>
+  /** What is to be said of the advisories for these jars; nothing if none are loaded. */
+  advisoryWarnings(query: AdvisoryQuery): Promise<readonly string[]>
   /** Stores a jar, as an administrator would. */
   store(
     repository: string,

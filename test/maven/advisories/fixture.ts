@@ -1,10 +1,13 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pino } from 'pino'
+import { vi } from 'vitest'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { openNode } from '../../../src/node/node.ts'
-import { aether } from '../../cli/fixture.ts'
+import { aether, pomOf } from '../../cli/fixture.ts'
+import { jarOf } from '../../fixture/jar.ts'
 import { temporaryDirectory } from '../../fixture/server.ts'
+import { propertiesOf } from '../contents/fixture.ts'
 import { exportOf } from './osv.ts'
 
 /** The command line and HTTP of an administrator, against the server at `urlOf()`. */
@@ -66,4 +69,33 @@ export function fileOf(repository: string, name: string, ending = '.jar'): strin
   const [groupId, artifactId, version] = name.split(':')
   const directory = `${groupId.replaceAll('.', '/')}/${artifactId}/${version}`
   return `/repository/${repository}/${directory}/${artifactId}-${version}${ending}`
+}
+
+/** A slice `g:a:v` that can run, and into which the libraries are shaded. */
+export function sliceWith(name: string, ...libraries: readonly string[]): Promise<Buffer> {
+  const files = [name, ...libraries].flatMap((each) => Object.entries(propertiesOf(each)))
+  const main = ['main.mjs', 'export const slice = {}'] as const
+  return jarOf([`Slice-Artifact: ${name}`, 'Slice-Main: main.mjs'], [main, ...files])
+}
+
+/** Deploys such a slice with its POM. */
+export async function deploySlice(client, repository: string, name: string, ...libraries) {
+  const files = { '.jar': await sliceWith(name, ...libraries), '.pom': pomOf(...name.split(':')) }
+  for (const [ending, body] of Object.entries(files)) {
+    const sent = await client.send('PUT', fileOf(repository, name, ending), body)
+    if (sent.status !== 201) throw new Error(sent.text)
+  }
+}
+
+/** Waits until every hosted version is indexed. */
+export async function indexed(client): Promise<void> {
+  const isIndexed = async () => {
+    const { isIndexing, coverage } = await client.json('affected', 'g:a')
+    return !isIndexing && coverage.notIndexed === 0
+  }
+  await vi.waitUntil(isIndexed, { timeout: 60_000 })
+}
+
+export function blueprintOf(name: string, artifact: string, instances: number): string {
+  return `[blueprint]\nname = "${name}"\n[slices]\n"${artifact}" = { instances = ${instances} }\n`
 }

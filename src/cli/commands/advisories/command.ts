@@ -1,6 +1,9 @@
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
+import { REFUSABLE } from '../../../api-types/repository-settings.ts'
 import type { Outcome, Session } from '../../client/session.ts'
+import { numberFlag } from '../../input/number-flag.ts'
 import type { DismissFlags } from './dismissals.ts'
+import type { CheckFlags, ListFlags } from './findings.ts'
 import type { UpdateFlags } from './update.ts'
 
 type Run = (work: (session: Session) => Outcome) => Promise<void>
@@ -24,7 +27,30 @@ export function defineAdvisories(program: Command, run: Run): void {
     .command('status')
     .description('say which advisories are loaded, how old they are, and whose data they are')
     .action(() => run(async (session) => (await updates()).status(session)))
+  defineFindings(advisories, run)
   defineDismissals(advisories, run)
+}
+
+function defineFindings(advisories: Command, run: Run): void {
+  const findings = () => import('./findings.ts')
+  advisories
+    .command('list')
+    .description('show the findings in what runs and is hosted, worst first, with their fixes')
+    .option('--running', 'only in running applications')
+    .option('--limit <number>', 'how many to show (default: 100)', numberFlag(1, 10_000))
+    .action((flags: ListFlags) => run(async (session) => (await findings()).list(flags, session)))
+  advisories
+    .command('check <g:a:v-or-jar>')
+    .description('show the findings of a stored version or a local jar, with all that it has')
+    .addOption(
+      new Option(
+        '--fail-on <severity>',
+        'exit with 1 if a finding that is not dismissed is this severe or worse',
+      ).choices(REFUSABLE),
+    )
+    .action((target: string, flags: CheckFlags) =>
+      run(async (session) => (await findings()).check(target, flags, session)),
+    )
 }
 
 function defineDismissals(advisories: Command, run: Run): void {

@@ -1,4 +1,4 @@
-import { JUSTIFICATIONS } from '../../../api-types/advisories.ts'
+import { JUSTIFICATIONS } from '../../../api-types/advisories-text.ts'
 import {
   dismissFinding,
   getVex,

@@ -1,4 +1,4 @@
-import { commonName, firstOf } from '../../../api-types/advisories.ts'
+import { commonName, firstOf } from '../../../api-types/advisories-text.ts'
 import { previewRefusal } from '../../../api-types/advisory-methods.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { flagOf, REFUSABLE } from '../../../api-types/repository-settings.ts'

@@ -1,4 +1,5 @@
-import { NO_ADVISORIES, type SetStatus, staleness } from '../../../api-types/advisories.ts'
+import type { SetStatus } from '../../../api-types/advisories.ts'
+import { NO_ADVISORIES, staleness } from '../../../api-types/advisories-text.ts'
 import { showCount } from '../../../base/text.ts'
 import { roughDuration } from '../../output/duration.ts'
 import { plain } from '../../output/plain.ts'

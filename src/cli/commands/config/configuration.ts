@@ -1,7 +1,9 @@
 /** What `aether config` manages, as a file describes it and as a server has it. */
+
 import type { Grant } from '../../../api-types/grants.ts'
 import type { RepositoryType, SettingValues } from '../../../api-types/repository-settings.ts'
 import type { TrustRule } from '../../../api-types/trust.ts'
+import type { WebhookEvent } from '../../../api-types/webhooks.ts'
 import { describePermission } from '../../../slice/index.ts'
 
 /** Only the settings that differ from their defaults. */
@@ -15,7 +17,7 @@ export type WebhookEntry = {
   /** An address, or a secret reference. */
   readonly url: string
   /** Absent for all. */
-  readonly events?: readonly ('deploy' | 'delete')[] | undefined
+  readonly events?: readonly WebhookEvent[] | undefined
   readonly repository?: string | undefined
   readonly groupId?: string | undefined
 }

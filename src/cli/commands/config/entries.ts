@@ -1,5 +1,7 @@
 /** The one form of an entry, so that a file and a server can be compared field by field. */
+
 import { customSettings } from '../../../api-types/repository-settings.ts'
+import { DEFAULT_EVENTS, WebhookEvent } from '../../../api-types/webhooks.ts'
 import { certificatesIn } from '../../../base/pem.ts'
 import type { RepositoryEntry, WebhookEntry } from './configuration.ts'
 
@@ -18,6 +20,7 @@ export function repositoryEntry(given: RepositoryEntry): RepositoryEntry {
 }
 
 export function webhookEntry({ url, events, repository, groupId }: WebhookEntry): WebhookEntry {
-  const named = [...new Set(events)]
-  return { url, events: named.length === 1 ? named : undefined, repository, groupId }
+  const named = WebhookEvent.options.filter((event) => events?.includes(event))
+  const isDefault = named.length === 0 || named.join() === DEFAULT_EVENTS.join()
+  return { url, events: isDefault ? undefined : named, repository, groupId }
 }

@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import type { Outcome, Session } from '../../client/session.ts'
+import type { ExportFlags } from './export.ts'
 
 /** Adds `aether mirror …`. `run` executes a command and prints its result. */
 export function defineMirror(
@@ -89,7 +90,8 @@ function defineFilling(
     .requiredOption('--for <site>', 'the site, as named when recording')
     .requiredOption('-o, --output <directory>', 'where to write the parts')
     .option('--again', 'everything, not only what the site was not sent yet')
-    .action((flags: { for: string; output: string; again?: boolean }) =>
+    .option('--no-advisories', 'without the advisories, whose part Aether before 0.4.0 refuses')
+    .action((flags: ExportFlags) =>
       run(async (session) => (await import('./export.ts')).exportParts(flags, session)),
     )
   mirror

@@ -10,10 +10,12 @@ import {
 import { utf8 } from '../../../base/bytes.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import {
+  ADVISORIES,
   Frame,
   frameHead,
   MANIFEST,
   type Manifest,
+  NOTICE,
   nameOf,
   parseManifest,
   SBOM,
@@ -27,7 +29,12 @@ import { Progress } from '../../output/progress.ts'
 import { plainTable } from '../../output/table.ts'
 import { PartWriter } from './part-writer.ts'
 
-type ExportFlags = { readonly for: string; readonly output: string; readonly again?: boolean }
+export type ExportFlags = {
+  readonly for: string
+  readonly output: string
+  readonly again?: boolean
+  readonly advisories: boolean
+}
 
 /**
  * `aether mirror export --for site-a -o /media/usb`: one part after the other, each noted as sent
@@ -44,7 +51,7 @@ export async function exportParts(flags: ExportFlags, session: Session): Outcome
   const parts: Written[] = []
   const gone = new Set<string>()
   for (;;) {
-    const written = await writeNext(site.value, flags.output, session)
+    const written = await writeNext(flags, session)
     if (!written.ok) return err(withParts(written.error, parts))
     if (written.value === undefined) break
     parts.push(written.value)
@@ -76,6 +83,7 @@ type Written = {
   readonly path: string
   readonly files: number
   readonly withdrawn: number
+  readonly advisories: number | undefined
   readonly sizeBytes: number
   readonly isSigned: boolean
   /** The public key; older servers do not name it. */
@@ -96,12 +104,11 @@ type Head = {
 
 /** Undefined when the site has everything. */
 async function writeNext(
-  site: string,
-  directory: string,
+  { for: site, output: directory, advisories }: ExportFlags,
   session: Session,
 ): Promise<Result<Written | undefined, Failure>> {
   const { server } = session
-  const opened = await server.open(repositoryUrl(server, nextPart, { site }))
+  const opened = await server.open(repositoryUrl(server, nextPart, { site, advisories }))
   if (!opened.ok) return opened
   if (opened.value === undefined) return err(refused(`${server.url} does not know ${site}`))
   const frame = new Frame(opened.value.stream as AsyncIterable<Uint8Array>)
@@ -116,7 +123,8 @@ async function writeNext(
       return err(refused(`${server.url} sends something else than a part`))
     }
     await mkdir(directory, { recursive: true })
-    path = join(directory, `${site}-${stampOf(manifest.value.createdMs)}.zip`)
+    const ending = manifest.value.advisories ? '-advisories.zip' : '.zip'
+    path = join(directory, `${site}-${stampOf(manifest.value.createdMs)}${ending}`)
     writer = await PartWriter.create(path)
     await fill(writer, head, manifest.value, frame, session)
     await writer.finish()
@@ -126,7 +134,15 @@ async function writeNext(
     if (!noted.ok) return noted
     const { sizeBytes, gone, signature, signer } = head
     const counts = { files: files.length, withdrawn: withdrawn.length, sizeBytes }
-    return ok({ path, ...counts, isSigned: signature !== undefined, signer, gone })
+    const { records } = manifest.value.advisories ?? {}
+    return ok({
+      path,
+      ...counts,
+      advisories: records,
+      isSigned: signature !== undefined,
+      signer,
+      gone,
+    })
   } catch (cause) {
     await writer?.discard()
     return err(mediumFailure(path, cause))
@@ -138,13 +154,19 @@ async function writeNext(
 async function fill(
   writer: PartWriter,
   head: Head,
-  { files }: Manifest,
+  { files, advisories }: Manifest,
   frame: Frame,
   session: Session,
 ): Promise<void> {
   await writer.add(MANIFEST, utf8(head.manifest))
   await writer.add(SBOM, utf8(head.sbom))
   await writer.add(SET, utf8(head.set))
+  if (advisories !== undefined) {
+    const { notice, sizeBytes } = advisories
+    await writer.add(NOTICE, utf8(notice))
+    const sha256 = await writer.addFrom(ADVISORIES, sizeBytes, frame.file(sizeBytes))
+    if (sha256 !== advisories.sha256) throw new Error(`${ADVISORIES} has arrived damaged`)
+  }
   const progress = new Progress(session, 'part', head.sizeBytes)
   let doneBytes = 0
   for (const file of files) {
@@ -185,7 +207,8 @@ function reportOf(
   }
   const lines = parts.map(({ path, sizeBytes, ...part }) => {
     const withdrawn = part.withdrawn === 0 ? '' : `, ${part.withdrawn} withdrawn`
-    return `${path}  ${part.files} files, ${(sizeBytes / 1e6).toFixed(1)} MB${withdrawn}`
+    const contents = part.advisories ? `${part.advisories} advisories` : `${part.files} files`
+    return `${path}  ${contents}, ${(sizeBytes / 1e6).toFixed(1)} MB${withdrawn}`
   })
   const signer = parts.at(-1)?.signer
   const trust =

@@ -6,7 +6,7 @@ import {
 } from '../../../api-types/mirror.ts'
 import { addRepository, changeRepository } from '../../../api-types/repositories.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { frameHead, inBlocks, nameOf, SET } from '../../../maven/bundle-format/index.ts'
+import { ADVISORIES, frameHead, inBlocks, nameOf, SET } from '../../../maven/bundle-format/index.ts'
 import { callRepository, repositoryUrl } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
@@ -24,6 +24,14 @@ type Imported = {
   readonly withdrawn: readonly string[]
   /** `proxy` repositories of its files that still ask their upstreams. */
   readonly online: readonly string[]
+  /** Of a part with advisories: whether the server had them before. */
+  readonly advisories: Examined['advisories']
+}
+
+const OF_ADVISORIES = {
+  lacking: 'advisories, which are in force now: aether advisories list',
+  present: 'advisories, which are in force already',
+  outdated: 'advisories, left out since this server has newer ones',
 }
 
 type Flags = { readonly allowUntrusted?: boolean }
@@ -47,9 +55,10 @@ export async function importParts(
     if (!imported.ok && imported.error.kind !== 'refused') break
   }
   const refusedFiles = parts.flatMap((part) => part.refused)
-  const lines = parts.map(
-    ({ path, files, taken }) => `${path}  ${files} files, ${taken} of them new`,
-  )
+  const lines = parts.map(({ path, files, taken, advisories }) => {
+    const outcome = advisories ? OF_ADVISORIES[advisories] : `${files} files, ${taken} of them new`
+    return `${path}  ${outcome}`
+  })
   const withdrawn = parts.flatMap((part) => part.withdrawn)
   const lacking = await stillMissing(session)
   const [first] = failures
@@ -94,10 +103,11 @@ async function importPart(
   const examine = () => callRepository(server, examinePart, {}, frameHead(head))
   const before = await examine()
   if (!before.ok) return err({ ...before.error, message: `${path}: ${before.error.message}` })
-  const { lacking, wantsSet, online = [] } = before.value
+  const { lacking, wantsSet, advisories, online = [] } = before.value
   const prepared = await prepareRepositories(before.value, session)
   if (!prepared.ok) return prepared
-  const sent = await send(part, { ...head, files: lacking, hasSet: wantsSet }, session)
+  const wanted = { files: lacking, hasSet: wantsSet, hasAdvisories: advisories === 'lacking' }
+  const sent = await send(part, { ...head, ...wanted }, session)
   if (!sent.ok) return sent
   const after = await examine()
   if (!after.ok) return after
@@ -108,7 +118,15 @@ async function importPart(
   }
   const { withdrawn, refused: refusedFiles } = after.value
   const counts = { files: manifest.files.length, taken: lacking.length }
-  return ok({ path, site: manifest.site, ...counts, withdrawn, refused: refusedFiles, online })
+  return ok({
+    path,
+    site: manifest.site,
+    ...counts,
+    withdrawn,
+    refused: refusedFiles,
+    online,
+    advisories,
+  })
 }
 
 /** Adds the repositories that the files of a part belong to. */
@@ -135,19 +153,27 @@ async function prepareRepositories(
   return ok(undefined)
 }
 
-type Sending = { readonly files: readonly number[]; readonly hasSet: boolean }
+type Sending = {
+  readonly files: readonly number[]
+  readonly hasSet: boolean
+  readonly hasAdvisories: boolean
+}
 
-/** Sends the list of the set if it is wanted, and these files. */
+/** Sends the list of the set and the advisories if they are wanted, and these files. */
 async function send(part: Part, head: Sending, session: Session): Promise<Result<void, Failure>> {
   const { zip, manifest, path } = part
   const files = head.files.flatMap((at) => manifest.files[at] ?? [])
-  const names = [...(head.hasSet ? [SET] : []), ...files.map(nameOf)]
+  const { set, advisories } = manifest
+  const entries = [
+    ...(head.hasSet ? [{ name: SET, sizeBytes: set.sizeBytes }] : []),
+    ...(head.hasAdvisories && advisories ? [{ name: ADVISORIES, ...advisories }] : []),
+    ...files.map((file) => ({ name: nameOf(file), sizeBytes: file.sizeBytes })),
+  ]
   const line = frameHead(head)
-  const setBytes = head.hasSet ? manifest.set.sizeBytes : 0
-  const sizeBytes = files.reduce((sum, file) => sum + file.sizeBytes, line.length + setBytes)
+  const sizeBytes = entries.reduce((sum, entry) => sum + entry.sizeBytes, line.length)
   async function* pieces(): AsyncGenerator<Uint8Array, undefined> {
     yield line
-    for (const name of names) yield* zip.bytesOf(name)
+    for (const { name } of entries) yield* zip.bytesOf(name)
   }
   const progress = new Progress(session, path, sizeBytes)
   const uploaded = await session.server.upload(repositoryUrl(session.server, importMethod), {

@@ -1,10 +1,13 @@
 import { createHash } from 'node:crypto'
 import { text } from '../../../base/bytes.ts'
+import { sha256Hex } from '../../../base/hash.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import {
+  ADVISORIES,
   MANIFEST,
   MANIFEST_BYTES_MAX,
   type Manifest,
+  NOTICE,
   nameOf,
   parseManifest,
   SBOM,
@@ -70,6 +73,10 @@ export async function findDamage(
   const expected = new Map<string, string>()
   for (const file of manifest.files) expected.set(nameOf(file), file.sha256)
   expected.set(SBOM, manifest.sbom.sha256).set(SET, manifest.set.sha256)
+  if (manifest.advisories !== undefined) {
+    const { sha256, notice } = manifest.advisories
+    expected.set(ADVISORIES, sha256).set(NOTICE, sha256Hex(notice))
+  }
   const known = new Set([...expected.keys(), MANIFEST, SIGNATURE])
   const stranger = [...zip.entries.keys()].find((name) => !known.has(name))
   if (stranger !== undefined) return `it has ${stranger}, which its manifest does not list`

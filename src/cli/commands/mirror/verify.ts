@@ -36,9 +36,10 @@ export async function verify(
     return err(refused(`${part.path} is ${by}`, 'Take it only from somebody whose key you know.'))
   })
   if (!verified.ok) return verified
-  const lines = verified.value.map(({ path, files, signers }) => {
+  const lines = verified.value.map(({ path, files, advisories, signers }) => {
     const by = signers.length === 0 ? 'not signed' : `signed by ${signers.join(' and ')}`
-    return `${path}  ${files} files, unchanged, ${by}`
+    const contents = advisories ? `${advisories} advisories` : `${files} files`
+    return `${path}  ${contents}, unchanged, ${by}`
   })
   return ok({ data: { parts: verified.value }, text: lines.join('\n') })
 }
@@ -87,6 +88,7 @@ type Checked = {
   readonly path: string
   readonly site: string
   readonly files: number
+  readonly advisories: number | undefined
   readonly signers: readonly string[]
 }
 
@@ -111,7 +113,8 @@ async function check(part: Part, session: Session): Promise<Result<Checked, Fail
   const damage = await findDamage(part, (doneBytes) => progress.show(doneBytes))
   progress.end()
   if (damage !== undefined) return damaged(path, damage)
-  return ok({ path, site: manifest.site, files: manifest.files.length, signers })
+  const { site, files, advisories } = manifest
+  return ok({ path, site, files: files.length, advisories: advisories?.records, signers })
 }
 
 /**

@@ -9,11 +9,17 @@ export function defineWebhook(
 ): void {
   const webhook = program
     .command('webhook')
-    .description('notify other systems of deploys and deletes; for administrators')
+    .description('notify other systems of deploys, deletes and new advisories; for administrators')
   webhook
     .command('add <name> <url>')
     .description('add a webhook and print its signing secret, only now')
-    .addOption(new Option('--event <event>', 'only this event').choices(['deploy', 'delete']))
+    .addOption(
+      new Option('--event <event>', 'only this event, instead of deploy and delete').choices([
+        'deploy',
+        'delete',
+        'advisory',
+      ]),
+    )
     .option('--group <groupId>', 'only this group and those below it')
     .addHelpText('after', '\nWith --repository <name>, only for this hosted repository.')
     .action((name: string, url: string, flags: WebhookFlags) =>

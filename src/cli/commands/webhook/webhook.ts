@@ -3,6 +3,7 @@ import {
   listWebhooks,
   removeWebhook,
   testWebhook,
+  type WebhookEvent,
   type WebhookStatus,
 } from '../../../api-types/webhooks.ts'
 import { SCAN_LIMIT_MAX } from '../../../base/port.ts'
@@ -15,7 +16,7 @@ import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
 
 export type WebhookFlags = {
-  readonly event?: 'deploy' | 'delete'
+  readonly event?: WebhookEvent
   readonly group?: string
 }
 

@@ -21,6 +21,7 @@ import { LIVE } from '../refresh.ts'
 import { loadPanels, PanelCard } from '../services/panel-card.tsx'
 import { ApplyButton } from './apply-button.tsx'
 import { Contents } from './contents.tsx'
+import { useFindings } from './findings.tsx'
 import { currentOf, History, loadHistory } from './history.tsx'
 import { Logs } from './logs.tsx'
 import { Overview } from './overview.tsx'
@@ -95,6 +96,7 @@ function Sections({ status, tab, onChange }: SectionsProps) {
     async (signal) => (await Promise.all(services.map((it) => loadPanels(it, signal)))).flat(),
     services,
   )
+  const findings = useFindings(status)
   const overview = {
     id: '',
     label: 'Overview',
@@ -108,6 +110,7 @@ function Sections({ status, tab, onChange }: SectionsProps) {
   const sections = [
     overview,
     { id: 'contents', label: 'Contents', content: <Contents status={status} /> },
+    { id: 'findings', label: 'Findings', content: findings.content },
     { id: 'logs', label: 'Logs', content: <Logs status={status} /> },
     ...(isAdministrator ? [history] : []),
     ...(panels.value ?? [])
@@ -127,6 +130,7 @@ function Sections({ status, tab, onChange }: SectionsProps) {
       label,
       href: id === '' ? href`/applications/${name}` : href`/applications/${name}/${id}`,
       isCurrent: id === current?.id,
+      count: id === 'findings' ? findings.open?.length : undefined,
     }
   })
   return (

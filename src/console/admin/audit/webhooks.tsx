@@ -30,7 +30,7 @@ export function Webhooks() {
   )
   const [added, setAdded] = useState<Answer<typeof addWebhook>>()
   const add = async ({ text, optional, isChecked }: FormValues) => {
-    const events = (['deploy', 'delete'] as const).filter(isChecked)
+    const events = (['deploy', 'delete', 'advisory'] as const).filter(isChecked)
     const scope = { events, repository: optional('repository'), groupId: optional('groupId') }
     const body = { name: text('name'), url: text('url'), ...scope }
     setAdded(await call<typeof addWebhook>('POST', '/webhooks', { body }))
@@ -81,6 +81,7 @@ export function Webhooks() {
       <Field name="groupId" label="Maven group" hint="With all below it. Empty means all." />
       <Checkbox name="deploy" label="Send deploys" defaultChecked />
       <Checkbox name="delete" label="Send deletes" defaultChecked />
+      <Checkbox name="advisory" label="Send new advisories for what runs or was lately released" />
     </DialogButton>
   )
   return (
@@ -102,7 +103,7 @@ export function Webhooks() {
             keyOf={({ name }) => name}
             empty={
               <Empty title="No webhook yet">
-                Add one to have another system told about each deploy or delete.
+                Add one to have another system told about each deploy, delete or new advisory.
               </Empty>
             }
           />

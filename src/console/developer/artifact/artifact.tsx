@@ -6,9 +6,11 @@ import { Card, Page } from '../../components/page.tsx'
 import { TabLinks } from '../../components/tabs.tsx'
 import { href, NODE_URL, useQueryParameter } from '../../location.ts'
 import type { PageProps } from '../../page-route.ts'
+import { FindingsNotice } from '../advisories/findings-card.tsx'
 import { type ArtifactId, artifactHref, browseCrumbs } from '../links.ts'
 import { Contents } from './contents.tsx'
 import { Dependencies, Dependents } from './dependencies.tsx'
+import { useFindings } from './findings.tsx'
 import { Overview } from './overview.tsx'
 import { loadArtifact, type ShownArtifact } from './shown-artifact.ts'
 import { VersionActions } from './version-actions.tsx'
@@ -37,6 +39,7 @@ type DetailsProps = { readonly shown: ShownArtifact; readonly onChange: () => vo
 function Details({ shown, onChange }: DetailsProps) {
   const { artifact, version, pom, isOneVersion } = shown
   const [chosen] = useQueryParameter('tab')
+  const findings = useFindings(shown)
   const tabs = [
     { id: '', label: 'Overview', Content: Overview },
     { id: 'versions', label: 'Versions', Content: Versions, count: artifact.total },
@@ -47,6 +50,7 @@ function Details({ shown, onChange }: DetailsProps) {
       count: pom.dependencies.length,
     },
     { id: 'contents', label: 'Contents', Content: Contents },
+    { id: 'findings', label: 'Findings', count: findings.open?.length },
     { id: 'used-by', label: 'Used by', Content: Dependents },
   ]
   const { id: current = '', Content = Overview } = tabs.find(({ id }) => id === chosen) ?? {}
@@ -75,8 +79,9 @@ function Details({ shown, onChange }: DetailsProps) {
           <strong>Blocked: builds cannot download this version.</strong> {version.blocked.reason}
         </Notice>
       )}
+      {current === '' && <FindingsNotice findings={findings.open} href={`${own}?tab=findings`} />}
       <TabLinks label="Parts of the artifact" tabs={links} />
-      <Content shown={shown} />
+      {current === 'findings' ? findings.content : <Content shown={shown} />}
     </Page>
   )
 }

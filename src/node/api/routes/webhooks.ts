@@ -1,10 +1,10 @@
 import { hash } from 'node:crypto'
 import {
   addWebhook,
+  DEFAULT_EVENTS,
   listWebhooks,
   removeWebhook,
   testWebhook,
-  WebhookEvent,
 } from '../../../api-types/webhooks.ts'
 import { err, ok } from '../../../base/result.ts'
 import type { Webhook } from '../../audit/webhook.ts'
@@ -21,7 +21,7 @@ export function webhookRoutes(webhooks: Webhooks): Route[] {
     }),
 
     route(addWebhook, async ({ body }) => {
-      const added = await webhooks.add({ ...body, events: body.events ?? WebhookEvent.options })
+      const added = await webhooks.add({ ...body, events: body.events ?? DEFAULT_EVENTS })
       if (!added.ok) return err(refusalOf(added.error))
       return ok({ ...withoutSecrets(added.value), secret: added.value.secret })
     }),

@@ -1,0 +1,90 @@
+/** The admin methods of `artifact-repo` that join advisories with what versions contain. */
+import * as z from 'zod/mini'
+import { adminSpec } from '../slice/index.ts'
+import { Finding, SetStatus } from './advisories.ts'
+import { Coverage, RunningSlice } from './contents.ts'
+import type { Infer } from './endpoint.ts'
+
+const Texts = z.array(z.string())
+const Name = z.string().check(z.minLength(1), z.maxLength(1_024))
+
+/** A finding in a library, and what has that library without having dismissed the finding. */
+export const ListedFinding = z.extend(Finding, {
+  /** `<blueprint>.<slice>` */
+  running: Texts,
+  /** The first ten hosted artifacts, as `g:a`. */
+  artifacts: Texts,
+  totalArtifacts: z.int(),
+  totalVersions: z.int(),
+})
+export type ListedFinding = Infer<typeof ListedFinding>
+
+export const listFindings = adminSpec({
+  name: 'findings',
+  description: 'List the advisories for what runs and what is hosted, worst first',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({
+    /** Only in what runs. */
+    running: z.optional(z.boolean()),
+    repository: z.optional(Name),
+    limit: z._default(z.int().check(z.minimum(1), z.maximum(10_000)), 100),
+  }),
+  output: z.object({
+    findings: z.array(ListedFinding),
+    total: z.int(),
+    /** Findings that are dismissed wherever they occur. */
+    dismissed: z.int(),
+    /** Sentences that say what was not checked. */
+    doubts: Texts,
+    coverage: z.optional(Coverage),
+    advisories: z.optional(SetStatus),
+  }),
+})
+
+/** `where` says how the checked artifact has the component. */
+export const LocatedFinding = z.extend(Finding, { where: z.string() })
+export type LocatedFinding = Infer<typeof LocatedFinding>
+
+export const Checked = z.object({
+  /** Worst first, with the dismissed ones. */
+  findings: z.array(LocatedFinding),
+  components: z.int(),
+  /** Clauses that say what could not be checked. */
+  doubts: Texts,
+})
+export type Checked = Infer<typeof Checked>
+
+/** Without `advisories` none are loaded, and nothing was checked. */
+const CheckedArtifact = z.extend(Checked, { advisories: z.optional(SetStatus) })
+
+export const checkVersion = adminSpec({
+  name: 'check-version',
+  description: 'List the advisories for a version, and for all that it contains or needs',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({ artifact: Name, version: Name, repository: z.optional(Name) }),
+  output: CheckedArtifact,
+})
+
+export const checkJar = adminSpec({
+  name: 'check-jar',
+  description: 'The same for a jar that is not stored; the body is its inventory as JSON',
+  right: 'read:somewhere',
+  readOnly: true,
+  streams: 'request',
+  input: z.object({}),
+  output: CheckedArtifact,
+})
+
+export const checkApplication = adminSpec({
+  name: 'check-application',
+  description: 'List the advisories for each slice of an application',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({ blueprint: Name }),
+  output: z.object({
+    slices: z.array(z.extend(RunningSlice, Checked.shape)),
+    advisories: z.optional(SetStatus),
+  }),
+})

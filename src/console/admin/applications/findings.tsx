@@ -1,0 +1,43 @@
+import type { BlueprintStatus } from '../../../api-types/blueprints.ts'
+import type { checkApplication } from '../../../api-types/findings.ts'
+import { callRepository } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Loaded } from '../../components/feedback.tsx'
+import { FindingsCard, openFindings } from '../../developer/advisories/findings-card.tsx'
+import { NoAdvisories, SetAge } from '../../developer/advisories/set-status.tsx'
+
+/** The open findings of all slices, undefined while unknown, and the content of their tab. */
+export function useFindings({ name: blueprint, revision, state, canary }: BlueprintStatus) {
+  const loading = useLoad(
+    (signal) => callRepository<typeof checkApplication>('check-application', { blueprint }, signal),
+    [blueprint, revision, state, canary?.revision],
+    { keepsPrevious: true },
+  )
+  const content = (
+    <Loaded from={loading}>
+      {({ slices, advisories }) =>
+        advisories === undefined ? (
+          <NoAdvisories />
+        ) : (
+          <>
+            <SetAge status={advisories} />
+            {slices.map((checked) => {
+              const { slice, role, artifact } = checked
+              const parts = artifact.split(':')
+              return (
+                <FindingsCard
+                  key={`${slice} ${role}`}
+                  title={`${slice}: ${artifact}${role === 'desired' ? '' : ` (${role})`}`}
+                  artifact={[parts[0], parts[1], parts.at(-1)].join(':')}
+                  checked={checked}
+                  onChange={loading.reload}
+                />
+              )
+            })}
+          </>
+        )
+      }
+    </Loaded>
+  )
+  return { open: loading.value?.advisories && loading.value.slices.flatMap(openFindings), content }
+}

@@ -1,0 +1,108 @@
+import { commonName } from '../../../api-types/advisories-text.ts'
+import type { AdvisoryDetails, getAdvisory } from '../../../api-types/advisory-methods.ts'
+import { callRepository } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Empty, Loaded } from '../../components/feedback.tsx'
+import { Card, Facts, Page } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { Time } from '../../components/time.tsx'
+import type { PageProps } from '../../page-route.ts'
+import { Affected } from '../affected.tsx'
+import { SeverityBadge } from './columns.tsx'
+import { SetAge } from './set-status.tsx'
+
+const CRUMBS = [{ label: 'Findings', href: '/findings' }]
+
+/** A flaw: who has it, and each record of it. */
+export function AdvisoryPage({ params: { name } }: PageProps<'name'>) {
+  const loading = useLoad(
+    (signal) => callRepository<typeof getAdvisory>('advisory', { name }, signal),
+    [name],
+  )
+  const first = loading.value?.records[0]
+  return (
+    <Page
+      title={first?.id === name || first === undefined ? name : commonName(first)}
+      crumbs={CRUMBS}
+      status={first && <SeverityBadge severity={first.severity} />}
+      description={first?.summary}
+    >
+      {loading.problem?.status === 404 ? (
+        <Card>
+          <Empty title="This advisory is not known here">{loading.problem.detail}</Empty>
+        </Card>
+      ) : (
+        <Loaded from={loading}>
+          {({ records, advisories }) => (
+            <>
+              {advisories && <SetAge status={advisories} />}
+              <Affected target={name} />
+              {records.map((record) => (
+                <OsvRecord key={record.id} record={record} />
+              ))}
+            </>
+          )}
+        </Loaded>
+      )}
+    </Page>
+  )
+}
+
+/** Its Markdown is shown as it was written: anybody can propose the text of an advisory. */
+function OsvRecord({ record }: { readonly record: AdvisoryDetails }) {
+  const { id, aliases, severity, details, publishedMs, modifiedMs, scores, references } = record
+  return (
+    <div class="split">
+      <div class="stack">
+        <Card title={`Affected versions by ${id}`}>
+          <Table
+            label={`Affected versions by ${id}`}
+            columns={PACKAGE_COLUMNS}
+            rows={record.packages}
+            keyOf={({ name }) => name}
+            isStacked
+          />
+        </Card>
+        {details !== '' && (
+          <Card title="Description">
+            <p class="foreign-text">{details}</p>
+          </Card>
+        )}
+      </div>
+      <div class="stack">
+        <Card title={id}>
+          <Facts
+            facts={{
+              Severity: <SeverityBadge severity={severity} />,
+              Aliases: aliases.join(', ') || undefined,
+              Published: publishedMs && <Time ms={publishedMs} />,
+              Changed: modifiedMs && <Time ms={modifiedMs} />,
+              CVSS:
+                scores.length === 0 ? undefined : <code class="anywhere">{scores.join(' ')}</code>,
+            }}
+          />
+          <p class="faint small anywhere">{record.attribution}</p>
+        </Card>
+        {references.length > 0 && (
+          <Card title="References">
+            <ul class="pairs small">
+              {[...new Set(references)].map((url) => (
+                <li key={url}>
+                  <a href={url} target="_blank" rel="noreferrer nofollow">
+                    {url.replace(/^https:\/\//, '')}
+                  </a>
+                </li>
+              ))}
+            </ul>
+          </Card>
+        )}
+      </div>
+    </div>
+  )
+}
+
+const PACKAGE_COLUMNS: readonly Column<AdvisoryDetails['packages'][number]>[] = [
+  { title: 'Library', cell: ({ name }) => <span class="anywhere">{name}</span> },
+  { title: 'Affected', cell: ({ affected }) => affected.join('; ') },
+  { title: 'Fixed in', cell: ({ fixedIn }) => fixedIn.join(', ') || 'none' },
+]

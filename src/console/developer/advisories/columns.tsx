@@ -1,0 +1,67 @@
+/** The cells that all tables of findings share. */
+import { Link } from 'wouter-preact'
+import type { Finding, Severity } from '../../../api-types/advisories.ts'
+import { commonName, SEVERITIES } from '../../../api-types/advisories-text.ts'
+import { Badge, type Tone } from '../../components/feedback.tsx'
+import type { Column } from '../../components/table.tsx'
+import { href } from '../../location.ts'
+
+const TONES: Readonly<Record<Severity, Tone>> = {
+  malicious: 'bad',
+  critical: 'bad',
+  high: 'warning',
+  unrated: 'warning',
+  moderate: 'info',
+  low: 'neutral',
+}
+
+export function SeverityBadge({ severity }: { readonly severity: Severity }) {
+  return <Badge tone={TONES[severity]}>{severity}</Badge>
+}
+
+export function AdvisoryLink({ name }: { readonly name: string }) {
+  return (
+    <Link class="nowrap" href={href`/advisories/${name}`}>
+      {name}
+    </Link>
+  )
+}
+
+export function keyOfFinding({ advisory, component }: Finding): string {
+  return `${advisory.id} ${component}`
+}
+
+export const FINDING_COLUMNS: readonly Column<Finding>[] = [
+  {
+    title: 'Severity',
+    sortBy: ({ advisory }) => SEVERITIES.indexOf(advisory.severity),
+    cell: ({ advisory }) => <SeverityBadge severity={advisory.severity} />,
+  },
+  {
+    title: 'Advisory',
+    sortBy: ({ advisory }) => commonName(advisory),
+    cell: ({ advisory }) => (
+      <div>
+        <AdvisoryLink name={commonName(advisory)} />
+        <div class="faint small anywhere">{advisory.summary}</div>
+      </div>
+    ),
+  },
+  {
+    title: 'Library',
+    sortBy: ({ component }) => component,
+    cell: ({ component }) => {
+      const [groupId, artifactId, version] = component.split(':')
+      return (
+        <div class="anywhere">
+          {artifactId} {version}
+          <div class="faint small">{groupId}</div>
+        </div>
+      )
+    },
+  },
+  {
+    title: 'Fixed in',
+    cell: ({ fixedIn }) => <span class={fixedIn ? 'nowrap' : 'faint'}>{fixedIn ?? 'none'}</span>,
+  },
+]

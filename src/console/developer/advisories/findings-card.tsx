@@ -1,0 +1,148 @@
+/** The findings of one version or slice. */
+import { Link } from 'wouter-preact'
+import { commonName, isAtLeast, JUSTIFICATIONS } from '../../../api-types/advisories-text.ts'
+import type { dismissFinding } from '../../../api-types/advisory-methods.ts'
+import type { Checked, LocatedFinding } from '../../../api-types/findings.ts'
+import { showCount } from '../../../base/text.ts'
+import { callRepository } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
+import { DialogButton } from '../../components/dialog.tsx'
+import { Empty, Notice } from '../../components/feedback.tsx'
+import { Field, type FormValues, Select } from '../../components/form.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { showDateTime } from '../../format.ts'
+import { FINDING_COLUMNS, keyOfFinding } from './columns.tsx'
+import { Doubts } from './set-status.tsx'
+
+type Props = {
+  readonly title: string
+  /** `g:a:v`, for which findings are dismissed. */
+  readonly artifact: string
+  readonly checked: Checked
+  readonly onChange: () => void
+}
+
+/** The tab "Contents" has all. */
+const DOUBTS_SHOWN = 3
+
+export function openFindings({ findings }: Checked): readonly LocatedFinding[] {
+  return findings.filter(({ dismissal }) => dismissal === undefined)
+}
+
+export function FindingsCard({ title, artifact, checked, onChange }: Props) {
+  const mayDismiss = useSession().may('administer')
+  const { findings, components, doubts } = checked
+  const dismissed = findings.filter(({ dismissal }) => dismissal !== undefined)
+  const actions: Column<LocatedFinding> = {
+    title: 'Actions',
+    kind: 'actions',
+    cell: (finding) => <DismissButton finding={finding} artifact={artifact} onChange={onChange} />,
+  }
+  const unchecked = doubts.slice(0, DOUBTS_SHOWN).map((doubt) => `Not checked: ${doubt}.`)
+  if (doubts.length > DOUBTS_SHOWN) unchecked.push('The tab Contents has the others.')
+  return (
+    <>
+      <Doubts doubts={unchecked} />
+      <Card title={title}>
+        <Table
+          label={title}
+          columns={[...FINDING_COLUMNS, WHERE, ...(mayDismiss ? [actions] : [])]}
+          rows={openFindings(checked)}
+          keyOf={keyOfFinding}
+          empty={
+            <Empty title={`No open findings in ${showCount(components, 'known component')}`} />
+          }
+          isStacked
+        />
+      </Card>
+      {dismissed.length > 0 && (
+        <Card title="Dismissed">
+          <Table
+            label={`Dismissed: ${title}`}
+            columns={[...FINDING_COLUMNS, DISMISSAL]}
+            rows={dismissed}
+            keyOf={keyOfFinding}
+            isStacked
+          />
+        </Card>
+      )}
+    </>
+  )
+}
+
+type NoticeProps = {
+  readonly findings: readonly LocatedFinding[] | undefined
+  readonly href: string
+}
+
+/** For an overview, if a finding is high or worse. */
+export function FindingsNotice({ findings = [], href }: NoticeProps) {
+  const { length } = findings.filter(({ advisory }) => isAtLeast(advisory.severity, 'high'))
+  if (length === 0) return null
+  return (
+    <Notice tone="warning">
+      <p>
+        It has {showCount(length, 'finding')} of high severity or worse.{' '}
+        <Link href={href}>Show the findings</Link>
+      </p>
+    </Notice>
+  )
+}
+
+const WHERE: Column<LocatedFinding> = {
+  title: 'Where',
+  cell: ({ where }) => <span class="small anywhere">{where}</span>,
+}
+
+const DISMISSAL: Column<LocatedFinding> = {
+  title: 'Reason',
+  cell: ({ dismissal }) =>
+    dismissal && (
+      <div class="anywhere">
+        {dismissal.reason}
+        <div class="faint small">
+          by {dismissal.by}, until {showDateTime(dismissal.untilMs)}
+        </div>
+      </div>
+    ),
+}
+
+const CHOICES = [
+  { value: '', label: 'It is affected, and the risk is accepted' },
+  ...JUSTIFICATIONS.map((value) => ({
+    value,
+    label: `Not affected: ${value.replaceAll('_', ' ')}`,
+  })),
+]
+
+type DismissProps = Pick<Props, 'artifact' | 'onChange'> & { readonly finding: LocatedFinding }
+
+function DismissButton({ finding, artifact, onChange }: DismissProps) {
+  const advisory = commonName(finding.advisory)
+  const dismiss = ({ text }: FormValues) =>
+    callRepository<typeof dismissFinding>('dismiss', {
+      advisory,
+      artifact: text('artifact'),
+      reason: text('reason'),
+      until: text('until'),
+      justification: JUSTIFICATIONS.find((it) => it === text('justification')),
+    }).then(onChange)
+  const allVersions = artifact.split(':', 2).join(':')
+  const scopes = [artifact, { value: allVersions, label: `All versions of ${allVersions}` }]
+  return (
+    <DialogButton
+      text="Dismiss"
+      kind="quiet"
+      label={`Dismiss ${advisory} in ${finding.component}`}
+      title={`Dismiss ${advisory}`}
+      submit="Dismiss"
+      onSubmit={dismiss}
+    >
+      <Select name="artifact" label="For" options={scopes} />
+      <Select name="justification" label="Statement" options={CHOICES} />
+      <Field name="reason" label="Reason" required maxLength={500} hint="It is audited." />
+      <Field name="until" label="Until" required defaultValue="90d" hint="A time, or YYYY-MM-DD." />
+    </DialogButton>
+  )
+}

@@ -1,0 +1,147 @@
+import type { Dismissal } from '../../../api-types/advisories.ts'
+import { describeHosted, firstOf } from '../../../api-types/advisories-text.ts'
+import type { listDismissals, undismissFinding } from '../../../api-types/advisory-methods.ts'
+import type { ListedFinding, listFindings } from '../../../api-types/findings.ts'
+import { ConfirmButton } from '../../admin/components/confirm-button.tsx'
+import { callRepository } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
+import { Card, Page } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { TabLinks } from '../../components/tabs.tsx'
+import { showDateTime, showNumber } from '../../format.ts'
+import type { PageProps } from '../../page-route.ts'
+import { AdvisoryLink, FINDING_COLUMNS, keyOfFinding } from './columns.tsx'
+import { Doubts, NoAdvisories, SetAge } from './set-status.tsx'
+
+/** The worst of them. More would not be read. */
+const FINDINGS_MAX = 2_000
+
+const TABS = [
+  { id: '', label: 'All' },
+  { id: 'running', label: 'Running' },
+  { id: 'dismissed', label: 'Dismissed' },
+]
+
+export function FindingsPage({ params: { tab } }: PageProps<'tab'>) {
+  const current = TABS.find(({ id }) => id === tab)?.id ?? ''
+  const tabs = TABS.map(({ id, label }) => {
+    return { label, href: id === '' ? '/findings' : `/findings/${id}`, isCurrent: id === current }
+  })
+  return (
+    <Page title="Findings" description="Known flaws in what runs and what is hosted, worst first.">
+      <TabLinks label="Findings" tabs={tabs} />
+      {current === 'dismissed' ? <Dismissals /> : <Findings running={current === 'running'} />}
+    </Page>
+  )
+}
+
+function Findings({ running }: { readonly running: boolean }) {
+  const listed = useLoad(
+    (signal) =>
+      callRepository<typeof listFindings>('findings', { running, limit: FINDINGS_MAX }, signal),
+    [running],
+  )
+  return (
+    <Loaded from={listed}>
+      {({ findings, total, doubts, advisories }) =>
+        advisories === undefined ? (
+          <NoAdvisories />
+        ) : (
+          <>
+            <SetAge status={advisories} />
+            <Doubts doubts={doubts} />
+            <Card>
+              <Table
+                label="Findings"
+                columns={[...FINDING_COLUMNS, RUNNING, ...(running ? [] : [HOSTED])]}
+                rows={findings}
+                keyOf={keyOfFinding}
+                empty={<Empty title="No open findings in the known components" />}
+                isStacked
+              />
+            </Card>
+            {total > findings.length && <p>These are the worst of {showNumber(total)}.</p>}
+            <p class="faint small anywhere">{advisories.attribution.join(' ')}</p>
+          </>
+        )
+      }
+    </Loaded>
+  )
+}
+
+const RUNNING: Column<ListedFinding> = {
+  title: 'Running',
+  sortBy: ({ running }) => running.length,
+  cell: ({ running }) => firstOf(running),
+}
+
+const HOSTED: Column<ListedFinding> = {
+  title: 'Hosted',
+  sortBy: ({ totalVersions }) => totalVersions,
+  cell: (finding) => <span class="small anywhere">{describeHosted(finding)}</span>,
+}
+
+type Listed = Dismissal & { readonly hasEnded: boolean }
+
+function Dismissals() {
+  const mayChange = useSession().may('administer')
+  const listed = useLoad(
+    (signal) => callRepository<typeof listDismissals>('dismissals', {}, signal),
+    [],
+  )
+  const actions: Column<Listed> = {
+    title: 'Actions',
+    kind: 'actions',
+    cell: ({ advisory, artifact }) => (
+      <ConfirmButton
+        verb="Take back"
+        subject={`${advisory} for ${artifact}`}
+        onConfirm={() =>
+          callRepository<typeof undismissFinding>('undismiss', { advisory, artifact }).then(
+            listed.reload,
+          )
+        }
+      >
+        It is reported again at once, and refused where a repository refuses it.
+      </ConfirmButton>
+    ),
+  }
+  return (
+    <Loaded from={listed}>
+      {({ dismissals }) => (
+        <Card>
+          <Table
+            label="Dismissals"
+            columns={mayChange ? [...DISMISSAL_COLUMNS, actions] : DISMISSAL_COLUMNS}
+            rows={dismissals.toReversed()}
+            keyOf={({ advisory, artifact }) => `${advisory} ${artifact}`}
+            empty={
+              <Empty title="Nothing is dismissed">
+                An administrator dismisses a finding on the page of its artifact.
+              </Empty>
+            }
+            isStacked
+          />
+        </Card>
+      )}
+    </Loaded>
+  )
+}
+
+const DISMISSAL_COLUMNS: readonly Column<Listed>[] = [
+  { title: 'Advisory', cell: ({ advisory }) => <AdvisoryLink name={advisory} /> },
+  { title: 'For', cell: ({ artifact }) => <code class="anywhere">{artifact}</code> },
+  { title: 'Reason', cell: ({ reason }) => <span class="anywhere">{reason}</span> },
+  { title: 'By', cell: ({ by }) => by },
+  {
+    title: 'Until',
+    sortBy: ({ untilMs }) => untilMs,
+    cell: ({ untilMs, hasEnded }) => (
+      <span>
+        {showDateTime(untilMs)} {hasEnded && <Badge>ended</Badge>}
+      </span>
+    ),
+  },
+]

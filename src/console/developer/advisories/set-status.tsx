@@ -1,0 +1,44 @@
+/** What every page with findings says of the advisories behind them. */
+import type { SetStatus } from '../../../api-types/advisories.ts'
+import { staleness } from '../../../api-types/advisories-text.ts'
+import { showCount } from '../../../base/text.ts'
+import { Empty, Notice } from '../../components/feedback.tsx'
+import { Card } from '../../components/page.tsx'
+import { Time } from '../../components/time.tsx'
+
+export function SetAge({ status }: { readonly status: SetStatus }) {
+  const { records, source, checkedMs, newestMs } = status
+  const stale = staleness(status, Date.now())
+  const age = (
+    <>
+      {showCount(records, 'advisory', 'advisories')} from {source}, as of <Time ms={checkedMs} />.
+      The newest is of {new Date(newestMs).toISOString().slice(0, 10)}. {stale}
+    </>
+  )
+  if (stale === undefined) return <p class="faint small anywhere">{age}</p>
+  return <Notice tone="warning">{age}</Notice>
+}
+
+export function NoAdvisories() {
+  return (
+    <Card>
+      <Empty title="No advisories are loaded, so nothing is checked">
+        An administrator loads them with <code>aether advisories update</code>.
+      </Empty>
+    </Card>
+  )
+}
+
+/** Sentences on what the findings may lack. */
+export function Doubts({ doubts }: { readonly doubts: readonly string[] }) {
+  if (doubts.length === 0) return null
+  return (
+    <Notice>
+      {doubts.map((doubt) => (
+        <p key={doubt} class="anywhere">
+          {doubt}
+        </p>
+      ))}
+    </Notice>
+  )
+}

@@ -1,0 +1,152 @@
+/** All findings in what runs and what is hosted, one for each advisory and version of a library. */
+import type { Finding } from '../../api-types/advisories.ts'
+import { compareSeverities } from '../../api-types/advisories-text.ts'
+import type { Coverage } from '../../api-types/contents.ts'
+import type { ListedFinding } from '../../api-types/findings.ts'
+import { showCount } from '../../base/text.ts'
+import { compareAdvisories } from '../advisories/advisory-set.ts'
+import { type Gav, gavText } from '../advisories/dismissals.ts'
+import type { Matcher } from '../advisories/matcher.ts'
+import type { ContentsService } from '../contents/contents-service.ts'
+import type { Holder } from '../contents/holdings.ts'
+import { orThrow } from '../store/read-failure.ts'
+import type { Scope } from '../stored/scope.ts'
+import { check, isOpen } from './checked.ts'
+import { hostedHolders } from './hosted-holders.ts'
+
+/** Named for each finding. `aether affected` has all. */
+const ARTIFACTS_SHOWN = 10
+
+export type FindingQuery = {
+  readonly scope: Scope
+  readonly parts: readonly ('running' | 'hosted')[]
+  readonly signal: AbortSignal
+}
+
+export type FindingList = {
+  /** Worst first; of equal ones, those that run. */
+  readonly findings: readonly ListedFinding[]
+  readonly dismissed: number
+  readonly doubts: readonly string[]
+  readonly coverage: Coverage | undefined
+}
+
+/** Rejects with `ReadFailure`. */
+export async function findAll(
+  contents: ContentsService,
+  matcher: Matcher,
+  { scope, parts, signal }: FindingQuery,
+): Promise<FindingList> {
+  const tally = new Tally()
+  const doubts: string[] = []
+  let coverage: Coverage | undefined
+  if (parts.includes('running')) {
+    const { slices, isHidden } = orThrow(await contents.running(scope))
+    const unsure = new Set<string>()
+    for (const slice of slices) {
+      const name = `${slice.blueprint}.${slice.slice}`
+      const checked = check(matcher, slice.contents)
+      for (const { where: _, ...finding } of checked.findings) tally.addRunning(finding, name)
+      if (checked.doubts.length > 0) unsure.add(name)
+    }
+    if (unsure.size > 0) doubts.push(`Running and only partly known: ${[...unsure].join(', ')}.`)
+    if (isHidden) doubts.push('Some applications are not shown to you.')
+  }
+  if (parts.includes('hosted')) {
+    const caughtUp = orThrow(await contents.catchUp(scope))
+    coverage = caughtUp.coverage
+    doubts.push(...doubtsOn(coverage, caughtUp.isIndexing))
+    const { set } = matcher
+    const isWanted = (library: Gav) => matcher.findings([library]).length > 0
+    for await (const holders of hostedHolders(contents, { scope, set, isWanted, signal })) {
+      addHolders(tally, matcher, holders)
+    }
+  }
+  return { findings: tally.findings(), dismissed: tally.dismissed(), doubts, coverage }
+}
+
+/** The versions of an artifact have the same findings, except those with their own dismissals. */
+function addHolders(tally: Tally, matcher: Matcher, holders: readonly Holder[]): void {
+  for (const [artifact, ofArtifact] of Map.groupBy(holders, nameOf)) {
+    for (const ofLibrary of Map.groupBy(ofArtifact, ({ holding }) => gavText(holding)).values()) {
+      const alike = Map.groupBy(ofLibrary, (it) => matcher.dismissals.concerns(it) && it.version)
+      const counted = new Set<string>()
+      for (const group of alike.values()) {
+        const [first] = group
+        for (const finding of first ? matcher.findings([first.holding], first) : []) {
+          const isNew = isOpen(finding) && !counted.has(finding.advisory.id)
+          if (isNew) counted.add(finding.advisory.id)
+          tally.addHosted(finding, isNew ? artifact : undefined, group.length)
+        }
+      }
+    }
+  }
+}
+
+function nameOf({ groupId, artifactId }: Holder): string {
+  return `${groupId}:${artifactId}`
+}
+
+function doubtsOn({ versions, notIndexed, incomplete }: Coverage, isIndexing: boolean): string[] {
+  const all = showCount(versions, 'hosted version')
+  return [
+    notIndexed > 0 && `Not indexed yet: ${notIndexed.toLocaleString('en')} of ${all}.`,
+    isIndexing && notIndexed === 0 && 'Artifacts are being indexed, so some may be missing.',
+    incomplete > 0 && `Only partly known: ${incomplete.toLocaleString('en')} of ${all}.`,
+  ].filter((sentence) => sentence !== false)
+}
+
+type Row = {
+  readonly finding: Finding
+  readonly running: Set<string>
+  readonly artifacts: string[]
+  totalArtifacts: number
+  totalVersions: number
+}
+
+class Tally {
+  readonly #open = new Map<string, Row>()
+  readonly #dismissed = new Set<string>()
+
+  addRunning(finding: Finding, slice: string): void {
+    this.#rowOf(finding)?.running.add(slice)
+  }
+
+  /** `artifact` is undefined when it was counted for this finding before. */
+  addHosted(finding: Finding, artifact: string | undefined, versions: number): void {
+    const row = this.#rowOf(finding)
+    if (row === undefined) return
+    row.totalVersions += versions
+    if (artifact === undefined) return
+    if (row.totalArtifacts++ < ARTIFACTS_SHOWN) row.artifacts.push(artifact)
+  }
+
+  findings(): ListedFinding[] {
+    const listed = Array.from(this.#open.values(), ({ finding, running, artifacts, ...totals }) => {
+      return { ...finding, running: [...running].sort(), artifacts: artifacts.sort(), ...totals }
+    })
+    return listed.sort(
+      (a, b) =>
+        compareSeverities(a.advisory.severity, b.advisory.severity) ||
+        Math.sign(b.running.length) - Math.sign(a.running.length) ||
+        a.component.localeCompare(b.component, 'en') ||
+        compareAdvisories(a.advisory, b.advisory),
+    )
+  }
+
+  dismissed(): number {
+    return [...this.#dismissed].filter((key) => !this.#open.has(key)).length
+  }
+
+  /** Undefined for a dismissed finding. */
+  #rowOf(finding: Finding): Row | undefined {
+    const key = `${finding.advisory.id} ${finding.component}`
+    if (!isOpen(finding)) return void this.#dismissed.add(key)
+    let row = this.#open.get(key)
+    if (row === undefined) {
+      row = { finding, running: new Set(), artifacts: [], totalArtifacts: 0, totalVersions: 0 }
+      this.#open.set(key, row)
+    }
+    return row
+  }
+}

@@ -1,0 +1,43 @@
+/** Walks the hosted versions that have a library with an advisory. It rejects with `ReadFailure`. */
+import type { AdvisorySet } from '../advisories/advisory-set.ts'
+import type { Gav } from '../advisories/dismissals.ts'
+import type { ContentsService } from '../contents/contents-service.ts'
+import type { Holder, Holding } from '../contents/holdings.ts'
+import { orThrow } from '../store/read-failure.ts'
+import type { Scope } from '../stored/scope.ts'
+
+/** Kept in memory before their versions are read. With fewer, each artifact is read more often. */
+const HOLDINGS_AT_ONCE = 50_000
+
+/** Their versions are in memory together, once for each affected library. */
+const ARTIFACTS_AT_ONCE = 32
+
+export type HolderQuery = {
+  readonly scope: Scope
+  readonly set: AdvisorySet
+  readonly isWanted: (library: Gav) => boolean
+  /** Ends the walk early. */
+  readonly signal: AbortSignal
+}
+
+/** In batches, each with all holders that one artifact has of one library. */
+export async function* hostedHolders(
+  contents: ContentsService,
+  { scope, set, isWanted, signal }: HolderQuery,
+): AsyncGenerator<readonly Holder[]> {
+  const libraries = orThrow(await contents.occurring(set.packages('low')))
+  let holdings: Holding[] = []
+  for (const [at, name] of libraries.entries()) {
+    if (signal.aborted) return
+    const [groupId = '', artifactId = ''] = name.split(':')
+    const includes = (version: string) => isWanted({ groupId, artifactId, version })
+    const found = orThrow(await contents.holdings(scope, { groupId, artifactId }, includes))
+    holdings = holdings.concat(found)
+    if (holdings.length < HOLDINGS_AT_ONCE && at + 1 < libraries.length) continue
+    const artifacts = [...Map.groupBy(holdings, (it) => it.artifact.artifactDirectory).values()]
+    holdings = []
+    while (artifacts.length > 0 && !signal.aborted) {
+      yield orThrow(await contents.holders(artifacts.splice(0, ARTIFACTS_AT_ONCE).flat()))
+    }
+  }
+}

@@ -1,0 +1,87 @@
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { type Server, startServer } from '../fixture/server.ts'
+import { blueprintOf, clientOf, deploySlice, indexed } from '../maven/advisories/fixture.ts'
+import { affected, LOG4J, LOG4SHELL, record } from '../maven/advisories/osv.ts'
+import { follow, press, rows, submit } from './admin-fixture.ts'
+import { checkPage, openConsole, see } from './fixture.ts'
+
+const SHOP = 'com.acme:shop:1.4'
+const MARKUP = '<img src=x onerror="alert(1)"> [a link](javascript:alert(1))'
+
+const HOSTILE = record('X-2024-1', 'MODERATE', [affected('org.yaml:snakeyaml', 'introduced 0')], {
+  summary: `<b>Bold</b> ${MARKUP}`,
+  details: `### Impact\n\n${MARKUP}\n${'long'.repeat(80)}`,
+  references: [{ url: 'javascript:alert(1)' }, { url: 'https://advisories.example/1' }],
+  severity: [{ score: 'CVSS:3.1/AV:N/AC:L/PR:N/UI:R/S:C/C:L/I:L/A:N' }],
+})
+
+let server: Server
+let node: ReturnType<typeof clientOf>
+
+beforeAll(async () => {
+  server = await startServer()
+  node = clientOf(() => server.url, server.token)
+  await deploySlice(node, 'releases', SHOP, `${LOG4J}:2.14.1`, 'org.yaml:snakeyaml:1.30')
+  await deploySlice(node, 'releases', 'com.acme:billing:2.0', `${LOG4J}:2.11.0`)
+  await node.json('blueprint', 'apply', node.write('shop.toml', blueprintOf('shop', SHOP, 1)))
+  await indexed(node)
+  await node.load(LOG4SHELL, HOSTILE)
+})
+
+afterAll(() => server.stop())
+
+const open = (path, refusals?) => openConsole(server.url, path, { token: server.token, refusals })
+
+test('leads from the findings to an advisory, and to what has it', async () => {
+  const page = await open('/findings')
+  await rows(page, 'Findings', 'critical', '2.14.1', '2.15.0', 'shop.shop').waitFor()
+  await see(page, /2 advisories from all.zip/)
+  await checkPage(page, 'findings')
+  await follow(page, 'Running')
+  await expect.poll(() => rows(page, 'Findings', 'log4j-core').count()).toBe(1)
+  await page.getByRole('link', { name: 'CVE-2021-44228' }).click()
+  await rows(page, 'Hosted', 'com.acme:billing').waitFor()
+  await see(page, /CC BY 4.0/)
+  await checkPage(page, 'advisory')
+  await see(await open('/advisories/CVE-1999-1', [404]), 'This advisory is not known here')
+})
+
+test("an advisory's text stays text", async () => {
+  const page = await open('/advisories/X-2024-1')
+  await see(page, '### Impact')
+  expect(await page.locator('main img, main b, a[href^="javascript"]').count()).toBe(0)
+  await page.getByRole('link', { name: 'advisories.example/1' }).waitFor()
+  await checkPage(page, 'advisory-markup')
+})
+
+test('an artifact and an application show their findings, which can be dismissed', async () => {
+  const page = await open('/artifacts/com.acme/shop')
+  await see(page, 'It has 1 finding of high severity or worse')
+  await checkPage(page, 'artifact-with-findings')
+  await follow(page, 'Show the findings')
+  await press(page, `Dismiss CVE-2021-44228 in ${LOG4J}:2.14.1`)
+  await checkPage(page, 'dismiss')
+  await submit(page, 'Dismiss', { Reason: 'Lookups are switched off' })
+  await see(page, 'Lookups are switched off')
+  await checkPage(page, 'artifact-findings')
+
+  const application = await open('/applications/shop/findings')
+  await rows(application, `shop: ${SHOP}`, 'snakeyaml').waitFor()
+  await checkPage(application, 'application-findings')
+
+  const dismissed = await open('/findings/dismissed')
+  await see(dismissed, 'Lookups are switched off')
+  await checkPage(dismissed, 'dismissals')
+  await press(dismissed, `Take back CVE-2021-44228 for ${SHOP}`)
+  await submit(dismissed, 'Take back')
+  await see(dismissed, 'Nothing is dismissed')
+})
+
+test('says that nothing is checked while there are no advisories', async () => {
+  const empty = await startServer()
+  onTestFinished(() => empty.stop())
+  await see(
+    await openConsole(empty.url, '/findings', { token: empty.token }),
+    'No advisories are loaded',
+  )
+})
