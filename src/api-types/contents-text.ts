@@ -34,7 +34,9 @@ export function describeDoubts({
 }
 
 /** Sentences that say what an answer of `affected` may lack. */
-export function describeCoverage(affected: Affected): string[] {
+export function describeCoverage(
+  affected: Pick<Affected, 'coverage' | 'runningIncomplete' | 'isIndexing' | 'isLimited'>,
+): string[] {
   const { coverage, runningIncomplete, isIndexing, isLimited } = affected
   const { versions, notIndexed, incomplete, incompleteArtifacts } = coverage
   const all = showCount(versions, 'hosted version')

@@ -129,6 +129,8 @@ export const ArtifactSource = z.object({
   through: z.string(),
   /** The block that keeps it from all builds. */
   blocked: z.optional(z.object({ target: z.string(), reason: z.string() })),
+  /** Why its jar is refused by advisory. */
+  refused: z.optional(z.string()),
   /** The member that has it. `url` is that of the upstream from which it was fetched. */
   found: z.optional(
     z.object({

@@ -30,7 +30,8 @@ export function contentsMethods(
     })
 
   const targetOf = async (principal: Principal, text: string) => {
-    if (!ADVISORY.test(text)) {
+    const isLoaded = lifecycle().advisories.matcher?.set.find(text).length
+    if (!isLoaded && !ADVISORY.test(text)) {
       const wanted = await catalog().within(principal, undefined, (all) =>
         parseWanted(catalog().search, all, text),
       )

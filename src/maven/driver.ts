@@ -192,7 +192,8 @@ export const slice = defineSlice({
     registry = new RepositoryRegistry({ ...context, repositories, sleep, refresh, anyIn, hooks })
     await Promise.all([registry.open(), lifecycle.open()])
     const ownership = new Ownership({ facts, tree, repositories, privateGroups })
-    sources = new ArtifactSources({ repositories, ownership, store, tree, facts, blocks })
+    const refusals = new Refusals(repositories, advisories)
+    sources = new ArtifactSources({ repositories, ownership, store, tree, facts, blocks, refusals })
     const deployer = new Deployer({
       store,
       tree,
@@ -206,7 +207,6 @@ export const slice = defineSlice({
     })
     const { javaLibrary: library } = context
     const bundled = library && new BundledLibrary({ library, repositories, store, deployer, audit })
-    const refusals = new Refusals(repositories, advisories)
     const reader = new Reader({ store, tree, facts, proxies, blocks, bundled, refusals })
     service = new ArtifactService({ repositories, reader, deployer, store, tree })
     jsonService = new JsonService(service, repositories)

@@ -11,7 +11,7 @@ export { EffectivePoms } from './dependencies/effective-poms.ts'
 export { parseArtifactList } from './dependencies/lists/list.ts'
 export { ofType, type Project, type Wanted } from './dependencies/lists/wanted.ts'
 export { isUnknown } from './dependencies/needs.ts'
-export { formatGav, type Gav, isValidGav } from './dependencies/pom-source.ts'
+export { isValidGav } from './dependencies/pom-source.ts'
 export { parseMetadataHint } from './metadata/metadata-hint.ts'
 export { renderMetadata } from './metadata/metadata-xml.ts'
 export {
@@ -24,6 +24,8 @@ export {
   artifactPath,
   type Coordinates,
   formatCoordinates,
+  formatGav,
+  type Gav,
   parseCoordinates,
 } from './model/coordinates.ts'
 export { METADATA_FILE, parseLayout } from './model/layout.ts'

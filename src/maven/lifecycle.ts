@@ -1,6 +1,5 @@
 /** Connects what decides which artifacts stay: trash, clean-up, quotas, blocks, download counts. */
 
-import { NO_ADVISORIES } from '../api-types/advisories-text.ts'
 import { bytesToFree } from '../base/disk-shortage.ts'
 import type { Jobs } from '../base/jobs.ts'
 import { err, ok, type Result } from '../base/result.ts'
@@ -121,7 +120,7 @@ export class Lifecycle {
     const { log, hosting } = context
     await Promise.all([this.blockStore.open(), this.advisories.open()])
     for (const [repository, settings] of Object.entries(repositories.settings)) {
-      for (const warning of warningsOn(settings)) log.warn({ repository }, warning)
+      for (const warning of this.hooks.warnings(settings)) log.warn({ repository }, warning)
     }
     const expiry = new TrashExpiry({
       trash: this.trash,
@@ -179,12 +178,10 @@ export class Lifecycle {
       return written
     },
     check: async (name) => {
-      const settings = this.repositories.settings[name]
-      const refuses = settings?.type === 'proxy' && settings.refuse?.length
-      if (refuses && this.advisories.records.set === undefined) return [NO_ADVISORIES]
       const repository = this.#hosted(name)
       return repository === undefined ? [] : checkLimits(this.store, this.tree, repository)
     },
+    warnings: (settings) => warningsOn(settings, this.advisories.records.set !== undefined),
     figures: async (name) => {
       const repository = this.#hosted(name)
       const used = repository?.quota ? await this.quotas.usedBytes(repository) : undefined

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { type Server, startServer } from '../fixture/server.ts'
 import { blueprintOf, clientOf, deploySlice, indexed } from '../maven/advisories/fixture.ts'
 import { affected, LOG4J, LOG4SHELL, record } from '../maven/advisories/osv.ts'
-import { follow, press, rows, submit } from './admin-fixture.ts'
+import { follow, rows, submit } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 
 const SHOP = 'com.acme:shop:1.4'
@@ -59,9 +59,9 @@ test('an artifact and an application show their findings, which can be dismissed
   await see(page, 'It has 1 finding of high severity or worse')
   await checkPage(page, 'artifact-with-findings')
   await follow(page, 'Show the findings')
-  await press(page, `Dismiss CVE-2021-44228 in ${LOG4J}:2.14.1`)
-  await checkPage(page, 'dismiss')
-  await submit(page, 'Dismiss', { Reason: 'Lookups are switched off' })
+  await submit(page, `Dismiss CVE-2021-44228 in ${LOG4J}:2.14.1`, {
+    Reason: 'Lookups are switched off',
+  })
   await see(page, 'Lookups are switched off')
   await checkPage(page, 'artifact-findings')
 
@@ -72,8 +72,7 @@ test('an artifact and an application show their findings, which can be dismissed
   const dismissed = await open('/findings/dismissed')
   await see(dismissed, 'Lookups are switched off')
   await checkPage(dismissed, 'dismissals')
-  await press(dismissed, `Take back CVE-2021-44228 for ${SHOP}`)
-  await submit(dismissed, 'Take back')
+  await submit(dismissed, `Take back CVE-2021-44228 for ${SHOP}`)
   await see(dismissed, 'Nothing is dismissed')
 })
 

@@ -20,6 +20,8 @@ export type Upload = {
   open(): AsyncIterable<Uint8Array>
   onProgress(sentBytes: number): void
   readonly headers?: Readonly<Record<string, string>>
+  /** How long the server may be silent, if it works long on the body. */
+  readonly idleMs?: number
 }
 
 /** A download under way, and the SHA-256 (lowercase hex) that the server has announced for it. */
@@ -196,6 +198,7 @@ export class Server {
     let body = new AgreedBody(upload)
     const request = this.#client.put(url, {
       body: body.stream,
+      timeout: { socket: upload.idleMs ?? IDLE_TIMEOUT_MS },
       headers: {
         ...upload.headers,
         expect: '100-continue',

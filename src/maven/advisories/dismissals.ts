@@ -1,16 +1,7 @@
 /** Which findings people have dismissed. Pure: `AdvisoryStore` says which dismissals there are. */
 import type { AdvisorySummary, Dismissal } from '../../api-types/advisories.ts'
+import { formatGav, type Gav } from '../model/coordinates.ts'
 import { namesOf } from './advisory.ts'
-
-export type Gav = {
-  readonly groupId: string
-  readonly artifactId: string
-  readonly version: string
-}
-
-export function gavText({ groupId, artifactId, version }: Gav): string {
-  return `${groupId}:${artifactId}:${version}`
-}
 
 export class Dismissals {
   /** Oldest first, with those that have ended. */
@@ -36,7 +27,7 @@ export class Dismissals {
 
   #for(artifact: Gav): readonly Dismissal[] {
     if (this.all.length === 0) return []
-    const names = [gavText(artifact), `${artifact.groupId}:${artifact.artifactId}`]
+    const names = [formatGav(artifact), `${artifact.groupId}:${artifact.artifactId}`]
     return names.flatMap((name) => this.#byArtifact.get(name) ?? [])
   }
 }

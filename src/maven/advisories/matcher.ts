@@ -2,11 +2,12 @@
 import type { Finding, SetStatus } from '../../api-types/advisories.ts'
 import { NO_ADVISORIES } from '../../api-types/advisories-text.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { formatGav, type Gav } from '../model/coordinates.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { baseVersionOf } from '../model/version.ts'
 import { namesOf, summaryOf } from './advisory.ts'
 import { type AdvisorySet, compareAdvisories, type IndexedAdvisory } from './advisory-set.ts'
-import { type Dismissals, type Gav, gavText } from './dismissals.ts'
+import type { Dismissals } from './dismissals.ts'
 
 export type MatcherOptions = {
   readonly set: AdvisorySet
@@ -49,7 +50,7 @@ export class Matcher {
     const byComponent = new Map<string, Finding[]>()
     for (const component of components) {
       const found = this.#findingsOf(component, product)
-      if (found.length > 0) byComponent.set(gavText(component), found)
+      if (found.length > 0) byComponent.set(formatGav(component), found)
     }
     return [...byComponent.values()]
       .flat()
@@ -75,7 +76,7 @@ export class Matcher {
         this.dismissals.of(advisory, { groupId, artifactId, version }, nowMs)
       findings.push({
         advisory: summaryOf(advisory),
-        component: gavText(component),
+        component: formatGav(component),
         ...(fixedIn !== undefined && { fixedIn }),
         ...(dismissal !== undefined && { dismissal }),
       })

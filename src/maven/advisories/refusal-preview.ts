@@ -3,12 +3,12 @@ import type { Severity } from '../../api-types/advisories.ts'
 import { NO_ADVISORIES } from '../../api-types/advisories-text.ts'
 import type { RefusedVersion } from '../../api-types/advisory-methods.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { formatGav } from '../model/coordinates.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { forEachOf, type Stream } from '../store/walk.ts'
 import type { DownloadStore } from '../usage/download-store.ts'
 import { dayOf } from '../usage/downloads.ts'
-import { gavText } from './dismissals.ts'
 import type { Matcher } from './matcher.ts'
 import { nextServed, refusedFor } from './refusals.ts'
 
@@ -76,7 +76,7 @@ async function refusedOf(
     const [worst] = refusedFor(matcher, library, threshold)
     if (worst === undefined) continue
     refused.push({
-      component: gavText(library),
+      component: formatGav(library),
       advisory: worst.advisory,
       fixedIn: nextServed(matcher, library, threshold),
       downloads: jarDownloads,

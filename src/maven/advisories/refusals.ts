@@ -1,12 +1,12 @@
 /** Keeps jars with advisories from builds, in the proxy repositories that have `refuse`. */
 import type { Finding, Severity } from '../../api-types/advisories.ts'
 import { commonName, isAtLeast, SEVERITIES } from '../../api-types/advisories-text.ts'
+import { formatGav, type Gav } from '../model/coordinates.ts'
 import type { ArtifactPath, LayoutPath } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { compareVersions } from '../model/version.ts'
 import { proxiesOf, type Repositories, type Repository } from '../repositories/repository.ts'
 import type { AdvisoryStore } from './advisory-store.ts'
-import { type Gav, gavText } from './dismissals.ts'
 import type { Matcher } from './matcher.ts'
 
 /** Builds also read the descriptions of versions that lose a conflict, and whose code never runs. */
@@ -101,7 +101,7 @@ function refusalOf(
   if (names.length > shown.length) shown.push(`${names.length - shown.length} more`)
   const fix = fixedIn === undefined ? 'no fixed version is known' : `fixed in ${fixedIn}`
   const others = names.length > 1 ? ` and ${names.length - 1} more` : ''
-  const name = gavText(library)
+  const name = formatGav(library)
   const worst = findings[0] && commonName(findings[0].advisory)
   const exception = `aether advisories dismiss ${worst} --for ${name} --reason <why> --until 30d`
   return {

@@ -2,7 +2,7 @@
 import type { Component, Inventory, Unidentified } from '../../api-types/contents.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { isEmptyPom } from '../dependencies/declared-pom.ts'
-import { formatGav, type Gav } from '../dependencies/pom-source.ts'
+import { formatGav, type Gav } from '../model/coordinates.ts'
 import { baseVersionOf } from '../model/version.ts'
 import { artifactDirectoryOf } from '../stored/scope.ts'
 import { fileOfKind, type VersionFile } from '../stored/stored-versions.ts'

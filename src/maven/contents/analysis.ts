@@ -7,7 +7,7 @@ import {
 } from '../../api-types/contents.ts'
 import { showCount } from '../../base/text.ts'
 import type { Principal } from '../../slice/index.ts'
-import { formatGav } from '../dependencies/pom-source.ts'
+import { formatGav } from '../model/coordinates.ts'
 import { placesIn } from '../search/version-terms.ts'
 
 /** `places` are what a reader must be allowed to read, besides the version, to be told of it. */

@@ -8,7 +8,7 @@ import type {
 } from '../../api-types/contents.ts'
 import { describeDoubts } from '../../api-types/contents-text.ts'
 import { purlOf } from '../bundle-format/index.ts'
-import { formatGav, type Gav } from '../dependencies/pom-source.ts'
+import { formatGav, type Gav } from '../model/coordinates.ts'
 import { parseGav } from './names.ts'
 
 export type SbomOptions = {

@@ -2,7 +2,7 @@
 import type { Match } from '../../api-types/contents.ts'
 import { assert } from '../../base/assert.ts'
 import { concurrently } from '../../base/concurrently.ts'
-import { formatGav } from '../dependencies/pom-source.ts'
+import { formatGav } from '../model/coordinates.ts'
 import { decodeJson } from '../search/index-store.ts'
 import { type ArtifactKey, type Ids, idsOf, type Scope } from '../stored/scope.ts'
 import { mayRead, merged } from './analysis.ts'

@@ -1,5 +1,6 @@
 /** What the names of files, groups and packages say of libraries. Pure. */
-import { formatGav, type Gav, isValidGav } from '../dependencies/pom-source.ts'
+import { isValidGav } from '../dependencies/pom-source.ts'
+import { formatGav, type Gav } from '../model/coordinates.ts'
 
 /** With this the key of a posting stays within its limit. */
 const GAV_LENGTH_MAX = 250

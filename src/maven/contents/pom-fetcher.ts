@@ -1,8 +1,7 @@
 /** Fetches the POMs that the analyses lack, slowly, as a build would from `public`. */
 import type { Job, Jobs } from '../../base/jobs.ts'
 import { parseDeclaredPom } from '../dependencies/declared-pom.ts'
-import { formatGav, type Gav } from '../dependencies/pom-source.ts'
-import { artifactPath } from '../model/coordinates.ts'
+import { artifactPath, formatGav, type Gav } from '../model/coordinates.ts'
 import { parseLayout } from '../model/layout.ts'
 import type { Reader } from '../read/reader.ts'
 import { membersOf, type Repositories } from '../repositories/repository.ts'

@@ -2,7 +2,7 @@
 import { LRUCache } from 'lru-cache'
 import { sha256Hex } from '../../base/hash.ts'
 import type { PinnedJar, RunningBuild } from '../../slice/index.ts'
-import type { Gav } from '../dependencies/pom-source.ts'
+import type { Gav } from '../model/coordinates.ts'
 import { baseVersionOf } from '../model/version.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { artifactDirectoryOf } from '../stored/scope.ts'

@@ -1,6 +1,6 @@
 /** What the files of a stored version have to say of its contents. */
 import type { Inventory } from '../../api-types/contents.ts'
-import type { Gav } from '../dependencies/pom-source.ts'
+import type { Gav } from '../model/coordinates.ts'
 import { bytesOf } from '../store/content.ts'
 import { orThrow } from '../store/read-failure.ts'
 import type { ArtifactStore } from '../store/store.ts'

@@ -1,5 +1,11 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import { type Coordinates, formatCoordinates, parseCoordinates } from '../model/coordinates.ts'
+import {
+  type Coordinates,
+  formatCoordinates,
+  formatGav,
+  type Gav,
+  parseCoordinates,
+} from '../model/coordinates.ts'
 import { fileOf, includesDependencies } from './dependency.ts'
 import {
   type Conflict,
@@ -10,7 +16,7 @@ import {
 } from './dependency-tree.ts'
 import { Descriptors } from './descriptors.ts'
 import { EffectivePoms } from './effective-poms.ts'
-import { describeInvalid, formatGav, type Gav, isValidGav, type PomSource } from './pom-source.ts'
+import { describeInvalid, isValidGav, type PomSource } from './pom-source.ts'
 import type { SystemProperties } from './profile-activation.ts'
 import { scopesOf } from './scopes.ts'
 

@@ -1,8 +1,9 @@
 import { ok, type Result } from '../../base/result.ts'
+import type { Gav } from '../model/coordinates.ts'
 import { POM_BYTES_MAX } from '../model/pom.ts'
 import { childrenOf, parseXml, textOf, type XmlElement, type XmlRefusal } from '../model/xml.ts'
 import type { Dependency } from './dependency.ts'
-import type { Gav, Withheld } from './pom-source.ts'
+import type { Withheld } from './pom-source.ts'
 import type { Activation } from './profile-activation.ts'
 
 /** A POM as it is written: nothing is inherited, and no property replaced. */

@@ -1,6 +1,5 @@
 import { ownValue } from '../../base/own-value.ts'
-import type { Coordinates } from '../model/coordinates.ts'
-import type { Gav } from './pom-source.ts'
+import type { Coordinates, Gav } from '../model/coordinates.ts'
 
 /** A `<dependency>`. Texts that the POM leaves out are empty. `version` may be a range. */
 export type Dependency = Gav & {

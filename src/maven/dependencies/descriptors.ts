@@ -1,8 +1,9 @@
+import { formatGav, type Gav } from '../model/coordinates.ts'
 import { sortVersions } from '../model/version.ts'
 import { parseVersionRange } from '../model/version-range.ts'
 import type { Dependency } from './dependency.ts'
 import type { EffectivePom, EffectivePoms } from './effective-poms.ts'
-import { formatGav, type Gav, type PomSource } from './pom-source.ts'
+import type { PomSource } from './pom-source.ts'
 import { isAbsolutePath } from './profile-activation.ts'
 
 /** What a dependency tree needs of an artifact's POM (Maven's artifact descriptor). */

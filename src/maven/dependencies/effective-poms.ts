@@ -1,4 +1,5 @@
 import { concurrently } from '../../base/concurrently.ts'
+import { formatGav, type Gav } from '../model/coordinates.ts'
 import { sortVersions } from '../model/version.ts'
 import { parseVersionRange } from '../model/version-range.ts'
 import { Budget, OverBudget } from './budget.ts'
@@ -6,7 +7,7 @@ import { type DeclaredPom, type Licence, type Profile, parseDeclaredPom } from '
 import { type Dependency, managementKey } from './dependency.ts'
 import { completed, withParent, withProfiles, withSections } from './inheritance.ts'
 import { Interpolation } from './interpolation.ts'
-import { describeInvalid, formatGav, type Gav, isValidGav, type PomSource } from './pom-source.ts'
+import { describeInvalid, isValidGav, type PomSource } from './pom-source.ts'
 import type { SystemProperties } from './profile-activation.ts'
 
 /** A POM with its profiles, parents, properties and imported BOMs applied. */

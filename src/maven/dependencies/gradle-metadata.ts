@@ -1,5 +1,6 @@
 import { decodeUserText } from '../../base/user-text.ts'
-import { formatGav, type Gav, type PomSource, type Withheld } from './pom-source.ts'
+import { formatGav, type Gav } from '../model/coordinates.ts'
+import type { PomSource, Withheld } from './pom-source.ts'
 
 /** Gradle writes this comment into a POM beside which it has published a `.module` file. */
 const MARKER = 'published-with-gradle-metadata'

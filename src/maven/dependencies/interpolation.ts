@@ -1,7 +1,7 @@
+import type { Gav } from '../model/coordinates.ts'
 import type { Budget } from './budget.ts'
 import type { DeclaredDependency, DeclaredPom } from './declared-pom.ts'
 import type { Dependency } from './dependency.ts'
-import type { Gav } from './pom-source.ts'
 import type { SystemProperties } from './profile-activation.ts'
 
 /** Far more than coordinates or a description need; properties that multiply each other end here. */

@@ -1,6 +1,6 @@
 import { ok, type Result } from '../../base/result.ts'
 import { decodeUserText } from '../../base/user-text.ts'
-import { type Coordinates, formatCoordinates } from '../model/coordinates.ts'
+import { type Coordinates, formatCoordinates, formatGav, type Gav } from '../model/coordinates.ts'
 import { compareVersions } from '../model/version.ts'
 import { parseVersionRange } from '../model/version-range.ts'
 import { type ClassPath, refuse, type Unresolvable } from './class-path.ts'
@@ -8,7 +8,7 @@ import { type Dependency, fileOf } from './dependency.ts'
 import { type EffectivePom, EffectivePoms } from './effective-poms.ts'
 import { isModuleOf, parseArtifactList } from './lists/list.ts'
 import type { Wanted } from './lists/wanted.ts'
-import { formatGav, type Gav, isValidGav, type PomSource } from './pom-source.ts'
+import { isValidGav, type PomSource } from './pom-source.ts'
 
 /** A file that a build has written, such as `gradle.lockfile`. */
 export type DependencyList = { readonly name: string; readonly bytes: Uint8Array }

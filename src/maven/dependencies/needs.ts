@@ -1,8 +1,9 @@
 /** The other versions that a build may ask for because it uses one version. */
+
+import type { Gav } from '../model/coordinates.ts'
 import { baseVersionOf, isSnapshot, sortVersions } from '../model/version.ts'
 import { parseVersionRange, type VersionRange } from '../model/version-range.ts'
 import type { EffectivePom } from './effective-poms.ts'
-import type { Gav } from './pom-source.ts'
 
 export type Role =
   | 'parent'

@@ -1,10 +1,4 @@
-import { parseCoordinates } from '../model/coordinates.ts'
-
-export type Gav = {
-  readonly groupId: string
-  readonly artifactId: string
-  readonly version: string
-}
+import { formatGav, type Gav, parseCoordinates } from '../model/coordinates.ts'
 
 /**
  * Where POMs come from. It is asked only for valid coordinates. A source that cannot tell whether
@@ -19,10 +13,6 @@ export type PomSource = {
 
 /** A POM that may exist but is not handed out, as that of a blocked version. */
 export type Withheld = { readonly reason: string }
-
-export function formatGav({ groupId, artifactId, version }: Gav): string {
-  return `${groupId}:${artifactId}:${version}`
-}
 
 /** Why a text names no artifact. */
 export function describeInvalid(name: string): string {

@@ -7,6 +7,8 @@ import {
   artifactPath,
   type Coordinates,
   formatCoordinates,
+  formatGav,
+  type Gav,
   parseCoordinates,
 } from '../model/coordinates.ts'
 import { METADATA_FILE, parseLayout } from '../model/layout.ts'
@@ -22,7 +24,7 @@ import { describeWay, resolveClassPath } from './class-path.ts'
 import { isEmptyPom } from './declared-pom.ts'
 import { GradleMetadata } from './gradle-metadata.ts'
 import { type JarSource, listedClassPath } from './listed-class-path.ts'
-import { formatGav, type Gav, type Withheld } from './pom-source.ts'
+import type { Withheld } from './pom-source.ts'
 import { systemPropertiesOf } from './profile-activation.ts'
 
 export type RepositoryParts = {

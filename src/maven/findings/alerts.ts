@@ -95,7 +95,7 @@ export class Alerts {
     const set = advisories.records.set?.value
     const scope = orThrow(scopeOf(repositories, SERVER, undefined))
     // An update that came meanwhile has woken the job again.
-    if (set?.baseline !== undefined && matcher === advisories.matcher) {
+    if (set?.baseline !== undefined && matcher.status?.updatedMs === set.updatedMs) {
       orThrow(await this.#announce(set, matcher, scope, signal))
     }
     const { findings } = await findAll(contents, matcher, { scope, parts: ['running'], signal })

@@ -5,13 +5,13 @@ import type { Contents } from '../../api-types/contents.ts'
 import { describeChain, describeDoubts } from '../../api-types/contents-text.ts'
 import type { Checked } from '../../api-types/findings.ts'
 import { showCount } from '../../base/text.ts'
-import { gavText } from '../advisories/dismissals.ts'
 import type { Matcher } from '../advisories/matcher.ts'
+import { formatGav } from '../model/coordinates.ts'
 
 export function check(matcher: Matcher, contents: Contents): Checked {
   const { components } = contents
   const itself = components.find(({ evidence }) => evidence === 'itself')
-  const chains = new Map(components.map((it) => [gavText(it), describeChain(it)]))
+  const chains = new Map(components.map((it) => [formatGav(it), describeChain(it)]))
   const findings = matcher
     .findings(components, itself)
     .map((finding) => ({ ...finding, where: chains.get(finding.component) ?? '' }))

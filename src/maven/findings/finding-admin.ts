@@ -6,6 +6,7 @@ import type { Infer } from '../../api-types/endpoint.ts'
 import * as api from '../../api-types/findings.ts'
 import { concat, text } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { Semaphore } from '../../base/semaphore.ts'
 import {
   type AdminCall,
   type AdminMethod,
@@ -33,10 +34,18 @@ type Answer<T> = Promise<Result<T, Refusal>>
 /** The inventory of a war with a thousand jars has a megabyte. */
 const INVENTORY_BYTES_MAX = 8 * 1_024 * 1_024
 
+/** Each reads every hosted artifact with a finding, and any reader may ask. */
+const LISTINGS_AT_ONCE = 1
+const LISTINGS_WAITING_MAX = 16
+
+const BUSY = refusal('unavailable', 'Many are listing the findings. Try again.')
+
 const NOT_CHECKED = { findings: [], components: 0, doubts: [] }
 
 /** The getter is called for each request, since the service may be started again. */
 export function findingMethods(options: () => FindingsOptions): AdminMethod[] {
+  const listings = new Semaphore(LISTINGS_AT_ONCE, LISTINGS_WAITING_MAX)
+
   /** Does no work while there are no advisories. */
   async function within<T extends object>(
     { principal, repository }: { principal: Principal; repository?: string | undefined },
@@ -58,9 +67,8 @@ export function findingMethods(options: () => FindingsOptions): AdminMethod[] {
       return within<Listing>({ principal, repository }, nothing, async (matcher, scope) => {
         if (running && repository !== undefined) return err(RUNS_IN_NO_REPOSITORY)
         const parts = running ? RUNNING : repository === undefined ? BOTH : HOSTED
-        const found = await orRefusal(
-          findAll(options().contents, matcher, { scope, parts, signal }),
-        )
+        const find = () => orRefusal(findAll(options().contents, matcher, { scope, parts, signal }))
+        const found = (await (running ? find() : listings.take(find))) ?? err(BUSY)
         if (signal.aborted) return err(refusal('unavailable', 'The node is stopping. Try again.'))
         if (!found.ok) return found
         const { findings } = found.value

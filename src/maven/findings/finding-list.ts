@@ -2,13 +2,13 @@
 import type { Finding } from '../../api-types/advisories.ts'
 import { compareSeverities } from '../../api-types/advisories-text.ts'
 import type { Coverage } from '../../api-types/contents.ts'
+import { describeCoverage } from '../../api-types/contents-text.ts'
 import type { ListedFinding } from '../../api-types/findings.ts'
-import { showCount } from '../../base/text.ts'
 import { compareAdvisories } from '../advisories/advisory-set.ts'
-import { type Gav, gavText } from '../advisories/dismissals.ts'
 import type { Matcher } from '../advisories/matcher.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
 import type { Holder } from '../contents/holdings.ts'
+import { formatGav, type Gav } from '../model/coordinates.ts'
 import { orThrow } from '../store/read-failure.ts'
 import type { Scope } from '../stored/scope.ts'
 import { check, isOpen } from './checked.ts'
@@ -38,37 +38,37 @@ export async function findAll(
   { scope, parts, signal }: FindingQuery,
 ): Promise<FindingList> {
   const tally = new Tally()
-  const doubts: string[] = []
-  let coverage: Coverage | undefined
-  if (parts.includes('running')) {
-    const { slices, isHidden } = orThrow(await contents.running(scope))
-    const unsure = new Set<string>()
-    for (const slice of slices) {
-      const name = `${slice.blueprint}.${slice.slice}`
-      const checked = check(matcher, slice.contents)
-      for (const { where: _, ...finding } of checked.findings) tally.addRunning(finding, name)
-      if (checked.doubts.length > 0) unsure.add(name)
-    }
-    if (unsure.size > 0) doubts.push(`Running and only partly known: ${[...unsure].join(', ')}.`)
-    if (isHidden) doubts.push('Some applications are not shown to you.')
+  const runningIncomplete = new Set<string>()
+  const running = parts.includes('running') ? orThrow(await contents.running(scope)) : undefined
+  for (const slice of running?.slices ?? []) {
+    const name = `${slice.blueprint}.${slice.slice}`
+    const checked = check(matcher, slice.contents)
+    for (const { where: _, ...finding } of checked.findings) tally.addRunning(finding, name)
+    if (checked.doubts.length > 0) runningIncomplete.add(name)
   }
-  if (parts.includes('hosted')) {
-    const caughtUp = orThrow(await contents.catchUp(scope))
-    coverage = caughtUp.coverage
-    doubts.push(...doubtsOn(coverage, caughtUp.isIndexing))
-    const { set } = matcher
+
+  const hosted = parts.includes('hosted') ? orThrow(await contents.catchUp(scope)) : undefined
+  if (hosted !== undefined) {
     const isWanted = (library: Gav) => matcher.findings([library]).length > 0
-    for await (const holders of hostedHolders(contents, { scope, set, isWanted, signal })) {
-      addHolders(tally, matcher, holders)
-    }
+    const query = { scope, set: matcher.set, isWanted, signal }
+    for await (const holders of hostedHolders(contents, query)) addHolders(tally, matcher, holders)
   }
+  const doubts = describeCoverage({
+    coverage: hosted?.coverage ?? NO_VERSIONS,
+    isIndexing: hosted?.isIndexing === true,
+    runningIncomplete: [...runningIncomplete],
+    isLimited: running?.isHidden === true || !scope.principal.may('read'),
+  })
+  const { coverage } = hosted ?? {}
   return { findings: tally.findings(), dismissed: tally.dismissed(), doubts, coverage }
 }
+
+const NO_VERSIONS = { versions: 0, notIndexed: 0, incomplete: 0, incompleteArtifacts: [] }
 
 /** The versions of an artifact have the same findings, except those with their own dismissals. */
 function addHolders(tally: Tally, matcher: Matcher, holders: readonly Holder[]): void {
   for (const [artifact, ofArtifact] of Map.groupBy(holders, nameOf)) {
-    for (const ofLibrary of Map.groupBy(ofArtifact, ({ holding }) => gavText(holding)).values()) {
+    for (const ofLibrary of Map.groupBy(ofArtifact, ({ holding }) => formatGav(holding)).values()) {
       const alike = Map.groupBy(ofLibrary, (it) => matcher.dismissals.concerns(it) && it.version)
       const counted = new Set<string>()
       for (const group of alike.values()) {
@@ -85,15 +85,6 @@ function addHolders(tally: Tally, matcher: Matcher, holders: readonly Holder[]):
 
 function nameOf({ groupId, artifactId }: Holder): string {
   return `${groupId}:${artifactId}`
-}
-
-function doubtsOn({ versions, notIndexed, incomplete }: Coverage, isIndexing: boolean): string[] {
-  const all = showCount(versions, 'hosted version')
-  return [
-    notIndexed > 0 && `Not indexed yet: ${notIndexed.toLocaleString('en')} of ${all}.`,
-    isIndexing && notIndexed === 0 && 'Artifacts are being indexed, so some may be missing.',
-    incomplete > 0 && `Only partly known: ${incomplete.toLocaleString('en')} of ${all}.`,
-  ].filter((sentence) => sentence !== false)
 }
 
 type Row = {

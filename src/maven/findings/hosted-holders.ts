@@ -1,8 +1,8 @@
 /** Walks the hosted versions that have a library with an advisory. It rejects with `ReadFailure`. */
 import type { AdvisorySet } from '../advisories/advisory-set.ts'
-import type { Gav } from '../advisories/dismissals.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
 import type { Holder, Holding } from '../contents/holdings.ts'
+import type { Gav } from '../model/coordinates.ts'
 import { orThrow } from '../store/read-failure.ts'
 import type { Scope } from '../stored/scope.ts'
 

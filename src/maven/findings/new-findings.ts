@@ -3,10 +3,10 @@ import type { AdvisorySummary, Finding } from '../../api-types/advisories.ts'
 import type { AdvisoryAlert } from '../../slice/index.ts'
 import { namesOf } from '../advisories/advisory.ts'
 import { type AdvisorySet, compareAdvisories } from '../advisories/advisory-set.ts'
-import { type Gav, gavText } from '../advisories/dismissals.ts'
 import type { Matcher } from '../advisories/matcher.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
 import type { Holder } from '../contents/holdings.ts'
+import { formatGav, type Gav } from '../model/coordinates.ts'
 import { baseVersionOf, isSnapshot } from '../model/version.ts'
 import { orThrow } from '../store/read-failure.ts'
 import type { Scope } from '../stored/scope.ts'
@@ -74,7 +74,7 @@ export async function findNews(
         reported.add(key)
         alertOf(advisory).released.push({
           repository,
-          artifact: gavText(holder),
+          artifact: formatGav(holder),
           component,
           fixedIn,
         })

@@ -12,6 +12,16 @@ export type Coordinates = {
   readonly extension: string
 }
 
+export type Gav = {
+  readonly groupId: string
+  readonly artifactId: string
+  readonly version: string
+}
+
+export function formatGav({ groupId, artifactId, version }: Gav): string {
+  return `${groupId}:${artifactId}:${version}`
+}
+
 /** Which of a version's files it is. */
 export type FileKind = {
   readonly classifier?: string | undefined

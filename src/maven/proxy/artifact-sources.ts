@@ -3,6 +3,7 @@ import type { Principal } from '../../slice/index.ts'
 import { mayUseFile } from '../access/group-id.ts'
 import { maySeeBlockOn } from '../access/hidden-blocks.ts'
 import { findReadable } from '../access/readable.ts'
+import type { Refusals } from '../advisories/refusals.ts'
 import type { Block, Blocks } from '../blocks/blocks.ts'
 import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
 import { artifactPath, parseCoordinates } from '../model/coordinates.ts'
@@ -25,6 +26,7 @@ type ArtifactSourcesParts = {
   readonly tree: Tree
   readonly facts: FactSource
   readonly blocks: Blocks
+  readonly refusals?: Refusals
 }
 
 /** Where a version comes from. Nobody is asked to find out. */
@@ -34,6 +36,8 @@ export type Source = {
   readonly through: string
   /** Why no build gets it. */
   readonly blocked?: { readonly target: string; readonly reason: string } | undefined
+  /** Why its jar is refused by advisory. */
+  readonly refused?: string | undefined
   /** The member that has it. `url` is that of the remote from which it was fetched. */
   readonly found?: {
     readonly repository: string
@@ -115,6 +119,8 @@ export class ArtifactSources {
     const spared = verdict.value.spared.map(({ proxy, reason, remedy }) => {
       return { repository: proxy.name, reason, ...(remedy !== undefined && { remedy }) }
     })
+    const jar = parseLayout(artifactPath({ groupId, artifactId, version, extension: 'jar' }))
+    const { refusals } = this.#parts
     const source = {
       artifact: `${groupId}:${artifactId}:${version}`,
       through: repository.name,
@@ -137,10 +143,11 @@ export class ArtifactSources {
       return ok({
         ...source,
         blocked,
+        refused: refusals?.check(member.name, jar)?.detail,
         found: { repository: member.name, publisher, timeMs, ...url },
       })
     }
-    return ok(source)
+    return ok({ ...source, refused: refusals?.checkBeforeFetch(repository, jar)?.detail })
   }
 
   #blockOnFiles({ files }: ArtifactFacts, version: string): Source['blocked'] {

@@ -7,7 +7,6 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { HostedRepository, Repositories, RepositorySettings } from './repository.ts'
 import { checkAdded, complete, type GivenRepository } from './settings.ts'
-import { warningsOn } from './warnings.ts'
 
 export type RepositoryRegistryParts = {
   readonly control: ControlStore
@@ -29,6 +28,8 @@ export type SettingsHooks = {
     settings: RepositorySettings[string] | undefined,
     write: () => Promise<Result<void, Refusal>>,
   ): Promise<Result<void, Refusal>>
+  /** Warnings that are shown wherever the repository is. */
+  warnings(settings: RepositorySettings[string]): readonly string[]
   /** Warnings on the settings of a repository that depend on what it has. May take seconds. */
   check(name: string): Promise<readonly string[]>
   /** Figures to show beside a repository's settings. */
@@ -247,7 +248,7 @@ export class RepositoryRegistry {
     const isThere = (member: string) => repositories.find(member).ok
     const members = settings.type === 'group' ? { members: settings.members.filter(isThere) } : {}
     const figures = await this.#parts.hooks.figures(name)
-    const warnings = warningsOn(settings)
+    const warnings = this.#parts.hooks.warnings(settings)
     return {
       name,
       type,

@@ -2,11 +2,17 @@ import { hasRules } from './cleanup-rules.ts'
 import type { RepositorySettings } from './repository.ts'
 
 /** Sentences on settings that are valid, but probably do not do what was meant. */
-export function warningsOn(settings: RepositorySettings[string]): readonly string[] {
+export function warningsOn(
+  settings: RepositorySettings[string],
+  hasAdvisories = true,
+): readonly string[] {
   if (settings.type === 'group') return []
   if (settings.type === 'proxy') {
     const isIdle = settings.minAge === undefined && settings.minAgeExempt?.length
-    return isIdle ? [NO_MIN_AGE] : sentences(warnOfMinutes('min-age', settings.minAge))
+    return sentences(
+      isIdle ? NO_MIN_AGE : warnOfMinutes('min-age', settings.minAge),
+      settings.refuse?.length && !hasAdvisories ? NO_ADVISORIES : undefined,
+    )
   }
   const { keepAge, keepUsed, cleanupInclude, cleanupExclude } = settings
   if (!hasRules(settings)) return cleanupInclude?.length || cleanupExclude?.length ? [NO_RULES] : []
@@ -14,6 +20,8 @@ export function warningsOn(settings: RepositorySettings[string]): readonly strin
 }
 
 const NO_MIN_AGE = 'min-age-exempt has no effect without min-age.'
+
+const NO_ADVISORIES = 'refuse has no effect until advisories are loaded: aether advisories update'
 
 const NO_RULES =
   'cleanup-include and cleanup-exclude have no effect without a rule such as keep-versions.'

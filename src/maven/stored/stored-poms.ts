@@ -1,7 +1,7 @@
 /** The POMs that this server has. No upstream is asked. */
 import { ok, type Result } from '../../base/result.ts'
 import { type EffectivePom, EffectivePoms } from '../dependencies/effective-poms.ts'
-import { formatGav } from '../dependencies/pom-source.ts'
+import { formatGav } from '../model/coordinates.ts'
 import { POM_BYTES_MAX, type PomFacts, parsePom } from '../model/pom.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { baseVersionOf } from '../model/version.ts'

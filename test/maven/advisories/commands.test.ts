@@ -5,11 +5,21 @@ import { affected, exportOf, LOG4J, LOG4SHELL, record } from './osv.ts'
 
 let node: Awaited<ReturnType<typeof openTestNode>>
 let central: Publisher
+let added: object
 
 beforeAll(async () => {
   node = await openTestNode()
   central = await Publisher.start()
-  await node.json('repo', 'add', 'central', '--url', central.upstream.url)
+  added = await node.json(
+    'repo',
+    'add',
+    'central',
+    '--url',
+    central.upstream.url,
+    '--refuse',
+    'low',
+  )
+  await node.json('repo', 'set', 'central', '--refuse', '')
 })
 
 afterAll(() => Promise.all([node.close(), central.upstream.close()]))
@@ -110,6 +120,10 @@ describe('a repository that refuses', () => {
     }
   })
 
+  test('warns while there are no advisories', () => {
+    expect(added).toMatchObject({ warnings: [expect.stringMatching(/no effect until advisories/)] })
+  })
+
   test('keeps back jars but not POMs, and names the advisory and the fix', async () => {
     const low = record('X-1', 'HIGH', [affected('g:low', 'introduced 0')])
     await node.load(
@@ -125,6 +139,7 @@ describe('a repository that refuses', () => {
       statusText: 'Blocked: CVE-2021-44228 (critical), fixed in 2.15.0',
     })
     expect((await node.send('GET', fileOf('central', OLD))).status).toBe(403)
+    expect((await node.run('why', OLD)).stdout).toMatch(/'central' refuses .* for CVE-2021-44228/)
     expect((await get('evil:lib:1')).statusText).toMatch(/MAL-1 \(malicious\), no fixed version/)
     expect(central.upstream.requests.filter(({ path }) => path.startsWith('evil'))).toEqual([])
     const served = [await get(OLD, '.pom'), await get(`${LOG4J}:2.15.0`), await get('g:low:1')]

@@ -7,6 +7,7 @@ import {
   Repositories,
 } from '../../../src/maven/repositories/repository.ts'
 import { RepositoryRegistry } from '../../../src/maven/repositories/repository-registry.ts'
+import { warningsOn } from '../../../src/maven/repositories/warnings.ts'
 import { hostReplicated } from '../../cluster/control/replicated-host.ts'
 
 const URL = 'https://upstream.example/maven2'
@@ -32,6 +33,7 @@ async function open(declared = {}) {
   const hooks = {
     apply: (_name, _settings, write) => write(),
     check: async () => [],
+    warnings: (settings) => warningsOn(settings, false),
     figures: async () => ({}),
   }
   const registry = new RepositoryRegistry({ ...parts, hooks, sleep: async () => {} })

@@ -21,6 +21,9 @@ import { describeSet } from './set-status.ts'
 
 export type UpdateFlags = { readonly daily?: boolean; readonly force?: true }
 
+/** A busy node takes minutes to read the largest export that it accepts. */
+const READING_MS_MAX = 15 * 60_000
+
 const DAILY = 'The nodes download them every day.'
 
 /** `aether advisories update`, `… update all.zip`, `… update https://… --daily` */
@@ -99,6 +102,7 @@ async function upload(
       file,
       sizeBytes,
       open,
+      idleMs: READING_MS_MAX,
       onProgress: (doneBytes) => progress.show(doneBytes),
     },
   )

@@ -16,11 +16,14 @@ export async function why(artifact: string, { server, repository = 'public' }: S
   }
   const source = await callRepository(server, explainArtifact, { artifact, repository })
   if (!source.ok) return source
-  const { blocked } = source.value
+  const { blocked, refused = [] } = source.value
   const block = blocked
     ? [`No build gets it: ${blocked.target} is blocked (${blocked.reason}).`]
     : []
-  return ok({ data: source.value, text: [...textOf(source.value), ...block].map(plain).join('\n') })
+  return ok({
+    data: source.value,
+    text: [textOf(source.value), block, refused].flat().map(plain).join('\n'),
+  })
 }
 
 /** `aether refresh com.acme:app` */

@@ -1,4 +1,3 @@
-import { commonName } from '../../../api-types/advisories-text.ts'
 import type { AdvisoryDetails, getAdvisory } from '../../../api-types/advisory-methods.ts'
 import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -22,7 +21,7 @@ export function AdvisoryPage({ params: { name } }: PageProps<'name'>) {
   const first = loading.value?.records[0]
   return (
     <Page
-      title={first?.id === name || first === undefined ? name : commonName(first)}
+      title={name}
       crumbs={CRUMBS}
       status={first && <SeverityBadge severity={first.severity} />}
       description={first?.summary}
@@ -103,6 +102,9 @@ function OsvRecord({ record }: { readonly record: AdvisoryDetails }) {
 
 const PACKAGE_COLUMNS: readonly Column<AdvisoryDetails['packages'][number]>[] = [
   { title: 'Library', cell: ({ name }) => <span class="anywhere">{name}</span> },
-  { title: 'Affected', cell: ({ affected }) => affected.join('; ') },
+  {
+    title: 'Affected',
+    cell: ({ affected }) => <span class="foreign-text">{affected.join('\n')}</span>,
+  },
   { title: 'Fixed in', cell: ({ fixedIn }) => fixedIn.join(', ') || 'none' },
 ]

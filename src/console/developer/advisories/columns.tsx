@@ -53,7 +53,7 @@ export const FINDING_COLUMNS: readonly Column<Finding>[] = [
     cell: ({ component }) => {
       const [groupId, artifactId, version] = component.split(':')
       return (
-        <div class="anywhere">
+        <div class="library">
           {artifactId} {version}
           <div class="faint small">{groupId}</div>
         </div>
