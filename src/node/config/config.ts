@@ -88,7 +88,7 @@ const Settings = z.strictObject({
   logLevel: z.enum(['debug', 'info', 'warn', 'error']).default('info'),
   /** Memory for frequently read artifacts. Lower: more disk reads; higher: a larger process. */
   cacheBytesMax: z._default(integer(1), 64 * MiB),
-  /** A PEM file with the certificate chain. A renewed one is in use within a minute. */
+  /** A PEM file with the certificate chain. A renewed one is in use within ten seconds. */
   tlsCertificate: z.string().optional(),
   /** A PEM file with the certificate's key. */
   tlsKey: z.string().optional(),
