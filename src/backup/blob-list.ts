@@ -1,7 +1,9 @@
 /** The blobs that the entries of a section in the group `blobs` describe. */
+
 import * as z from 'zod'
 import { type BlobReference, type Digest, isDigest } from '../base/ids.ts'
-import { parseJson, Sha256 } from './contents.ts'
+import { parseJson } from '../base/json.ts'
+import { Sha256 } from './contents.ts'
 import { byPartitionKey, type Entry } from './page.ts'
 
 /** No chunk in a backup is larger. */

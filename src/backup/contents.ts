@@ -1,7 +1,9 @@
 /** The table of contents of one backup, as `docs/extend/backup-format.md` specifies it. */
+
 import * as z from 'zod'
 import { sha256Hex } from '../base/hash.ts'
 import { type Digest, isDigest } from '../base/ids.ts'
+import { parseJson } from '../base/json.ts'
 import { err, ok, type Result } from '../base/result.ts'
 
 /** Raised when a backup gets something that earlier programs would restore wrongly. */
@@ -98,15 +100,6 @@ export function decodeContents(id: string, text: string): Result<Backup, 'damage
 export function authenticatedText({ sections }: Pick<Contents, 'sections'>): string {
   const pagesOf = (group: Group) => sections[group].map(({ pages }) => pages)
   return JSON.stringify(GROUPS.map(pagesOf))
-}
-
-/** Undefined for text that is no JSON. */
-export function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }
 
 function timeOf(id: string): number {

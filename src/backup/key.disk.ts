@@ -1,4 +1,5 @@
 /** The key that encrypts the control state in backups: 32 random bytes, in a file as hex. */
+
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
 import { readFile, realpath } from 'node:fs/promises'
 import { basename, dirname, join, sep } from 'node:path'
@@ -6,7 +7,8 @@ import * as z from 'zod'
 import { hex, utf8 } from '../base/bytes.ts'
 import { makeDirectory } from '../base/directory.disk.ts'
 import { hmacSha256 } from '../base/hash.ts'
-import { authenticatedText, type Contents, ControlRecord, parseJson } from './contents.ts'
+import { parseJson } from '../base/json.ts'
+import { authenticatedText, type Contents, ControlRecord } from './contents.ts'
 import { backupFailure } from './failure.ts'
 import { syncDirectory, unlessMissing, writeSynced } from './files.disk.ts'
 

@@ -2,12 +2,13 @@
  * Lets one process at a time write to a directory of backups, in any storage. Each writer makes
  * a file of its own and then looks for others, so of two at least one sees the other.
  */
+
 import { randomUUID } from 'node:crypto'
 import { readlink } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import * as z from 'zod'
 import { AetherError } from '../base/fault.ts'
-import { parseJson } from './contents.ts'
+import { parseJson } from '../base/json.ts'
 import { backupFailure } from './failure.ts'
 import { codeOf } from './files.disk.ts'
 import type { BackupStorage } from './storage.ts'

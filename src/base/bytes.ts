@@ -46,3 +46,8 @@ export function bytesOfHex(digits: string): Uint8Array {
 export function hex(bytes: Uint8Array): string {
   return bytes.toHex()
 }
+
+/** For reading and writing numbers in `bytes`. */
+export function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+}

@@ -168,10 +168,10 @@ class Job {
 }
 
 /**
- * Runs fall on multiples of the interval, so that the jobs of a process share their wake-ups. At
- * least half an interval lies between two runs.
+ * Runs fall on multiples of the interval, so that the jobs of a process share their wake-ups. A
+ * multiple that is less than a tenth of it away is skipped, since timers may fire a little early.
  */
 function untilNextRunMs(intervalMs: number | undefined, nowMs: number): number {
   if (intervalMs === undefined) return Infinity
-  return Math.round(nowMs / intervalMs + 1) * intervalMs - nowMs
+  return Math.floor(nowMs / intervalMs + 1.1) * intervalMs - nowMs
 }

@@ -7,3 +7,13 @@ export function showCount(count: number, one: string, many = `${one}s`): string 
 export function errorMessage(cause: unknown): string {
   return cause instanceof Error ? cause.message : String(cause)
 }
+
+/** The same with its stack trace, for the log of a bug. */
+export function errorStack(cause: unknown): string {
+  return (cause instanceof Error && cause.stack) || String(cause)
+}
+
+/** `a, b,` as `['a', 'b']`. */
+export function splitList(text: string): string[] {
+  return text.split(',').flatMap((item) => item.trim() || [])
+}

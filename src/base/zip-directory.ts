@@ -1,4 +1,5 @@
 /** The central directory of a zip file (PKWARE's APPNOTE, section 4.3). Pure. */
+import { viewOf } from './bytes.ts'
 
 export type ZipEntry = {
   /** Of its local header, in the file. */
@@ -98,8 +99,4 @@ function zip64Values(view: DataView, start: number, end: number): number[] {
 
 function uint64(view: DataView, at: number): number {
   return Number(view.getBigUint64(at, true))
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

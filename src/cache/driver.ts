@@ -1,7 +1,9 @@
 import { randomBytes, randomInt } from 'node:crypto'
 import type { Slice, SliceContext } from 'aether/slice'
+import type { Jobs } from '../base/jobs.ts'
 import { systemClock } from '../base/system-clock.driver.ts'
 import { TokenCheck } from '../slice/service/index.ts'
+import { serviceJobs } from '../slice/service/service-jobs.driver.ts'
 import { CacheMetrics } from './cache-metrics.ts'
 import { Caches } from './caches.ts'
 import { adminMethods } from './control/admin-methods.ts'
@@ -22,6 +24,7 @@ type Settings = {
   readonly memory: number
 }
 
+let jobs: Jobs | undefined
 let server: RedisServer | undefined
 let group: Group | undefined
 let files: CacheFiles | undefined
@@ -78,14 +81,17 @@ export const slice: Slice = {
     })
     await listener.listen(bind)
     administration = new Administration(caches, () => group)
-    setInterval(() => tidy(caches), TICK_MS).unref()
+    jobs = serviceJobs(context)
+    const failure = 'background work has failed'
+    jobs.start({ name: 'expiry', intervalMs: EXPIRY_MS, run: () => tidy(caches), failure })
     const metrics = new CacheMetrics(context.metrics)
     const show = () => metrics.show((group?.led() ?? caches.list()).map(reportOf))
-    setInterval(show, METRICS_MS).unref()
+    jobs.start({ name: 'metrics', intervalMs: METRICS_MS, run: show, failure })
   },
 
   async stop() {
     group?.close()
+    await jobs?.close()
     await server?.close()
     await files?.close()
   },
@@ -131,6 +137,7 @@ function nowMs(): number {
 
 /** Ten times what people keep in caches. Larger things are files. */
 const VALUE_BYTES_MAX = 16 * 1_024 ** 2
-const TICK_MS = 100
+/** Each command removes what has expired too. */
+const EXPIRY_MS = 1_000
 /** As often as the node hears of them. */
 const METRICS_MS = 5_000

@@ -52,6 +52,8 @@ export class NamedCache {
   isPartial = false
   /** How many entries and changes it has taken as a copy. */
   copiedCount = 0
+  /** Called when it has become a complete copy. */
+  onCopied: (() => void) | undefined
   /** As a copy it takes changes from this connection alone: the one that has begun last. */
   leader: object | undefined
   readonly #shared: Shared

@@ -182,7 +182,7 @@ async function openOn(
     const isAlone = peering === undefined
     const jobs = systemJobs((fields, message) => report('warn', message, fields))
     const clock = await NodeClock.open({ self, directory, member, report })
-    const map = await openMap(member, storage, { self, isAlone }, report)
+    const map = await openMap(member, storage, { self, isAlone, jobs }, report)
     const isCurrent = () =>
       (member.unavailableReason() ?? member.roles.catchUpReason()) === undefined
     const lastQuorum = await LastQuorum.open({ directory, storage, map, isCurrent, jobs })
@@ -329,7 +329,11 @@ const REPAIRED =
 function openMap(
   { network, roles, control, isFounder: isFirstDisk }: ClusterMember,
   { engine, highWater }: Storage,
-  { self, isAlone }: { readonly self: NodeId; readonly isAlone: boolean },
+  {
+    self,
+    isAlone,
+    jobs,
+  }: { readonly self: NodeId; readonly isAlone: boolean; readonly jobs: Jobs },
   report: Report,
 ): Promise<ReplicatedMap> {
   const setBehind = (partition: PartitionId, isBehind: boolean) =>
@@ -358,6 +362,7 @@ function openMap(
     engine,
     highWater,
     self,
+    jobs,
     damaged,
     repaired,
     ...(isAlone ? {} : { cluster }),

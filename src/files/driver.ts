@@ -1,6 +1,6 @@
 import type { Slice } from 'aether/slice'
-import type { Timer } from '../base/clock.ts'
-import { systemClock } from '../base/system-clock.driver.ts'
+import type { Jobs } from '../base/jobs.ts'
+import { serviceJobs } from '../slice/service/service-jobs.driver.ts'
 import { type Administered, adminMethods } from './admin-methods.ts'
 import { FileService } from './file-service.ts'
 import { hostOf } from './host.driver.ts'
@@ -10,7 +10,7 @@ import { S3Server } from './server.http.ts'
 const CLEAN_UP_INTERVAL_MS = 15_000
 
 let server: S3Server | undefined
-let timer: Timer | undefined
+let jobs: Jobs | undefined
 let administered: Administered | undefined
 
 /** Serves S3 on this node, while a blueprint requires it. */
@@ -42,19 +42,14 @@ export const slice: Slice = {
       endpoint: () => `${isPublic ? origin() : 'http://127.0.0.1'}:${port}`,
     }
 
-    const cleanUp = async () => {
-      if (isCleaner) {
-        await service.cleanUp(log).catch(({ stack }: Error) => {
-          log.error({ error: stack }, 'removing unused data has failed')
-        })
-      }
-      timer = systemClock.after(CLEAN_UP_INTERVAL_MS, cleanUp)
-    }
-    void cleanUp()
+    jobs = serviceJobs(context)
+    const run = async (signal: AbortSignal) =>
+      isCleaner ? service.cleanUp(log, signal) : undefined
+    const failure = 'removing unused data has failed'
+    jobs.start({ name: 'clean-up', intervalMs: CLEAN_UP_INTERVAL_MS, run, failure }, 0)
   },
 
   async stop() {
-    timer?.cancel()
-    await server?.close()
+    await Promise.all([jobs?.close(), server?.close()])
   },
 }

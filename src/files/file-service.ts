@@ -111,9 +111,10 @@ export class FileService {
   }
 
   /** Removes abandoned uploads, garbage and what has expired. What fails is left for the next call. */
-  async cleanUp(log: Log): Promise<void> {
+  async cleanUp(log: Log, signal?: AbortSignal): Promise<void> {
     const blueprints = await this.blueprints()
     for (const blueprint of blueprints.ok ? blueprints.value : []) {
+      if (signal?.aborted) return
       // Without a key nobody can go on with an upload, but the blueprint may be applied again.
       const expiryMs = this.settingsOf(blueprint)?.abortUploadsAfter ?? ORPHANED_UPLOAD_MS
       const store = this.storeOf(blueprint)

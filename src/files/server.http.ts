@@ -1,6 +1,7 @@
 import * as http from 'node:http'
 import type { Log, Metrics } from 'aether/slice'
 import { ServiceListener } from 'aether/slice/service'
+import { errorStack } from '../base/text.ts'
 import { Exchange } from './exchange.http.ts'
 import type { FileService } from './file-service.ts'
 import { withForm } from './form.http.ts'
@@ -78,8 +79,7 @@ export class S3Server {
       if (refusal?.kind !== 'InternalError') return
       this.#log.error({ requestId: exchange.id, operation }, refusal.detail)
     } catch (cause) {
-      const error = cause instanceof Error ? cause.stack : String(cause)
-      this.#log.error({ requestId: exchange.id, error }, 'a request has failed')
+      this.#log.error({ requestId: exchange.id, error: errorStack(cause) }, 'a request has failed')
       exchange.refuse({ kind: 'InternalError', detail: 'See aether logs files.' })
       this.#count({ operation: '', result: 'InternalError' })
     }

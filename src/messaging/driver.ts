@@ -1,12 +1,16 @@
 /** The process of the service `messaging`. */
+
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServiceStatus, ServiceView, Slice, SliceContext } from 'aether/slice'
 import { ServiceListener } from 'aether/slice/service'
 import { utf8 } from '../base/bytes.ts'
+import type { Timer } from '../base/clock.ts'
 import { deletionClockOf } from '../base/deletion-clock.ts'
+import type { Jobs } from '../base/jobs.ts'
 import { systemClock } from '../base/system-clock.driver.ts'
 import { TokenCheck } from '../slice/service/index.ts'
+import { serviceJobs } from '../slice/service/service-jobs.driver.ts'
 import { adminMethods } from './api/admin-methods.ts'
 import { answerOf } from './api/reply.http.ts'
 import { ApiServer } from './api/server.http.ts'
@@ -45,14 +49,17 @@ class Messaging {
   readonly #logins: Logins
   readonly #listener: ServiceListener
   readonly #warnings: Warnings
+  readonly #jobs: Jobs
   /** What the last view gives this process to report. */
   #status: ServiceStatus = {}
   #reported = ''
+  #nodeCheck: Timer | undefined
   #isStopped = false
 
   constructor(context: SliceContext) {
     const { feed, log, configuration } = context
     this.#context = context
+    this.#jobs = serviceJobs(context)
     const stores = storesOf(context)
     this.#warnings = stores.warnings
     const brokers = new Brokers(stores)
@@ -88,22 +95,27 @@ class Messaging {
     const { feed, environment } = this.#context
     await this.#listener.listen(environment.listeners['api']?.bind ?? [])
     await feed.watch((view) => this.#use(view))
-    systemClock.every(MAINTAIN_MS, () => {
+    const failure = 'background work has failed'
+    const maintain = () => {
       this.#brokers.maintain()
       this.#report()
-    })
-    systemClock.every(NODE_CHECK_MS, () => this.router.checkNode())
-    systemClock.every(LOAD_MS, () => reportLoad(this.#context, this.#brokers.all()))
+    }
+    const load = () => reportLoad(this.#context, this.#brokers.all())
+    this.#jobs.start({ name: 'maintenance', intervalMs: MAINTAIN_MS, run: maintain, failure })
+    this.#jobs.start({ name: 'load-report', intervalMs: LOAD_MS, run: load, failure })
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true
+    this.#nodeCheck?.cancel()
     this.router.use(undefined)
-    await Promise.all([this.#listener.close(STOP_MS), sleep(STOP_MS)])
+    await Promise.all([this.#jobs.close(), this.#listener.close(STOP_MS), sleep(STOP_MS)])
   }
 
   #use(view: ServiceView): void {
     if (this.#isStopped) return
+    const checkNode = () => this.router.checkNode()
+    if (!view.isAlone) this.#nodeCheck ??= systemClock.every(NODE_CHECK_MS, checkNode)
     const { environment } = this.#context
     const ownership = new Ownership(view, this.#listener.boot)
     this.blueprints = Object.keys(view.blueprints).sort()

@@ -1,8 +1,10 @@
 import { addAbortListener, setMaxListeners } from 'node:events'
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Feed } from 'aether/slice'
 import type { Peer } from 'aether/slice/placement'
+import { backOffMs } from '../base/back-off.ts'
+import { ChangeSignal } from '../base/change-signal.ts'
 import { ok } from '../base/result.ts'
+import { systemClock } from '../base/system-clock.driver.ts'
 import { errorMessage } from '../base/text.ts'
 import { PURGE_PATH } from './api/admin-methods.ts'
 import { done } from './api/consuming.ts'
@@ -20,7 +22,9 @@ import { NOT_OWNER, refuse } from './refusal.ts'
 
 /** Longer than a takeover, and shorter than the time-outs of clients. */
 const OWNER_WAIT_MS = 8_000
-const OWNER_POLL_MS = 50
+
+/** An owner that refuses may be opening its broker, which no view announces. */
+const BACK_OFF = { firstMs: 50, maxMs: 250 }
 
 /** For the owner before to answer the writes that it has begun. */
 const HANDOVER_MS = 500
@@ -40,6 +44,7 @@ export class Router {
   readonly #peers: Peers
   readonly #feed: Feed
   readonly #tenures = new Map<string, Tenure>()
+  readonly #changes = new ChangeSignal(systemClock)
   #ownership: Ownership | undefined
   #isNodeAway = false
 
@@ -52,6 +57,7 @@ export class Router {
   /** Undefined gives up all blueprints. */
   use(ownership: Ownership | undefined): void {
     this.#ownership = ownership
+    this.#changes.notify()
     const own = [...(ownership?.settings ?? [])].filter(([name]) => this.#ownerOf(name) === 'here')
     this.#brokers.assign({ settings: new Map(own), shares: ownership?.shares ?? [] })
     for (const [blueprint, { owner, ended }] of this.#tenures) {
@@ -118,12 +124,12 @@ export class Router {
     attempt: (owner: 'here' | Peer, ended: AbortSignal) => Promise<Outcome<T>>,
   ): Promise<Outcome<T>> {
     const untilMs = performance.now() + OWNER_WAIT_MS
-    for (;;) {
+    for (let failures = 1; ; failures++) {
       const owner = this.#ownerOf(blueprint)
       const outcome = owner ? await attempt(owner, this.#tenureOf(blueprint)) : NOT_OWNER
       if (outcome.ok || outcome.error.kind !== 'unavailable') return outcome
       if (this.#ownership === undefined || performance.now() > untilMs) return outcome
-      await sleep(OWNER_POLL_MS)
+      await this.#changes.next(backOffMs(BACK_OFF, failures))
     }
   }
 

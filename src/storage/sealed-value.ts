@@ -1,3 +1,4 @@
+import { viewOf } from '../base/bytes.ts'
 import { AetherError } from '../base/fault.ts'
 import { crc32 } from '../base/hash.ts'
 import { transientBytes } from '../base/transient.ts'
@@ -83,8 +84,4 @@ function withChecksum(key: Uint8Array, sealed: Uint8Array): Uint8Array {
 
 function checksumOf(key: Uint8Array, sealed: Uint8Array): number {
   return crc32(sealed.subarray(4), crc32(key))
-}
-
-function viewOf(sealed: Uint8Array): DataView {
-  return new DataView(sealed.buffer, sealed.byteOffset)
 }

@@ -2,6 +2,7 @@
  * The format of a cache's file. A frame has its length, its CRC-32, the cache's state after it, and
  * changes. It is applied whole or not at all.
  */
+import { viewOf } from '../../base/bytes.ts'
 import { crc32 } from '../../base/hash.ts'
 import type { Kind, Span } from '../engine.ts'
 import type { History } from '../replication/index.ts'
@@ -186,10 +187,6 @@ function readChange(bytes: Uint8Array, view: DataView, start: number, reader: Fr
 
 function sizedAt(bytes: Uint8Array, view: DataView, at: number): Span {
   return { bytes, start: at + 4, end: at + 4 + view.getUint32(at) }
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
 /** Larger buffers are not kept for later frames. */

@@ -36,6 +36,7 @@ export function copyCommands(parts: CopyParts): Commands {
       4,
       change((_, cache) => {
         cache.isPartial = false
+        cache.onCopied?.()
       }),
     ),
     'aether.configure': peerOnly(
@@ -124,6 +125,7 @@ function begin(client: Client, { caches, table }: CopyParts): undefined {
     cache.epoch = epoch
     cache.number = number
   }
+  if (isSame) cache.onCopied?.()
   return client.reply.integer(isSame ? 1 : 0)
 }
 

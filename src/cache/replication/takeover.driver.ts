@@ -1,4 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { backOffMs } from '../../base/back-off.ts'
+import { ChangeSignal } from '../../base/change-signal.ts'
+import { systemClock } from '../../base/system-clock.driver.ts'
 import type { Caches } from '../caches.ts'
 import type { NamedCache } from '../named-cache.ts'
 import { ReplyError } from '../redis/index.ts'
@@ -38,13 +41,13 @@ export async function adoptLatest(name: string, taker: Taker): Promise<void> {
 /** Undefined when it has none, or does not answer. */
 async function historyOf(name: string, epoch: number, peer: Peer): Promise<Found | undefined> {
   const endMs = performance.now() + ANSWER_MS
-  while (performance.now() < endMs) {
+  for (let failures = 1; performance.now() < endMs; failures++) {
     const answer = peer.link?.ask('aether.history', name, epoch)
     const reply = await Promise.race([answer, sleep(endMs - performance.now())])
     if (reply instanceof Uint8Array) return { peer, history: JSON.parse(`${Buffer.from(reply)}`) }
     // A process of an older version does not know the request.
     if (reply instanceof ReplyError && reply.message.includes('unknown command')) return undefined
-    await sleep(POLL_INTERVAL_MS)
+    await sleep(backOffMs(BACK_OFF, failures))
   }
   return undefined
 }
@@ -58,13 +61,15 @@ async function fetchFrom(peer: Peer, cache: NamedCache, self: string): Promise<b
     sleep(ANSWER_MS),
   ])
   if (reply === undefined || reply instanceof ReplyError) return false
+  const copied = new ChangeSignal(systemClock)
+  cache.onCopied = () => copied.notify()
   let count = cache.copiedCount
   let grownMs = performance.now()
   while (cache.leader === undefined || cache.isPartial) {
     if (cache.copiedCount > count) grownMs = performance.now()
     count = cache.copiedCount
     if (!peer.isReached || performance.now() - grownMs > SILENCE_MS) return false
-    await sleep(POLL_INTERVAL_MS)
+    await copied.next(PROGRESS_CHECK_MS)
   }
   return true
 }
@@ -73,4 +78,6 @@ async function fetchFrom(peer: Peer, cache: NamedCache, self: string): Promise<b
 const ANSWER_MS = 2_000
 /** For the largest value, over a network of 30 Mbit/s. */
 const SILENCE_MS = 5_000
-const POLL_INTERVAL_MS = 5
+/** The other process may not be connected yet, or not have the table. */
+const BACK_OFF = { firstMs: 5, maxMs: 100 }
+const PROGRESS_CHECK_MS = 250

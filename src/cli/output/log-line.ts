@@ -1,3 +1,5 @@
+import { parseJsonObject } from '../../base/json.ts'
+
 /**
  * A line of a node's log for people: time of day, level unless it is `info`, message, and the other
  * fields. A line that is no JSON stays the same. Control characters are removed.
@@ -20,11 +22,7 @@ function format(line: string): string {
 
 function parse(line: string): Record<string, unknown> | undefined {
   if (!line.startsWith('{')) return undefined
-  try {
-    return JSON.parse(line)
-  } catch {
-    return undefined
-  }
+  return parseJsonObject(line)
 }
 
 function textOf(value: unknown): string {

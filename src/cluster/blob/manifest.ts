@@ -13,7 +13,7 @@
  * format 1. All chunks but the last have `CHUNK_BYTES`, so an entry is found by its index.
  */
 import { assert } from '../../base/assert.ts'
-import { bytesOfHex, concat, hex } from '../../base/bytes.ts'
+import { bytesOfHex, concat, hex, viewOf } from '../../base/bytes.ts'
 import { AetherError } from '../../base/fault.ts'
 import { crc32, fastChecksum } from '../../base/hash.ts'
 import type { BlobReference, Digest } from '../../base/ids.ts'
@@ -273,10 +273,6 @@ function writeEntry(page: Uint8Array, start: number, entry: Omit<ChunkEntry, 'fo
     view.setUint32(start + 36 + 4 * i, checksum)
   })
   return 36 + 4 * entry.checksums.length
-}
-
-function viewOf(page: Uint8Array): DataView {
-  return new DataView(page.buffer, page.byteOffset, page.byteLength)
 }
 
 function doubled(bytes: Uint8Array): Uint8Array {

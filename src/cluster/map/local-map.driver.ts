@@ -4,6 +4,7 @@
  * Cached entries are committed and equal to those in the engine: every change of the engine removes
  * them from the cache.
  */
+import type { BoundedMap } from '../../base/bounded-map.ts'
 import { compareBytes } from '../../base/bytes.ts'
 import { isDamage } from '../../base/fault.ts'
 import type { PartitionId } from '../../base/ids.ts'
@@ -18,7 +19,6 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { compareWriteVersions, isSameVersion, VERSION_NONE } from '../../base/write-version.ts'
 import { type Engine, type EngineEntry, entriesBytes, isCut } from '../../storage/index.ts'
 import { decodeEntry, isTombstone } from './entry.ts'
-import type { EntryCache } from './entry-cache.ts'
 import type { ExportCall } from './export-call.ts'
 import type { ReplicaHost } from './host/replica-host.driver.ts'
 import { entryKey, entryName, keyAfter, prefixEnd, sortKeyOf } from './key.ts'
@@ -240,14 +240,14 @@ export class LocalMap {
 
   #keep(name: string, entry: Versioned): void {
     const answer = Promise.resolve(ok(entry))
-    this.#parts.cache.set(name, { entry, answer }, entry.value.length)
+    this.#parts.cache.set(name, { entry, answer })
   }
 }
 
 export type LocalMapParts = {
   readonly host: ReplicaHost
   readonly engine: Engine
-  readonly cache: EntryCache<CachedEntry>
+  readonly cache: BoundedMap<string, CachedEntry>
   readonly purger: TombstonePurger
   readonly repair: RecordRepair
   /** There are no other nodes. */

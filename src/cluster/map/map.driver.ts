@@ -1,8 +1,9 @@
 import { assert } from '../../base/assert.ts'
+import { boundedMap } from '../../base/bounded-map.ts'
 import type { PartitionId } from '../../base/ids.ts'
+import type { Jobs } from '../../base/jobs.ts'
 import type { DistributedMap, MapSpace, SpaceOptions, Version } from '../../base/port.ts'
 import type { Engine } from '../../storage/index.ts'
-import { EntryCache } from './entry-cache.ts'
 import { ReplicaHost } from './host/replica-host.driver.ts'
 import type { ReplicaHostOptions } from './host-options.ts'
 import { entryName } from './key.ts'
@@ -37,7 +38,10 @@ export async function openReplicatedMap(options: ReplicatedMapOptions): Promise<
     isAllowed: () => cluster?.isKnownByAll('purge') ?? true,
   })
   const repair = new RecordRepair({ ...options, host, purger })
-  const cache: SpaceParts['cache'] = new EntryCache(cacheBytes)
+  const cache: SpaceParts['cache'] = boundedMap(
+    Math.max(1, cacheBytes),
+    ({ entry }, name) => entry.value.length + 2 * name.length + CACHED_ENTRY_BYTES,
+  )
   host.onApplied((_, entries) => {
     for (const { space, partitionKey, sortKey } of entries) {
       cache.delete(entryName(space, partitionKey, sortKey))
@@ -130,6 +134,8 @@ export type MapParts = SpaceParts & {
 
 export type ReplicatedMapOptions = ReplicaHostOptions & {
   readonly cluster?: MapCluster
+  /** Without them the replicas are compared only on request. */
+  readonly jobs?: Jobs
   /** Memory for decoded entries; 16 MiB if absent. With 0 every read goes to the engine. */
   readonly cacheBytes?: number
   /** How long a call waits for a primary; `WAIT_MS` if absent. */
@@ -138,3 +144,6 @@ export type ReplicatedMapOptions = ReplicaHostOptions & {
 
 /** Some 15,000 artifact records: the working set of a busy repository. */
 const CACHE_BYTES = 16 * 1_024 * 1_024
+
+/** Measured: 250 on the heap for the objects of a cached entry, and as much for its buffer. */
+const CACHED_ENTRY_BYTES = 512

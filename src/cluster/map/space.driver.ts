@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts'
-import { boundedMap } from '../../base/bounded-map.ts'
+import { type BoundedMap, boundedMap } from '../../base/bounded-map.ts'
 import {
   type MapOperation,
   type MapSpace,
@@ -12,7 +12,6 @@ import {
   type WriteOptions,
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { EntryCache } from './entry-cache.ts'
 import { entryName } from './key.ts'
 import { type KeyLocation, locationOf } from './key-location.ts'
 import { assertKey, assertWrite } from './limit.ts'
@@ -127,7 +126,7 @@ export type GetResult = Promise<Result<Versioned | undefined, Unavailable>>
 /** Shared by all spaces of a map. */
 export type SpaceParts = {
   readonly local: LocalMap
-  readonly cache: EntryCache<CachedEntry>
+  readonly cache: BoundedMap<string, CachedEntry>
   /** Absent on a node that is alone. */
   readonly router: MapRouter | undefined
 }

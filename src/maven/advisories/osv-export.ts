@@ -1,7 +1,9 @@
 /** Reads OSV's export, a zip file with one `<id>.json` for each record, from the blob store. */
+
 import { inflateRawSync } from 'node:zlib'
 import { crc32 } from '../../base/hash.ts'
 import type { Digest } from '../../base/ids.ts'
+import { parseJson } from '../../base/json.ts'
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { decodeUserText } from '../../base/user-text.ts'
@@ -83,11 +85,7 @@ export class OsvExport {
     if (!stored.ok) return stored
     const bytes = unpack(entry, stored.value)
     if (bytes === undefined || crc32(bytes) !== entry.crc32) return invalid(DAMAGED)
-    try {
-      return ok(JSON.parse(decodeUserText(bytes)))
-    } catch {
-      return ok(undefined)
-    }
+    return ok(parseJson(decodeUserText(bytes)))
   }
 
   async #bytes(start: number, end: number): Promise<Result<Uint8Array, Refusal>> {

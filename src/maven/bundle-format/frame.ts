@@ -1,4 +1,5 @@
-import { concat, text, utf8 } from '../../base/bytes.ts'
+import { concat, utf8 } from '../../base/bytes.ts'
+import { parseJson } from '../../base/json.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { MANIFEST_BYTES_MAX, SET_BYTES_MAX } from './manifest.ts'
 
@@ -50,11 +51,9 @@ export class Frame {
       parts.push(part)
       if (end >= 0) this.#rest = next.value.subarray(end + 1)
     }
-    try {
-      return ok(JSON.parse(text(concat(parts))))
-    } catch {
-      return err({ kind: 'no-frame', detail: 'its first line is not JSON' })
-    }
+    const json = parseJson(concat(parts))
+    if (json !== undefined) return ok(json)
+    return err({ kind: 'no-frame', detail: 'its first line is not JSON' })
   }
 
   /**

@@ -1,6 +1,6 @@
 import * as z from 'zod/mini'
-import { text } from '../../base/bytes.ts'
 import type { Digest } from '../../base/ids.ts'
+import { parseJson } from '../../base/json.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 
 /** Names of the files in a part that describe the others. No repository has a name with a dot. */
@@ -173,12 +173,4 @@ export function parseSet(list: string): readonly Listed[] {
     if (sha256 === undefined || repository === undefined || path === undefined) return []
     return { sha256: sha256 as Digest, repository, path }
   })
-}
-
-export function parseJson(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(text(bytes))
-  } catch {
-    return undefined
-  }
 }

@@ -1,8 +1,9 @@
 import { createPrivateKey, createPublicKey, hash, sign, verify } from 'node:crypto'
 import * as z from 'zod/mini'
 import { concat, utf8 } from '../../base/bytes.ts'
+import { parseJson } from '../../base/json.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { MANIFEST, malformed, type PartRefusal, parseJson } from './manifest.ts'
+import { MANIFEST, malformed, type PartRefusal } from './manifest.ts'
 
 /** Signs parts: an Ed25519 key in the form of `openssl genpkey -algorithm ed25519`. */
 export type SigningKey = {

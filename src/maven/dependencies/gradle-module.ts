@@ -1,6 +1,7 @@
 /** Gradle's module metadata, which Gradle reads instead of the POM beside it. */
+
 import * as z from 'zod/mini'
-import { text } from '../../base/bytes.ts'
+import { parseJson } from '../../base/json.ts'
 import type { Need } from './needs.ts'
 
 const Named = { group: z.string(), module: z.string() }
@@ -57,12 +58,4 @@ function needsIn(all: z.output<typeof Dependencies>, role: Need['role']): readon
 function need(named: { group: string; module: string }, version: string, role: Need['role']): Need {
   const isTransitive = role !== 'managed dependency'
   return { groupId: named.group, artifactId: named.module, version, role, isTransitive }
-}
-
-function parseJson(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(text(bytes))
-  } catch {
-    return undefined
-  }
 }

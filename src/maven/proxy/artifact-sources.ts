@@ -17,6 +17,7 @@ import {
 } from '../repositories/repository.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
+import { directoriesIn } from '../store/walk.ts'
 import type { Ownership } from './ownership.ts'
 
 type ArtifactSourcesParts = {
@@ -186,19 +187,11 @@ export class ArtifactSources {
   async *#artifactsIn(
     repository: string,
   ): AsyncGenerator<Result<string | undefined, Refusal>, void, void> {
-    const left = ['']
-    for (
-      let artifactDirectory = left.pop();
-      artifactDirectory !== undefined;
-      artifactDirectory = left.pop()
-    ) {
-      const known = await this.#parts.facts.of(repository, artifactDirectory)
+    for await (const directory of directoriesIn(this.#parts.tree, repository, '')) {
+      if (!directory.ok) return yield directory
+      const known = await this.#parts.facts.of(repository, directory.value)
       if (!known.ok) return yield known
-      yield ok(known.value.files.length > 0 ? nameOf(artifactDirectory) : undefined)
-      const below = await this.#parts.tree.directories(repository, artifactDirectory)
-      if (!below.ok) return yield below
-      for (const child of below.value)
-        left.push(artifactDirectory === '' ? child : `${artifactDirectory}/${child}`)
+      yield ok(known.value.files.length > 0 ? nameOf(directory.value) : undefined)
     }
   }
 

@@ -2,6 +2,7 @@
  * Recognises error pages. Many servers and proxies send them with status 200, and Maven would keep
  * such a page as a jar for ever.
  */
+import { parseJsonObject } from '../../base/json.ts'
 
 /** How much of a file's beginning is examined. Pages may begin with long comments. */
 export const START_BYTES = 4_096
@@ -75,11 +76,7 @@ const KEY_BESIDE_ERROR = new RegExp(
 
 function isJsonError(text: string): boolean {
   if (!text.startsWith('{')) return false
-  try {
-    const keys = Object.keys(JSON.parse(text) as object)
-    const others = keys.filter((key) => !ERROR_KEY.test(key))
-    return others.length < keys.length && others.every((key) => KEY_BESIDE_ERROR.test(key))
-  } catch {
-    return false
-  }
+  const keys = Object.keys(parseJsonObject(text) ?? {})
+  const others = keys.filter((key) => !ERROR_KEY.test(key))
+  return others.length < keys.length && others.every((key) => KEY_BESIDE_ERROR.test(key))
 }

@@ -1,17 +1,17 @@
 import { text, utf8 } from '../../base/bytes.ts'
 import type { Job, Jobs } from '../../base/jobs.ts'
-import type { Condition } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import { parseLayout } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
-import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
+import { JsonEntry } from '../store/json-entry.ts'
 import { evictedKey, type FileRecord, isFileKey } from '../store/record.ts'
 import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { describeAmount } from '../store/version-audit.ts'
+import { directoriesIn } from '../store/walk.ts'
 import type { ExpectedSums } from './download-validation.ts'
 
 export type RemoteStorageParts = {
@@ -104,8 +104,8 @@ export class RemoteStorage {
   }
 
   async usage({ name }: ProxyRepository): Promise<Result<Usage, Refusal>> {
-    const known = await this.#known(name)
-    return known.ok ? ok(known.value.usage) : known
+    const known = await this.#entry(name).read()
+    return known.ok ? ok(known.value ?? UNKNOWN) : known
   }
 
   #proxies(): readonly ProxyRepository[] {
@@ -132,32 +132,32 @@ export class RemoteStorage {
     for (const [name, added] of this.#added) {
       if (this.#isClosed) return
       this.#added.delete(name)
-      const noted = await this.#change(name, (usage) => ({
+      const noted = await this.#entry(name).update((usage = UNKNOWN) => ({
         ...usage,
         files: Math.max(0, usage.files + added.files),
         bytes: Math.max(0, usage.bytes + added.bytes),
       }))
       const proxy = this.#proxies().find((each) => each.name === name)
-      const isFull = noted.ok && isAbove(noted.value, proxy)
+      const isFull = noted.ok && isAbove(noted.value ?? UNKNOWN, proxy)
       if (isFull && proxy !== undefined) await this.#recountIfDue(proxy, POLL_INTERVAL_MS)
     }
   }
 
   /** Only one node does this at a time. */
   async #recountIfDue(proxy: ProxyRepository, periodMs: number): Promise<void> {
-    const known = await this.#known(proxy.name)
-    if (!known.ok) return
     const nowMs = this.#parts.store.nowMs()
-    const { usage, condition } = known.value
-    const isDue = Math.abs(nowMs - usage.tidiedMs) >= periodMs
-    if (!isDue) return
-    const begun = await this.#write(proxy.name, { ...usage, tidiedMs: nowMs }, condition)
-    if (begun.ok) await this.recount(proxy)
+    let claim: KnownUsage | undefined
+    const begun = await this.#entry(proxy.name).update((usage = UNKNOWN) => {
+      const isDue = Math.abs(nowMs - usage.tidiedMs) >= periodMs
+      claim = isDue ? { ...usage, tidiedMs: nowMs } : undefined
+      return claim
+    })
+    if (begun.ok && claim !== undefined) await this.recount(proxy)
   }
 
   /** Counts the files, and evicts some if they take up too much. */
   async recount(proxy: ProxyRepository): Promise<Result<void, Refusal>> {
-    const before = await this.#known(proxy.name)
+    const before = await this.usage(proxy)
     if (!before.ok) return before
     const counted = await this.#count(proxy)
     if (!counted.ok) return counted
@@ -178,8 +178,8 @@ export class RemoteStorage {
       this.#parts.audit.enqueue({ by: 'aether', action: 'evict', subject, detail: amount })
     }
     // What came while this counted.
-    const { usage } = before.value
-    const noted = await this.#change(proxy.name, (now) => ({
+    const usage = before.value
+    const noted = await this.#entry(proxy.name).update((now = UNKNOWN) => ({
       files: left.files + Math.max(0, now.files - usage.files),
       bytes: left.bytes + Math.max(0, now.bytes - usage.bytes),
       tidiedMs: this.#parts.store.nowMs(),
@@ -191,31 +191,20 @@ export class RemoteStorage {
     const { store, tree } = this.#parts
     let [files, bytes] = [0, 0]
     let found: Cached[] = []
-    const directories = ['']
-    for (
-      let artifactDirectory = directories.pop();
-      artifactDirectory !== undefined;
-      artifactDirectory = directories.pop()
-    ) {
+    for await (const directory of directoriesIn(tree, name, '')) {
+      if (!directory.ok) return directory
       if (this.#isClosed) return err(refusal('unavailable', 'The node stops.'))
-      const partitionKey = `${name}/${artifactDirectory}`
-      const scanned = await store.scan(
-        partitionKey,
-        artifactDirectory === '' ? '' : `${artifactDirectory}/`,
-        (entry) => {
-          if (!isFileKey(entry.sortKey)) return
-          const stored = store.decode(entry)
-          files += 1
-          bytes += stored.record.sizeBytes
-          found.push({ place: { partitionKey, path: entry.sortKey }, stored })
-        },
-      )
+      const partitionKey = `${name}/${directory.value}`
+      const prefix = directory.value === '' ? '' : `${directory.value}/`
+      const scanned = await store.scan(partitionKey, prefix, (entry) => {
+        if (!isFileKey(entry.sortKey)) return
+        const stored = store.decode(entry)
+        files += 1
+        bytes += stored.record.sizeBytes
+        found.push({ place: { partitionKey, path: entry.sortKey }, stored })
+      })
       if (!scanned.ok) return scanned
       if (found.length > 2 * CANDIDATES_MAX) found = oldestOf(found)
-      const below = await tree.directories(name, artifactDirectory)
-      if (!below.ok) return below
-      for (const each of below.value)
-        directories.push(artifactDirectory === '' ? each : `${artifactDirectory}/${each}`)
     }
     return ok({ files, bytes, oldest: oldestOf(found) })
   }
@@ -235,36 +224,9 @@ export class RemoteStorage {
     return removed.ok
   }
 
-  async #known(
-    name: string,
-  ): Promise<Result<{ usage: KnownUsage; condition: Condition }, Refusal>> {
-    const found = await this.#parts.store.tree.get(`${name}/`, USAGE_KEY)
-    if (!found.ok) return err(storeRefusal(found.error))
-    if (found.value === undefined) return ok({ usage: UNKNOWN, condition: 'absent' })
-    const usage = JSON.parse(text(found.value.value)) as KnownUsage
-    return ok({ usage, condition: found.value.version })
-  }
-
-  async #change(
-    name: string,
-    change: (usage: KnownUsage) => KnownUsage,
-  ): Promise<Result<KnownUsage, Refusal>> {
-    return retryOnConflict(FILE_CONTENDED, async () => {
-      const known = await this.#known(name)
-      if (!known.ok) return known
-      const changed = change(known.value.usage)
-      const written = await this.#write(name, changed, known.value.condition)
-      if (written.ok) return ok(changed)
-      return written.error.kind === 'conflict' ? 'conflict' : err(storeRefusal(written.error))
-    })
-  }
-
-  #write(name: string, usage: KnownUsage, condition: Condition) {
+  #entry(name: string): JsonEntry<KnownUsage> {
     const { store } = this.#parts
-    const value = utf8(JSON.stringify(usage))
-    return store.write(store.tree, `${name}/`, [
-      { kind: 'put', sortKey: USAGE_KEY, value, condition },
-    ])
+    return new JsonEntry(store, store.tree, `${name}/`, USAGE_KEY)
   }
 }
 

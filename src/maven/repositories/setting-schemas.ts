@@ -1,7 +1,9 @@
 /** The schema of a repository setting, by its declaration. */
+
 import * as z from 'zod/mini'
 import type { SettingDeclaration } from '../../api-types/repository-settings.ts'
 import { parseBytes, parseDuration } from '../../base/quantity.ts'
+import { splitList } from '../../base/text.ts'
 import { boolean, integer, quantity } from '../../slice/index.ts'
 
 export function valueSchema(setting: SettingDeclaration): z.ZodMiniType {
@@ -66,10 +68,3 @@ const DURATION = 'must be a time with its unit, such as "12h", "90d", "4w" or "1
 const DurationText = z
   .string({ error: DURATION })
   .check(z.refine((text) => parseDuration(text) !== undefined, { error: DURATION }))
-
-function splitList(text: string): string[] {
-  return text
-    .split(',')
-    .map((name) => name.trim())
-    .filter(Boolean)
-}

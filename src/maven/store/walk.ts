@@ -35,16 +35,11 @@ export async function* directoriesIn(
   directory: string,
 ): Stream<string> {
   const left = [directory]
-  for (
-    let artifactDirectory = left.pop();
-    artifactDirectory !== undefined;
-    artifactDirectory = left.pop()
-  ) {
-    yield ok(artifactDirectory)
-    const below = await tree.directories(repository, artifactDirectory)
+  for (let next = left.pop(); next !== undefined; next = left.pop()) {
+    yield ok(next)
+    const below = await tree.directories(repository, next)
     if (!below.ok) return yield below
-    for (const name of below.value.reverse())
-      left.push(artifactDirectory === '' ? name : `${artifactDirectory}/${name}`)
+    for (const name of below.value.reverse()) left.push(next === '' ? name : `${next}/${name}`)
   }
 }
 

@@ -3,7 +3,7 @@
  * entries of the map: the time of the write, the size of the batches, and the batches.
  */
 import type { MapOperation } from 'aether/slice'
-import { concat } from '../../base/bytes.ts'
+import { concat, viewOf } from '../../base/bytes.ts'
 import { setBaseOffset } from '../records/index.ts'
 import { batchesOf } from './batches.ts'
 import { numberedKey } from './entry.ts'
@@ -57,10 +57,6 @@ export function chunksOf(values: readonly Uint8Array[], firstSlot: number): Chun
     at += slots
   }
   return chunks
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
 function chunkOf(stored: Uint8Array, endSlot: number): Chunk {

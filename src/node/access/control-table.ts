@@ -1,5 +1,6 @@
 import { ControlFollower, type FollowerOptions } from '../../base/control-follower.ts'
 import type { RequestId } from '../../base/ids.ts'
+import { parseJson } from '../../base/json.ts'
 import type {
   ControlConflict,
   ControlOperation,
@@ -104,13 +105,5 @@ export class ControlTable<T> {
     )
     await this.load()
     return written?.ok === true
-  }
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
   }
 }

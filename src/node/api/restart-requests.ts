@@ -1,6 +1,7 @@
 import * as z from 'zod'
 import { ControlFollower, type FollowerOptions } from '../../base/control-follower.ts'
 import type { NodeId, RequestId } from '../../base/ids.ts'
+import { parseJson } from '../../base/json.ts'
 import type { ControlEntry, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { CONTENDED, retryOnConflict } from '../../base/retry-on-conflict.ts'
@@ -116,10 +117,5 @@ const RestartRequest = z.object({ format: z.literal(FORMAT), node: z.string(), b
 
 /** Undefined for a form that this version does not understand. */
 function requestOf(entry: ControlEntry | undefined): z.infer<typeof RestartRequest> | undefined {
-  if (entry === undefined) return undefined
-  try {
-    return RestartRequest.safeParse(JSON.parse(entry.value)).data
-  } catch {
-    return undefined
-  }
+  return entry && RestartRequest.safeParse(parseJson(entry.value)).data
 }

@@ -1,5 +1,7 @@
 /** Which keys of the control state go into a backup, and what a restore makes of them. Pure. */
+
 import type { ControlRecord, RestoreEnd } from '../../backup/index.ts'
+import { parseJsonObject } from '../../base/json.ts'
 import type { ControlOperation } from '../../base/port.ts'
 
 /** A random name of this installation, made for its first backup. A restore passes it on. */
@@ -102,9 +104,5 @@ function freeTokenKey(key: string, taken: ReadonlySet<string>): string {
 }
 
 function fieldsOf(value: string): Readonly<Record<string, unknown>> {
-  try {
-    return { ...JSON.parse(value) }
-  } catch {
-    return {}
-  }
+  return parseJsonObject(value) ?? {}
 }

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import * as z from 'zod'
+import { errorMessage } from '../../base/text.ts'
 
 /** `token` is a function, so that it is in no dump of the settings. */
 export type AdminTokenFile = { readonly path: string; readonly token: () => string }
@@ -23,7 +24,7 @@ export const AdminTokenFile = z
       const token = readFileSync(path, 'utf8').trim()
       if (TOKEN.test(token)) return { path, token: () => token }
     } catch (cause) {
-      return refuse((cause as Error).message)
+      return refuse(errorMessage(cause))
     }
     return refuse(
       `${path} needs a token of 32 to 512 ASCII characters without spaces: make one with \`(umask 077; openssl rand -hex 32 > ${path})\``,

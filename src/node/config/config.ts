@@ -1,6 +1,7 @@
 import { resolve } from 'node:path'
 import * as z from 'zod'
 import { ok, type Result } from '../../base/result.ts'
+import { splitList } from '../../base/text.ts'
 import type { EncryptionKeys } from '../../cluster/control/keyring.driver.ts'
 import { readPublicKey } from '../../maven/bundle-format/index.ts'
 import { boolean, integer, readSettings, type SliceSettings } from '../../slice/index.ts'
@@ -186,11 +187,4 @@ export async function configureSlices(
     else refusals.push(...checked.issues.map((issue) => given.explain(issue, vendor, names)))
   }
   return refusals.length === 0 ? ok(configurations) : refuse(...refusals)
-}
-
-function splitList(text: string): string[] {
-  return text
-    .split(',')
-    .map((name) => name.trim())
-    .filter(Boolean)
 }

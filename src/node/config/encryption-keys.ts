@@ -1,7 +1,9 @@
 /** The keys that encrypt secrets at rest, each from a file or from a variable. */
+
 import { readFileSync, realpathSync } from 'node:fs'
 import { resolve, sep } from 'node:path'
 import { err, ok, type Result } from '../../base/result.ts'
+import { errorMessage } from '../../base/text.ts'
 import type { EncryptionKeys } from '../../cluster/control/keyring.driver.ts'
 
 /** A key itself is checked here, since the message of a schema would show its value. */
@@ -48,7 +50,7 @@ function readKey(
   try {
     if (!isInside(file, data)) return keyOf(setting, readFileSync(file))
   } catch (cause) {
-    return err({ setting, detail: `${setting}: ${(cause as Error).message}` })
+    return err({ setting, detail: `${setting}: ${errorMessage(cause)}` })
   }
   const detail = `${setting}: ${file} is in the data directory, so every copy of that would have the key: move it elsewhere`
   return err({ setting, detail })

@@ -6,6 +6,7 @@
  *
  * A module may have both, or neither. One that listens on PORT itself gets the requests there.
  */
+
 import { subscribe } from 'node:diagnostics_channel'
 import {
   createServer,
@@ -19,6 +20,7 @@ import type { Socket } from 'node:net'
 import { pathToFileURL } from 'node:url'
 import type { HttpRoutes, Slice } from 'aether/slice'
 import type { RouteRegistry } from '#route-registry'
+import { errorStack } from '../../base/text.ts'
 import type { CallServer } from '../../slice/calls/call-server.http.ts'
 import type { MultiplexerServer } from '../../slice/calls/multiplexer-server.http.ts'
 import { publicUrlOf } from './public-url.ts'
@@ -236,7 +238,7 @@ function describeFailure(cause: unknown): Response {
 }
 
 function logFailure(cause: unknown, message = 'a request failed'): void {
-  log.error({ error: cause instanceof Error ? cause.stack : String(cause) }, message)
+  log.error({ error: errorStack(cause) }, message)
 }
 
 /** The runner kills an instance 10 s after SIGTERM. */

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import { parseJsonObject } from '../../base/json.ts'
 import { MESSAGE_BYTES_MAX } from './protocol.ts'
 
 /**
@@ -16,7 +17,7 @@ export function receiveMessages(socket: Socket, take: (message: unknown) => void
       length += piece.length
       if (length > MESSAGE_BYTES_MAX) return void socket.destroy()
       if (index === pieces.length - 1) return
-      const message = parse(parts.join(''))
+      const message = parseJsonObject(parts.join(''))
       parts = []
       length = 0
       if (message === undefined) return void socket.destroy()
@@ -27,13 +28,4 @@ export function receiveMessages(socket: Socket, take: (message: unknown) => void
 
 export function sendMessage(socket: Socket, message: object): void {
   socket.write(`${JSON.stringify(message)}\n`)
-}
-
-function parse(line: string): object | undefined {
-  try {
-    const message: unknown = JSON.parse(line)
-    return typeof message === 'object' && message !== null ? message : undefined
-  } catch {
-    return undefined
-  }
 }

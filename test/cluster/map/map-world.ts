@@ -2,7 +2,9 @@
  * The maps of three nodes and their failure detectors, over disks and connections in memory. The table is the test's: a
  * partition gets its row when somebody first asks for it, since a thousand would be taken over in each test otherwise.
  */
+
 import type { NodeId, PartitionId } from '../../../src/base/ids.ts'
+import { systemJobs } from '../../../src/base/system-clock.driver.ts'
 import { openReplicatedMap, type ReplicatedMap } from '../../../src/cluster/map/map.driver.ts'
 import { Liveness } from '../../../src/cluster/membership/liveness.driver.ts'
 import type { PartitionRow } from '../../../src/cluster/partition/index.ts'
@@ -139,6 +141,7 @@ export class MapWorld {
       engine,
       highWater,
       self: id,
+      jobs: systemJobs(() => {}),
       tickMs: this.#options.tickMs ?? TICK_MS,
       ...(waitMs !== undefined && { waitMs }),
       cluster: {

@@ -1,3 +1,4 @@
+import { parseJsonObject } from '../../../base/json.ts'
 import { parseBytes, parseDuration } from '../../../base/quantity.ts'
 import {
   areSameSettings,
@@ -106,7 +107,7 @@ const USES_KEPT = 20
 
 /** A text says what is wrong with them. */
 function settingsIn(text: string): Partial<CacheSettings> | string {
-  const given = objectIn(text)
+  const given = parseJsonObject(text)
   if (given === undefined) return `settings are JSON, such as '{"defaultTtl":"5m"}', not ${text}`
   const unknown = Object.keys(given).find((name) => !Object.hasOwn(SETTINGS, name))
   if (unknown !== undefined) {
@@ -125,15 +126,6 @@ function settingsIn(text: string): Partial<CacheSettings> | string {
     return `'writeQuorum' is ${writeQuorum}, but the cache has only ${replicas} replicas`
   }
   return settings
-}
-
-function objectIn(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const value: unknown = JSON.parse(text)
-    return typeof value === 'object' && value !== null ? { ...value } : undefined
-  } catch {
-    return undefined
-  }
 }
 
 type Setting = readonly [name: string, read: (value: unknown) => unknown, expected: string]

@@ -1,5 +1,7 @@
 import type { Socket } from 'node:net'
 import { ServiceListener } from 'aether/slice/service'
+import type { Timer } from '../../../base/clock.ts'
+import { systemClock } from '../../../base/system-clock.driver.ts'
 import { CONNECTIONS_MAX } from '../commands/info.ts'
 import { ClientConnection, type ConnectionParts } from './client-connection.tcp.ts'
 
@@ -15,17 +17,14 @@ export class RedisServer {
   })
   readonly #parts: ConnectionParts
   readonly #connections = new Set<ClientConnection>()
-  readonly #timer = setInterval(() => {
-    for (const connection of this.#connections) connection.check()
-    this.#shed()
-  }, CHECK_MS).unref()
+  #timer: Timer | undefined
 
   constructor(parts: ConnectionParts) {
     this.#parts = parts
   }
 
   close(): Promise<void> {
-    clearInterval(this.#timer)
+    this.#timer?.cancel()
     for (const connection of this.#connections) connection.end()
     return this.listener.close(CLOSE_MS)
   }
@@ -33,7 +32,16 @@ export class RedisServer {
   #accept(socket: Socket, isPeer: boolean): void {
     const connection = new ClientConnection(socket, isPeer, this.#parts)
     this.#connections.add(connection)
+    this.#timer ??= systemClock.after(CHECK_MS, () => this.#check())
     socket.on('close', () => this.#connections.delete(connection))
+  }
+
+  /** Repeats itself while there are connections. */
+  #check(): void {
+    for (const connection of this.#connections) connection.check()
+    this.#shed()
+    const isInUse = this.#connections.size > 0
+    this.#timer = isInUse ? systemClock.after(CHECK_MS, () => this.#check()) : undefined
   }
 
   /**

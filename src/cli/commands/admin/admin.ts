@@ -6,6 +6,7 @@ import {
   listAdminMethods,
   propertiesOf,
 } from '../../../api-types/admin.ts'
+import { parseJson } from '../../../base/json.ts'
 import { nearest } from '../../../base/nearest.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { JsonSchema } from '../../../slice/index.ts'
@@ -73,11 +74,9 @@ async function readInput(
   { environment }: Session,
 ): Promise<Result<object, Failure>> {
   const source = json === '-' ? await text(environment.stdin) : (json ?? '{}')
-  try {
-    return ok(JsonObject.parse(JSON.parse(source)))
-  } catch {
-    return err(badUsage('--input is not a JSON object', `An example: --input '{"name":"central"}'`))
-  }
+  const { data } = JsonObject.safeParse(parseJson(source))
+  if (data !== undefined) return ok(data)
+  return err(badUsage('--input is not a JSON object', `An example: --input '{"name":"central"}'`))
 }
 
 function splitField(field: string): [string, string] {

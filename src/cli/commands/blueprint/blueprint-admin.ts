@@ -20,6 +20,7 @@ import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, type Failure, fileFailure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 import { plainTable } from '../../output/table.ts'
+import { showTime } from '../lifecycle/format.ts'
 import { quoted } from './blueprint-wait.ts'
 import { askBlueprint, untilHealthy } from './blueprint-watch.ts'
 
@@ -125,7 +126,7 @@ export async function history(name: string, { server }: Session): Outcome {
   if (!answer.ok) return answer
   const rows = answer.value.versions.map(({ revision, appliedMs, by, slices, hasFailed }) => [
     `${revision}${hasFailed ? ' (failed)' : ''}`,
-    minuteOf(appliedMs),
+    showTime(appliedMs),
     by,
     slices.map(({ artifact, instances }) => `${instances} × ${artifact}`).join(', '),
   ])
@@ -222,17 +223,13 @@ function describe(status: BlueprintStatus): string {
 function scalingText({ scalingDecisions = [] }: BlueprintStatus): readonly string[] {
   const rows = scalingDecisions
     .slice(-DECISIONS_SHOWN)
-    .map(({ atMs, slice, from, to, reason }) => [minuteOf(atMs), slice, `${from} → ${to}`, reason])
+    .map(({ atMs, slice, from, to, reason }) => [showTime(atMs), slice, `${from} → ${to}`, reason])
   return rows.length === 0
     ? []
     : ['', plainTable(['scaled (UTC)', 'slice', 'instances', 'why'], rows)]
 }
 
 const DECISIONS_SHOWN = 5
-
-function minuteOf(timeMs: number): string {
-  return new Date(timeMs).toISOString().slice(0, 16).replace('T', ' ')
-}
 
 /** The figures that compare the canary with the stable version. */
 function comparisonOf(

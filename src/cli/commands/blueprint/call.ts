@@ -1,5 +1,6 @@
 import { text } from 'node:stream/consumers'
 import { callMethod } from '../../../api-types/calls.ts'
+import { parseJson } from '../../../base/json.ts'
 import { err, ok } from '../../../base/result.ts'
 import { targetOf } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -16,7 +17,7 @@ export async function call(
   { server, environment }: Session,
 ): Outcome {
   const input = given === '-' ? await text(environment.stdin) : given
-  if (input !== undefined && !isJson(input)) {
+  if (input !== undefined && parseJson(input) === undefined) {
     const example = `An example: aether call ${service} ${method} '{"item":"book"}'`
     return err(badUsage(`the input is not JSON: ${input.slice(0, SHOWN_MAX)}`, example))
   }
@@ -35,15 +36,6 @@ export async function call(
 
 function printed(value: unknown): string {
   return value === undefined ? '' : JSON.stringify(value, null, 2)
-}
-
-function isJson(input: string): boolean {
-  try {
-    JSON.parse(input)
-    return true
-  } catch {
-    return false
-  }
 }
 
 const SHOWN_MAX = 100

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { makeDirectory } from '../../../base/directory.disk.ts'
+import { parseJsonObject } from '../../../base/json.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../output/failure.ts'
 
@@ -88,12 +89,8 @@ function readPlan(directory: string, wanted: Partial<Plan>): Result<Plan, Failur
 }
 
 function parsePlan(text: string): Plan | undefined {
-  try {
-    const { format, ...plan } = JSON.parse(text) as { readonly format: number } & Plan
-    return format === PLAN_FORMAT ? plan : undefined
-  } catch {
-    return undefined
-  }
+  const { format, ...plan } = parseJsonObject(text) ?? {}
+  return format === PLAN_FORMAT ? (plan as Plan) : undefined
 }
 
 function makePlan(directory: string, plan: Plan): Result<Plan, Failure> {

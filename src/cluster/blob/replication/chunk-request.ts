@@ -13,7 +13,7 @@
  * the feature `chunk-references`.
  */
 import { encodeBinary } from '../../../base/binary.ts'
-import { bytesOfHex, concat, hex } from '../../../base/bytes.ts'
+import { bytesOfHex, concat, hex, viewOf } from '../../../base/bytes.ts'
 import type { Digest } from '../../../base/ids.ts'
 import { CHUNK_BYTES, SEGMENT_BYTES } from '../../../storage/index.ts'
 
@@ -214,8 +214,4 @@ function decodeStore(request: Uint8Array, view: DataView): StoreRequest | undefi
 
 function uint48(view: DataView, offset: number): number {
   return view.getUint16(offset) * 2 ** 32 + view.getUint32(offset + 2)
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

@@ -3,9 +3,12 @@
  * repairs them from other replicas: when a read meets damage, in a background comparison, and on
  * request. Every node repairs only itself, and never removes an intact entry (`replica/repair.ts`).
  */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { compareBytes, hex } from '../../../base/bytes.ts'
 import { isDamage } from '../../../base/fault.ts'
 import type { NodeId, PartitionId } from '../../../base/ids.ts'
+import type { Job, Jobs } from '../../../base/jobs.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
 import { type Engine, type EngineEntry, entriesBytes } from '../../../storage/index.ts'
 import { isTombstone } from '../entry.ts'
 import type { ReplicaHost } from '../host/replica-host.driver.ts'
@@ -33,6 +36,7 @@ export type RecordRepairOptions = Pick<
   readonly host: ReplicaHost
   readonly engine: Engine
   readonly purger: TombstonePurger
+  readonly jobs?: Jobs
 }
 
 export type VerifyOptions = {
@@ -95,7 +99,7 @@ export class RecordRepair {
   readonly #repairs = new Map<PartitionId, number>()
   #repaired = 0
   #comparedAtMs: number | undefined
-  #timer: NodeJS.Timeout | undefined
+  readonly #job: Job | undefined
 
   /** In a cluster it answers other replicas from now on, and compares in the background. */
   constructor(options: RecordRepairOptions) {
@@ -104,7 +108,13 @@ export class RecordRepair {
     if (cluster === undefined) return
     const isHeld = (partition: PartitionId) => this.#peersOf(partition) !== undefined
     this.#calls = new RepairCalls({ network: cluster.network, host, engine, isHeld })
-    this.#schedule(FIRST_COMPARISON_MS)
+    this.#job = options.jobs?.add({
+      name: 'anti-entropy',
+      intervalMs: COMPARISON_INTERVAL_MS,
+      run: (signal) => this.#compare(signal),
+      backOff: { firstMs: COMPARISON_RETRY_MS, maxMs: COMPARISON_RETRY_MS },
+    })
+    this.#job?.start(FIRST_COMPARISON_MS)
   }
 
   /** Reads all records of this node, compares them with the other replicas and repairs them. */
@@ -161,22 +171,15 @@ export class RecordRepair {
   /** Ends the checks under way. Call it before the host is closed. */
   async close(): Promise<void> {
     this.#closing.abort()
-    clearTimeout(this.#timer)
     this.#calls?.close()
-    await Promise.allSettled(this.#running)
+    await Promise.allSettled([this.#job?.close(), ...this.#running])
   }
 
-  #schedule(delayMs: number): void {
-    if (this.#closing.signal.aborted) return
-    const afterPage = (sizeBytes: number) => {
-      const pauseMs = PAGE_PAUSE_MS * Math.max(0.1, sizeBytes / BOUNDS.windowBytes)
-      return new Promise<void>((resolve) => setTimeout(resolve, pauseMs))
-    }
-    this.#timer = setTimeout(async () => {
-      // A failed engine stops the node by itself.
-      const check = await this.verify({ afterPage }).catch(() => undefined)
-      this.#schedule(check?.uncompared === 0 ? COMPARISON_INTERVAL_MS : COMPARISON_RETRY_MS)
-    }, delayMs).unref()
+  async #compare(signal: AbortSignal): Promise<Result<void, { readonly reason: string }>> {
+    const afterPage = (sizeBytes: number) =>
+      sleep(PAGE_PAUSE_MS * Math.max(0.1, sizeBytes / BOUNDS.windowBytes))
+    const { uncompared } = await this.verify({ afterPage, signal })
+    return uncompared === 0 ? ok(undefined) : err({ reason: 'some replicas have not answered' })
   }
 
   async #verify(options: VerifyOptions): Promise<RecordCheck> {

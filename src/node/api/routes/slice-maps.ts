@@ -1,5 +1,6 @@
 import { listSliceMap, sliceMapValue } from '../../../api-types/values.ts'
 import type { RequestId } from '../../../base/ids.ts'
+import { parseJson } from '../../../base/json.ts'
 import { VALUE_BYTES_MAX, type Version } from '../../../base/port.ts'
 import { err, ok } from '../../../base/result.ts'
 import type { SliceMaps } from '../../../platform/calls/slice-maps.driver.ts'
@@ -46,20 +47,12 @@ function valuesOf(maps: SliceMaps): ValueStore<{ map: string; key: string }, Ent
     valueBytesMax: VALUE_BYTES_MAX,
     keyOf: ({ map, key }, { instanceOf: owner = '' }) =>
       MAP_NAME.test(map) ? ok({ owner, sortKey: `${map}/${key}` }) : err(NOT_A_NAME),
-    refusalOf: (value) => (isJson(value) ? undefined : badRequest('A value is JSON.')),
+    refusalOf: (value) =>
+      parseJson(value.toString()) === undefined ? badRequest('A value is JSON.') : undefined,
     formatVersion,
     parseVersion,
     read: ({ owner, sortKey }) => maps.get(owner, sortKey),
     write: ({ owner, sortKey }, value, { condition, requestId }) =>
       maps.write(owner, sortKey, { value, condition, requestId }),
-  }
-}
-
-function isJson(value: Buffer): boolean {
-  try {
-    JSON.parse(value.toString())
-    return true
-  } catch {
-    return false
   }
 }

@@ -1,5 +1,6 @@
 import type { AdminCall, AdminMethod, Log } from 'aether/slice'
 import { err, type Result } from '../../../base/result.ts'
+import { errorStack } from '../../../base/text.ts'
 import { createPrincipal } from '../../principal.ts'
 import type { AdminRequest } from '../replies.ts'
 import type { NodeConnection } from './connection.tcp.ts'
@@ -27,8 +28,7 @@ export function serveAdmin(
     try {
       return await method.invoke(request.input, callOf(connection, request, controller.signal))
     } catch (cause) {
-      const error = cause instanceof Error ? cause.stack : String(cause)
-      log.error({ error }, `the admin method ${request.method} has failed`)
+      log.error({ error: errorStack(cause) }, `the admin method ${request.method} has failed`)
       return err({
         kind: 'failed',
         detail: 'The method has failed; the log of its service says why.',

@@ -3,6 +3,7 @@ import type { Feed, Log, ServiceReport, ServiceView, TokenOwner } from 'aether/s
 import { ExtrapolatedClock } from '../../../base/deletion-clock.ts'
 import { ok } from '../../../base/result.ts'
 import { systemClock } from '../../../base/system-clock.driver.ts'
+import { errorStack } from '../../../base/text.ts'
 import { createPrincipal } from '../../principal.ts'
 import { HEARTBEAT_MS, TOKEN_LENGTH_MAX } from '../protocol.ts'
 import type { FeedUpdate } from '../replies.ts'
@@ -87,8 +88,7 @@ export class RemoteFeed implements Feed {
       try {
         listener(view)
       } catch (cause) {
-        const error = cause instanceof Error ? cause.stack : String(cause)
-        this.#log.error({ error }, 'a listener of the feed has failed')
+        this.#log.error({ error: errorStack(cause) }, 'a listener of the feed has failed')
       }
     }
   }
