@@ -45,5 +45,9 @@ export const lookUpFiles = adminSpec({
   output: z.object({
     /** In the order of `files`; null for a file that the repository lacks. */
     sha1s: z.array(z.nullable(z.string())),
+    /** False while some nodes are too old for the headers of a history. */
+    keepsHistory: z.boolean(),
   }),
+  // Clients repeat a PUT when a node cannot answer.
+  aliases: [{ method: 'PUT', path: '/import/lookups' }],
 })

@@ -3,6 +3,7 @@ import type * as z from 'zod/mini'
 import { lookUpFiles } from '../../api-types/import.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
+import { isBodyLost } from '../deploy/redeploy-repair.ts'
 import { parseLayout, partitionKeyOf } from '../model/layout.ts'
 import { checkPath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
@@ -12,7 +13,6 @@ import { type FileRecord, isQuarantined } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { type Counted, type DownloadStore, sortKeyOf } from '../usage/download-store.ts'
 import { NO_DOWNLOADS } from '../usage/downloads.ts'
-import { MIXED_CLUSTER } from './parts.ts'
 
 export type FileLookupParts = {
   readonly repositories: Repositories
@@ -35,7 +35,6 @@ export function fileLookupMethod(parts: () => FileLookupParts): AdminMethod {
 }
 
 async function lookUp(parts: FileLookupParts, files: readonly Asked[]) {
-  if (!(await parts.keepsHistory())) return MIXED_CLUSTER
   const records: (FileRecord | undefined)[] = []
   for (const found of await Promise.all(files.map((file) => recordOf(parts, file)))) {
     if (!found.ok) return found
@@ -49,7 +48,8 @@ async function lookUp(parts: FileLookupParts, files: readonly Asked[]) {
   if (unwritten.length > 0) {
     return err(refusal('unavailable', 'The last downloads cannot be written now. Try again.'))
   }
-  return ok({ sha1s: records.map((record) => record?.sums.sha1 ?? null) })
+  const sha1s = records.map((record) => record?.sums.sha1 ?? null)
+  return ok({ sha1s, keepsHistory: await parts.keepsHistory() })
 }
 
 async function recordOf(
@@ -65,10 +65,15 @@ async function recordOf(
     if (newest.ok) return ok(newest.value.stored.record)
     return newest.error.kind === 'unavailable' ? newest : ok(undefined)
   }
-  const stored = await store.file({ partitionKey: partitionKeyOf(repository, path), path })
+  const place = { partitionKey: partitionKeyOf(repository, path), path }
+  const stored = await store.file(place)
   if (!stored.ok) return stored
-  const record = stored.value?.record
-  return ok(record === undefined || isQuarantined(record) ? undefined : record)
+  const file = stored.value
+  // An import then sends the file again, which repairs it.
+  if (file === undefined || isQuarantined(file.record) || (await isBodyLost(store, place, file))) {
+    return ok(undefined)
+  }
+  return ok(file.record)
 }
 
 function useOf(

@@ -12,6 +12,15 @@ export async function isBlobLost({ blobs }: ArtifactStore, file: StoredFile): Pr
   return !found.ok && found.error.kind === 'missing'
 }
 
+/** Whether the record has lost its bytes, so that a deploy of the same would repair it. */
+export async function isBodyLost(
+  store: ArtifactStore,
+  key: RecordKey,
+  file: StoredFile,
+): Promise<boolean> {
+  return file.record.inline ? !(await hasBody(store, key, file)) : isBlobLost(store, file)
+}
+
 /**
  * Writes a small file's bytes again if they cannot be read. Large ones are stored by the upload.
  */

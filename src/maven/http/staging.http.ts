@@ -9,14 +9,20 @@ export function isStaging({ request }: Exchange): boolean {
   return STAGING.test(request.url ?? '')
 }
 
-/** The title is the status line, which is all that the plugins print. */
+const TITLE = 'No staging here - deploy with mvn deploy, then release with aether promote'
+
+const DETAIL =
+  'This server has no staging. Remove the staging plugin, deploy to a repository for candidates, ' +
+  'and release with: aether promote GROUP:ARTIFACT:VERSION --from candidates --to releases'
+
+/** The plugin for Maven prints a server's words only from a 400 with this document. */
+const NEXUS_ERROR = Buffer.from(
+  `<nexus-error><errors><error><id>*</id><msg>${DETAIL}</msg></error></errors></nexus-error>`,
+)
+
 export function refuseStaging(exchange: Exchange): void {
-  exchange.refuse({
-    status: 410,
-    title: 'No staging here - deploy with mvn deploy, then release with aether promote',
-    detail:
-      'Remove the staging plugin from the build, and deploy to a hosted repository for candidates. ' +
-      'Release a tested version with: aether promote <group:artifact:version> --from <candidates> ' +
-      '--to <releases>',
-  })
+  if (exchange.request.method === 'GET') {
+    const headers = { 'Content-Type': 'application/xml', 'Content-Length': NEXUS_ERROR.length }
+    exchange.response.writeHead(400, TITLE, headers).end(NEXUS_ERROR)
+  } else exchange.refuse({ status: 400, title: TITLE, detail: DETAIL })
 }

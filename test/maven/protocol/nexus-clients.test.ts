@@ -53,7 +53,7 @@ test.each(['/nexus/service/local/status', '/service/local/staging/profiles', `${
   async (path) => {
     const answer = await fetch(server.url + path)
     expect([answer.status, answer.statusText]).toEqual([
-      410,
+      400,
       expect.stringMatching(/aether promote/),
     ])
   },

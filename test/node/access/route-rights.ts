@@ -82,6 +82,7 @@ export const ROUTES = {
   'DELETE /grants': ADMIN,
   'GET /grants': ADMIN,
   'POST /grants': ADMIN,
+  'PUT /import/lookups': ADMIN,
   'GET /instances': ADMIN,
   'POST /kept-passwords': ADMIN,
   'DELETE /map/user/{partitionKey}/{sortKey}': ADMIN,

@@ -49,11 +49,13 @@ export async function importFrom(from: string, flags: ImportFlags, session: Sess
   if (isOfCopies && proxies.length === 0) report.warn(NO_PROXY)
   const { findAgain } = source.value
   const opened = await StoredFiles.open(server)
-  if (!opened.ok) {
+  if (!opened.ok) return opened
+  if (source.value.warning !== undefined) report.warn(source.value.warning)
+  if (typeof opened.value === 'string') {
     const uncompared = findAgain ? ', and the servers are not compared' : ''
-    report.warn(`${opened.error} The files count as deployed today${uncompared}.`)
+    report.warn(`${opened.value} The files count as deployed today${uncompared}.`)
   }
-  const stored = opened.ok ? opened.value : undefined
+  const stored = typeof opened.value === 'string' ? undefined : opened.value
   const small = server.smallUploads(UPLOADS_MAX)
   const upload = new ImportUpload(server, small, targets, stored)
   const parts = { server, source: source.value, targets, copies, upload, report, progress }

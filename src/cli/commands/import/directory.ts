@@ -1,6 +1,7 @@
-import { createReadStream } from 'node:fs'
-import { readdir, readFile, realpath, stat } from 'node:fs/promises'
+import { createReadStream, readFile as readFileThen } from 'node:fs'
+import { readdir, realpath, stat } from 'node:fs/promises'
 import { sep } from 'node:path'
+import { promisify } from 'node:util'
 import { fileFailure } from '../../output/failure.ts'
 import type { Child, FileTree, Listed } from './file-tree.ts'
 import type { LeftOut, Opened } from './source.ts'
@@ -18,6 +19,9 @@ type Kind = 'directory' | 'file' | LeftOut
 
 /** Smaller files are read at once, which is much faster than a stream. */
 const WHOLE_BYTES_MAX = 256 * 1_024
+
+/** That of `node:fs/promises` makes a file handle, which costs more than reading a small file. */
+const readFile = promisify(readFileThen)
 
 /** Files on this machine. */
 export class DirectoryTree implements FileTree<At> {

@@ -14,12 +14,17 @@ const BYTES_MAX = 64 * 1_024
 /** No Maven repository is older. Archives and images without dates have 1970 or 1980. */
 const EARLIEST_MS = Date.UTC(2001, 0)
 
-/** No headers without a plausible date. Dates in the future count as now. */
+/**
+ * No headers without a plausible date; one in the future counts as now. A copy gets the earlier
+ * date: its server records when it fetched the file, and gives the file the upstream's date.
+ */
 export function historyHeaders(
   { deployedMs, deployedBy = '', downloadedMs }: FileHistory,
   modifiedMs: number | undefined,
+  isCopy: boolean,
 ): Readonly<Record<string, string>> {
-  const timeMs = [deployedMs, modifiedMs].find((each = 0) => each >= EARLIEST_MS)
+  const times = [deployedMs ?? 0, modifiedMs ?? 0].filter((each) => each >= EARLIEST_MS)
+  const [timeMs] = isCopy ? times.sort((a, b) => a - b) : times
   if (timeMs === undefined) return {}
   const format = (someMs: number) => new Date(Math.min(someMs, Date.now())).toISOString()
   const name = deployedBy.slice(0, DEPLOYED_BY_LENGTH_MAX).replace(/\p{C}/gu, '')

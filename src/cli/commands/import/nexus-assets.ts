@@ -133,8 +133,7 @@ function fileOf(remote: RemoteServer, repository: NexusRepository, asset: Asset)
   // Clean-up policies go by the later one.
   const storedMs = Math.max(timeOf(asset.lastModified), timeOf(asset.blobCreated)) || undefined
   const history = {
-    // The date of a copy is the upstream's, which Nexus sends with the file.
-    deployedMs: typeof origin === 'object' ? undefined : storedMs,
+    deployedMs: storedMs,
     deployedBy: asset.uploader ?? undefined,
     downloadedMs: asset.lastDownloaded === null ? 0 : timeOf(asset.lastDownloaded) || undefined,
   }
@@ -148,7 +147,7 @@ function fileOf(remote: RemoteServer, repository: NexusRepository, asset: Asset)
     open: async () => {
       if (sum === undefined) return remote.open(url)
       if (sizeBytes <= WHOLE_BYTES_MAX) return { ...(await remote.open(url)), sum }
-      return { sizeBytes, sum, modifiedMs: storedMs, bytes: () => remote.bytes(url) }
+      return { sizeBytes, sum, bytes: () => remote.bytes(url) }
     },
   }
 }

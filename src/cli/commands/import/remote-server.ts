@@ -82,7 +82,7 @@ export class RemoteServer {
       stream.once('error', (error) => {
         this.#silent = stream.response === undefined ? this.#silent + 1 : 0
         const message = `${new URL(url).origin} does not answer: ${error.message}`
-        reject(this.#silent >= SILENT_MAX ? new ServerGone(message) : error)
+        reject(this.#silent >= SILENT_MAX ? new ServerGone(message) : new Error(reasonIn(error)))
       })
       stream.once('response', ({ statusCode }: Response) => {
         this.#silent = 0

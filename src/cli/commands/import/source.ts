@@ -27,6 +27,8 @@ export type Source = {
   /** A running server's files as they are by now, in any order. */
   readonly findAgain?: () => AsyncIterable<Finding>
   readonly close?: () => void
+  /** What its files lack, as a sentence. */
+  readonly warning?: string | undefined
   /** Repositories that cannot be read at all. */
   readonly leftOut?: readonly LeftOut[]
   /** What lies beside the repositories and belongs to none. */

@@ -50,8 +50,11 @@ async function serverAt(
   const source = isSingle
     ? await repositoriesIn(tree, from)
     : { kind, isSingle, isWhole: true, leftOut, findings }
-  return ok({ ...source, findAgain: source.findings })
+  return ok({ ...source, findAgain: source.findings, warning: first && WITHOUT_API })
 }
+
+const WITHOUT_API =
+  'Nexus does not answer at /service/rest/v1/assets, so files lack their publisher and last download.'
 
 async function directoryAt(from: string, directory: string): Promise<Result<Source, Failure>> {
   try {

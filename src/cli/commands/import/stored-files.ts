@@ -1,5 +1,5 @@
 import { LOOKUP_FILES_MAX, lookUpFiles } from '../../../api-types/import.ts'
-import { err, ok, type Result } from '../../../base/result.ts'
+import { ok, type Result } from '../../../base/result.ts'
 import { callRepository } from '../../client/api.ts'
 import type { Server } from '../../client/server.ts'
 import type { Failure } from '../../output/failure.ts'
@@ -25,13 +25,15 @@ export class StoredFiles {
     this.#server = server
   }
 
-  /** The error is a sentence on why this import can neither keep dates nor compare. */
-  static async open(server: Server): Promise<Result<StoredFiles, string>> {
+  /** Or a sentence on why an import into this server can neither keep dates nor compare. */
+  static async open(server: Server): Promise<Result<StoredFiles | string, Failure>> {
     const answer = await callRepository(server, lookUpFiles, { files: [] })
-    if (answer.ok) return ok(new StoredFiles(server))
-    const { statusCode, message } = answer.error
-    if (statusCode === 401 || statusCode === 403) return err('Only an administrator can set dates.')
-    return err(statusCode === 404 ? 'The server is too old to keep dates.' : message)
+    if (answer.ok && answer.value.keepsHistory) return ok(new StoredFiles(server))
+    if (answer.ok || answer.error.statusCode === 404) {
+      return ok('Dates are kept once all nodes run a newer Aether.')
+    }
+    const isRefused = answer.error.statusCode === 401 || answer.error.statusCode === 403
+    return isRefused ? ok('Only an administrator can set dates.') : answer
   }
 
   /** The SHA-1 of the file there; undefined if it has none. The server notes `downloadedMs`. */

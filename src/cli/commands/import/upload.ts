@@ -139,7 +139,7 @@ export class ImportUpload {
     const url = this.#server.urlOf(repository, path)
     const headers = {
       ...headersOf(sum),
-      ...(history && historyHeaders(history, opened.modifiedMs)),
+      ...(history && historyHeaders(history, opened.modifiedMs, origin !== undefined)),
       ...(origin === undefined ? {} : { 'aether-origin': origin }),
     }
     const isLarge = sizeBytes > SMALL_BYTES_MAX
@@ -159,6 +159,7 @@ export class ImportUpload {
     return isOfFile(sent.error) ? ok({ missing: reasonIn(sent.error) }) : sent
   }
 
+  /** Rejects when the file cannot be read, which does not concern the following ones. */
   async #stream(
     url: string,
     path: string,
@@ -166,12 +167,19 @@ export class ImportUpload {
     headers: Readonly<Record<string, string>>,
   ): Promise<Result<boolean, Failure>> {
     let isWanted = false
-    const open = () => {
+    let readError: unknown
+    async function* open() {
       isWanted = true
-      return bytes()
+      try {
+        yield* bytes()
+      } catch (error) {
+        readError = error
+        throw error
+      }
     }
     const upload = { file: path, sizeBytes, open, onProgress: () => {}, headers }
     const sent = await this.#server.upload(url, upload)
+    if (!sent.ok && readError !== undefined) throw readError
     return sent.ok ? ok(isWanted) : sent
   }
 

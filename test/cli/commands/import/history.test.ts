@@ -144,7 +144,7 @@ test('copies keep their dates, and finding out what is new asks no upstream', as
 test('a server is compared after the copy, and gives its dates', async () => {
   await importInto('old', treeOf(poms('com.g:app:1')))
   writeFileSync(join(admin.home, '.netrc'), `default login any password ${admin.token}`)
-  const { comparison } = await importInto('new', `${server.url}/repository/old`)
+  const { comparison } = await importInto('new', `${server.url}/repository/old/com`)
   expect(comparison).toMatchObject({ files: 1, differentFiles: 0 })
   expect(await dateOf(`new/${pomPath('com.g:app:1')}`)).toBe(THEN)
 })

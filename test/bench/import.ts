@@ -1,0 +1,143 @@
+/**
+ * `npm run bench:import`: copies 100,000 small files (`--files`) from a directory, and from a real
+ * Nexus beside the time in which that lists and sends them to a client that drops them.
+ * Exit code 1 when a bar is missed, 2 when the machine lacks something.
+ */
+import { once } from 'node:events'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { concurrently } from '../../src/base/concurrently.ts'
+import { NEXUS_ADMIN, type Nexus, startNexus } from '../fixture/nexus.ts'
+import { LAUNCHER, startAether } from './aether.ts'
+import { FLAGS, type Outcome, type Running, runBench } from './bench.ts'
+import { describeMachine } from './machine.ts'
+import { PinnedProcess } from './process.ts'
+import { round, table, verdict } from './report.ts'
+import type { Server } from './server.ts'
+
+/** Of the rate of Nexus alone, which then does not have to share the machine with the node. */
+const RATE_RATIO_MIN = 0.8
+const DIRECTORY_FILES_PER_S_MIN = 1_000
+const COMMAND_MB_MAX = 400
+
+/** As many as `aether import` opens. */
+const CONNECTIONS = 6
+const FILE_BYTES = 2_000
+const VERSIONS = 50
+
+/** Has the command print its own use of resources as it ends. */
+const REPORTER =
+  "data:text/javascript,process.on('exit',()=>console.log(JSON.stringify(process.resourceUsage())))"
+
+const { values: flags } = parseArgs({
+  options: { ...FLAGS, files: { type: 'string' }, 'directory-only': { type: 'boolean' } },
+})
+const files = Number(flags.files ?? (flags.quick ? 2_000 : 100_000))
+
+process.exitCode = await runBench({
+  flags,
+  packages: { mvn: 'maven' },
+  lack: () => (files >= 100 ? undefined : '--files takes a number from 100 on'),
+  machine: describeMachine,
+  measure,
+})
+
+async function measure(scratch: string, running: Running): Promise<Outcome> {
+  // A node keeps its administrator's token there.
+  process.env['XDG_CONFIG_HOME'] = scratch
+  const node = await startAether({ directory: scratch, requestLog: false, core: 'any' })
+  running.push({ close: () => node.stop() })
+  const fromDirectory = await measureImport('from a directory', node, writeFiles(scratch))
+  const fromNexus = flags['directory-only'] ? undefined : await measureNexus(scratch, node, running)
+  const steps = [fromDirectory, ...(fromNexus?.steps ?? [])]
+  const rate = files / fromDirectory.seconds
+  const bars = [
+    { text: `From a directory ${round(rate)} files/s`, passed: rate >= DIRECTORY_FILES_PER_S_MIN },
+    {
+      text: `The command needs at most ${COMMAND_MB_MAX} MB`,
+      passed: steps.every(({ commandMB }) => commandMB <= COMMAND_MB_MAX),
+    },
+    ...(fromNexus === undefined ? [] : [fromNexus.bar]),
+  ]
+  const heads = ['seconds', 'command, CPU µs/file', 'node, CPU µs/file', 'command, MB', 'node, MB']
+  const rows = steps.map(({ name, seconds, commandUs, nodeUs, commandMB, nodeMB }) => [
+    name,
+    ...[seconds, commandUs / files, nodeUs / files, commandMB, nodeMB].map(round),
+  ])
+  const verdicts = bars.map(({ text, passed }) => `${text}: ${verdict(passed)}`)
+  const text = [table([`${files} files`, ...heads], rows), ...verdicts].join('\n')
+  return { passed: bars.every(({ passed }) => passed), text, report: { files, steps, bars } }
+}
+
+async function measureNexus(scratch: string, node: Server, running: Running) {
+  const nexus = await startNexus()
+  running.push({ close: nexus.stop })
+  await nexus.addHosted('releases')
+  await concurrently(Array(files).keys(), CONNECTIONS, (index) =>
+    nexus.put('releases', pathOf('nexus', index), contentOf(index)),
+  )
+  const login = `default login ${NEXUS_ADMIN.name} password ${NEXUS_ADMIN.password}`
+  process.env['NETRC'] = join(scratch, 'netrc')
+  writeFileSync(process.env['NETRC'], login)
+  // The copy goes first, and so bears the warm-up of Nexus and its notes of first downloads.
+  const copy = await measureImport('from Nexus, compared', node, nexus.url)
+  const again = await measureImport('the same again', node, nexus.url)
+  const aloneS = await measureDelivery(nexus)
+  const ratio = aloneS / copy.seconds
+  const text = `Nexus alone needs ${round(aloneS)} s; the copy has ${round(100 * ratio)}% of that rate`
+  return { steps: [copy, again], bar: { text, passed: ratio >= RATE_RATIO_MIN } }
+}
+
+/** The seconds for what any verified copy needs of Nexus: a list, the files, and a second list. */
+async function measureDelivery(nexus: Nexus): Promise<number> {
+  const startMs = performance.now()
+  const assets = await nexus.list('assets', 'releases')
+  await concurrently(assets, CONNECTIONS, async ({ path }) => {
+    await nexus.get('releases', path.slice(1))
+  })
+  await nexus.list('assets', 'releases')
+  return (performance.now() - startMs) / 1_000
+}
+
+async function measureImport(name: string, node: Server, from: string) {
+  const nodeBeforeMs = node.process.cpuMs()
+  const startMs = performance.now()
+  const program = [process.execPath, ...flags['node-flag'], '--import', REPORTER, LAUNCHER]
+  const command = [...program, 'import', from, '--server', node.origin]
+  const { child } = new PinnedProcess(command, { stdout: 'pipe', stderr: 2 })
+  const [pieces, [code]] = await Promise.all([child.stdout.toArray(), once(child, 'exit')])
+  const output = Buffer.concat(pieces).toString().trim()
+  if (code !== 0 || !output.includes(` ${files} files`)) throw new Error(`${name}: ${output}`)
+  const { userCPUTime, systemCPUTime, maxRSS } = JSON.parse(output.split('\n').at(-1))
+  return {
+    name,
+    seconds: (performance.now() - startMs) / 1_000,
+    commandUs: userCPUTime + systemCPUTime,
+    nodeUs: (node.process.cpuMs() - nodeBeforeMs) * 1_000,
+    commandMB: maxRSS / 1_000,
+    nodeMB: node.process.residentPeakBytes() / 1e6,
+  }
+}
+
+function writeFiles(scratch: string): string {
+  const root = join(scratch, 'files')
+  for (let index = 0; index < files; index++) {
+    const path = join(root, pathOf('directory', index))
+    mkdirSync(dirname(path), { recursive: true })
+    writeFileSync(path, contentOf(index))
+  }
+  return root
+}
+
+/** Four files to a version. */
+function pathOf(group: string, index: number): string {
+  const version = Math.floor(index / 4)
+  const [artifact, name] = [`lib${Math.floor(version / VERSIONS)}`, version % VERSIONS]
+  const ending = ['.jar', '-sources.jar', '-javadoc.jar', '-tests.jar'][index % 4]
+  return `com/${group}/${artifact}/${name}/${artifact}-${name}${ending}`
+}
+
+function contentOf(index: number): string {
+  return String(index).padEnd(FILE_BYTES)
+}
