@@ -19,6 +19,7 @@ import { defineFiles } from './commands/files/files.ts'
 import { defineLifecycle } from './commands/lifecycle/command.ts'
 import { defineLogin } from './commands/login/command.ts'
 import { defineMessaging } from './commands/messaging/messaging.ts'
+import { defineMigrate } from './commands/migrate/command.ts'
 import { defineMirror } from './commands/mirror/command.ts'
 import { defineRepo } from './commands/repo/repo.ts'
 import { defineRoute } from './commands/route/route.ts'
@@ -117,6 +118,7 @@ export function defineProgram(environment: CliEnvironment, exit: (code: number) 
   defineWebhook(program, run)
   defineRepo(program, run)
   defineConfig(program, run)
+  defineMigrate(program, run)
   defineMirror(program, run)
   defineCache(program, run)
   defineMessaging(program, run)

@@ -10,20 +10,14 @@ import { plain } from '../../output/plain.ts'
 import { warn } from '../../output/warn.ts'
 import { applyChanges, signingSecretLines } from './apply.ts'
 import { type CheckOptions, PlanCheck } from './check.ts'
-import { resolveSecret, type Section, type ServerState } from './configuration.ts'
-import { type Change, planChanges, unnamedIn } from './plan.ts'
+import { resolveSecret, type Section } from './configuration.ts'
+import { type Plan, planChanges, unnamedIn } from './plan.ts'
 import { ConfigurationFile, type FileFault } from './read-file.ts'
 import { readServerState } from './server-state.ts'
 import { headingOf, linesOf, NOUNS, showChanges } from './show-plan.ts'
 import { tablesOf, writeConfiguration } from './write-file.ts'
 
 export type ConfigFlags = { readonly prune?: boolean }
-
-export type Plan = {
-  readonly file: ConfigurationFile
-  readonly state: ServerState
-  readonly changes: readonly Change[]
-}
 
 /** 1 to 3 are failures. */
 const DRIFT_EXIT_CODE = 4

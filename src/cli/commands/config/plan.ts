@@ -36,6 +36,12 @@ export type Change = {
   readonly calls: readonly Call[]
 }
 
+export type Plan = {
+  readonly file: Configuration
+  readonly state: ServerState
+  readonly changes: readonly Change[]
+}
+
 export type PlanOptions = { readonly prune: boolean; readonly variables: Variables }
 
 /**
@@ -111,7 +117,7 @@ function membersFirst(repositories: Configuration['repositories']): readonly str
   return ordered
 }
 
-const CLEANUP_SETTINGS = new Set<string>(
+export const CLEANUP_SETTINGS = new Set<string>(
   ALL_SETTINGS.filter(({ field }) => field?.form === 'cleanup').map(({ name }) => name),
 )
 

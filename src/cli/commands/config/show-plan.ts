@@ -9,8 +9,8 @@ import { callAdmin } from '../../client/api.ts'
 import type { Session } from '../../client/session.ts'
 import type { Failure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
-import type { Configuration, Section, ServerState } from './configuration.ts'
-import type { Change } from './plan.ts'
+import type { Section } from './configuration.ts'
+import type { Change, Plan } from './plan.ts'
 
 /** What `--json` has of a change. */
 export type ShownChange = Omit<Change, 'calls'>
@@ -40,7 +40,7 @@ const VERSIONS_SHOWN_MAX = 10
 
 /** The changes that are worth a line. New clean-up rules are tried in a dry run. */
 export async function showChanges(
-  plan: { readonly changes: readonly Change[]; file: Configuration; state: ServerState },
+  plan: Plan,
   session: Session,
 ): Promise<Result<readonly ShownChange[], Failure>> {
   const shown: ShownChange[] = []

@@ -46,7 +46,9 @@ test('sends a stored password again only for another server or user', () => {
   const proxy = (url: string, user: string) =>
     `repositories.a = { type = "proxy", url = "${url}", username = "${user}", password = "\${A}" }`
   const changed = (after: string) =>
-    callsBetween(proxy('https://a.example/m2', 'me'), after).flatMap((it) => Object.keys(it.settings))
+    callsBetween(proxy('https://a.example/m2', 'me'), after).flatMap((it) =>
+      Object.keys(it.settings),
+    )
   expect(changed(proxy('https://a.example/m2/', 'me'))).toEqual([])
   expect(changed(proxy('https://a.example/m3', 'me'))).toEqual(['url'])
   expect(changed(proxy('https://b.example/m2', 'me'))).toEqual(['url', 'password'])

@@ -1,0 +1,112 @@
+/** The settings that the repositories of a Nexus get here. */
+import { REPOSITORY_SETTINGS, type SettingValues } from '../../../api-types/repository-settings.ts'
+import { type RepositoryEntry, secretReference } from '../config/configuration.ts'
+import { repositoryEntry } from '../config/entries.ts'
+import type { Nexus, NexusRepository } from './nexus-api.ts'
+import { cleanupRulesOf } from './nexus-cleanup.ts'
+import { anyOf, matchOfRegex, ROOT } from './path-patterns.ts'
+import { withoutLogin } from './translation.ts'
+
+const VERSIONS = { RELEASE: 'release', SNAPSHOT: 'snapshot' } as const
+
+/** `names` has the repositories that come along. */
+export function entryOfRepository(
+  repository: NexusRepository,
+  nexus: Nexus,
+  names: ReadonlyMap<string, string>,
+  remarks: string[],
+): RepositoryEntry {
+  const { name, type, maven, storage, group, cleanup, routingRuleName } = repository
+  const remark = (text: string) => void remarks.push(`${name}: ${text}`)
+  if (type === 'group') {
+    if (routingRuleName) remark('a group has no routing rule here. Set deny on its proxies.')
+    const members = (group?.memberNames ?? []).flatMap((member) => names.get(member) ?? [])
+    return { type, members }
+  }
+  const versions = VERSIONS[maven?.versionPolicy as keyof typeof VERSIONS] ?? 'any'
+  if (type === 'proxy') {
+    if (cleanup?.policyNames?.length) {
+      remark('a proxy has no clean-up policy here. Limit its size with storage_bytes_max.')
+    }
+    const connection = connectionOf(repository, names.get(name) ?? name, remark)
+    const routing = routingOf(repository, nexus, remark)
+    return repositoryEntry({ type, versions, ...connection, ...routing })
+  }
+  if (storage?.writePolicy === 'ALLOW' && versions !== 'snapshot') {
+    remark('Nexus lets a release be deployed again. Here it has to be deleted first.')
+  }
+  const rules = cleanupRulesOf(cleanup?.policyNames ?? [], versions, nexus, remark)
+  return repositoryEntry({ type, versions, adminOnly: isReadOnly(repository), ...rules })
+}
+
+export function isReadOnly({ type, storage }: NexusRepository): boolean {
+  return type !== 'hosted' || storage?.writePolicy === 'DENY'
+}
+
+function connectionOf(
+  { proxy, httpClient }: NexusRepository,
+  name: string,
+  remark: (text: string) => void,
+): Omit<RepositoryEntry, 'type'> {
+  const { blocked, connection, authentication } = httpClient ?? {}
+  const [, minutesMax] = REPOSITORY_SETTINGS.metadataMaxAgeMinutes.range
+  const [, secondsMax] = REPOSITORY_SETTINGS.timeoutSeconds.range
+  // A negative age means that it is never asked for again.
+  const minutes = (proxy?.metadataMaxAge ?? 0) < 0 ? minutesMax : proxy?.metadataMaxAge
+  const url = withoutLogin(proxy?.remoteUrl ?? '')
+  if (connection?.useTrustStore) {
+    remark('Nexus trusts its server by a certificate of its own. Set certificate_authority.')
+  }
+  if (url !== proxy?.remoteUrl.replace(/\/+$/, '')) {
+    remark('its URL had a login, which is left out. Set username and password.')
+  }
+  if (authentication?.type === 'ntlm') remark('there is no NTLM here. It gets no login.')
+  const password = secretReference('PASSWORD', name)
+  const logins = {
+    username: authentication?.username ? { username: authentication.username, password } : {},
+    bearerToken: { bearer: true, password },
+  }
+  return {
+    url,
+    offline: blocked === true,
+    metadataMaxAgeMinutes: minutes == null ? undefined : Math.min(minutes, minutesMax),
+    timeoutSeconds: connection?.timeout ? Math.min(connection.timeout, secondsMax) : undefined,
+    ...logins[authentication?.type as keyof typeof logins],
+  }
+}
+
+/**
+ * A routing rule keeps internal names from other servers, against dependency confusion. Where it
+ * cannot be kept, the proxy asks nobody until an administrator has decided.
+ */
+function routingOf(
+  { routingRuleName }: NexusRepository,
+  { routingRules }: Nexus,
+  remark: (text: string) => void,
+): SettingValues {
+  const rule = routingRules.find(({ name }) => name === routingRuleName)
+  if (rule === undefined) return {}
+  const matchers = rule.matchers ?? []
+  const { directories, fit } = anyOf(matchers.map(matchOfRegex))
+  const inexact = matchers.filter((matcher) => matchOfRegex(matcher).fit !== 'exact').join('  ')
+  const difference = `the routing rule ${rule.name} is about more than whole groups: ${inexact}\n`
+  const isAll = directories.includes(ROOT)
+  if (rule.mode === 'ALLOW') {
+    if (isAll) return {}
+    const isClosed = directories.length === 0
+    if (fit !== 'exact') {
+      const effect = isClosed ? 'It is offline' : `It is asked only for ${directories.join(', ')}`
+      remark(`${difference}${effect}. Add the other groups to allow.`)
+    }
+    return isClosed ? { offline: true } : { allow: directories }
+  }
+  if (isAll) return { offline: true }
+  if (fit === 'unknown') {
+    remark(`${difference}It is offline. Name the groups in deny, and remove offline.`)
+    return { deny: directories, offline: true }
+  }
+  if (fit === 'open-ended') {
+    remark(`${difference}It is asked for groups whose names only begin alike. Add those to deny.`)
+  }
+  return { deny: directories }
+}

@@ -1,0 +1,70 @@
+/** The translation of a Nexus. Where nothing fits exactly, it allows less and deletes less. Pure. */
+import { err, ok, type Result } from '../../../base/result.ts'
+import { type Failure, refused } from '../../output/failure.ts'
+import { grantsByKey } from '../config/configuration.ts'
+import { NexusAccounts } from './nexus-accounts.ts'
+import type { Nexus } from './nexus-api.ts'
+import { remarksOnLdap } from './nexus-ldap.ts'
+import { entryOfRepository } from './nexus-repositories.ts'
+import { NexusRights } from './nexus-rights.ts'
+import { SIGN_IN } from './other-server.ts'
+import { chooseNames, type Target, type Translation, withoutEmptyGroups } from './translation.ts'
+
+const OF_ALL_RIGHTS =
+  'Whoever may read an artifact can also list and search it, in its own repository and in any group. Only administrators manage the server.'
+
+const UNKNOWN_ACCOUNT =
+  'Nexus does not list the account that asks it. Make sure that it may read and browse everything: what it cannot see is neither copied nor missed.'
+
+/** `user` is the account by which Nexus was asked. */
+export function translateNexus(
+  nexus: Nexus,
+  target: Target,
+  user: string | undefined,
+): Result<Translation, Failure> {
+  const remarks: string[] = []
+  const all = nexus.repositories.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+  const maven = all.filter(({ format }) => format === 'maven2')
+  const others = all.filter(({ format }) => format !== 'maven2')
+  if (others.length > 0) {
+    const names = others.map(({ name, format }) => `${name} (${format})`).join(', ')
+    remarks.push(`Aether has only Maven repositories. Keep these elsewhere: ${names}.`)
+  }
+  for (const { name } of maven.filter(({ online }) => !online)) {
+    remarks.push(`${name} is left out, since it is offline. Put it online, and migrate again.`)
+  }
+  const online = maven.filter((repository) => repository.online)
+  const taken = withoutEmptyGroups(online, ({ group }) => group?.memberNames ?? [], remarks)
+  const names = chooseNames(taken, target, remarks)
+  const rights = new NexusRights(nexus, names)
+  const account = [...nexus.localUsers, ...nexus.ldapUsers].find(({ userId }) => userId === user)
+  if (account === undefined) remarks.push(UNKNOWN_ACCOUNT)
+  const unread = account === undefined ? [] : rights.hiddenFrom(account.roles ?? [])
+  const hidden = [...new Set([...unlistedRepositories(nexus), ...unread])]
+  if (hidden.length > 0) {
+    return err(refused(`Nexus does not show ${user ?? 'you'} all of ${hidden.join(', ')}`, SIGN_IN))
+  }
+  const repositories = new Map(
+    taken.map((each) => [
+      names.get(each.name) ?? '',
+      entryOfRepository(each, nexus, names, remarks),
+    ]),
+  )
+  const accounts = new NexusAccounts(nexus, rights, remarks)
+  const grants = grantsByKey(accounts.grants())
+  const tokenCommands = accounts.tokenCommands()
+  remarks.push(OF_ALL_RIGHTS, ...remarksOnLdap(nexus.ldapServers))
+  return ok({ repositories, grants, names, remarks, tokenCommands })
+}
+
+/**
+ * Nexus answers 200 and leaves out what the account may not see. But it makes privileges for each
+ * repository, and lists those without a filter.
+ */
+function unlistedRepositories(nexus: Nexus): readonly string[] {
+  const shown = new Set(nexus.repositories.map(({ name }) => name))
+  const existing = nexus.privileges.flatMap(({ type, readOnly, format, repository }) =>
+    type === 'repository-view' && readOnly && format === 'maven2' ? (repository ?? []) : [],
+  )
+  return existing.filter((name) => name !== '*' && !shown.has(name))
+}

@@ -1,0 +1,67 @@
+/** The files that a migration leaves for its administrator. */
+import { hash } from 'node:crypto'
+import { readFile, writeFile } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { Session } from '../../client/session.ts'
+import { type Failure, fileFailure } from '../../output/failure.ts'
+import { plain } from '../../output/plain.ts'
+import { writeConfiguration } from '../config/write-file.ts'
+import type { Translation } from './translation.ts'
+
+/** Writes the configuration, and the script for local users. Resolves with a line on each. */
+export async function writeFiles(
+  path: string,
+  { repositories, grants, remarks, tokenCommands = [] }: Translation,
+  { server, environment }: Session,
+): Promise<Result<readonly string[], Failure>> {
+  const comments = remarks.flatMap((remark) => ['', ...remark.split('\n')])
+  const none = new Map<string, never>()
+  const toml = writeConfiguration({
+    repositories,
+    grants,
+    blocks: none,
+    trust: none,
+    webhooks: none,
+  })
+  const body = `${comments.map((line) => `# ${plain(line)}`.trimEnd()).join('\n')}\n\n${toml}\n`
+  const configuration = await writeUnlessEdited(path, body, environment.cwd)
+  if (!configuration.ok) return configuration
+  if (tokenCommands.length === 0) return ok([configuration.value])
+  const script = `${path.replace(/\.toml$/, '')}.tokens.sh`
+  const lines = [
+    '# Makes a token with the rights of each local user of Nexus. Keep those that are still needed.',
+    '# To keep the password of a CI account instead: aether token create --help',
+    'set -e',
+    `export AETHER_SERVER='${server.url.replaceAll("'", '%27')}'`,
+    ...tokenCommands,
+  ]
+  const tokens = await writeUnlessEdited(script, `${lines.join('\n')}\n`, environment.cwd)
+  if (!tokens.ok) return tokens
+  const users = `Local users have no counterpart. After the migration, make their tokens: sh ${script}`
+  return ok([configuration.value, `${tokens.value} ${users}`])
+}
+
+/** The first line has a checksum of the others, which tells whether somebody has edited them. */
+async function writeUnlessEdited(
+  path: string,
+  body: string,
+  cwd: string,
+): Promise<Result<string, Failure>> {
+  const stamped = (text: string) =>
+    `# Written by aether migrate, which leaves it alone once you edit it (${hash('sha256', text).slice(0, 8)}).\n${text}`
+  try {
+    const old = await readFile(resolve(cwd, path), 'utf8').catch((error) =>
+      error.code === 'ENOENT' ? undefined : Promise.reject(error),
+    )
+    if (old !== undefined && old !== stamped(old.slice(old.indexOf('\n') + 1))) {
+      return ok(
+        `${path} has your edits, and stays. Delete it to take over later changes of the other server.`,
+      )
+    }
+    await writeFile(resolve(cwd, path), stamped(body))
+    return ok(`Wrote ${path}.`)
+  } catch (error) {
+    return err(fileFailure(path, error))
+  }
+}
