@@ -1,7 +1,7 @@
 /**
- * Background jobs: work that a process does by itself, at an interval or after an event. A job never
- * overlaps itself, backs off after a failure, is awaited at the stop, and shows in `/metrics` and
- * the console. Heartbeats and the ticks of protocols are no jobs.
+ * Background jobs: work that a process does by itself, at an interval or after an event. A job
+ * never overlaps itself, backs off after a failure, is awaited at the stop, and shows in `/metrics`
+ * and the console. Heartbeats and the ticks of protocols are no jobs.
  */
 import type { JobStatus } from 'aether/slice'
 import { type BackOff, backOffMs } from './back-off.ts'

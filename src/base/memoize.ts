@@ -1,6 +1,8 @@
 import { boundedMap } from './bounded-map.ts'
 
-/** Caches the `max` latest results of the pure function `compute`. Callers must not use long keys. */
+/**
+ * Caches the `max` latest results of the pure function `compute`. Callers must not use long keys.
+ */
 export function memoize<T extends object>(
   max: number,
   compute: (key: string) => T,

@@ -11,9 +11,9 @@ export const CONTENDED = {
 } as const
 
 /**
- * The loop of a compare-and-swap. `attempt` reads, writes on the condition that nothing has changed,
- * and resolves with `'conflict'` to be called again; its argument counts the conflicts so far.
- * Resolves with its first other result, or with `contended` after too many conflicts.
+ * The loop of a compare-and-swap. `attempt` reads, writes on the condition that nothing has
+ * changed, and resolves with `'conflict'` to be called again; its argument counts the conflicts so
+ * far. Resolves with its first other result, or with `contended` after too many conflicts.
  */
 export async function retryOnConflict<T, Contended>(
   contended: Contended,

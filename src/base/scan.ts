@@ -9,7 +9,9 @@ type Scanned<E> = {
   scan(partitionKey: string, prefix: string, options: ScanOptions): Promise<Result<Page, E>>
 }
 
-/** The entries whose sort key begins with `prefix`, a page at a time. A failure is the last page. */
+/**
+ * The entries whose sort key begins with `prefix`, a page at a time. A failure is the last page.
+ */
 export async function* scanPages<E>(
   space: Scanned<E>,
   partitionKey: string,

@@ -1,7 +1,9 @@
 import { Counter, Gauge, type Registry } from 'prom-client'
 import type { JobStatus } from '../../base/jobs.ts'
 
-/** Metrics of background jobs, under `aether_job_`. Their label is `name`: Prometheus owns `job`. */
+/**
+ * Metrics of background jobs, under `aether_job_`. Their label is `name`: Prometheus owns `job`.
+ */
 export function showJobs(registry: Registry, statuses: () => readonly JobStatus[]): void {
   const shared = { labelNames: ['name'], registers: [registry] }
   const collecting = (read: (status: JobStatus) => number | undefined) =>
