@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { concurrently } from '../../src/base/concurrently.ts'
+import { keptToken } from '../../src/cli/client/kept-tokens.ts'
 import { affected, exportOf, record } from '../maven/advisories/osv.ts'
 import { LAUNCHER, startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench } from './bench.ts'
@@ -65,15 +66,10 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   const node = await start()
   const file = join(scratch, 'all.zip')
   writeFileSync(file, await exportOf(advisories()))
+  const token = keptToken(filled.origin, process.env)
+  const env = { ...process.env, AETHER_SERVER: node.origin, AETHER_TOKEN: token }
   const update = await timed(node, async () => {
-    execFileSync(process.execPath, [
-      LAUNCHER,
-      'advisories',
-      'update',
-      file,
-      '--server',
-      node.origin,
-    ])
+    execFileSync(process.execPath, [LAUNCHER, 'advisories', 'update', file], { env })
   })
   const answers = await measureAnswers(node)
   const isFast = answers.every((it) => Math.max(it.firstMs, it.medianMs) <= ANSWER_MS_MAX)
