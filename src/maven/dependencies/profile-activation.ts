@@ -98,9 +98,7 @@ function matchesFile({ exists, missing = '' }: NonNullable<Activation['file']>):
 
 /** Also by way of the properties that are directories on every build machine. */
 export function isAbsolutePath(path: string): boolean {
-  return /^(?:\/|\$\{(?:java\.artifactDirectory|user\.artifactDirectory|env\.JAVA_HOME)\})/.test(
-    path,
-  )
+  return /^(?:\/|\$\{(?:java\.home|user\.home|env\.JAVA_HOME)\})/.test(path)
 }
 
 /** A leading `!` negates the condition. */
