@@ -88,7 +88,11 @@ export function foreignPackages(
   libraries: readonly Gav[],
 ): string[] {
   const wordsOf = (all: readonly Gav[]) =>
-    new Set(all.flatMap((it) => `${it.groupId}.${it.artifactId}`.toLowerCase().split(/[._-]/)))
+    new Set(
+      all.flatMap(({ groupId, artifactId }) =>
+        `${groupId}.${artifactId}.${artifactId.replaceAll('-', '')}`.toLowerCase().split(/[._-]/),
+      ),
+    )
   const isOf = (words: ReadonlySet<string>, name: string) => {
     const last = name.slice(name.lastIndexOf('.') + 1).toLowerCase()
     // `org.apache.http` is of `httpcomponents`.

@@ -7,7 +7,7 @@ const BY_NAME: readonly (readonly [RegExp, string])[] = [
   [/^mit(?: x11)?$|^expat$/, 'MIT'],
   [/^mit (?:0|no attribution)$/, 'MIT-0'],
   [
-    /^(?:bsd 3(?: clause)?|3 clause bsd|(?:new|revised|modified) bsd|bsd new)(?: new or revised)?$/,
+    /^(?:bsd 3(?: clause)?|3 clause bsd|(?:new|revised|modified) bsd|bsd new)(?: new(?: or revised)?)?$/,
     'BSD-3-Clause',
   ],
   [/^(?:eclipse distribution|edl)(?: 1 0)?$|^go$/, 'BSD-3-Clause'],
@@ -21,7 +21,7 @@ const BY_NAME: readonly (readonly [RegExp, string])[] = [
   [/^(?:common development and distribution|cddl) 1 0$/, 'CDDL-1.0'],
   [/^(?:common development and distribution|cddl) 1 1$/, 'CDDL-1.1'],
   [
-    /^(?:gnu )?(?:general public|gpl) ?2(?: 0)? (?:w|with) (?:gnu )?(?:cpe|classpath exception(?: 2 0)?)$/,
+    /^(?:gnu )?(?:general public|gpl) ?2(?: 0)? (?:gpl2 )?(?:w|with) (?:gnu )?(?:cpe|classpath exception(?: 2 0)?)$/,
     'GPL-2.0-only WITH Classpath-exception-2.0',
   ],
   [

@@ -28,6 +28,8 @@ test('a package is foreign when the name of no library has its last word', () =>
   const [own, okio] = ['com.acme:app:1', 'com.squareup.okio:okio:3'].map(parseGav)
   const packages = ['com.acme', 'okio', 'org.springframework']
   expect(foreignPackages(packages, own, [okio])).toEqual(['org.springframework'])
+  const named = ['net.sf:jopt-simple:5', 'org.apache.httpcomponents:httpcore:4'].map(parseGav)
+  expect(foreignPackages(['com.acme', 'joptsimple', 'org.apache.http'], own, named)).toEqual([])
   expect(foreignPackages(['mylib'], own, [])).toEqual([])
   expect(foreignPackages(['mylib'], undefined, [])).toEqual(['mylib'])
 })
@@ -45,6 +47,7 @@ test.each([
   ['GNU Affero General Public License, Version 3', '', 'AGPL-3.0-only'],
   ['GPLv3+', '', 'GPL-3.0-or-later'],
   ['LGPL-2.1-only', '', 'LGPL-2.1-only'],
+  ['BSD 3-clause New License', '', 'BSD-3-Clause'],
   ['BSD License', '', undefined],
   ['LGPL', 'http://www.gnu.org/licenses/lgpl.html', undefined],
   ['Apache 2.0 with Commons Clause', 'https://www.apache.org/licenses/LICENSE-2.0', undefined],
