@@ -29,6 +29,7 @@ settings: {}
 upgradeServices: true
 
 persistence:
+  # Fixed at the installation. To enlarge the volumes later, edit their claims.
   size: 50Gi
   # The cluster's default if empty.
   storageClass: ""

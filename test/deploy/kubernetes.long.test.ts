@@ -43,7 +43,7 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
     await machine.start()
     const secrets = `/api/v1/namespaces/${namespace}/secrets`
     const helm = (command: string, values: string, ...flags: string[]) => {
-      const kept = command === 'upgrade' ? ['--reuse-values'] : []
+      const kept = command === 'upgrade' ? ['--reset-then-reuse-values'] : []
       const where = ['--namespace', namespace, '--timeout', '15m']
       return plane.helm([command, 'aether', CHART, '--set', values, ...where, ...kept, ...flags])
     }
@@ -77,6 +77,14 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
     await builds.during(helm('upgrade', 'replicas=3').then(() => untilFull(3)))
     expect(machine.ready()['aether-0']).toBe(first)
     expect(await readSecret('aether')).toEqual(secret)
+
+    // Without a quorum the Job would wait until it fails.
+    await helm('upgrade', 'replicas=1', '--no-hooks')
+    await expect
+      .poll(() => status(), PATIENCE)
+      .toMatch(/NO QUORUM.*Start aether-1 and aether-2 again; in Kubernetes, restore the number/s)
+    await helm('upgrade', 'replicas=3')
+    await untilFull(3)
 
     // The founder loses its volume while nobody is there to tell it of the cluster.
     for (const pod of ['aether-1', 'aether-2']) machine.pending.add(pod)
@@ -154,7 +162,7 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
 
     await builds.during(helm('upgrade', 'existingSecret=new-keys,previousSecret=keys', '--wait'))
     await untilFull(3)
-    console.log(await status())
+    expect(await status()).toContain('the previous key is no longer needed')
     await builds.during(helm('upgrade', 'previousSecret=', '--wait'))
     await untilFull(3)
 
