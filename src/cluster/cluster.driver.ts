@@ -122,8 +122,7 @@ export type Cluster = {
    * are.
    */
   catchUpReason(): string | undefined
-  /** As `ClusterMember.newcomerReason`. */
-  newcomerReason(): string | undefined
+  readonly readiness: ClusterMember['readiness']
   /**
    * Connects to the other nodes. Rejects with `listen-refused` when their address cannot be
    * listened on.
@@ -243,7 +242,7 @@ async function openOn(
       setVitals: (current) => vitals.set({ ...current, keys: keys.vitals() }),
       unavailableReason: () => member.unavailableReason(),
       catchUpReason: () => member.roles.catchUpReason(),
-      newcomerReason: () => member.newcomerReason(),
+      readiness: member.readiness,
       start: async () => {
         clock.start()
         await start(member, peering?.listen)

@@ -172,7 +172,8 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     metrics,
     authenticator,
     publicProxies,
-    notReady: () => notReady(),
+    // The other members still count a draining node as ready.
+    notReady: () => notReady() ?? cluster.readiness.drainReason(),
   })
   const notReady = (): string | undefined => reasonNotReady(http, cluster, slices, bringUp)
   const isReady = () => notReady() === undefined

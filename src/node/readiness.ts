@@ -16,5 +16,5 @@ export function reasonNotReady(
   if (reason !== undefined) return reason
   return bringUp.isOutdated
     ? 'catches up with what the others have decided'
-    : cluster.newcomerReason()
+    : cluster.readiness.newcomerReason()
 }

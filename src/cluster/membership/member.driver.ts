@@ -28,6 +28,7 @@ import {
 } from '../wire/index.ts'
 import type { AddRefusal, ClusterAdmin, ClusterStatus, RemoveRefusal } from './admin.ts'
 import { isFinal } from './admission.ts'
+import { AutoJoinReadiness } from './auto-join-readiness.ts'
 import type { TransportCallbacks } from './callbacks.ts'
 import { missingQuorum } from './change-rules.ts'
 import {
@@ -54,6 +55,7 @@ export class ClusterMember implements ClusterAdmin {
   /** Which members are up, and which lead which partition. */
   readonly roles: Roles
   readonly data: PartitionAdmin
+  readonly readiness: AutoJoinReadiness
   /** The channels to other members. */
   readonly network: PeerNetwork
   /** The log, or what this node knows of the logs of others, may have advanced. */
@@ -66,8 +68,6 @@ export class ClusterMember implements ClusterAdmin {
   readonly #departure: Departure
   readonly #changes: MemberChanges
   readonly #fail: (fault: unknown) => void
-  /** The node has come by `auto_join` in this process, and partitions still lack copies. */
-  #isNewcomer: boolean
   #epoch = -1
   #tick = 0
 
@@ -104,7 +104,13 @@ export class ClusterMember implements ClusterAdmin {
       members: home.consensus.machine.membership,
       contacts: new Set(this.#contacts().keys()),
     })
-    this.#isNewcomer = options.founding.kind === 'auto' && !home.identity.hasJoined
+    this.readiness = new AutoJoinReadiness({
+      isAutoJoin: options.founding.kind === 'auto',
+      hasJoined: home.identity.hasJoined,
+      isMember: () => this.#gate.ownEpoch > 0,
+      isDraining: () => isDraining(this.roles.partitions.table, self),
+      status: () => this.status(),
+    })
     this.#isAlone = options.connect === undefined
     this.roles = new Roles({
       self,
@@ -214,19 +220,6 @@ export class ClusterMember implements ClusterAdmin {
       unaware: this.#departure.unaware,
       latest: this.#gate.latest,
     })
-  }
-
-  /**
-   * Why a node that has joined by itself does not call itself ready yet. Whoever started it takes
-   * readiness as permission to stop another node, which may still have the only copies.
-   */
-  newcomerReason(): string | undefined {
-    if (!this.#isNewcomer) return undefined
-    const lacking = this.status().partitions?.underReplicated
-    this.#isNewcomer = lacking !== 0 || this.#gate.ownEpoch === 0
-    return this.#isNewcomer
-      ? 'has joined, and waits until all partitions have their copies'
-      : undefined
   }
 
   add(id: NodeId): Promise<Result<ClusterStatus, AddRefusal>> {

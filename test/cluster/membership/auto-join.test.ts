@@ -1,8 +1,26 @@
 /** Nodes that all have the same settings, over TCP. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { LEVEL } from '../../../src/cluster/feature.ts'
 import { foundingOf } from '../../../src/cluster/peering.driver.ts'
 import { SECRET } from '../wire/fixture.ts'
 import { freeAddress, type RunningMember, startMember } from './member-at-peers.ts'
+
+/** Nothing is drained until all members have reported their level. */
+const VITALS = {
+  boot: 'boot',
+  startedMs: 0,
+  isReady: true,
+  diskTotalBytes: 0,
+  diskFreeBytes: 0,
+  missingChunks: 0,
+  hasAllChunks: true,
+  lagging: [],
+  isFull: false,
+  uploadsBegun: 0,
+  oldestUpload: 0,
+  removedBlobs: 0,
+  level: LEVEL,
+}
 
 const running = new Map<string, RunningMember>()
 const addresses = new Map<string, string>()
@@ -55,8 +73,10 @@ test('the first node founds the cluster when all others have answered, and adds 
   await first
   await allVote()
   // These members hold no data, so no partition ever gets its copies.
-  expect(member('n2').newcomerReason()).toContain('until all partitions have their copies')
-  expect(member('n1').newcomerReason()).toBeUndefined()
+  expect(member('n2').readiness.newcomerReason()).toContain(
+    'until all partitions have their copies',
+  )
+  expect(member('n1').readiness.newcomerReason()).toBeUndefined()
   expect([...running.keys()].filter((id) => member(id).isFounder)).toEqual(['n1'])
 })
 
@@ -87,6 +107,17 @@ test('the founder of a cluster that grew from one returns from a lost disk as a 
   expect(member('n1').status().epoch).toBe(0)
   await expect.poll(() => member('n2').remove('n1', true)).toMatchObject({ ok: true })
   await allVote()
+})
+
+test('a member that is being drained asks load balancers to leave it out', async () => {
+  await Promise.all([...addresses.keys()].map((id) => start(id)))
+  await allVote()
+  for (const id of addresses.keys()) member(id).roles.setVitals(VITALS)
+  await expect.poll(() => member('n2').data.setDraining('n1', true)).toBeUndefined()
+  await expect.poll(() => member('n1').readiness.drainReason()).toBe('is being drained')
+  expect(member('n2').readiness.drainReason()).toBeUndefined()
+  await expect.poll(() => member('n2').data.setDraining('n1', false)).toBeUndefined()
+  await expect.poll(() => member('n1').readiness.drainReason()).toBeUndefined()
 })
 
 test('a member that was removed is not added again with its disk', async () => {
