@@ -15,14 +15,20 @@ const DETAIL =
   'This server has no staging. Remove the staging plugin, deploy to a repository for candidates, ' +
   'and release with: aether promote GROUP:ARTIFACT:VERSION --from candidates --to releases'
 
-/** The plugin for Maven prints a server's words only from a 400 with this document. */
-const NEXUS_ERROR = Buffer.from(
-  `<nexus-error><errors><error><id>*</id><msg>${DETAIL}</msg></error></errors></nexus-error>`,
+/**
+ * The plugin for Maven prints no refusal, but it prints the `appName` of an edition without
+ * staging.
+ */
+const STATUS = Buffer.from(
+  `<status><data><appName>${DETAIL}</appName><version>2.0</version><apiVersion>2.0</apiVersion>` +
+    '<editionLong>Aether</editionLong><editionShort>OSS</editionShort>' +
+    '<state>STARTED</state></data></status>',
 )
 
 export function refuseStaging(exchange: Exchange): void {
-  if (exchange.request.method === 'GET') {
-    const headers = { 'Content-Type': 'application/xml', 'Content-Length': NEXUS_ERROR.length }
-    exchange.response.writeHead(400, TITLE, headers).end(NEXUS_ERROR)
+  const { request, response } = exchange
+  if (request.method === 'GET' && /\/local\/status/i.test(request.url ?? '')) {
+    const headers = { 'Content-Type': 'application/xml', 'Content-Length': STATUS.length }
+    response.writeHead(200, headers).end(STATUS)
   } else exchange.refuse({ status: 400, title: TITLE, detail: DETAIL })
 }

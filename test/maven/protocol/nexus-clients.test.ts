@@ -48,7 +48,12 @@ test('old URLs lead to nothing but repositories and the interface of Nexus', asy
   expect(await admin.status('/artifactory/releases/%2e%2e%2finfra/a')).toBe(400)
 })
 
-test.each(['/nexus/service/local/status', '/service/local/staging/profiles', `${API}/tags`])(
+test('the staging plugin for Maven learns of aether promote from the status', async () => {
+  const answer = await fetch(`${server.url}/nexus/service/local/status`)
+  expect(await answer.text()).toMatch(/<appName>[^<]*aether promote.*<editionShort>OSS</)
+})
+
+test.each(['/service/local/staging/profiles', `${API}/tags`])(
   'the staging plugins learn of aether promote at %s',
   async (path) => {
     const answer = await fetch(server.url + path)
