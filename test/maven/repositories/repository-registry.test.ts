@@ -108,3 +108,11 @@ test('changes nothing that the settings of a node declare', async () => {
   }
   expect(await registry.add('central', { url: URL })).toMatchObject({ error: { kind: 'exists' } })
 })
+
+test('a repository that is added outside of public stays there when it is changed', async () => {
+  const { registry, repositories } = await open()
+  await registry.add('inside', { url: URL })
+  await registry.add('outside', { url: URL, joinsPublic: false })
+  expect((await registry.change('outside', { offline: true })).ok).toBe(true)
+  expect(repositories.settings['public'].members).toEqual(['releases', 'snapshots', 'inside'])
+})

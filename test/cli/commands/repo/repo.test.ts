@@ -144,7 +144,8 @@ describe('a remote repository', () => {
     expect(added.stdout + listed.stdout).not.toContain('s3cret')
     const moved = await repo('set', 'private', '--url', 'http://127.0.0.1:1/')
     expect(moved).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('another server') })
-    expect((await repo('set', 'private', '--username', '')).stdout).not.toContain('as ci')
+    expect((await repo('list')).stdout).toContain('username ci')
+    expect((await repo('set', 'private', '--username', '')).stdout).not.toContain('username')
     await repo('remove', 'private')
   })
 
