@@ -4,7 +4,7 @@
  */
 import type { ControlState, StoredValue } from './state.ts'
 
-/** Encrypts and decrypts the values of control keys. Throws an AetherError when it lacks the key. */
+/** Encrypts and decrypts control values. Throws an AetherError when it lacks the key. */
 export type ValueCipher = {
   /** Gives another text each time. */
   encrypt(keyId: string, key: string, value: string): string

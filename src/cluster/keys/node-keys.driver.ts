@@ -2,7 +2,7 @@
  * Switches encryption at rest on, and changes its key. Both are the same steps:
  *
  * 1. Every node names its key in its vitals.
- * 2. When all members are up and name the same, one of them proposes `encrypt` commands, which carry
+ * 2. When all members are up and name the same, one of them proposes `encrypt` commands with
  *    the stored values under that key. All nodes apply the same bytes, so snapshots stay equal.
  * 3. When no other value is left, every node takes a snapshot and drops its log up to there.
  */

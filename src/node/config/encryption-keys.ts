@@ -56,7 +56,7 @@ function readKey(
   return err({ setting, detail })
 }
 
-/** A key that comes back from an editor or a password manager may have a BOM, CRLF, or be UTF-16. */
+/** A key from an editor or a password manager may have a BOM, CRLF, or be UTF-16. */
 function keyOf(setting: string, given: unknown): Result<Uint8Array, Refusal> {
   const bytes =
     typeof given === 'string' || given instanceof Buffer ? Buffer.from(given) : undefined
