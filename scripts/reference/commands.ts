@@ -1,8 +1,8 @@
 import type { Command, Option } from 'commander'
 import { code, page, sentence, table } from './markdown.ts'
 
-const INTRODUCTION = `Commands exit with 0 (done), 1 (refused or failed), 2 (bad usage) or 3 (cannot connect), unless
-their description says otherwise. An option that has no effect gets a warning. These options are
+const INTRODUCTION = `Commands exit with 0 (done), 1 (refused or failed), 2 (bad usage) or 3 (cannot connect), and
+\`config plan\` with 4 when it finds drift. An option that has no effect gets a warning. These options are
 common to all commands:`
 
 /** Every command with its arguments and options, as `--help` has them. */
