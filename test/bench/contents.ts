@@ -68,10 +68,13 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   writeFileSync(file, await exportOf(advisories()))
   const token = keptToken(filled.origin, process.env)
   const env = { ...process.env, AETHER_SERVER: node.origin, AETHER_TOKEN: token }
-  const update = await timed(node, async () => {
-    execFileSync(process.execPath, [LAUNCHER, 'advisories', 'update', file], { env })
-  })
+  const timedCommand = (...args: string[]) =>
+    timed(node, async () => {
+      execFileSync(process.execPath, [LAUNCHER, 'advisories', ...args], { env })
+    })
+  const update = await timedCommand('update', file)
   const answers = await measureAnswers(node)
+  const list = await timedCommand('list')
   const isFast = answers.every((it) => Math.max(it.firstMs, it.medianMs) <= ANSWER_MS_MAX)
   const isUpdateFast = update.seconds <= UPDATE_SECONDS_MAX
   const took = ({ seconds, cpuSeconds }) => `${round(seconds)} s (${round(cpuSeconds)} s of CPU)`
@@ -85,8 +88,9 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
     table(['affected, after a restart', 'artifacts', 'first, ms', 'median, ms', 'CPU, ms'], rows),
     `Each within ${ANSWER_MS_MAX} ms: ${verdict(isFast)}`,
     `An update to ${ADVISORIES} advisories: ${took(update)}. Within a minute: ${verdict(isUpdateFast)}`,
+    `Listing all findings: ${took(list)}.`,
   ]
-  const report = { versions, fill, index, update, answers }
+  const report = { versions, fill, index, update, list, answers }
   return { passed: isFast && isUpdateFast, text: lines.join('\n'), report }
 }
 

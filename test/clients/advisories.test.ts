@@ -1,10 +1,12 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { Publisher } from '../cli/commands/mirror/sides.ts'
+import { jarOf } from '../fixture/jar.ts'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
-import { clientOf } from '../maven/advisories/fixture.ts'
+import { blueprintOf, clientOf, fileOf } from '../maven/advisories/fixture.ts'
 import { affected, record } from '../maven/advisories/osv.ts'
+import { classFor } from '../platform/launch/jars.ts'
 import { gradle } from './gradle.ts'
 import { dependency, GROUP, isInstalled, Maven, missingMaven } from './maven.ts'
 
@@ -49,6 +51,25 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds and a refusal by a
     expect([refused.code, refused.output]).toEqual([1, expect.stringContaining(REFUSAL)])
     const fixed = await build(dependency('framework', '1'), dependency('lib', '1.1'))
     expect(fixed.code, fixed.output).toBe(0)
+  })
+
+  it('the class path of a thin jar is refused too, and otherwise gets a warning', async () => {
+    const node = clientOf(() => server.url, server.token)
+    const name = `${GROUP}:thin:1`
+    const body = dependency('framework', '1')
+    const jar = await jarOf(['Main-Class: App'], [['App.class', classFor(8)]])
+    await node.send('PUT', fileOf('releases', name), jar)
+    const pom = maven.pom({ artifactId: 'thin', version: '1', body })
+    await node.send('PUT', fileOf('releases', name, '.pom'), pom)
+    const file = node.write('thin.toml', blueprintOf('thin', name, 1))
+    const apply = () => node.run('blueprint', 'apply', file, '--dry-run')
+    expect(await apply()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('refuses') })
+    onTestFinished(() => node.json('repo', 'set', 'central', '--refuse', 'critical'))
+    await node.json('repo', 'set', 'central', '--refuse', 'malicious')
+    expect(await apply()).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining(`CVE-2021-44228 in ${GROUP}:lib:1.0, fixed in 1.1`),
+    })
   })
 
   it.skipIf(!isInstalled('gradle', '--version') && !isRequired)('so does Gradle', async () => {

@@ -57,7 +57,7 @@ export function advisoryMethods(
       const found = repositories.find(repository)
       if (!found.ok) return found
       if (found.value.type !== 'proxy') {
-        const detail = `'${repository}' is a ${found.value.type} repository. Only proxies refuse by advisory.`
+        const detail = `'${repository}' is no proxy repository. Only those refuse by advisory.`
         return err(refusal('invalid', detail))
       }
       const matcher = await advisories.current()

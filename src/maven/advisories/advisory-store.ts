@@ -109,7 +109,12 @@ export class AdvisoryStore {
       const record = this.#records.set?.value
       if (record !== undefined && record.index.digest !== this.#loaded?.record.index.digest) {
         const set = await loadIndex(store.blobs, record.index.digest, sleep)
-        if (!set.ok) return err(notLoaded(set.error))
+        if (!set.ok) {
+          // An update may have released the index while it was read.
+          await this.read()
+          const isCurrent = record.index.digest === this.#records.set?.value.index.digest
+          return err(isCurrent ? notLoaded(set.error) : LOADING)
+        }
         this.#loaded = { record, set: set.value }
         this.#rebuild()
       }

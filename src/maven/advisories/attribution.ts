@@ -3,8 +3,8 @@ import { ownValue } from '../../base/own-value.ts'
 
 const CREDITS: Readonly<Record<string, string>> = {
   GHSA:
-    'Contains data of the GitHub Advisory Database (https://github.com/github/advisory-database), ' +
-    'by GitHub and its contributors, under CC BY 4.0 ' +
+    'Contains data of the GitHub Advisory Database ' +
+    '(https://github.com/github/advisory-database), by GitHub and its contributors, under CC BY 4.0 ' +
     '(https://creativecommons.org/licenses/by/4.0/), without warranty.',
   MAL:
     'Contains data of OpenSSF Malicious Packages (https://github.com/ossf/malicious-packages), ' +
@@ -12,7 +12,8 @@ const CREDITS: Readonly<Record<string, string>> = {
 }
 
 const OTHERS =
-  'Contains records of other databases. OSV names their licences: https://google.github.io/osv.dev/data/'
+  'Contains records of other databases. OSV names their licences: ' +
+  'https://google.github.io/osv.dev/data/'
 
 export function attributionOf(id: string): string {
   return ownValue(CREDITS, id.split('-', 1)[0] ?? '') ?? OTHERS

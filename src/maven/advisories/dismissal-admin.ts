@@ -93,7 +93,9 @@ async function dismiss(
   const key = dismissalKey(dismissal)
   const { all } = matcher.value.dismissals
   if (all.length >= DISMISSALS_MAX && !all.some((other) => dismissalKey(other) === key)) {
-    const detail = `There are ${DISMISSALS_MAX} dismissals already. Take back some that have ended: aether advisories dismissals`
+    const detail =
+      `There are ${DISMISSALS_MAX} dismissals already. ` +
+      `Take back some that have ended: aether advisories dismissals`
     return err(refusal('policy', detail))
   }
   const { groupId, artifactId } = artifact.value
@@ -127,7 +129,9 @@ async function undismiss(
     (it) => it.artifact === artifact && names.has(it.advisory.toUpperCase()),
   )
   if (taken.length === 0) {
-    const detail = `${advisory} is not dismissed for exactly ${artifact}. See what is: aether advisories dismissals`
+    const detail =
+      `${advisory} is not dismissed for exactly ${artifact}. ` +
+      `See what is: aether advisories dismissals`
     return err(refusal('not-found', detail))
   }
   const written = await advisories.write(
@@ -154,7 +158,9 @@ function endOf(until: string, nowMs: number): Result<number, Refusal> {
   const endMs = isDay ? dayMs + DAY_MS : nowMs + (parseDuration(until) ?? Number.NaN)
   if (endMs > nowMs && endMs - nowMs <= TERM_MS_MAX) return ok(endMs)
   const example = new Date(nowMs + 90 * DAY_MS).toISOString().slice(0, 10)
-  const detail = `"${until}" is no end within the next five years. Write a time such as 90d, or a last day such as ${example}.`
+  const detail =
+    `"${until}" is no end within the next five years. ` +
+    `Write a time such as 90d, or a last day such as ${example}.`
   return err(refusal('invalid', detail))
 }
 

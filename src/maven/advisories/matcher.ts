@@ -38,7 +38,9 @@ export class Matcher {
     if (inForce.length > 0) return ok(inForce)
     if (named.length > 0) return err(refusal('not-found', `${name} was withdrawn by its authors.`))
     const day = new Date(this.status.newestMs).toISOString().slice(0, 10)
-    const detail = `None of the ${this.status.records} advisories is called ${name}. The newest is of ${day}; get later ones: aether advisories update`
+    const detail =
+      `None of the ${this.status.records} advisories is called ${name}. ` +
+      `The newest is of ${day}; get later ones: aether advisories update`
     return err(refusal('not-found', detail))
   }
 

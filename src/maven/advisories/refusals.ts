@@ -9,7 +9,7 @@ import { proxiesOf, type Repositories, type Repository } from '../repositories/r
 import type { AdvisoryStore } from './advisory-store.ts'
 import type { Matcher } from './matcher.ts'
 
-/** Builds also read the descriptions of versions that lose a conflict, and whose code never runs. */
+/** Builds also read these of a version that loses a conflict, and whose code never runs. */
 const DESCRIPTIONS: ReadonlySet<string> = new Set(['pom', 'module', 'json', 'xml'])
 const DOCUMENTATION: ReadonlySet<string | undefined> = new Set(['sources', 'javadoc'])
 
@@ -106,7 +106,9 @@ function refusalOf(
   const exception = `aether advisories dismiss ${worst} --for ${name} --reason <why> --until 30d`
   return {
     kind: 'blocked',
-    detail: `'${repository}' refuses ${name} for ${shown.join(', ')}; ${fix}. An administrator can make an exception: ${exception}`,
+    detail:
+      `'${repository}' refuses ${name} for ${shown.join(', ')}; ${fix}. ` +
+      `An administrator can make an exception: ${exception}`,
     summary: `${names[0]}${others}, ${fix}`,
   }
 }

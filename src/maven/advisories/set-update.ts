@@ -117,7 +117,9 @@ export class SetUpdate {
     const nowMs = store.nowMs()
     const changed = await this.change((before) => {
       if (before !== undefined && !given.force && records < before.records * SHRINK_SHARE_MAX) {
-        const detail = `It has only ${showCount(records, 'advisory', 'advisories')}, and the current set has ${before.records}. To take it anyway, add --force.`
+        const detail =
+          `It has only ${showCount(records, 'advisory', 'advisories')}, ` +
+          `and the current set has ${before.records}. To take it anyway, add --force.`
         return err(refusal('policy', detail))
       }
       const isSame = before?.archive.digest === archive.value.digest

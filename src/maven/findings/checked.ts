@@ -33,5 +33,6 @@ export function warningOn(artifact: string, { findings }: Checked): string | und
   })
   const fix = worst.fixedIn === undefined ? 'without a fix' : `fixed in ${worst.fixedIn}`
   const first = `${commonName(worst.advisory)} in ${worst.component}, ${fix}`
-  return `${artifact} has ${showCount(open.length, 'finding')} (${counts.join(', ')}), the worst ${first}.`
+  const total = showCount(open.length, 'finding')
+  return `${artifact} has ${total} (${counts.join(', ')}), the worst ${first}.`
 }

@@ -1,4 +1,4 @@
-/** Walks the hosted versions that have a library with an advisory. It rejects with `ReadFailure`. */
+/** Walks the hosted versions that have a library with an advisory. */
 import type { AdvisorySet } from '../advisories/advisory-set.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
 import type { Holder, Holding } from '../contents/holdings.ts'
@@ -20,7 +20,7 @@ export type HolderQuery = {
   readonly signal: AbortSignal
 }
 
-/** In batches, each with all holders that one artifact has of one library. */
+/** A batch has all holders that an artifact has of a library. Rejects with `ReadFailure`. */
 export async function* hostedHolders(
   contents: ContentsService,
   { scope, set, isWanted, signal }: HolderQuery,

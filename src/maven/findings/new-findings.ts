@@ -1,4 +1,4 @@
-/** What a set of advisories finds in running and lately released versions, and an earlier did not. */
+/** What a set finds in running and lately released versions that an earlier set did not. */
 import type { AdvisorySummary, Finding } from '../../api-types/advisories.ts'
 import type { AdvisoryAlert } from '../../slice/index.ts'
 import { namesOf } from '../advisories/advisory.ts'

@@ -43,7 +43,9 @@ export async function refusalPreview(
     ]
   })
   const table = plainTable(['refused', 'for', 'fixed in', 'last used (UTC)', 'by'], rows)
-  const refused = `${repository} would refuse ${showCount(totalVersions, 'version')} that builds have downloaded in the last ${days} days`
+  const refused =
+    `${repository} would refuse ${showCount(totalVersions, 'version')} ` +
+    `that builds have downloaded in the last ${days} days`
   const lines = [
     ...(rows.length > 0 ? [table] : []),
     ...(totalVersions > rows.length ? [`and ${totalVersions - rows.length} more`] : []),

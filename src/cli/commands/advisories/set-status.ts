@@ -10,6 +10,7 @@ export function describeSet(status: SetStatus | undefined, nowMs: number): strin
   const { records, source, checkedMs, newestMs } = status
   const count = showCount(records, 'advisory', 'advisories')
   const newest = new Date(newestMs).toISOString().slice(0, 10)
-  const age = `${count} from ${source}, as of ${roughDuration(nowMs - checkedMs)} ago; the newest is of ${newest}.`
+  const since = roughDuration(nowMs - checkedMs)
+  const age = `${count} from ${source}, as of ${since} ago; the newest is of ${newest}.`
   return [age, staleness(status, nowMs) ?? []].flat().map(plain).join('\n')
 }

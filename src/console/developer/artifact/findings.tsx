@@ -6,7 +6,7 @@ import { FindingsCard, openFindings } from '../advisories/findings-card.tsx'
 import { NoAdvisories, SetAge } from '../advisories/set-status.tsx'
 import type { ShownArtifact } from './shown-artifact.ts'
 
-/** The open findings of the shown version, undefined while unknown, and the content of their tab. */
+/** The open findings of the version, undefined while unknown, and the content of their tab. */
 export function useFindings({ name: artifact, version: { version } }: ShownArtifact) {
   const loading = useLoad(
     (signal) => callRepository<typeof checkVersion>('check-version', { artifact, version }, signal),
