@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { Publisher } from '../cli/commands/mirror/sides.ts'
+import { pomOf } from '../cli/fixture.ts'
 import { jarOf } from '../fixture/jar.ts'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
 import { blueprintOf, clientOf, fileOf } from '../maven/advisories/fixture.ts'
@@ -55,13 +56,18 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds and a refusal by a
 
   it('the class path of a thin jar is refused too, and otherwise gets a warning', async () => {
     const node = clientOf(() => server.url, server.token)
-    const name = `${GROUP}:thin:1`
-    const body = dependency('framework', '1')
+    const name = 'org.own:thin:1'
     const jar = await jarOf(['Main-Class: App'], [['App.class', classFor(8)]])
     await node.send('PUT', fileOf('releases', name), jar)
-    const pom = maven.pom({ artifactId: 'thin', version: '1', body })
+    const pom = pomOf('org.own', 'thin', '1').replace(
+      '</project>',
+      `${dependency('framework', '1')}$&`,
+    )
     await node.send('PUT', fileOf('releases', name, '.pom'), pom)
-    const file = node.write('thin.toml', blueprintOf('thin', name, 1))
+    const file = node.write(
+      'thin.toml',
+      blueprintOf('thin', name, 1).replace(' }', ', classpath = "pom" }'),
+    )
     const apply = () => node.run('blueprint', 'apply', file, '--dry-run')
     expect(await apply()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('refuses') })
     onTestFinished(() => node.json('repo', 'set', 'central', '--refuse', 'critical'))

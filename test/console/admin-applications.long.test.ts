@@ -299,7 +299,7 @@ test('the token of a release gets its own application, and cannot delete it', as
   expect(await page.getByRole('button', { name: 'Delete' }).count()).toBe(0)
   expect(
     await page.getByRole('navigation', { name: 'Application' }).getByRole('link').allInnerTexts(),
-  ).toEqual(['Overview', 'Contents', 'Logs'])
+  ).toEqual(['Overview', 'Contents', 'Findings', 'Logs'])
   await page.getByRole('link', { name: 'Contents' }).click()
   await page.getByRole('heading', { name: /:1\.0$/ }).waitFor()
   await checkPage(page, 'application-contents')

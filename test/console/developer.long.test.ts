@@ -198,7 +198,7 @@ test('shows and offers a reader only what the token allows', async () => {
     .getByRole('navigation', { name: 'Pages' })
     .getByRole('link')
     .allTextContents()
-  expect(links).toEqual(['Home', 'Browse', 'My tokens', 'API', 'Blocks'])
+  expect(links).toEqual(['Home', 'Browse', 'Findings', 'My tokens', 'API', 'Blocks'])
   await page.goto(`${admin.url}/console${LEDGER_PAGE}`)
   await see(page, 'This artifact is not here')
   await page.goto(`${admin.url}/console/upload`)
