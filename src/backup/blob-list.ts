@@ -1,6 +1,7 @@
 /** The blobs that the entries of a section in the group `blobs` describe. */
 
 import * as z from 'zod'
+import { isDisposable } from '../base/disposable-reference.ts'
 import { type BlobReference, type Digest, isDigest } from '../base/ids.ts'
 import { parseJson } from '../base/json.ts'
 import { Sha256 } from './contents.ts'
@@ -30,10 +31,15 @@ const Description = z.object({
 
 const decoder = new TextDecoder('utf-8')
 
-/** Undefined when an entry describes no blob. */
+/** Without the blobs that only build caches use. Undefined when an entry describes no blob. */
 export function listBlobs(entries: readonly Entry[]): ListedBlob[] | undefined {
   const blobs = byPartitionKey(entries).map(blobOf)
-  return blobs.every((blob) => blob !== undefined) ? blobs : undefined
+  return blobs.every((blob) => blob !== undefined) ? blobs.flatMap(withoutDisposable) : undefined
+}
+
+function withoutDisposable(blob: ListedBlob): ListedBlob[] {
+  const references = blob.references.filter((reference) => !isDisposable(reference))
+  return references.length === 0 && blob.references.length > 0 ? [] : [{ ...blob, references }]
 }
 
 function blobOf(entries: readonly Entry[]): ListedBlob | undefined {

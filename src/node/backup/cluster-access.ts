@@ -30,6 +30,9 @@ export const DIRECTORY_SPACE = 'tree'
 /** The repository's search index, which is built again after a restore. */
 const SEARCH_SPACE = 'search'
 
+/** The entries of build caches, which builds make again. Their blobs have disposable references. */
+const BUILD_CACHE_SPACE = 'build-cache'
+
 /** Partitions that are asked at a time; they share their rounds of messages between nodes. */
 export const PARTITIONS_AT_ONCE = 32
 
@@ -38,7 +41,7 @@ export function spacesOf(group: Group, { transfer }: BackupParts) {
   switch (group) {
     case 'records':
       return {
-        spaces: [DIRECTORY_SPACE, SEARCH_SPACE, ...transfer.internalSpaces],
+        spaces: [DIRECTORY_SPACE, SEARCH_SPACE, BUILD_CACHE_SPACE, ...transfer.internalSpaces],
         isInverted: true,
       }
     case 'directories':
