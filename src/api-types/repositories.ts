@@ -41,6 +41,11 @@ export const Repository = z.looseObject({
   /** It is offline only because all remote repositories are. */
   isOfflineWithAll: z.optional(z.boolean()),
   usedBytes: z.optional(z.number()),
+  /** Of a build cache: its entries, and the requests to all nodes since it was added. */
+  entries: z.optional(z.number()),
+  hits: z.optional(z.number()),
+  misses: z.optional(z.number()),
+  discarded: z.optional(z.number()),
   /** Sentences on settings that probably do not do what was meant. */
   warnings: z.optional(Texts),
 })

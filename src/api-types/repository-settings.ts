@@ -8,6 +8,7 @@ export const REPOSITORY_TYPES = {
   hosted: 'takes your deploys',
   proxy: 'fetches from another server',
   group: 'several repositories as one',
+  cache: 'a build cache for Gradle and Maven',
 } as const
 
 export type RepositoryType = keyof typeof REPOSITORY_TYPES
@@ -297,6 +298,15 @@ export const REPOSITORY_SETTINGS = {
     help: 'refuse uploads beyond this size, such as 50GB',
     field: { label: 'Quota', form: 'add' },
     enforcedSince: '0.3.0',
+  },
+  size: {
+    type: 'size',
+    of: ['cache'],
+    requiredOf: 'cache',
+    help: 'the space for a build cache, such as 50GB; the least recently used entries go first',
+    field: { label: 'Size', form: 'add' },
+    enforcedSince: '0.4.0',
+    feature: 'build-caches',
   },
 } as const satisfies Readonly<Record<string, SettingDeclaration>>
 

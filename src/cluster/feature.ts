@@ -98,6 +98,8 @@ export const FEATURES = {
   'client-keys': 6,
   /** The question `diagnostics`. Sent at once: older nodes do not answer it. */
   diagnostics: 6,
+  /** Repositories of the type `cache`, which older nodes would take for proxy repositories. */
+  'build-caches': 6,
 } as const
 
 export type Feature = keyof typeof FEATURES

@@ -22,6 +22,8 @@ import { type FileLookupParts, fileLookupMethod } from './admin/file-lookup.ts'
 import { advisoryMethods } from './advisories/advisory-admin.ts'
 import { AdvisoryUpdates } from './advisories/advisory-updates.ts'
 import { Refusals } from './advisories/refusals.ts'
+import { BuildCacheHttp } from './build-cache/build-cache.http.ts'
+import { BuildCaches } from './build-cache/build-caches.ts'
 import { Mirror } from './bundles/index.ts'
 import { ArtifactCatalog, catalogMethods } from './catalog.driver.ts'
 import { contentsMethods } from './contents.driver.ts'
@@ -177,6 +179,16 @@ export const slice = defineSlice({
     proxies = new ProxyCache({ store, storage, tree, facts, repositories, decompress, ...outside })
     const refresh = (artifactDirectory: string) => proxies?.forget(artifactDirectory)
     const anyIn = (repository: string) => active(sources).anyIn(repository)
+    const { map, blobs, metrics, hosting } = context
+    const caches = new BuildCaches({
+      map,
+      blobs,
+      metrics,
+      hosting,
+      store,
+      repositories,
+      uploadBytesMax,
+    })
     lifecycle = new Lifecycle({
       context,
       audit,
@@ -185,12 +197,14 @@ export const slice = defineSlice({
       facts,
       repositories,
       storage,
+      caches,
       jobs,
       sleep,
     })
     const { hooks, advisories, blocks, quotas, remover, counter: downloads } = lifecycle
     registry = new RepositoryRegistry({ ...context, repositories, sleep, refresh, anyIn, hooks })
     await Promise.all([registry.open(), lifecycle.open()])
+    caches.open(jobs)
     const ownership = new Ownership({ facts, tree, repositories, privateGroups })
     const refusals = new Refusals(repositories, advisories)
     sources = new ArtifactSources({ repositories, ownership, store, tree, facts, blocks, refusals })
@@ -254,7 +268,8 @@ export const slice = defineSlice({
       downloads: lifecycle.downloads,
       flushDownloads: lifecycle.flushDownloads,
     })
-    const handleRepository = recorded(http.handle, mirror)
+    const cacheHttp = new BuildCacheHttp({ caches, repositories, blobs })
+    const handleRepository = cacheHttp.before(recorded(http.handle, mirror))
     const handleOld = oldUrlHandler(handleRepository, components.handle)
     context.http.mount('/repository/', handleRepository)
     for (const prefix of OLD_PREFIXES) context.http.mount(prefix, handleOld)

@@ -8,6 +8,7 @@ import { AdvisoryStore } from './advisories/advisory-store.ts'
 import { blockMethods } from './blocks/block-admin.ts'
 import { BlockStore } from './blocks/block-store.ts'
 import { Blocks } from './blocks/blocks.ts'
+import type { BuildCaches } from './build-cache/build-caches.ts'
 import { Cleanup } from './cleanup/cleanup.ts'
 import { cleanupMethod } from './cleanup/cleanup-admin.ts'
 import { CleanupSchedule } from './cleanup/cleanup-schedule.ts'
@@ -48,6 +49,7 @@ export type LifecycleParts = {
   readonly facts: FactSource
   readonly repositories: Repositories
   readonly storage: Pick<RemoteStorage, 'add'>
+  readonly caches?: BuildCaches
   readonly jobs: Jobs
   readonly sleep: (ms: number) => Promise<void>
 }
@@ -124,6 +126,7 @@ export class Lifecycle {
     }
     const expiry = new TrashExpiry({
       trash: this.trash,
+      caches: this.#parts.caches?.eviction,
       clock: store,
       hosting,
       audit: this.#auditAs('purge'),
@@ -158,7 +161,11 @@ export class Lifecycle {
   async close(): Promise<void> {
     this.blockStore.close()
     this.advisories.close()
-    await Promise.all([this.quotas.close(), this.counter.flush()])
+    await Promise.all([
+      this.quotas.close(),
+      this.counter.flush(),
+      this.#parts.caches?.counts.flush(),
+    ])
   }
 
   readonly flushDownloads = (): Promise<boolean> => this.counter.flush()
@@ -171,6 +178,9 @@ export class Lifecycle {
 
   readonly hooks: SettingsHooks = {
     apply: async (name, settings, write) => {
+      const isNewCache = settings?.type === 'cache' && !this.repositories.caches.has(name)
+      const unused = isNewCache ? await this.#parts.caches?.checkUnused(name) : undefined
+      if (unused?.ok === false) return unused
       const before = this.#hosted(name)?.quota
       const written = await this.guard.change(minVersionOf(settings), write)
       const after = this.#hosted(name)
@@ -183,6 +193,8 @@ export class Lifecycle {
     },
     warnings: (settings) => warningsOn(settings, this.advisories.records.set !== undefined),
     figures: async (name) => {
+      const { caches } = this.#parts
+      if (caches !== undefined && this.repositories.caches.has(name)) return caches.figures(name)
       const repository = this.#hosted(name)
       const used = repository?.quota ? await this.quotas.usedBytes(repository) : undefined
       return used?.ok ? { usedBytes: used.value } : {}

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { BlobStore, DistributedMap, SliceContext } from 'aether/slice'
+import type { DistributedMap, ServiceBlobs, SliceContext } from 'aether/slice'
 import type { JavaLibrary } from '../base/java-library.ts'
 import type { JobStatus } from '../base/jobs.ts'
 import type { AuditRecorder } from './audit.ts'
@@ -23,7 +23,7 @@ export type InlineContext = Pick<
     readonly log: Log
     readonly metrics: Metrics
     readonly map: DistributedMap
-    readonly blobs: BlobStore
+    readonly blobs: Omit<ServiceBlobs, 'newReference'>
     readonly http: HttpMounts
     readonly remotes: Remotes
     /** These two are absent on nodes of 0.2.0. */

@@ -339,3 +339,23 @@ test('offers a reader and a team only what they may do', { tags: ['ci'] }, async
   await press(trash, 'Restore com.acme.ours:lib:1.0')
   await see(trash, 'Restored 1 item')
 })
+
+test('a build cache is added, shows its hits, misses and size, and is removed', async () => {
+  const page = await open('/repositories')
+  await submit(page, 'Add repository', { Name: 'outputs', Type: 'cache', Size: '1GB' })
+  await page.getByRole('heading', { name: 'outputs' }).waitFor()
+  const entry = `outputs/${'a'.repeat(32)}`
+  await admin.get(entry)
+  await admin.send('PUT', entry, 'x'.repeat(2_048))
+  for (let hit = 0; hit < 3; hit++) await admin.get(entry)
+  await page.reload()
+  await see(page, '2.0 KB of 1.0 GB')
+  await page.getByRole('tab', { name: 'settings.gradle' }).click()
+  await page.getByText(`url = '${admin.url}/repository/outputs/'`).waitFor()
+  await checkPage(page, 'repository-cache')
+  await follow(page, 'Repositories')
+  await rows(page, 'Build caches', /outputs\s*3\s*1\s*2.0 KB/).waitFor()
+  await follow(page, 'outputs')
+  await submit(page, 'Remove repository outputs')
+  await see(page, 'Removed outputs.')
+})

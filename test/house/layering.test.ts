@@ -101,6 +101,7 @@ const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
     'bundles',
     'admin',
     'http',
+    'build-cache',
   ]),
   cluster: {
     time: ['rabia', 'membership'],

@@ -35,7 +35,7 @@ export type BodyLimits = {
  */
 export async function receiveBody(
   body: AsyncIterable<Uint8Array>,
-  blobs: BlobStore,
+  blobs: Pick<BlobStore, 'put'>,
   limits: BodyLimits,
 ): Promise<Result<Content, Refusal>> {
   const iterator = body[Symbol.asyncIterator]()
@@ -71,7 +71,7 @@ export function tooLarge(maxBytes: number): Refusal {
 
 async function takeFrom(
   iterator: AsyncIterator<Uint8Array>,
-  blobs: BlobStore,
+  blobs: Pick<BlobStore, 'put'>,
   limits: BodyLimits,
 ): Promise<Result<Content, Refusal>> {
   if ((limits.sizeBytes ?? 0) > INLINE_BODY_BYTES_MAX) {
@@ -109,7 +109,7 @@ function inlineContent(bytes: Uint8Array, limits: BodyLimits): Result<Content, R
 
 async function storeBlob(
   body: AsyncIterable<Uint8Array>,
-  blobs: BlobStore,
+  blobs: Pick<BlobStore, 'put'>,
   limits: BodyLimits,
 ): Promise<Result<Content, Refusal>> {
   const { maxBytes, sizeBytes, begun } = limits

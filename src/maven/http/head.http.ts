@@ -86,6 +86,18 @@ export function generatedHead(mediaType: string, bytes: Uint8Array, modifiedMs?:
   return { fields, validators }
 }
 
+/** The head for a file of a build cache. It has no validators, since no build asks twice. */
+export function cachedOutputHead(sizeBytes: number): Head {
+  const fields = [
+    ...commonFields('application/octet-stream', {}, undefined, sizeBytes),
+    'Cache-Control',
+    REVALIDATE,
+    'Content-Security-Policy',
+    SANDBOX,
+  ]
+  return { fields, validators: { etag: '', modifiedMs: undefined, isDated: false, sizeBytes } }
+}
+
 function commonFields(
   mediaType: string,
   sums: Partial<Sums>,

@@ -94,7 +94,7 @@ export class RepositoryRegistry {
   async list(): Promise<Result<readonly Listed[], Refusal>> {
     const added = await this.#read()
     if (!added.ok) return added
-    const names = this.#parts.repositories.names().sort()
+    const names = Object.keys(this.#parts.repositories.settings).sort()
     const listed = await Promise.all(names.map((name) => this.#listed(name)))
     return ok(listed.filter((each) => each !== undefined))
   }
@@ -107,7 +107,7 @@ export class RepositoryRegistry {
     const { repositories } = this.#parts
     const read = await this.#read()
     if (!read.ok) return read
-    if (repositories.find(name).ok) return err(taken(name))
+    if (Object.hasOwn(repositories.settings, name)) return err(taken(name))
     const versions = given['type'] === 'hosted' ? { versions: 'any' } : {}
     const whole = { type: 'proxy', ...versions, ...given }
     const checked = checkAdded(name, whole, repositories.settings)
@@ -219,7 +219,7 @@ export class RepositoryRegistry {
   #refuseChange(name: string, what: 'change' | 'remove'): Refusal | undefined {
     const { repositories } = this.#parts
     const found = repositories.find(name)
-    if (!found.ok) return found.error
+    if (!found.ok && !repositories.caches.has(name)) return found.error
     if (repositories.isDeclared(name)) {
       const where = `'${name}' is declared in the settings of the nodes (aether.toml): ${what} it there.`
       return refusal('read-only', where)
@@ -237,11 +237,11 @@ export class RepositoryRegistry {
     const { repositories } = this.#parts
     const found = repositories.find(name)
     const settings = repositories.settings[name]
-    if (!found.ok || settings === undefined) return undefined
+    if (settings === undefined) return undefined
     const isDeclared = repositories.isDeclared(name)
     const isAdded = !isDeclared && !repositories.isBuiltIn(name)
-    const { type } = found.value
-    const isOffline = found.value.type === 'proxy' && found.value.offline
+    const { type } = settings
+    const isOffline = found.ok && found.value.type === 'proxy' && found.value.offline
     const isWithAll = isOffline && settings.type === 'proxy' && !settings.offline
     const offline = isWithAll ? { offline: true, isOfflineWithAll: true } : {}
     // Members of `public` may have been removed; it has them again when they are added again.

@@ -52,12 +52,16 @@ export type GroupRepository = {
   readonly hidesPlugins?: boolean
 }
 
+/** A build cache has no artifacts. It is no `Repository`, so nothing that handles those sees it. */
+export type CacheRepository = SettingsOf<'cache'> & { readonly name: string }
+
 /** As they are in the settings. */
 export type RepositorySettings = Readonly<
   Record<
     string,
     | Omit<HostedRepository, 'name'>
     | Omit<ProxyRepository, 'name'>
+    | Omit<CacheRepository, 'name'>
     | { readonly type: 'group'; readonly members: readonly string[] }
   >
 >
@@ -113,6 +117,7 @@ export class Repositories {
   readonly #isOffline: boolean
   #settings: RepositorySettings
   #byName: ReadonlyMap<string, Repository>
+  #caches: ReadonlyMap<string, CacheRepository>
 
   /** With `isOffline` no remote is ever asked for anything. */
   constructor(given: RepositorySettings, isOffline = false) {
@@ -120,6 +125,7 @@ export class Repositories {
     this.#isOffline = isOffline
     this.#settings = given
     this.#byName = repositoriesIn(given, isOffline)
+    this.#caches = cachesIn(given)
   }
 
   /** Has exactly these, in the order in which they were added, besides the given ones. */
@@ -136,6 +142,7 @@ export class Repositories {
     }
     this.#settings = settings
     this.#byName = repositoriesIn(settings, isOffline || this.#isOffline)
+    this.#caches = cachesIn(settings)
   }
 
   /** Whether it is in the settings of this node, where alone it can be changed. */
@@ -153,6 +160,11 @@ export class Repositories {
     return this.#settings
   }
 
+  get caches(): ReadonlyMap<string, CacheRepository> {
+    return this.#caches
+  }
+
+  /** Without the build caches, as are all that follow. */
   names(): string[] {
     return [...this.#byName.keys()]
   }
@@ -178,6 +190,9 @@ export class Repositories {
   find(name: string): Result<Repository, Refusal> {
     const repository = this.#byName.get(name)
     if (repository !== undefined) return ok(repository)
+    if (this.#caches.has(name)) {
+      return err(refusal('not-found', `'${name}' is a build cache, which has no artifacts.`))
+    }
     return err(
       refusal(
         'not-found',
@@ -233,7 +248,7 @@ function repositoriesIn(
 ): ReadonlyMap<string, Repository> {
   const all = new Map<string, Repository>()
   for (const [name, given] of Object.entries(settings)) {
-    if (given.type === 'group') continue
+    if (given.type === 'group' || given.type === 'cache') continue
     const isProxy = given.type === 'proxy'
     all.set(
       name,
@@ -247,6 +262,14 @@ function repositoriesIn(
     all.set(name, { type, name, members })
   }
   return all
+}
+
+function cachesIn(settings: RepositorySettings): ReadonlyMap<string, CacheRepository> {
+  const caches = new Map<string, CacheRepository>()
+  for (const [name, given] of Object.entries(settings)) {
+    if (given.type === 'cache') caches.set(name, { name, ...given })
+  }
+  return caches
 }
 
 /**

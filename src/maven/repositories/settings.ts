@@ -19,6 +19,9 @@ import { listSchema, valueSchema } from './setting-schemas.ts'
 
 const GiB = 1_024 * 1_024 * 1_024
 
+/** A smaller build cache would hold no build; its size probably lacks the unit. */
+const CACHE_BYTES_MIN = 1_024 * 1_024
+
 /** A repository as somebody wrote it: what is missing has its default. */
 export type GivenRepository = {
   [Type in RepositoryType]: SettingsOf<Type> & { readonly password?: string }
@@ -113,7 +116,7 @@ export function checkAdded(
 
 /** Adds the defaults. */
 export function complete(given: GivenRepository): RepositorySettings[string] {
-  if (given.type === 'group') return given
+  if (given.type === 'group' || given.type === 'cache') return given
   if (given.type === 'hosted') {
     const { adminOnly = false, ...others } = given
     return { adminOnly, ...others }
@@ -138,6 +141,9 @@ export function faultOfRepository(
 function faultOf(name: string, all: RepositorySettings): string | undefined {
   const repository = all[name]
   if (repository?.type === 'group') return refuseGroup(name, repository.members, all)
+  if (repository?.type === 'cache' && repository.size < CACHE_BYTES_MIN) {
+    return `the build cache ${name} needs a size of at least 1MB, such as 50GB`
+  }
   return repository?.type === 'proxy' ? refuseCredentials(name, repository) : undefined
 }
 
@@ -150,6 +156,10 @@ function refuseGroup(
   if (stranger !== undefined) {
     const others = Object.keys(all).filter((each) => each !== name)
     return `the group ${name} has the member ${stranger}, which is no repository; there are ${others.join(', ')}`
+  }
+  const cache = members.find((member) => all[member]?.type === 'cache')
+  if (cache !== undefined) {
+    return `the group ${name} has the member ${cache}, which is a build cache and has no artifacts`
   }
   const back = members.find((member) => memberNamesOf(member, all).has(name))
   return back && `the group ${name} has the member ${back}, which leads back to ${name}`

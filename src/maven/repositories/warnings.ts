@@ -6,7 +6,7 @@ export function warningsOn(
   settings: RepositorySettings[string],
   hasAdvisories = true,
 ): readonly string[] {
-  if (settings.type === 'group') return []
+  if (settings.type === 'group' || settings.type === 'cache') return []
   if (settings.type === 'proxy') {
     const isIdle = settings.minAge === undefined && settings.minAgeExempt?.length
     return sentences(

@@ -9,6 +9,16 @@ import { itemName, type TrashItem } from './trash-index.ts'
 
 export type TrashExpiryParts = {
   readonly trash: Trash
+  /** The build caches, which give way before the trash does. Resolves with the freed bytes. */
+  readonly caches?:
+    | {
+        freeDisk(
+          missingBytes: number,
+          freesDisk: Reclaim['freesDisk'],
+          isStopping: () => boolean,
+        ): Promise<number>
+      }
+    | undefined
   readonly clock: Pick<ArtifactStore, 'nowMs' | 'reachedMs'>
   readonly hosting: Pick<Hosting, 'freeSpace' | 'reclaim'> | undefined
   readonly audit: WriteAudit
@@ -34,6 +44,7 @@ const USEFUL_SHARE = 0.01
 const NAMED_MAX = 10
 
 const PURGED = 'disk space is short: purged the oldest trash'
+const EVICTED = 'disk space is short: evicted the oldest entries of the build caches'
 const CANNOT_HELP =
   'disk space is short, and the trash stays since it would free too little; free space by other means, or see aether trash purge'
 
@@ -70,7 +81,7 @@ export class TrashExpiry {
   }
 
   async #makeRoom(measured: DiskSpace, reclaim: Reclaim, isStopping: () => boolean): Promise<void> {
-    const { trash, clock, log } = this.#parts
+    const { trash, caches, clock, log } = this.#parts
     const unsweptBytes = this.#stillUnswept(measured.freeBytes)
     const space = { freeBytes: measured.freeBytes + unsweptBytes, totalBytes: measured.totalBytes }
     const missingBytes = bytesToFree(space)
@@ -80,6 +91,12 @@ export class TrashExpiry {
     }
     const isResting = Math.abs(clock.nowMs() - (this.#tooSmallMs ?? 0)) < RETRY_MS
     if (isResting || !(await reclaim.isAllowed())) return
+    const evictedBytes = (await caches?.freeDisk(missingBytes, reclaim.freesDisk, isStopping)) ?? 0
+    if (evictedBytes > 0) {
+      this.#expectSweep(evictedBytes)
+      log.warn({ evictedBytes, ...measured }, EVICTED)
+      return
+    }
     const found = await trash.oldestToFree(missingBytes, reclaim.freesDisk, isStopping)
     if (!found.ok || isStopping()) return
     const { items, bytes } = found.value
@@ -92,10 +109,15 @@ export class TrashExpiry {
       trash.purgeItems(items, isStopping, onPurged),
     )
     if (purgedBytes === 0) return
-    // Later purges do not extend the time: other programs may take the space as it gets free.
-    const untilMs = unsweptBytes > 0 ? this.#unswept.untilMs : clock.nowMs() + SWEEP_MS_MAX
-    this.#unswept = { bytes: unsweptBytes + Math.min(bytes, purgedBytes), untilMs }
+    this.#expectSweep(Math.min(bytes, purgedBytes))
     log.warn({ purgedBytes, ...measured }, PURGED)
+  }
+
+  #expectSweep(freedBytes: number): void {
+    const before = this.#unswept
+    // Later purges do not extend the time: other programs may take the space as it gets free.
+    const untilMs = before.bytes > 0 ? before.untilMs : this.#parts.clock.nowMs() + SWEEP_MS_MAX
+    this.#unswept = { bytes: before.bytes + freedBytes, untilMs }
   }
 
   #stillUnswept(freeBytes: number): number {

@@ -8,6 +8,7 @@ import {
   setOffline,
 } from '../../../api-types/repositories.ts'
 import { customSettings, flagOf, type Setting } from '../../../api-types/repository-settings.ts'
+import { buildCacheSnippets } from '../../../base/build-cache-setup.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { callRepository } from '../../client/api.ts'
@@ -25,7 +26,11 @@ import { type RepoFlags, settingsOf } from './repo-settings.ts'
 export async function repoAdd(name: string, flags: RepoFlags, session: Session): Outcome {
   if (!isName(name)) return err(notAName(name))
   const { server, environment } = session
-  const type = flags.type ?? (flags.members === undefined ? 'proxy' : 'group')
+  const type = flags.type ?? impliedType(flags)
+  if (type === 'cache' && !flags.size) {
+    const next = `aether repo add ${name} --type cache --size 50GB`
+    return err(badUsage(`the size of ${name} is missing`, next))
+  }
   const url = await addressOf(name, type, flags, session)
   if (!url.ok) return url
   const settings = await settingsOf({ ...flags, ...url.value }, name, environment)
@@ -37,6 +42,11 @@ export async function repoAdd(name: string, flags: RepoFlags, session: Session):
   if (!added.ok) return added
   warnOf([added.value], session)
   return ok({ data: added.value, text: textOfAdded(added.value, server.url) })
+}
+
+function impliedType({ members, size }: RepoFlags): string {
+  if (members !== undefined) return 'group'
+  return size === undefined ? 'proxy' : 'cache'
 }
 
 /** `aether repo set central --offline`, or `--all --offline` for all remotes. */
@@ -157,6 +167,7 @@ function textOfAdded(
   server: string,
 ): string {
   const builds = `${server}/repository`
+  if (type === 'cache') return textOfCache(name, `${builds}/${name}`)
   if (type === 'group') return `Added ${name}. Builds resolve from ${builds}/${name}.`
   if (type === 'proxy') {
     const text = `Added ${name} (${plain(url)}). Builds use it through ${builds}/public.`
@@ -168,6 +179,18 @@ function textOfAdded(
     ].join('\n')
   }
   return `Added ${name}. Deploy to ${builds}/${name}; builds find it in ${builds}/public too.`
+}
+
+function textOfCache(name: string, url: string): string {
+  const snippets = Object.values(buildCacheSnippets(url)).map(
+    ({ file, purpose, text }) => `${file}, ${purpose}:\n${text.replace(/^/gm, '  ')}`,
+  )
+  const rights = [
+    'Whoever may write to it can put code into the builds of others. Let CI write, and others read:',
+    `  aether grant token:ci deploy --repository ${name}`,
+    `  aether grant authenticated read --repository ${name}`,
+  ]
+  return [`Added the build cache ${name}.`, ...snippets, rights.join('\n')].join('\n\n')
 }
 
 /** More groups than these would not be read by anybody. */
@@ -199,6 +222,8 @@ function notesOn(repository: Repository): string {
   const notes = customSettings(repository)
     .filter(({ name }) => name !== 'url' && name !== 'members')
     .map((setting) => `${flagOf(setting.name)} ${shownValue(setting, repository)}`.trim())
+  const { hits, misses } = repository
+  if (hits !== undefined) notes.push(`hits ${hits}`, `misses ${misses}`)
   return [...notes, ...(repository.isDeclared ? ['in aether.toml'] : [])].join('; ')
 }
 

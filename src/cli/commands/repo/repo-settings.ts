@@ -18,6 +18,7 @@ export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> &
   readonly url?: string
   readonly offline?: boolean
   readonly members?: string
+  readonly size?: string
   readonly password?: true
   readonly header?: string
   readonly checksumOverrides?: string

@@ -14,9 +14,9 @@ export function defineRepo(
   const add = repo
     .command('add <name>')
     .description(
-      'add a repository: one of another server, whose files are fetched when builds request them, or with --type hosted or --members one of this cluster',
+      'add a repository: one of another server, whose files are fetched when builds request them, or with --type hosted or --members one of this cluster, or with --type cache a build cache',
     )
-    .option('--type <type>', 'proxy, hosted or group (default: by the other options)')
+    .option('--type <type>', 'proxy, hosted, group or cache (default: by the other options)')
   withSettings(add).action((name: string, flags: RepoFlags) =>
     run(async (session) => (await admin()).repoAdd(name, flags, session)),
   )
@@ -46,7 +46,9 @@ export function defineRepo(
     .action(() => run(async (session) => (await admin()).repoList(session)))
   repo
     .command('remove <name>')
-    .description('stop using a repository of another server, or remove an empty one or a group')
+    .description(
+      'stop using a repository of another server, or remove an empty one, a group or a build cache',
+    )
     .action((name: string) => run(async (session) => (await admin()).repoRemove(name, session)))
 }
 

@@ -27,7 +27,9 @@ type PickerProps = {
 export function RepositoryPicker({ name, label, hint, initial = [], group }: PickerProps) {
   const [picked, setPicked] = useState(initial)
   const others = useRepositoryList()
-    .filter((each) => (group ? each.name !== group.name : each.type !== 'group'))
+    .filter((each) =>
+      group ? each.name !== group.name && each.type !== 'cache' : each.type !== 'group',
+    )
     .filter((each) => !picked.includes(each.name))
     .map((each) => each.name)
   const moveUp = (member: string, at: number) =>

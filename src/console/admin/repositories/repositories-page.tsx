@@ -9,6 +9,7 @@ import { showBytes, showNumber } from '../../format.ts'
 import { href } from '../../location.ts'
 import { SilentNodes } from '../components/silent-nodes.tsx'
 import { StateBadge } from '../components/state-badge.tsx'
+import { CacheSize, showCount } from './build-cache-card.tsx'
 import { HostedSize } from './hosted-size.tsx'
 import { AddRepositoryButton } from './repository-forms.tsx'
 import { CLEANUP_RULES, textOf } from './settings.ts'
@@ -59,6 +60,16 @@ export function RepositoriesPage() {
                 keyOf={nameOf}
               />
             </Card>
+            {repositories.some(isCache) && (
+              <Card title="Build caches">
+                <Table
+                  label="Build caches"
+                  columns={CACHES}
+                  rows={repositories.filter(isCache)}
+                  keyOf={nameOf}
+                />
+              </Card>
+            )}
           </>
         )}
       </Loaded>
@@ -102,6 +113,15 @@ const UPSTREAMS: readonly Column<UpstreamSummary>[] = [
 const GROUPS: readonly Column<Repository>[] = [
   NAME,
   { title: 'Members, in the order in which they are asked', cell: (it) => it.members?.join(', ') },
+]
+
+const isCache = ({ type }: Repository) => type === 'cache'
+
+const CACHES: readonly Column<Repository>[] = [
+  NAME,
+  { title: 'Hits', kind: 'number', cell: ({ hits }) => showCount(hits) },
+  { title: 'Misses', kind: 'number', cell: ({ misses }) => showCount(misses) },
+  { title: 'Size', kind: 'number', cell: (it) => <CacheSize cache={it} /> },
 ]
 
 const NO_UPSTREAM = (

@@ -9,6 +9,7 @@ import { href, NODE_URL } from '../../location.ts'
 import type { PageProps } from '../../page-route.ts'
 import { ConfirmButton } from '../components/confirm-button.tsx'
 import { StateBadge } from '../components/state-badge.tsx'
+import { BuildCacheCards } from './build-cache-card.tsx'
 import { CleanupCard } from './cleanup-card.tsx'
 import { HostedSize } from './hosted-size.tsx'
 import { EditRepositoryButton } from './repository-forms.tsx'
@@ -54,10 +55,15 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
               {upstream && <UpstreamCard upstream={upstream} />}
               <Card
                 title="Settings"
-                actions={<Link href={href`/browse?repository=${name}`}>Browse its files</Link>}
+                actions={
+                  repository.type !== 'cache' && (
+                    <Link href={href`/browse?repository=${name}`}>Browse its files</Link>
+                  )
+                }
               >
                 <Facts facts={factsOf(repository)} />
               </Card>
+              {repository.type === 'cache' && <BuildCacheCards cache={repository} />}
               {repository.type === 'hosted' && (
                 <CleanupCard key={name} repository={repository} onChange={listed.reload} />
               )}
@@ -94,6 +100,7 @@ const CONSEQUENCES = {
   hosted: 'Only an empty repository can be removed. Builds can no longer deploy to it.',
   proxy: 'Its files are no longer served. They are served again if you add it again.',
   group: 'Builds that resolve from it will fail. Its members stay.',
+  cache: 'Its entries are deleted. Builds that use it do all their work themselves.',
 }
 
 function RemoveButton({ repository: { name, type } }: { readonly repository: Repository }) {

@@ -1,0 +1,46 @@
+import type { Repository } from '../../../api-types/repositories.ts'
+import { buildCacheSnippets } from '../../../base/build-cache-setup.ts'
+import { Snippets } from '../../components/code.tsx'
+import { Card } from '../../components/page.tsx'
+import { showNumber } from '../../format.ts'
+import { href, NODE_URL } from '../../location.ts'
+import { Figures } from '../components/figures.tsx'
+import { UsageBar } from '../components/usage-bar.tsx'
+
+type CacheProps = { readonly cache: Repository }
+
+/** The figures of a build cache on all nodes, and what connects a build to it. */
+export function BuildCacheCards({ cache }: CacheProps) {
+  const url = NODE_URL + href`/repository/${cache.name}`
+  const snippets = Object.values(buildCacheSnippets(url)).map(({ file, purpose, text }) => ({
+    label: file,
+    note: `${file}, ${purpose}:`,
+    text,
+  }))
+  const figures = [
+    { label: 'Hits', value: showCount(cache.hits) },
+    { label: 'Misses', value: showCount(cache.misses) },
+    { label: 'Discarded uploads', value: showCount(cache.discarded) },
+    { label: 'Entries', value: showCount(cache.entries), note: <CacheSize cache={cache} /> },
+  ]
+  return (
+    <>
+      <Card title="Since it was added">
+        <Figures figures={figures} />
+      </Card>
+      <Card title="Connect a build">
+        <Snippets label="Files for the build cache" snippets={snippets} />
+      </Card>
+    </>
+  )
+}
+
+export function CacheSize({ cache: { usedBytes, size } }: CacheProps) {
+  if (usedBytes === undefined) return <span class="faint">–</span>
+  return <UsageBar usedBytes={usedBytes} bytesMax={size} isFullNormal />
+}
+
+/** A dash when the node could not read the figure. */
+export function showCount(count: number | undefined): string {
+  return count === undefined ? '–' : showNumber(count)
+}

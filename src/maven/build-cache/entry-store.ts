@@ -1,0 +1,282 @@
+/**
+ * The entries of build caches in the map. A cache has `SHARDS` partition keys, each with:
+ *
+ *     entry:<key>           the entry's files, and when it was last used
+ *     body:<key>/<file>     the bytes of a small file; a larger one is a blob
+ *     used:<time>:<key>     the entries in the order of their last use
+ *     usage                 the number and size of all these entries
+ *
+ * One write changes all that concerns an entry, so the sums and the order are right after a crash.
+ */
+import { crc32 } from 'node:zlib'
+import { text, utf8 } from '../../base/bytes.ts'
+import type { BlobReference, Digest } from '../../base/ids.ts'
+import {
+  type Condition,
+  type MapOperation,
+  type MapSpace,
+  OPERATIONS_MAX,
+} from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
+import { scanPages } from '../../base/scan.ts'
+import type { Content } from '../deploy/request-body.ts'
+import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import type { Source } from '../store/content.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { EntryPath } from './entry-path.ts'
+
+export type CachedFile = {
+  readonly name: string
+  readonly sizeBytes: number
+  readonly sha256: Digest
+  /** Absent for a small file, whose bytes are in the map. */
+  readonly reference?: BlobReference | undefined
+}
+
+export type CacheEntry = { readonly usedMs: number; readonly files: readonly CachedFile[] }
+
+export type EntryId = { readonly cache: string; readonly key: string }
+
+export type UsedEntry = EntryId & { readonly usedMs: number }
+
+export type Usage = { readonly entries: number; readonly bytes: number }
+
+/** Uploads to one shard take turns, and the size of a cache is read from all its shards. */
+const SHARDS = 16
+
+/** One write removes an entry: its small files, its record, its place in the order, and the sum. */
+const FILES_MAX = OPERATIONS_MAX - 3
+
+const USAGE_KEY = 'usage'
+const USED = 'used:'
+const TIME_DIGITS = 15
+
+/** A page of every shard is in memory during an eviction. */
+const USED_PAGE = { limit: 200 }
+
+const EMPTY: Usage = { entries: 0, bytes: 0 }
+
+/** What becomes of an entry. `after` is undefined to remove it. `body` stores a small file. */
+type Change = { readonly after: CacheEntry | undefined; readonly body?: MapOperation | undefined }
+
+export class EntryStore {
+  readonly #store: ArtifactStore
+  readonly #space: MapSpace
+
+  constructor(store: ArtifactStore, space: MapSpace) {
+    this.#store = store
+    this.#space = space
+  }
+
+  async entry(id: EntryId): Promise<Result<CacheEntry | undefined, Refusal>> {
+    const found = await this.#read<CacheEntry>(shardOf(id), entryKey(id))
+    return found.ok ? ok(found.value.value) : found
+  }
+
+  /** Undefined when the entry was evicted meanwhile. */
+  async source(id: EntryId, file: CachedFile): Promise<Result<Source | undefined, Refusal>> {
+    if (file.reference !== undefined) return ok({ kind: 'blob', digest: file.sha256 })
+    const found = await this.#space.get(shardOf(id), bodyKey(id, file.name))
+    if (!found.ok) return err(storeRefusal(found.error))
+    return ok(found.value && { kind: 'inline', bytes: found.value.value })
+  }
+
+  /** Adds or replaces a file, if the entry has those that it `needs`. Takes over its blob. */
+  async put(
+    cache: string,
+    { key, file: name, mainFile }: EntryPath,
+    { sizeBytes, sums, source, reference }: Content,
+    needs: ReadonlySet<string>,
+  ): Promise<Result<void, Refusal>> {
+    const id = { cache, key }
+    const file = { name, sizeBytes, sha256: sums.sha256, reference }
+    const body =
+      source.kind === 'inline'
+        ? ({ kind: 'put', sortKey: bodyKey(id, name), value: source.bytes } as const)
+        : undefined
+    const changed = await this.#change(id, (before) => {
+      const files = before?.files ?? []
+      // The main file describes the earlier bytes, so the entry is a miss until a new one comes.
+      const isOutdated = files.some((each) => each.name === name && each.sha256 !== file.sha256)
+      const replaced = isOutdated ? [name, mainFile] : [name]
+      const others = files.filter((each) => !replaced.includes(each.name))
+      const isWhole = [...needs].every((needed) => others.some((each) => each.name === needed))
+      if (!isWhole || others.length >= FILES_MAX) return undefined
+      return { after: { usedMs: this.#store.nowMs(), files: [...others, file] }, body }
+    })
+    if (changed.ok && changed.value) return ok(undefined)
+    // If the write has happened after all, its entry is a miss, and is removed when it is asked for.
+    await this.#release([file])
+    return changed.ok ? err(INCOMPLETE) : changed
+  }
+
+  /** Records that a build has used the entry. */
+  async touch(id: EntryId, usedMs: number): Promise<Result<boolean, Refusal>> {
+    return this.#change(id, (before) =>
+      before && before.usedMs < usedMs ? { after: { ...before, usedMs } } : undefined,
+    )
+  }
+
+  /** Removes the entry whole, and resolves with whether it did. */
+  async remove(
+    id: EntryId,
+    isMeant: (entry: CacheEntry) => boolean = () => true,
+  ): Promise<Result<boolean, Refusal>> {
+    return this.#change(id, (before) =>
+      before && isMeant(before) ? { after: undefined } : undefined,
+    )
+  }
+
+  async usage(cache: string): Promise<Result<Usage, Refusal>> {
+    const reads = shardsOf(cache).map((shard) => this.#read<Usage>(shard, USAGE_KEY))
+    let [entries, bytes] = [0, 0]
+    for (const read of await Promise.all(reads)) {
+      if (!read.ok) return read
+      entries += read.value.value?.entries ?? 0
+      bytes += read.value.value?.bytes ?? 0
+    }
+    return ok({ entries, bytes })
+  }
+
+  /** The entries of these caches, the least recently used first. Skips what cannot be read. */
+  async *leastRecentlyUsed(caches: readonly string[]): AsyncGenerator<UsedEntry, void, void> {
+    const heads: { entry: UsedEntry; rest: AsyncGenerator<UsedEntry, void, void> }[] = []
+    const advance = async (rest: AsyncGenerator<UsedEntry, void, void>) => {
+      const next = await rest.next()
+      if (!next.done) heads.push({ entry: next.value, rest })
+    }
+    const shards = caches.flatMap((cache) => shardsOf(cache).map((it) => this.#byUse(cache, it)))
+    await Promise.all(shards.map(advance))
+    for (;;) {
+      const oldest = heads.sort((a, b) => b.entry.usedMs - a.entry.usedMs).pop()
+      if (oldest === undefined) return
+      yield oldest.entry
+      await advance(oldest.rest)
+    }
+  }
+
+  async *#byUse(cache: string, shard: string): AsyncGenerator<UsedEntry, void, void> {
+    for await (const page of scanPages(this.#space, shard, USED, USED_PAGE)) {
+      for (const { sortKey } of page.ok ? page.value : []) {
+        const usedMs = Number(sortKey.slice(USED.length, USED.length + TIME_DIGITS))
+        yield { cache, key: sortKey.slice(USED.length + TIME_DIGITS + 1), usedMs }
+      }
+    }
+  }
+
+  /** Resolves with false when `decide` changes nothing. Releases the blobs of files that went. */
+  #change(
+    id: EntryId,
+    decide: (before: CacheEntry | undefined) => Change | undefined,
+  ): Promise<Result<boolean, Refusal>> {
+    const shard = shardOf(id)
+    return retryOnConflict(FILE_CONTENDED, async () => {
+      const [entry, usage] = await Promise.all([
+        this.#read<CacheEntry>(shard, entryKey(id)),
+        this.#read<Usage>(shard, USAGE_KEY),
+      ])
+      if (!entry.ok) return entry
+      if (!usage.ok) return usage
+      const before = entry.value.value
+      const change = decide(before)
+      if (change === undefined) return ok(false)
+      const { after, body } = change
+      const gone = before?.files.filter((file) => !after?.files.includes(file)) ?? []
+      const written = await this.#store.write(this.#space, shard, [
+        ...entryOperations(id, entry.value, after),
+        ...usageOperations(usage.value, before, after),
+        ...bodyOperations(id, gone, body),
+      ])
+      if (!written.ok && written.error.kind === 'conflict') return 'conflict'
+      // A record without its blob is only a miss, but a blob without its record would stay for good.
+      if (written.ok || written.error.kind === 'outcome-unknown') await this.#release(gone)
+      return written.ok ? ok(true) : err(storeRefusal(written.error))
+    })
+  }
+
+  async #read<T>(shard: string, sortKey: string): Promise<Result<Read<T>, Refusal>> {
+    const found = await this.#space.get(shard, sortKey)
+    if (!found.ok) return err(storeRefusal(found.error))
+    const value = found.value && (JSON.parse(text(found.value.value)) as T)
+    return ok({ value, condition: found.value?.version ?? 'absent' })
+  }
+
+  async #release(files: readonly CachedFile[]): Promise<void> {
+    for (const { sha256, reference } of files) {
+      if (reference !== undefined) await this.#store.blobs.release(sha256, reference)
+    }
+  }
+}
+
+export function bytesOfEntry(entry: CacheEntry | undefined): number {
+  return entry?.files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) ?? 0
+}
+
+type Read<T> = { readonly value: T | undefined; readonly condition: Condition }
+
+const INCOMPLETE = refusal(
+  'invalid',
+  `The entry lacks a file that this one names, or has ${FILES_MAX} files already.`,
+)
+
+function entryOperations(
+  id: EntryId,
+  { value: before, condition }: Read<CacheEntry>,
+  after: CacheEntry | undefined,
+): MapOperation[] {
+  const sortKey = entryKey(id)
+  const operations: MapOperation[] = [
+    after === undefined
+      ? { kind: 'delete', sortKey, condition }
+      : { kind: 'put', sortKey, value: utf8(JSON.stringify(after)), condition },
+  ]
+  if (before?.usedMs === after?.usedMs) return operations
+  if (before) operations.push({ kind: 'delete', sortKey: usedKey(id, before) })
+  if (after) operations.push({ kind: 'put', sortKey: usedKey(id, after), value: new Uint8Array() })
+  return operations
+}
+
+function usageOperations(
+  { value: usage = EMPTY, condition }: Read<Usage>,
+  before: CacheEntry | undefined,
+  after: CacheEntry | undefined,
+): MapOperation[] {
+  const entries = usage.entries + Number(after !== undefined) - Number(before !== undefined)
+  const bytes = usage.bytes + bytesOfEntry(after) - bytesOfEntry(before)
+  if (entries === usage.entries && bytes === usage.bytes) return []
+  if (entries === 0) return [{ kind: 'delete', sortKey: USAGE_KEY, condition }]
+  const value = utf8(JSON.stringify({ entries, bytes }))
+  return [{ kind: 'put', sortKey: USAGE_KEY, value, condition }]
+}
+
+function bodyOperations(
+  id: EntryId,
+  gone: readonly CachedFile[],
+  body: MapOperation | undefined,
+): MapOperation[] {
+  const deletes = gone
+    .filter(({ reference }) => reference === undefined)
+    .map(({ name }) => ({ kind: 'delete', sortKey: bodyKey(id, name) }) as const)
+  return body ? [...deletes.filter(({ sortKey }) => sortKey !== body.sortKey), body] : deletes
+}
+
+function shardsOf(cache: string): string[] {
+  return Array.from({ length: SHARDS }, (_, shard) => `${cache}/${shard}`)
+}
+
+function shardOf({ cache, key }: EntryId): string {
+  return `${cache}/${crc32(utf8(key)) % SHARDS}`
+}
+
+function entryKey({ key }: EntryId): string {
+  return `entry:${key}`
+}
+
+function bodyKey({ key }: EntryId, file: string): string {
+  return `body:${key}/${file}`
+}
+
+function usedKey({ key }: EntryId, { usedMs }: CacheEntry): string {
+  return `${USED}${String(Math.floor(usedMs)).padStart(TIME_DIGITS, '0')}:${key}`
+}
