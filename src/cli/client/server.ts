@@ -133,6 +133,12 @@ export class Server {
       const [sha1, sha256] = ['sha1', 'sha256'].map((name) => text(headers[`x-checksum-${name}`]))
       return ok({ sizeBytes: Number(text(headers['content-length']) ?? 0), sha1, sha256 })
     } catch (error) {
+      if (error instanceof HTTPError && error.response.statusCode === 403) {
+        // Only the answer to a GET has the body that names the missing right.
+        const download = await this.open(url)
+        if (!download.ok) return download
+        download.value?.stream.destroy()
+      }
       return isNotFound(error) ? ok(undefined) : err(this.#failure(error))
     }
   }

@@ -317,6 +317,14 @@ test.each([['--token'], ['AETHER_TOKEN']])(
   },
 )
 
+test('says which right is missing, although the answer to HEAD has no body', async () => {
+  const server = await startServer((_request, response) =>
+    problem(response, 403, 'Forbidden', 'alice may not read org.acme'),
+  )
+  const ran = await aether(['deploy', await appJar(), '--server', server.url])
+  expect(ran).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('alice may not read') })
+})
+
 test('tries again when the server is busy or cuts the connection, with the whole body', async () => {
   const server = await startServer(({ method, url = '' }, response, count) => {
     if (method !== 'PUT' || !url.endsWith('.jar')) return undefined
