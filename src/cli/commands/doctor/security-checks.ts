@@ -124,8 +124,11 @@ export function checkTokens({ tokens }: Facts): Finding[] {
     const endless = listed.tokens.filter(({ expiresMs }) => expiresMs === undefined)
     if (endless.length === 0) return [good('every token has an end')]
     const names = endless.map(({ name, role }) => `${name} (${role})`).join(', ')
+    // The server keeps one administrator's token without an end. The first one may be in a log.
+    const isReplaced = endless.every(({ name, role }) => role === 'admin' && name !== 'admin')
+    if (endless.length === 1 && isReplaced) return [good(`only ${names} never ends, as one must`)]
     const next =
-      'for each: aether token create <new> --role <role> --expires 90d, then: aether token revoke <old>'
+      'for each: aether token create <new> --role <role> --expires 90d (one admin token without --expires), then: aether token revoke <old>'
     return [warning(`these never end: ${names}`, next)]
   })
 }

@@ -72,6 +72,22 @@ test.each([
   expect(findings('anonymous-access', answers)).toEqual([finding])
 })
 
+test.each([
+  [[{ name: 'reserve', role: 'admin' }], 'ok'],
+  [[{ name: 'admin', role: 'admin' }], 'warning'],
+  [
+    [
+      { name: 'reserve', role: 'admin' },
+      { name: 'ci', role: 'deploy' },
+    ],
+    'warning',
+  ],
+])('the tokens %j without an end are %s, since one has to stay', (tokens, status) => {
+  expect(findings('tokens', { tokens: ok({ tokens }) })).toEqual([
+    expect.stringMatching(`^${status}: `),
+  ])
+})
+
 test('a clock that differs is a problem, and one that is unknown is not checked', () => {
   const members = ['n1', 'n2', 'n3'].map((id) => ({ id }))
   const clusterWith = (aheadMs: number) => {
