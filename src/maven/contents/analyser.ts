@@ -1,4 +1,5 @@
 /** Works out what a version, a running slice or a local jar contains and needs. */
+import { firstOf } from '../../api-types/advisories-text.ts'
 import type { Component, Inventory, Unidentified } from '../../api-types/contents.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { isEmptyPom } from '../dependencies/declared-pom.ts'
@@ -116,19 +117,38 @@ class Analyser {
     }
     const present = new Set(Array.from(this.#components.values(), formatGav))
     const nested = new Set([...this.#components.values()].filter((it) => it.sha1).map(formatGav))
-    for (const { file, chain, places } of this.#dependencies) {
+    const unread: RuntimeDependency[] = []
+    for (const dependency of this.#dependencies) {
+      const { file, chain, places } = dependency
       const name = formatGav(file)
       if (classPath !== undefined && !present.has(name)) continue
       this.#add(file, { evidence: 'dependency', chain, places })
       if (classPath !== undefined || nested.has(name) || file.extension === 'pom') continue
       const jar = fileOfKind(await libraries.files(file), file.extension, file.classifier)
-      if (jar === undefined) continue
+      if (jar === undefined) {
+        // A shaded library was read as a part of the jar that has it.
+        if (!this.#components.has(`${name} pom.properties`)) unread.push(dependency)
+        continue
+      }
       await this.#identify(await inventories.of(inventories.archiveOf(jar)), {
         chain: [...chain, name],
         own: file,
         places: joinPlaces(places, libraries.placeOf(jar)),
       })
     }
+    this.#awaitJars(unread)
+  }
+
+  /** Jars are not fetched for an analysis. It is repeated when a build or a deploy brings one. */
+  #awaitJars(dependencies: readonly RuntimeDependency[]): void {
+    if (dependencies.length === 0) return
+    for (const { file } of dependencies) this.#awaited.add(`${file.artifactId}:${file.version}`)
+    const names = firstOf(dependencies.map(({ file }) => formatGav(file)))
+    const text =
+      dependencies.length === 1
+        ? `the jar of ${names} is not here, so what is packed into it is not known`
+        : `the jars of ${names} are not here, so what is packed into them is not known`
+    this.#gap({ text, places: joinPlaces(...dependencies.map(({ places }) => places)) })
   }
 
   async #identify(inventory: Inventory, { chain: above, own, places }: Position): Promise<void> {

@@ -65,7 +65,8 @@ export async function runtimeDependenciesOf(
     const file = { ...fileOf(dependency), version: baseVersionOf(dependency.version) }
     if (isSnapshot(file.version)) changing.push(`${file.artifactId}:${file.version}`)
     const chain = parent ? pathTo(parent).map((it) => formatGav(it.dependency)) : []
-    dependencies.push({ file, chain, places: placesBelow(parent) })
+    // What a range resolves to is not in the POM that declares it.
+    dependencies.push({ file, chain, places: placesBelow(range === undefined ? parent : node) })
   }
   return { dependencies, gaps, changing }
 }

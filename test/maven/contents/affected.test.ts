@@ -39,6 +39,10 @@ beforeAll(async () => {
     await admin.get(`public/${stemOf(name)}.pom`)
   }
   upstream.answer(`${stemOf(LOG)}.jar`, { body: logJar })
+  for (const name of [WEB, 'org.log:log-core:2.17.1']) {
+    upstream.answer(`${stemOf(name)}.jar`, { body: await zipOf({ about: name }) })
+    await admin.get(`public/${stemOf(name)}.jar`)
+  }
   await (await admin.createToken('ci --role read')).get(`public/${stemOf(LOG)}.jar`)
   await read(admin, 'search', { q: 'log' })
 
@@ -221,6 +225,8 @@ describe('the index', () => {
     const remote = { 'org.far:top:1': { needs: ['org.far:deep:1'] }, 'org.far:deep:1': {} }
     for (const [name, options] of Object.entries(remote)) {
       upstream.answer(`${stemOf(name)}.pom`, { body: pomOf(name, options) })
+      upstream.answer(`${stemOf(name)}.jar`, { body: await zipOf({ about: name }) })
+      await admin.get(`public/${stemOf(name)}.jar`)
     }
     const needs = ['org.far:top:1', 'com.acme.secret:base:1']
     const files = { '-all.jar': await zipOf({ 'lib/late-1.jar': late }) }
@@ -228,7 +234,12 @@ describe('the index', () => {
     const found = (target: string) => expect.poll(() => hostedWith(admin, target), WAITING)
     await found('org.far:deep').toEqual(['early 1: dependency org.far:top:1'])
     const gaps = async () => (await contentsOf(admin, 'com.acme:early', '1')).gaps
-    await expect.poll(gaps, WAITING).toEqual(['the POM of com.acme.secret:base:1 is not here'])
+    await expect
+      .poll(gaps, WAITING)
+      .toEqual([
+        'the POM of com.acme.secret:base:1 is not here',
+        expect.stringContaining('the jar of com.acme.secret:base:1 is not here'),
+      ])
     expect(upstream.requests.filter(({ path }) => path.includes('secret'))).toEqual([])
 
     await publish(admin, 'com.acme.secret:base:1', {
@@ -249,4 +260,31 @@ describe('the index', () => {
     await admin.ok('delete com.acme:early:1 --repository later')
     expect(await hostedWith(admin, 'org.far:deep')).toEqual([])
   }, 90_000)
+
+  test('calls a version incomplete until the jars of its dependencies are here', async () => {
+    const sdk = 'org.vendor:sdk:1'
+    upstream.answer(`${stemOf(sdk)}.pom`, { body: pomOf(sdk) })
+    upstream.answer(`${stemOf(sdk)}.jar`, { body: await libraryOf('org.packed:flawed:1') })
+    await admin.get(`public/${stemOf(sdk)}.pom`)
+    await publish(admin, 'com.acme:customer:1', { needs: [sdk] })
+    expect(await hostedWith(admin, 'org.packed:flawed')).toEqual([])
+    expect((await contentsOf(admin, 'com.acme:customer', '1')).gaps).toEqual([
+      `the jar of ${sdk} is not here, so what is packed into it is not known`,
+    ])
+
+    await admin.get(`public/${stemOf(sdk)}.jar`)
+    await expect
+      .poll(() => hostedWith(admin, 'org.packed:flawed'), WAITING)
+      .toEqual([`customer 1: pom.properties ${sdk} > sdk.jar`])
+    expect((await contentsOf(admin, 'com.acme:customer', '1')).gaps).toEqual([])
+  }, 60_000)
+
+  test('does not tell through a range which versions a hidden artifact has', async () => {
+    await publish(admin, 'com.hidden:plan:7.3')
+    await publish(admin, 'org.open:curious:1', { needs: ['com.hidden:plan:[0,)'] })
+    expect(await hostedWith(admin, 'com.hidden:plan')).toContain('curious 1: dependency')
+    const reader = await admin.createToken('open --role read --group org.open')
+    expect(await hostedWith(reader, 'com.hidden:plan')).toEqual([])
+    expect(JSON.stringify(await contentsOf(reader, 'org.open:curious', '1'))).not.toContain('7.3')
+  })
 })
