@@ -63,11 +63,20 @@ export async function importFrom(from: string, flags: ImportFlags, session: Sess
   try {
     let failure = await run.copy(flags.dryRun === true)
     if (findAgain && stored && !flags.dryRun) failure ??= await run.compare(findAgain())
+    for (const { name, keepAge, keepUsed } of known.value) {
+      if (stored && (keepAge ?? keepUsed) && report.hasNewFilesIn(name))
+        report.warn(oldDatesIn(name))
+    }
     return report.end(failure, copies.hidden(), flags)
   } finally {
     small.close()
     source.value.close?.()
   }
+}
+
+function oldDatesIn(repository: string): string {
+  const preview = `aether repo cleanup ${repository} --dry-run`
+  return `The clean-up rules of ${repository} go by the old dates of imported files. See what they take: ${preview}`
 }
 
 const NO_PROXY =

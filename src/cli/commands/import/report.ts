@@ -65,6 +65,10 @@ export class ImportReport {
     this.#progress.show(this.#files, this.#bytes)
   }
 
+  hasNewFilesIn(repository: string): boolean {
+    return (this.#counts.get(repository)?.newFiles ?? 0) > 0
+  }
+
   warn(text: string): void {
     this.#warnings.push(text)
   }

@@ -3,7 +3,7 @@ import { isSnapshot, parseLayout, repositoryNameFor } from '../../../maven/index
 import type { Remote, SourceFile } from './source.ts'
 
 /** A repository of the server, as it lists them. */
-export type Known = Pick<Repository, 'name' | 'type' | 'versions' | 'url'>
+export type Known = Pick<Repository, 'name' | 'type' | 'versions' | 'url' | 'keepAge' | 'keepUsed'>
 
 /**
  * Where a file goes; `origin` is the address of the server from which it is a copy. Or why nothing

@@ -68,6 +68,17 @@ test('files of a directory keep their dates, and count as used until the import'
   expect(await wouldGo('dated', '--keep-used 30d')).toEqual([])
 })
 
+test('an import warns of clean-up rules that go by the old dates', async () => {
+  await admin.ok('repo add aging --type hosted --keep-age 365d')
+  const root = treeOf(poms('com.aging:app:1', 'com.aging:app:2'))
+  const warningsOf = async (flags: string) => (await admin.json(`import ${root} ${flags}`)).warnings
+  const warning = expect.stringMatching(/rules of aging .* aether repo cleanup aging --dry-run/)
+  expect(await warningsOf('--repository aging --dry-run')).toEqual([warning])
+  expect(await warningsOf('--repository aging')).toEqual([warning])
+  expect(await warningsOf('--repository aging')).toEqual([])
+  expect(await warningsOf('--repository releases')).toEqual([])
+})
+
 test.each([0, Date.now() + 400 * DAY_MS])('a file of the time %i counts as new', async (timeMs) => {
   const name = `com.b:app:${timeMs}`
   const beforeMs = Date.now() - 1_000
