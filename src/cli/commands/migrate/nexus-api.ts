@@ -18,7 +18,7 @@ const Repository = z.object({
   format: z.string(),
   type: z.enum(['hosted', 'proxy', 'group']),
   online: z.boolean(),
-  maven: section({ versionPolicy: Text }),
+  maven: section({ versionPolicy: Text, layoutPolicy: Text }),
   storage: section({ writePolicy: Text }),
   cleanup: section({ policyNames: Texts }),
   group: section({ memberNames: Texts }),

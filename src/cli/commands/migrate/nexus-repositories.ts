@@ -9,6 +9,12 @@ import { withoutLogin } from './translation.ts'
 
 const VERSIONS = { RELEASE: 'release', SNAPSHOT: 'snapshot' } as const
 
+const REPLACEABLE =
+  "Nexus lets no file be replaced. Here whoever may deploy can replace files outside Maven's layout, such as those of Ivy. To prevent that, set admin_only."
+
+const IVY_DIRECTORIES =
+  "a grant on a group such as com.acme also reaches Ivy's directory /com.acme/, which a content selector for /com/acme/ does not."
+
 /** `names` has the repositories that come along. */
 export function entryOfRepository(
   repository: NexusRepository,
@@ -34,6 +40,10 @@ export function entryOfRepository(
   }
   if (storage?.writePolicy === 'ALLOW' && versions !== 'snapshot') {
     remark('Nexus lets a release be deployed again. Here it has to be deleted first.')
+  }
+  if (maven?.layoutPolicy === 'PERMISSIVE') {
+    if (storage?.writePolicy === 'ALLOW_ONCE') remark(REPLACEABLE)
+    if (nexus.selectors.length > 0) remark(IVY_DIRECTORIES)
   }
   const rules = cleanupRulesOf(cleanup?.policyNames ?? [], versions, nexus, remark)
   return repositoryEntry({ type, versions, adminOnly: isReadOnly(repository), ...rules })

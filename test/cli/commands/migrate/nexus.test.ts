@@ -86,6 +86,15 @@ test.each([
   expect(rightsOf('group:w').map((it) => it.replace('read everything in ', ''))).toEqual(expected)
 })
 
+test("the plan names the wider rights on files outside of Maven's layout", () => {
+  expect(translated().remarks).not.toMatch(/can replace|Ivy/)
+  const { remarks } = translated((_, named) => {
+    named('releases').maven.layoutPolicy = 'PERMISSIVE'
+  })
+  expect(remarks).toMatch(/^releases: .*whoever may deploy can replace/m)
+  expect(remarks).toMatch(/^releases: .*also reaches Ivy's directory/m)
+})
+
 test('an offline repository stays out of groups and rights', () => {
   const { repositories, rightsOf } = translated((_, named) => {
     named('releases').online = false
