@@ -21,11 +21,16 @@ export type JobOptions = {
   readonly run: (signal: AbortSignal) => Promise<JobResult> | Promise<void> | void
   /** The warning in the log after a failure, beside the reason. Absent if `run` logs it. */
   readonly failure?: string
-  /** The pause after a failure. If absent, it doubles from a second to a minute. */
-  readonly backOff?: BackOff | undefined
+  /**
+   * The pause after a failure. If absent, it doubles from a second to a minute. With `none` a
+   * failure changes no time of a run, for a job whose other work must not wait for the part that
+   * fails; the same reason is then logged once.
+   */
+  readonly backOff?: BackOff | 'none' | undefined
 }
 
-type JobResult =
+/** Undefined counts as a success. */
+export type JobResult =
   | Result<unknown, { readonly reason: string } | { readonly detail: string }>
   | undefined
 
@@ -108,7 +113,8 @@ class Job {
    * share one run. It does not shorten the pause after a failure.
    */
   wake(delayMs = 0): void {
-    if (this.#status.consecutiveFailures === 0 || this.#running) this.#schedule(delayMs)
+    const isPausing = this.#status.consecutiveFailures > 0 && this.#options.backOff !== 'none'
+    if (!isPausing || this.#running) this.#schedule(delayMs)
   }
 
   /** Resolves when the run under way has ended. No other follows. */
@@ -139,20 +145,24 @@ class Job {
     const reason = await this.#attempt()
     if (this.#closing.signal.aborted) return
     const lastRunMs = wallClock.nowMs()
-    const wokenInMs = this.#dueMs - clock.nowMs()
+    const nextInMs = Math.min(
+      this.#dueMs - clock.nowMs(),
+      untilNextRunMs(intervalMs, clock.nowMs()),
+    )
     this.#running = undefined
     this.#dueMs = Infinity
     const before = this.#status
     if (reason === undefined) {
       this.#status = { ...before, lastRunMs, lastSuccessMs: lastRunMs, consecutiveFailures: 0 }
-      return this.#schedule(Math.min(wokenInMs, untilNextRunMs(intervalMs, clock.nowMs())))
+      return this.#schedule(nextInMs)
     }
     const lastError = reason.slice(0, ERROR_LENGTH_MAX)
     const failures = before.failures + 1
     const consecutiveFailures = before.consecutiveFailures + 1
     this.#status = { ...before, lastRunMs, failures, consecutiveFailures, lastError }
-    if (failure !== undefined) warn({ job: name, reason }, failure)
-    this.#schedule(backOffMs(backOff, consecutiveFailures))
+    const isLogged = backOff === 'none' && consecutiveFailures > 1 && lastError === before.lastError
+    if (failure !== undefined && !isLogged) warn({ job: name, reason }, failure)
+    this.#schedule(backOff === 'none' ? nextInMs : backOffMs(backOff, consecutiveFailures))
   }
 
   /** Resolves with the reason of a failure. */

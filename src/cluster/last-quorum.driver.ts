@@ -5,8 +5,9 @@
 
 import { text, utf8 } from '../base/bytes.ts'
 import type { PartitionId } from '../base/ids.ts'
-import type { Job, Jobs } from '../base/jobs.ts'
+import type { Job, JobResult, Jobs } from '../base/jobs.ts'
 import type { Version } from '../base/port.ts'
+import { err } from '../base/result.ts'
 import { compareWriteVersions, VERSION_NONE } from '../base/write-version.ts'
 import { localDisk } from '../storage/disk.ts'
 import { SnapshotFile } from '../storage/snapshot.disk.ts'
@@ -46,7 +47,12 @@ export class LastQuorum {
 
   start(): void {
     const run = () => this.#saveIfChanged(IDLE_SAVE_MS)
-    this.#job = this.#options.jobs.start({ name: 'last-quorum', intervalMs: INTERVAL_MS, run })
+    this.#job = this.#options.jobs.start({
+      name: 'last-quorum',
+      intervalMs: INTERVAL_MS,
+      run,
+      backOff: 'none',
+    })
   }
 
   /**
@@ -76,10 +82,10 @@ export class LastQuorum {
   }
 
   /** Without new writes it saves only a time that is `outdatedMs` later than the saved one. */
-  async #saveIfChanged(outdatedMs: number): Promise<void> {
+  async #saveIfChanged(outdatedMs: number): Promise<JobResult> {
     this.#observe()
     const isTimeOutdated = Math.abs(this.#quorumMs - this.#savedQuorumMs) >= outdatedMs
-    if (this.#hasUnsavedWrites || isTimeOutdated) await this.#save()
+    return this.#hasUnsavedWrites || isTimeOutdated ? this.#save() : undefined
   }
 
   #observe(): void {
@@ -95,7 +101,7 @@ export class LastQuorum {
     }
   }
 
-  async #save(): Promise<void> {
+  async #save(): Promise<JobResult> {
     const saved: Saved = {
       quorumMs: this.#quorumMs,
       committed: [...this.#committed].map(([at, { epoch, seq }]) => [at, epoch, seq]),
@@ -105,6 +111,7 @@ export class LastQuorum {
     // A disk that fails stops the node through `FailStop`.
     const outcome = await this.#file.save(utf8(JSON.stringify(saved))).catch(() => undefined)
     if (outcome?.ok === false) this.#hasUnsavedWrites = true
+    return outcome?.ok ? undefined : err({ reason: 'the disk is full or has failed' })
   }
 }
 

@@ -1,9 +1,8 @@
 import type { DeletionClock } from '../base/deletion-clock.ts'
 import type { NodeId, PartitionId } from '../base/ids.ts'
 import type { Jobs } from '../base/jobs.ts'
-import type { BlobStore } from '../base/port.ts'
 import type { BlobCache, ChunkStore } from '../storage/index.ts'
-import { type BlobTransfer, createBlobStore } from './blob/blob-store.driver.ts'
+import { createBlobStore } from './blob/blob-store.driver.ts'
 import { ChunkMaintenance } from './blob/chunk-maintenance.driver.ts'
 import { DeletionPause, PAUSE_SPACE } from './blob/deletion-pause.driver.ts'
 import { ChunkPlacement, MANIFEST_SPACE } from './blob/index.ts'
@@ -34,7 +33,7 @@ const BUSY_MS = 3_000
 
 /** The blob store of this node, with its copies on other nodes and its background work. */
 export class NodeBlobs {
-  readonly store: BlobStore & BlobTransfer
+  readonly store: ReturnType<typeof createBlobStore>
   readonly pause: DeletionPause
   readonly #chunks: ChunkStore
   readonly #replication: BlobReplication | undefined
@@ -86,6 +85,7 @@ export class NodeBlobs {
         this.#usedMs = performance.now()
       },
       pause: this.pause,
+      jobs: options.jobs,
     })
   }
 
@@ -126,7 +126,12 @@ export class NodeBlobs {
   /** Uploads and reads have ended. */
   async close(): Promise<void> {
     // Together, since closing the replication ends the calls that fetches wait for.
-    await Promise.all([this.pause.close(), this.maintenance.close(), this.#replication?.close()])
+    await Promise.all([
+      this.pause.close(),
+      this.store.close(),
+      this.maintenance.close(),
+      this.#replication?.close(),
+    ])
   }
 
   #ownChunks(): MemberChunks {

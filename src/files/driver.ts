@@ -46,7 +46,10 @@ export const slice: Slice = {
     const run = async (signal: AbortSignal) =>
       isCleaner ? service.cleanUp(log, signal) : undefined
     const failure = 'removing unused data has failed'
-    jobs.start({ name: 'clean-up', intervalMs: CLEAN_UP_INTERVAL_MS, run, failure }, 0)
+    jobs.start(
+      { name: 'clean-up', intervalMs: CLEAN_UP_INTERVAL_MS, run, failure, backOff: 'none' },
+      0,
+    )
   },
 
   async stop() {

@@ -1,4 +1,5 @@
 import type { Log, ServiceView } from 'aether/slice'
+import type { JobResult } from '../base/jobs.ts'
 import { ownValue } from '../base/own-value.ts'
 import { ok } from '../base/result.ts'
 import { showCount } from '../base/text.ts'
@@ -111,10 +112,12 @@ export class FileService {
   }
 
   /** Removes abandoned uploads, garbage and what has expired. What fails is left for the next call. */
-  async cleanUp(log: Log, signal?: AbortSignal): Promise<void> {
+  async cleanUp(log: Log, signal?: AbortSignal): Promise<JobResult> {
     const blueprints = await this.blueprints()
-    for (const blueprint of blueprints.ok ? blueprints.value : []) {
-      if (signal?.aborted) return
+    if (!blueprints.ok) return blueprints
+    let failure: JobResult
+    for (const blueprint of blueprints.value) {
+      if (signal?.aborted) break
       // Without a key nobody can go on with an upload, but the blueprint may be applied again.
       const expiryMs = this.settingsOf(blueprint)?.abortUploadsAfter ?? ORPHANED_UPLOAD_MS
       const store = this.storeOf(blueprint)
@@ -128,7 +131,9 @@ export class FileService {
       const cleaned = collected.ok ? await store.expiry.run(report) : collected
       if (cleaned.ok) continue
       log.warn({ blueprint, reason: cleaned.error.detail }, 'unused data will be removed later')
+      failure = cleaned
     }
+    return failure
   }
 
   /** While a blueprint's key changes, a signature with its previous secret is good too. */

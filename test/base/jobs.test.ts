@@ -80,3 +80,14 @@ test('closing aborts the run and waits for it, and its failure does not count', 
   expect([await closedAtMs, wasAborted]).toEqual([110, true])
   expect([begun, warnings, jobs.statuses()]).toEqual([[10], [], []])
 })
+
+test('without a back-off a failure delays no run, and its reason is logged once', async () => {
+  const run = (_, count) => err({ reason: count < 4 ? 'full' : 'away' })
+  const { job, begun, warnings } = startJob({ intervalMs: 100, backOff: 'none', run })
+  await vi.advanceTimersByTimeAsync(220)
+  job.wake(10)
+  await vi.advanceTimersByTimeAsync(100)
+  expect(begun).toEqual([100, 200, 230, 300])
+  expect(warnings.map(({ reason }) => reason)).toEqual(['full', 'away'])
+  expect(job.status).toMatchObject({ consecutiveFailures: 4, lastError: 'away' })
+})

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { assert } from '../../base/assert.ts'
 import type { BlobReference, Digest } from '../../base/ids.ts'
+import type { Jobs } from '../../base/jobs.ts'
 import type {
   Blob,
   BlobExpectation,
@@ -18,6 +19,7 @@ import type {
   Unavailable,
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { systemJobs } from '../../base/system-clock.driver.ts'
 import { type BlobCache, type ChunkStore, SegmentPool } from '../../storage/index.ts'
 import { commitBlob } from './blob-commit.driver.ts'
 import { ChunkReader, memoryReader } from './blob-reader.driver.ts'
@@ -62,6 +64,8 @@ export type BlobStoreParts = {
   readonly onUse?: () => void
   /** Defers releases while a backup runs. Its owner closes it. */
   readonly pause?: DeletionPause
+  /** Where the job that repeats refused releases is shown. */
+  readonly jobs?: Jobs
 }
 
 /** What backups and the contexts of services need of the blob store beyond its port. */
@@ -103,7 +107,9 @@ export interface BlobTransfer {
  * Blobs as chunks on the disk and a manifest in the map. The manifest is written last, on the
  * condition that there is none, so that visible blobs are complete.
  */
-export function createBlobStore(parts: BlobStoreParts): BlobStore & BlobTransfer {
+export function createBlobStore(
+  parts: BlobStoreParts,
+): BlobStore & BlobTransfer & { close(): Promise<void> } {
   return new ChunkedBlobStore(parts)
 }
 
@@ -120,7 +126,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
   readonly #suspect: BlobStoreParts['suspect']
   readonly #onUse: BlobStoreParts['onUse']
   readonly #pause: DeletionPause | undefined
-  readonly #releases = new Releases((digest, references) => this.#release(digest, references))
+  readonly #releases: Releases<ManifestRefusal>
   #openUploads = 0
 
   constructor({
@@ -133,6 +139,7 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     suspect,
     onUse,
     pause,
+    jobs = systemJobs(() => {}),
   }: BlobStoreParts) {
     this.#manifests = new Manifests(manifests)
     this.#index = index
@@ -143,6 +150,12 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
     this.#chunks = chunks
     this.#cache = cache
     this.#replication = replication
+    this.#releases = new Releases((digest, references) => this.#release(digest, references), jobs)
+  }
+
+  /** Repeats no further release. */
+  close(): Promise<void> {
+    return this.#releases.close()
   }
 
   async put(

@@ -55,12 +55,18 @@ export class DeletionPause {
   constructor(options: DeletionPauseOptions) {
     this.#options = options
     const run = async (signal: AbortSignal) => {
-      if (!(await this.#releaseDeferred(signal))) this.checkLater()
+      let isDone = false
+      try {
+        const released = await this.#releaseDeferred(signal)
+        if (!released.ok) return err({ reason: `the map refuses: ${released.error.kind}` })
+        isDone = released.value
+        return undefined
+      } finally {
+        if (!isDone) this.checkLater()
+      }
     }
-    const checkMs = options.checkMs ?? CHECK_MS
-    const backOff = { firstMs: checkMs, maxMs: checkMs }
     const failure = 'files that were deleted during a backup keep their space for now'
-    this.#job = options.jobs.start({ name: 'deferred-deletion', run, backOff, failure })
+    this.#job = options.jobs.start({ name: 'deferred-deletion', run, backOff: 'none', failure })
   }
 
   /** Takes a lease and resolves with its id. */
@@ -118,25 +124,29 @@ export class DeletionPause {
   }
 
   /** Resolves with whether neither a lease nor a deferred release is left. */
-  async #releaseDeferred(signal: AbortSignal): Promise<boolean> {
+  async #releaseDeferred(signal: AbortSignal): Promise<Result<boolean, { readonly kind: string }>> {
     const { space, release, clock } = this.#options
     // Scanned before the leases are read: a backup that begins later cannot see these records.
     for await (const page of scanPages(space, PARTITION_KEY, DEFERRED, { limit: OPERATIONS_MAX })) {
-      if (!page.ok || signal.aborted) return false
+      if (!page.ok) return page
+      signal.throwIfAborted()
       const leases = await this.#change((all) => {
         for (const [id, expiryMs] of all) if (expiryMs < clock.reachedMs()) all.delete(id)
       })
-      if (!leases.ok || leases.value.size > 0) return false
+      if (!leases.ok) return leases
+      if (leases.value.size > 0) return ok(false)
       const keys = page.value.map(({ sortKey }) => sortKey)
       for (const key of keys) {
         signal.throwIfAborted()
         const [, digest, reference] = key.split('/')
-        if (!(await release(digest as Digest, reference as BlobReference)).ok) return false
+        const released = await release(digest as Digest, reference as BlobReference)
+        if (!released.ok) return released
       }
       const deletions = keys.map((sortKey) => ({ kind: 'delete', sortKey }) as const)
-      if (keys.length > 0 && !(await this.#write(deletions)).ok) return false
+      const written = keys.length > 0 ? await this.#write(deletions) : undefined
+      if (written?.ok === false) return written
     }
-    return true
+    return ok(true)
   }
 
   /** Lets `edit` change the leases, and resolves with them. Writes only if they differ. */

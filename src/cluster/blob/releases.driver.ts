@@ -1,5 +1,7 @@
 import type { BlobReference, Digest } from '../../base/ids.ts'
-import type { Result } from '../../base/result.ts'
+import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
+import { err, type Result } from '../../base/result.ts'
+import { showCount } from '../../base/text.ts'
 
 /** Releases references to one blob, or returns why that has to wait. May be repeated. */
 export type Release<Refusal> = (
@@ -17,11 +19,20 @@ export class Releases<Refusal> {
   /** One for each deleted file; some hundred bytes each. */
   readonly #left = new Map<BlobReference, Digest>()
   readonly #joining = new Map<Digest, Joining<Refusal>>()
-  #timer: NodeJS.Timeout | undefined
+  readonly #job: Job
 
-  constructor(release: Release<Refusal>, pauseMs = PAUSE_MS) {
+  constructor(release: Release<Refusal>, jobs: Jobs, pauseMs = PAUSE_MS) {
     this.#release = release
     this.#pauseMs = pauseMs
+    this.#job = jobs.start({
+      name: 'release-retry',
+      run: (signal) => this.#retry(signal),
+      backOff: { firstMs: pauseMs, maxMs: pauseMs },
+    })
+  }
+
+  close(): Promise<void> {
+    return this.#job.close()
   }
 
   /**
@@ -50,27 +61,21 @@ export class Releases<Refusal> {
     const released = await this.#release(digest, references)
     if (!released.ok) {
       for (const reference of references) this.#left.set(reference, digest)
-      this.#later()
+      this.#job.wake(this.#pauseMs)
     }
     return released
   }
 
-  #later(): void {
-    this.#timer ??= setTimeout(() => void this.#retry(), this.#pauseMs).unref()
-  }
-
-  async #retry(): Promise<void> {
-    try {
-      for (const [reference, digest] of this.#left) {
-        const released = await this.#release(digest, [reference])
-        if (released.ok) this.#left.delete(reference)
-      }
-    } catch {
-      // The node was closed, or has failed and is about to stop.
-      return
+  async #retry(signal: AbortSignal): Promise<JobResult> {
+    for (const [reference, digest] of this.#left) {
+      signal.throwIfAborted()
+      const released = await this.#release(digest, [reference])
+      if (released.ok) this.#left.delete(reference)
     }
-    this.#timer = undefined
-    if (this.#left.size > 0) this.#later()
+    if (this.#left.size === 0) return undefined
+    return err({
+      reason: `the space of ${showCount(this.#left.size, 'deleted file')} is not freed`,
+    })
   }
 }
 

@@ -1,4 +1,5 @@
 import type { NodeId, PartitionId } from '../../base/ids.ts'
+import type { Jobs } from '../../base/jobs.ts'
 import type { Engine, HighWater } from '../../storage/index.ts'
 import type { Feature } from '../feature.ts'
 import type { PartitionRow } from '../partition/index.ts'
@@ -12,6 +13,8 @@ export type ReplicaHostOptions = {
   readonly self: NodeId
   /** Absent on a single node, which leads everything. */
   readonly cluster?: HostCluster
+  /** Without them background work is shown nowhere, and replicas are compared only on request. */
+  readonly jobs?: Jobs
   /** Called each time that damaged data of a partition is requested. */
   readonly damaged?: (partition: PartitionId, reason: string) => void
   /** Called when records of a partition have been repaired from other replicas. */

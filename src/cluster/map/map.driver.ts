@@ -1,8 +1,8 @@
 import { assert } from '../../base/assert.ts'
 import { boundedMap } from '../../base/bounded-map.ts'
 import type { PartitionId } from '../../base/ids.ts'
-import type { Jobs } from '../../base/jobs.ts'
 import type { DistributedMap, MapSpace, SpaceOptions, Version } from '../../base/port.ts'
+import { systemJobs } from '../../base/system-clock.driver.ts'
 import type { Engine } from '../../storage/index.ts'
 import { ReplicaHost } from './host/replica-host.driver.ts'
 import type { ReplicaHostOptions } from './host-options.ts'
@@ -35,6 +35,7 @@ export async function openReplicatedMap(options: ReplicatedMapOptions): Promise<
   const purger = new TombstonePurger({
     host,
     engine,
+    jobs: options.jobs ?? systemJobs(() => {}),
     isAllowed: () => cluster?.isKnownByAll('purge') ?? true,
   })
   const repair = new RecordRepair({ ...options, host, purger })
@@ -134,8 +135,6 @@ export type MapParts = SpaceParts & {
 
 export type ReplicatedMapOptions = ReplicaHostOptions & {
   readonly cluster?: MapCluster
-  /** Without them the replicas are compared only on request. */
-  readonly jobs?: Jobs
   /** Memory for decoded entries; 16 MiB if absent. With 0 every read goes to the engine. */
   readonly cacheBytes?: number
   /** How long a call waits for a primary; `WAIT_MS` if absent. */

@@ -3,8 +3,11 @@
  * deletes, from listings and from the background comparison. It keeps nothing on disk: what it
  * forgets in a restart or a failover, one of the last two finds again.
  */
+
 import { bytesOfHex, hex } from '../../base/bytes.ts'
 import type { PartitionId } from '../../base/ids.ts'
+import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
+import { err } from '../../base/result.ts'
 import type { Engine } from '../../storage/index.ts'
 import type { ReplicaHost } from './host/replica-host.driver.ts'
 import { partitionRange } from './key.ts'
@@ -12,6 +15,7 @@ import { partitionRange } from './key.ts'
 export type TombstonePurgerOptions = {
   readonly host: ReplicaHost
   readonly engine: Engine
+  readonly jobs: Jobs
   /** Whether all members know purges. */
   readonly isAllowed: () => boolean
 }
@@ -41,13 +45,18 @@ export class TombstonePurger {
   readonly #purging = new Set<PartitionId>()
   /** The number of keys purged since the partition's last compaction. */
   readonly #purged = new Map<PartitionId, number>()
+  readonly #job: Job
   #compactsAtMs = 0
   #waitingBytes = 0
-  #timer: NodeJS.Timeout | undefined
   #isClosed = false
 
   constructor(options: TombstonePurgerOptions) {
     this.#options = options
+    this.#job = options.jobs.start({
+      name: 'tombstone-purge',
+      run: () => this.#purgeAll(),
+      backOff: { firstMs: DELAY_MS, maxMs: DELAY_MS },
+    })
   }
 
   /** These engine keys had tombstones. The primary checks each again when it orders the purge. */
@@ -65,23 +74,25 @@ export class TombstonePurger {
     this.#schedule()
   }
 
-  /** Starts no further purge. */
+  /** Starts no further purge. One under way is not awaited: other replicas may never answer. */
   close(): void {
     this.#isClosed = true
-    clearTimeout(this.#timer)
+    void this.#job.close()
   }
 
   #schedule(): void {
-    if (this.#isClosed || (this.#waiting.size === 0 && this.#toCompact() === undefined)) return
-    this.#timer ??= setTimeout(() => void this.#purgeAll(), DELAY_MS).unref()
+    if (this.#waiting.size > 0 || this.#toCompact() !== undefined) this.#job.wake(DELAY_MS)
   }
 
   /** One partition at a time, which leaves the disk to the clients' writes. */
-  async #purgeAll(): Promise<void> {
-    for (const partition of [...this.#waiting.keys()]) await this.#purge(partition, 1)
+  async #purgeAll(): Promise<JobResult> {
+    let failure: JobResult
+    for (const partition of [...this.#waiting.keys()]) {
+      failure = (await this.#purge(partition, 1)) ?? failure
+    }
     await this.#compact()
-    this.#timer = undefined
     this.#schedule()
+    return failure
   }
 
   /** LevelDB keeps a marker for each removed key until it compacts that range. */
@@ -101,14 +112,18 @@ export class TombstonePurger {
   }
 
   /** Purges batches for as long as at least `keysMin` keys wait. */
-  async #purge(partition: PartitionId, keysMin: number): Promise<void> {
+  async #purge(partition: PartitionId, keysMin: number): Promise<JobResult> {
     const waiting = this.#waiting.get(partition)
-    if (waiting === undefined || this.#purging.has(partition)) return
+    if (waiting === undefined || this.#purging.has(partition)) return undefined
     this.#purging.add(partition)
+    let failure: JobResult
     while (waiting.size >= keysMin && !this.#isClosed) {
       const keys = firstBatch(waiting)
       const outcome = await this.#options.host.maintain(partition, { kind: 'purge', keys })
-      if (!outcome.ok && outcome.error.kind !== 'not-primary') break
+      if (!outcome.ok && outcome.error.kind !== 'not-primary') {
+        failure = err({ reason: `partition ${partition} refuses the purge: ${outcome.error.kind}` })
+        break
+      }
       if (outcome.ok) this.#purged.set(partition, (this.#purged.get(partition) ?? 0) + keys.length)
       for (const key of keys) {
         waiting.delete(hex(key))
@@ -117,6 +132,7 @@ export class TombstonePurger {
     }
     if (waiting.size === 0) this.#waiting.delete(partition)
     this.#purging.delete(partition)
+    return failure
   }
 }
 

@@ -26,6 +26,8 @@ const RETRY_MS = 60 * 60_000
 /** Runs each repository's clean-up once a day, on the node that first finds it due. */
 export class CleanupSchedule {
   readonly #parts: CleanupScheduleParts
+  /** By repository, this node's last run if it has failed. */
+  readonly #failed = new Map<string, { readonly startedMs: number; readonly detail: string }>()
 
   constructor(parts: CleanupScheduleParts) {
     this.#parts = parts
@@ -33,7 +35,7 @@ export class CleanupSchedule {
 
   /** Call it every few minutes. Reads nothing while no repository has rules. */
   async poll(isStopping: () => boolean): Promise<Result<void, { readonly reason: string }>> {
-    const { store, repositories, run } = this.#parts
+    const { store, repositories } = this.#parts
     const failures: string[] = []
     for (const repository of repositories.hosted().filter(hasRules)) {
       const { name } = repository
@@ -43,14 +45,32 @@ export class CleanupSchedule {
       const claimed = await lastRun.update((last) =>
         isDue(last, mine.startedMs) ? mine : undefined,
       )
-      if (!claimed.ok || claimed.value !== mine) continue
-      const settings = JSON.stringify(repositories.settings[name])
-      const hasChanged = () => JSON.stringify(repositories.settings[name]) !== settings
-      const done = await run(repository, () => isStopping() || hasChanged())
-      if (done.ok) await lastRun.update(() => ({ ...mine, isFinished: true }))
-      else failures.push(`${name}: ${done.error.detail}`)
+      if (!claimed.ok) {
+        failures.push(`${name}: ${claimed.error.detail}`)
+        continue
+      }
+      if (claimed.value === mine) await this.#run(repository, lastRun, mine, isStopping)
+      // A failure counts until some node has begun the next run.
+      const failed = this.#failed.get(name)
+      if (failed && failed.startedMs === claimed.value?.startedMs)
+        failures.push(`${name}: ${failed.detail}`)
     }
     return failures.length === 0 ? ok(undefined) : err({ reason: failures.join('; ') })
+  }
+
+  async #run(
+    repository: HostedRepository,
+    lastRun: JsonEntry<LastRun>,
+    { startedMs }: LastRun,
+    isStopping: () => boolean,
+  ): Promise<void> {
+    const { repositories, run } = this.#parts
+    const { name } = repository
+    const settings = JSON.stringify(repositories.settings[name])
+    const hasChanged = () => JSON.stringify(repositories.settings[name]) !== settings
+    const done = await run(repository, () => isStopping() || hasChanged())
+    if (done.ok) await lastRun.update(() => ({ startedMs, isFinished: true }))
+    else this.#failed.set(name, { startedMs, detail: done.error.detail })
   }
 }
 

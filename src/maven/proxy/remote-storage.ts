@@ -1,5 +1,5 @@
 import { text, utf8 } from '../../base/bytes.ts'
-import type { Job, Jobs } from '../../base/jobs.ts'
+import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import { parseLayout } from '../model/layout.ts'
@@ -71,6 +71,7 @@ export class RemoteStorage {
       intervalMs: POLL_INTERVAL_MS,
       run: () => this.#run(),
       failure: 'the files of proxy repositories could not be counted or evicted',
+      backOff: 'none',
     })
   }
 
@@ -112,25 +113,30 @@ export class RemoteStorage {
     return this.#parts.repositories.proxies()
   }
 
-  async #run(): Promise<void> {
-    await this.note()
+  async #run(): Promise<JobResult> {
+    let failure = await this.note()
     const nowMs = this.#parts.store.nowMs()
-    if (this.#isClosed || Math.abs(nowMs - this.#checkedMs) < POLL_INTERVAL_MS / 2) return
+    if (this.#isClosed || Math.abs(nowMs - this.#checkedMs) < POLL_INTERVAL_MS / 2) return failure
     this.#checkedMs = nowMs
-    for (const proxy of this.#proxies()) await this.#recountIfDue(proxy, RECOUNT_INTERVAL_MS)
+    for (const proxy of this.#proxies()) {
+      const counted = await this.#recountIfDue(proxy, RECOUNT_INTERVAL_MS)
+      if (!counted.ok) failure = counted
+    }
+    return failure
   }
 
   /** Writes down what was added and used, and evicts files if there are too many now. */
-  async note(): Promise<void> {
+  async note(): Promise<JobResult> {
     const { store } = this.#parts
+    let failure: JobResult
     for (const [key, place] of this.#used) {
-      if (this.#isClosed) return
+      if (this.#isClosed) break
       this.#used.delete(key)
       const nowMs = store.nowMs()
       await store.changeFile(place, (record) => ({ ...record, usedMs: nowMs }))
     }
     for (const [name, added] of this.#added) {
-      if (this.#isClosed) return
+      if (this.#isClosed) break
       this.#added.delete(name)
       const noted = await this.#entry(name).update((usage = UNKNOWN) => ({
         ...usage,
@@ -139,12 +145,14 @@ export class RemoteStorage {
       }))
       const proxy = this.#proxies().find((each) => each.name === name)
       const isFull = noted.ok && isAbove(noted.value ?? UNKNOWN, proxy)
-      if (isFull && proxy !== undefined) await this.#recountIfDue(proxy, POLL_INTERVAL_MS)
+      const done = isFull && proxy ? await this.#recountIfDue(proxy, POLL_INTERVAL_MS) : noted
+      if (!done.ok) failure = done
     }
+    return failure
   }
 
   /** Only one node does this at a time. */
-  async #recountIfDue(proxy: ProxyRepository, periodMs: number): Promise<void> {
+  async #recountIfDue(proxy: ProxyRepository, periodMs: number): Promise<Result<unknown, Refusal>> {
     const nowMs = this.#parts.store.nowMs()
     let claim: KnownUsage | undefined
     const begun = await this.#entry(proxy.name).update((usage = UNKNOWN) => {
@@ -152,7 +160,7 @@ export class RemoteStorage {
       claim = isDue ? { ...usage, tidiedMs: nowMs } : undefined
       return claim
     })
-    if (begun.ok && claim !== undefined) await this.recount(proxy)
+    return begun.ok && claim !== undefined ? this.recount(proxy) : begun
   }
 
   /** Counts the files, and evicts some if they take up too much. */

@@ -2,7 +2,7 @@
 import type { Jobs } from '../../base/jobs.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { IndexerReport, InlineContext } from '../../slice/index.ts'
-import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { JsonEntry } from '../store/json-entry.ts'
 import type { Tree } from '../store/tree.ts'
 import { directoriesIn } from '../store/walk.ts'
@@ -168,8 +168,8 @@ export class SearchIndex {
   async #sweepIfDue(onRepeated?: () => void): Promise<Result<unknown, Refusal>> {
     const { serverId } = this.#parts
     const claimed = await this.#claim()
-    if (claimed === undefined) return ok(undefined)
-    if (claimed === 'repeated') onRepeated?.()
+    if (!claimed.ok || claimed.value === undefined) return claimed
+    if (claimed.value === 'repeated') onRepeated?.()
     this.#indexer.pending.hasOverflowed = false
     const swept = await this.sweep({ isRebuilt: false, isCancelled: () => false })
     if (!swept.ok) return swept
@@ -181,14 +181,15 @@ export class SearchIndex {
     )
   }
 
-  async #claim(): Promise<'first' | 'repeated' | undefined> {
+  async #claim(): Promise<Result<'first' | 'repeated' | undefined, Refusal>> {
     const { serverId: self, store, context } = this.#parts
     // Others may have taken this node for dead.
     if (this.#isWriter) await this.#register()
     // Read before the nodes are asked, so that one which starts meanwhile is not taken for dead.
     const before = await this.#state.read()
     const restore = (await context.hosting?.restoreState()) ?? ok(undefined)
-    if (!before.ok || !restore.ok) return undefined
+    if (!before.ok) return before
+    if (!restore.ok) return err(refusal('unavailable', restore.error.reason))
     const { reports, hasSilentNodes } = await this.#askAll()
     const claimed = claimSweep(before.value ?? NO_STATE, {
       self,
@@ -198,13 +199,14 @@ export class SearchIndex {
       restore: restore.value,
       hasDroppedChanges: this.#indexer.pending.hasOverflowed,
     })
-    if (claimed === undefined) return undefined
+    if (claimed === undefined) return ok(undefined)
     const isUnchanged = (state?: SweepState) =>
       JSON.stringify(state) === JSON.stringify(before.value)
     const after = await this.#state.update((state) => (isUnchanged(state) ? claimed : undefined))
-    if (!after.ok || after.value !== claimed) return undefined
+    if (!after.ok) return after
+    if (after.value !== claimed) return ok(undefined)
     const last = before.value?.sweep
-    return last?.isDone && last.restore === restore.value ? 'repeated' : 'first'
+    return ok(last?.isDone && last.restore === restore.value ? 'repeated' : 'first')
   }
 
   /** If this node dies with changes that are not indexed, its name in the state causes a sweep. */

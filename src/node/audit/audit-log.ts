@@ -1,11 +1,12 @@
 import type { RequestId } from '../../base/ids.ts'
+import type { JobResult } from '../../base/jobs.ts'
 import {
   type DistributedMap,
   type MapSpace,
   OPERATIONS_MAX,
   type Unavailable,
 } from '../../base/port.ts'
-import { ok, type Result } from '../../base/result.ts'
+import { err, ok, type Result } from '../../base/result.ts'
 import { scanAll, scanPages } from '../../base/scan.ts'
 import {
   type AuditEntry,
@@ -93,20 +94,26 @@ export class AuditLog {
   }
 
   /** Deletes the months that are no longer kept, as far as the map answers. Counts the entries. */
-  async deleteExpired(nowMs: number, signal: AbortSignal): Promise<number> {
+  async deleteExpired(
+    nowMs: number,
+    signal: AbortSignal,
+  ): Promise<{ readonly count: number; readonly failure: JobResult }> {
     let count = 0
+    let failure: JobResult
     for (let back = MONTHS_KEPT; back < MONTHS_KEPT + MONTHS_SWEPT; back++) {
       const month = monthOf(nowMs, back)
       for await (const page of scanPages(this.#space, month, '', { limit: OPERATIONS_MAX })) {
-        if (!page.ok || signal.aborted) return count
+        if (!page.ok) return { count, failure: page }
+        if (signal.aborted) return { count, failure }
         const deletes = page.value.map(({ sortKey }) => ({ kind: 'delete' as const, sortKey }))
         const requestId = this.#options.newRequestId()
         if (deletes.length === 0) break
         const written = await this.#space.write(month, deletes, { requestId })
         if (written.ok) count += deletes.length
+        else failure = err({ reason: `the map refuses the deletion: ${written.error.kind}` })
       }
     }
-    return count
+    return { count, failure }
   }
 
   /** All entries after a descending key, in pages, from both places. */

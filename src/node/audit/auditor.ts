@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { DeletionClock } from '../../base/deletion-clock.ts'
 import type { RequestId } from '../../base/ids.ts'
-import type { Job, Jobs } from '../../base/jobs.ts'
+import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
 import type { ControlStore, DistributedMap } from '../../base/port.ts'
 import type { Cluster } from '../../cluster/cluster.driver.ts'
 import { isLeader } from '../../platform/index.ts'
@@ -54,6 +54,7 @@ export class Auditor implements AuditRecorder {
     const { control, map, clock, newRequestId, isKnownByAll, isLeader, log, jobs } = options
     const writer = new BatchWriter({
       newRequestId,
+      jobs,
       onDropped: ({ value }) => log.error({ event: value }, DROPPED),
     })
     this.#writer = writer
@@ -83,9 +84,9 @@ export class Auditor implements AuditRecorder {
     return this.#clock.stampMs()
   }
 
-  record(event: AuditEvent): Promise<void> {
+  async record(event: AuditEvent): Promise<void> {
     this.enqueue(event)
-    return this.#writer.flush()
+    await this.#writer.flush()
   }
 
   enqueue(event: AuditEvent): void {
@@ -103,13 +104,14 @@ export class Auditor implements AuditRecorder {
     await Promise.all([this.webhooks.close(), this.#expiry.close(), this.#writer.close()])
   }
 
-  async #deleteExpired(signal: AbortSignal): Promise<void> {
+  async #deleteExpired(signal: AbortSignal): Promise<JobResult> {
     const reachedMs = this.#clock.reachedMs()
-    if (reachedMs === 0) return
-    const count = await this.log.deleteExpired(reachedMs, signal)
-    if (count === 0) return
+    if (reachedMs === 0) return undefined
+    const { count, failure } = await this.log.deleteExpired(reachedMs, signal)
+    if (count === 0) return failure
     const detail = `${count} entries, for their age`
     this.enqueue({ by: 'aether', action: 'purge', subject: 'audit log', detail })
+    return failure
   }
 
   /** Orders this node's events of one millisecond. */

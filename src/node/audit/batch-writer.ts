@@ -1,5 +1,8 @@
 import type { RequestId } from '../../base/ids.ts'
+import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
+import { Mutex } from '../../base/mutex.ts'
 import { type MapOperation, type MapSpace, OPERATIONS_MAX } from '../../base/port.ts'
+import { err } from '../../base/result.ts'
 
 /** An entry that is written once and never changed, so that a repeated write does no harm. */
 export type NewEntry = {
@@ -11,6 +14,7 @@ export type NewEntry = {
 
 export type BatchWriterOptions = {
   readonly newRequestId: () => RequestId
+  readonly jobs: Jobs
   /** Called for an entry that will not be stored. */
   readonly onDropped: (entry: NewEntry) => void
 }
@@ -26,14 +30,19 @@ const PENDING_MAX = 20_000
 /** Writes entries to the map in batches, and retries until the map takes them. */
 export class BatchWriter {
   readonly #options: BatchWriterOptions
+  readonly #job: Job
+  readonly #writes = new Mutex()
   #pending: NewEntry[] = []
-  #timer: NodeJS.Timeout | undefined
-  #running: Promise<void> = Promise.resolve()
-  #queued: Promise<void> | undefined
+  #queued: Promise<JobResult> | undefined
   #isClosed = false
 
   constructor(options: BatchWriterOptions) {
     this.#options = options
+    this.#job = options.jobs.start({
+      name: 'audit-write',
+      run: () => this.flush(),
+      backOff: { firstMs: RETRY_DELAY_MS, maxMs: RETRY_DELAY_MS },
+    })
   }
 
   add(entry: NewEntry): void {
@@ -42,40 +51,32 @@ export class BatchWriter {
       return
     }
     this.#pending.push(entry)
-    this.#flushAfter(BATCH_DELAY_MS)
+    this.#job.wake(BATCH_DELAY_MS)
   }
 
   /** Resolves when all entries added so far are stored, or a write has failed. */
-  flush(): Promise<void> {
-    this.#queued ??= this.#running.then(() => {
+  flush(): Promise<JobResult> {
+    this.#queued ??= this.#writes.run(() => {
       this.#queued = undefined
       return this.#writePending()
     })
-    this.#running = this.#queued
     return this.#queued
   }
 
   /** Makes a last attempt, and drops what is left. */
   async close(): Promise<void> {
     this.#isClosed = true
-    clearTimeout(this.#timer)
-    await this.flush()
+    await Promise.all([this.#job.close(), this.flush()])
     for (const entry of this.#pending.splice(0)) this.#options.onDropped(entry)
   }
 
-  #flushAfter(delayMs: number): void {
-    if (this.#isClosed) return
-    this.#timer ??= setTimeout(() => {
-      this.#timer = undefined
-      void this.flush()
-    }, delayMs).unref()
-  }
-
-  async #writePending(): Promise<void> {
+  async #writePending(): Promise<JobResult> {
     const groups = Map.groupBy(this.#pending.splice(0), (entry) => entry.partitionKey)
     const left = await Promise.all([...groups.values()].map((group) => this.#writeGroup(group)))
     this.#pending = [...left.flat(), ...this.#pending]
-    if (this.#pending.length > 0) this.#flushAfter(RETRY_DELAY_MS)
+    if (left.every((entries) => entries.length === 0)) return undefined
+    this.#job.wake(RETRY_DELAY_MS)
+    return err({ reason: 'the map does not take the entries of the audit log and the webhooks' })
   }
 
   /** Writes the entries of one partition key in order; resolves with those that are left. */

@@ -34,7 +34,7 @@ export function startSender(options: WebhookSenderOptions): Job {
     backOff: BACK_OFF,
     async run(signal) {
       const head = isLeader() ? await queue.head() : undefined
-      if (!head?.ok || head.value.length === 0) return undefined
+      if (!head?.ok || head.value.length === 0) return head
       job.wake()
       return sendPage(head.value, options, signal)
     },

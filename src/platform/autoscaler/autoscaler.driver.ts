@@ -1,7 +1,8 @@
 import type { Clock, MonotonicClock } from '../../base/clock.ts'
 import type { NodeId, RequestId } from '../../base/ids.ts'
-import type { Job, Jobs } from '../../base/jobs.ts'
+import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
 import type { ControlStore } from '../../base/port.ts'
+import { err } from '../../base/result.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
@@ -67,7 +68,7 @@ export class Autoscaler {
       intervalMs: POLL_INTERVAL_MS,
       run: (signal) => this.#poll(signal),
       failure: NOT_SCALED,
-      backOff: { firstMs: POLL_INTERVAL_MS, maxMs: POLL_INTERVAL_MS },
+      backOff: 'none',
     })
   }
 
@@ -86,20 +87,22 @@ export class Autoscaler {
     })
   }
 
-  async #poll(signal: AbortSignal): Promise<void> {
+  async #poll(signal: AbortSignal): Promise<JobResult> {
     const { members, state, statusReports } = this.#options
-    if (this.#candidates().length === 0 || !isLeader(members.status())) return
+    if (this.#candidates().length === 0 || !isLeader(members.status())) return undefined
     const loads = await this.#askNodes()
-    if (signal.aborted) return
+    if (signal.aborted) return undefined
     const candidates = this.#candidates()
     this.#samples = new Map(candidates.map((it) => [samplesKey(it), this.#samplesOf(it, loads)]))
     const { blueprints, assignments } = state.records
     const hosts = statusReports.hosts()
     const placer = placerOf({ blueprints, assignments, hosts, nodes: statusReports.nodes() })
+    let failure: JobResult
     for (const candidate of candidates) {
       const decision = this.#decide(candidate, placer)
-      if (decision !== undefined) await this.#write(candidate, decision)
+      if (decision !== undefined) failure = (await this.#write(candidate, decision)) ?? failure
     }
+    return failure
   }
 
   async #askNodes(): Promise<Loads> {
@@ -154,7 +157,7 @@ export class Autoscaler {
   }
 
   /** Refused if the record has changed since the decision; the next poll decides again. */
-  async #write({ blueprint }: Candidate, decision: ScalingDecision): Promise<void> {
+  async #write({ blueprint }: Candidate, decision: ScalingDecision): Promise<JobResult> {
     const { control, state, newRequestId, report } = this.#options
     const { name } = blueprint.record.desired
     const key = BLUEPRINTS + name
@@ -164,9 +167,10 @@ export class Autoscaler {
       requestId: newRequestId(),
     })
     await state.read()
-    if (!written.ok) return
+    if (!written.ok) return written.error.kind === 'conflict' ? undefined : err(written.error)
     const { slice, from, to, reason } = decision
     report(from === to ? 'warn' : 'info', SCALED, { blueprint: name, slice, from, to, reason })
+    return undefined
   }
 }
 

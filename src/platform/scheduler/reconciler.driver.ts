@@ -1,7 +1,8 @@
 import type { MonotonicClock } from '../../base/clock.ts'
 import type { RequestId } from '../../base/ids.ts'
-import type { Job, Jobs } from '../../base/jobs.ts'
+import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
 import type { ControlOperation, ControlPrecondition, ControlStore } from '../../base/port.ts'
+import { err } from '../../base/result.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import { errorMessage } from '../../base/text.ts'
 import type { Report } from '../../cluster/index.ts'
@@ -55,12 +56,16 @@ export class Reconciler {
       name: 'reconciler',
       intervalMs: POLL_INTERVAL_MS,
       run: async () => {
-        if (!this.#mayDecide()) return
+        if (!this.#mayDecide()) return undefined
         const step = this.#step()
-        this.#stepped = step.catch(() => {})
+        this.#stepped = step.then(
+          () => {},
+          () => {},
+        )
         return step
       },
       failure: 'instances could not be placed',
+      backOff: 'none',
     })
   }
 
@@ -89,12 +94,13 @@ export class Reconciler {
    * A fault in one blueprint holds back no other, and never ends the node: the next leader would
    * fail too.
    */
-  async #step(): Promise<void> {
+  async #step(): Promise<JobResult> {
+    let failure: JobResult
     const world = this.#world()
     for (const decision of decide(world)) {
       const { name } = decision
       try {
-        await this.#carryOut(decision, world)
+        failure = (await this.#carryOut(decision, world)) ?? failure
         this.#faults.delete(name)
       } catch (cause) {
         const reason = errorMessage(cause)
@@ -102,9 +108,11 @@ export class Reconciler {
           this.#options.report('warn', NOT_CARRIED_OUT, { blueprint: name, reason })
         }
         this.#faults.set(name, reason)
+        failure = err({ reason: `${name}: ${reason}` })
       }
     }
     await this.#options.tidy()
+    return failure
   }
 
   /**
@@ -148,7 +156,7 @@ export class Reconciler {
     }
   }
 
-  async #carryOut(decision: Decision, world: World): Promise<void> {
+  async #carryOut(decision: Decision, world: World): Promise<JobResult> {
     const { control, state, newRequestId, lastLines, report } = this.#options
     const { name, assignment, progress } = decision
     // The revisions at the time of the decision: if they have changed since, the write is refused.
@@ -184,10 +192,11 @@ export class Reconciler {
           report('info', CHANGED, { blueprint: name, revision: desired.revision, state: reached })
       }
     }
-    if (operations.length === 0) return
-    await control.write(operations, { preconditions, requestId: newRequestId() })
+    if (operations.length === 0) return undefined
+    const written = await control.write(operations, { preconditions, requestId: newRequestId() })
     // The records show the outcome.
     await state.read()
+    return written.ok || written.error.kind === 'conflict' ? undefined : err(written.error)
   }
 
   /** A failure counts only when it has lasted for a while. */

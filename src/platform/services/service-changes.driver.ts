@@ -1,5 +1,5 @@
 import type { Digest } from '../../base/ids.ts'
-import type { Job, Jobs } from '../../base/jobs.ts'
+import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import { readServiceJar } from '../../slice/jar.disk.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
@@ -33,7 +33,12 @@ export class ServiceChanges {
   constructor(options: ServiceChangesOptions) {
     this.#options = options
     const failure = 'the upgrade of a service could not go on'
-    this.#job = options.jobs.start({ name: 'service-upgrade', run: () => this.#work(), failure })
+    this.#job = options.jobs.start({
+      name: 'service-upgrade',
+      run: () => this.#work(),
+      failure,
+      backOff: BACK_OFF,
+    })
     options.state.onChange(() => {
       for (const [name, { record }] of options.state.records.services) {
         const { isInside, current, next } = record
@@ -64,16 +69,19 @@ export class ServiceChanges {
     this.#searched.delete(digest)
   }
 
-  async #work(): Promise<void> {
+  async #work(): Promise<JobResult> {
     const { store, state } = this.#options
     const open = [...state.records.services].filter(([, { record }]) => record.next !== undefined)
-    if (open.length === 0) return
+    if (open.length === 0) return undefined
+    let failure: JobResult
     for (const [name] of isLeader(this.#options.members.status()) ? open : []) {
-      await store.change(name, (record) => record && this.#advance(name, record))
+      const changed = await store.change(name, (record) => record && this.#advance(name, record))
+      if (!changed.ok) failure = changed
     }
     await state.read()
     // Processes become healthy, and nodes come back, without a change of the records.
     this.#job.wake(STEP_MS)
+    return failure
   }
 
   #advance(name: string, record: ServiceRecord): ServiceRecord | undefined {
@@ -91,3 +99,6 @@ export class ServiceChanges {
 }
 
 const STEP_MS = 250
+
+/** An upgrade goes on soon after the cluster takes writes again. */
+const BACK_OFF = { firstMs: STEP_MS, maxMs: 2_000 }

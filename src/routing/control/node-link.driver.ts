@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Feed, ServiceView } from 'aether/slice'
-import type { Job, Jobs } from '../../base/jobs.ts'
+import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
+import { err } from '../../base/result.ts'
 import { askNode } from '../../slice/ask-node.http.ts'
 import type { RouteTable } from '../../slice/route-table/index.ts'
 import type { HttpRouter } from '../proxy/router.http.ts'
@@ -36,7 +37,12 @@ export class NodeLink {
   async open(): Promise<void> {
     await this.#options.feed.watch((view) => this.#use(view))
     const run = () => this.#reportTraffic()
-    this.#options.jobs.start({ name: 'traffic-report', intervalMs: TRAFFIC_INTERVAL_MS, run })
+    this.#options.jobs.start({
+      name: 'traffic-report',
+      intervalMs: TRAFFIC_INTERVAL_MS,
+      run,
+      backOff: 'none',
+    })
   }
 
   /** A router that stops leaves the reports to the one that replaces it. */
@@ -73,12 +79,13 @@ export class NodeLink {
   }
 
   /** The counts are totals, so a report that fails is made up for by the next one. */
-  async #reportTraffic(): Promise<void> {
+  async #reportTraffic(): Promise<JobResult> {
     const { AETHER_URL: url = '', AETHER_TOKEN: token = '', PORT: port } = process.env
     const body = JSON.stringify({ run: this.#run, ...this.#options.router.traffic })
     const request = { method: 'PUT', path: `/api/v1/self/${port}/traffic`, body }
     const signal = AbortSignal.timeout(TRAFFIC_INTERVAL_MS)
-    await askNode({ url, token }, request, signal).catch(() => undefined)
+    const { status } = await askNode({ url, token }, request, signal)
+    return status < 300 ? undefined : err({ reason: `the node answers with ${status}` })
   }
 }
 

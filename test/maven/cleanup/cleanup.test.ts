@@ -96,14 +96,17 @@ test('of several nodes one runs it each day, and again an hour after a failure',
   const run = async () => outcomes[runs++] ?? { ok: true }
   const parts = { store, repositories: lifecycle.repositories, run, log: { warn() {} } }
   const nodes = [1, 2, 3].map(() => new CleanupSchedule(parts))
+  const failing = []
   const runsAfter = async (minutes) => {
     pass(minutes)
-    await Promise.all(nodes.map((node) => node.poll(() => false)))
+    const polled = await Promise.all(nodes.map((node) => node.poll(() => false)))
+    failing.push(polled.filter(({ ok }) => !ok).length)
     return runs
   }
   const counts = []
   for (const minutes of [0, 30, 31, 23 * 60, 61]) counts.push(await runsAfter(minutes))
   expect(counts).toEqual([1, 1, 2, 2, 3])
+  expect(failing).toEqual([1, 1, 0, 0, 0])
 })
 
 test('the newest of any versions are those with fewer than so many above them', () => {

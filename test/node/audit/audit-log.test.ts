@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
+import { systemJobs } from '../../../src/base/system-clock.driver.ts'
 import { openReplicatedMap } from '../../../src/cluster/map/map.driver.ts'
 import { AuditLog } from '../../../src/node/audit/audit-log.ts'
 import { BatchWriter } from '../../../src/node/audit/batch-writer.ts'
@@ -19,7 +20,11 @@ async function openLog() {
   let count = 0
   let isUpgraded = true
   const newRequestId = () => `audit ${++count}`
-  const writer = new BatchWriter({ newRequestId, onDropped: () => expect.unreachable() })
+  const writer = new BatchWriter({
+    newRequestId,
+    jobs: systemJobs(() => {}),
+    onDropped: () => expect.unreachable(),
+  })
   const log = new AuditLog({ map, writer, newRequestId, isKnownByAll: () => isUpgraded })
   const append = (timeMs, action = 'deploy', isReleasedFormat = false) => {
     isUpgraded = !isReleasedFormat
@@ -74,6 +79,6 @@ test('months before the thirteen that are kept are deleted', async () => {
   for (let at = 0; at < 150; at++) append(expired + at)
   await writer.flush()
   expect(await readAll({ count: 1_000 }, kept)).toHaveLength(151)
-  expect(await log.deleteExpired(NOW_MS, new AbortController().signal)).toBe(150)
+  expect(await log.deleteExpired(NOW_MS, new AbortController().signal)).toEqual({ count: 150 })
   expect(await readAll({ count: 1_000 }, kept)).toEqual([kept])
 })

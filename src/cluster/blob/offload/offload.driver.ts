@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Digest, PartitionId } from '../../../base/ids.ts'
 import type { Job, Jobs } from '../../../base/jobs.ts'
+import { err } from '../../../base/result.ts'
 import type { ChunkCache } from '../../../storage/chunk-cache.disk.ts'
 import type { ObjectStore } from '../../../storage/s3-client/index.ts'
 import type { Report } from '../../report.ts'
@@ -115,8 +116,15 @@ export class Offload {
       job('object-store-collect', 'unused objects stay in the object store for now', (signal) =>
         this.#collect(signal),
       ),
-      job('object-store-probe', 'the object store could not be checked', async () => {
-        if (this.#offloader.totals.isCounted) await this.#probe.advance()
+      options.jobs.add({
+        name: 'object-store-probe',
+        intervalMs: tickMs ?? TICK_MS,
+        backOff: 'none',
+        run: async () => {
+          if (catalog.isIndexed && this.#offloader.totals.isCounted) await this.#probe.advance()
+          const reason = this.#probe.failure
+          return reason === undefined ? undefined : err({ reason })
+        },
       }),
     ]
   }

@@ -1,5 +1,7 @@
 import { isDamage } from '../../../base/fault.ts'
 import type { NodeId, PartitionId } from '../../../base/ids.ts'
+import type { Job, JobResult, Jobs } from '../../../base/jobs.ts'
+import { err } from '../../../base/result.ts'
 import type { Engine, EngineOperation } from '../../../storage/index.ts'
 import { keepsPartition, type PartitionRow } from '../../partition/index.ts'
 import { partitionPrefix, prefixEnd, recordPrefix } from '../key.ts'
@@ -8,6 +10,7 @@ import { beginRemoval, endRemoval, mayRemove, RECORDS_RETAINED } from '../replic
 export type PartitionRemoverOptions = {
   readonly self: NodeId
   readonly engine: Engine
+  readonly jobs: Jobs
   readonly rowOf: (partition: PartitionId) => PartitionRow | undefined
   /** Closes the partition's replica if it is open; false while it is busy with the disk. */
   readonly detach: (partition: PartitionId) => boolean
@@ -32,12 +35,16 @@ export class PartitionRemover {
   readonly #unwanted = new Map<PartitionId, number>()
   readonly #queue = new Set<PartitionId>()
   #current: { readonly partition: PartitionId; readonly ended: Promise<unknown> } | undefined
-  #running: Promise<void> | undefined
-  #timer: NodeJS.Timeout | undefined
+  readonly #job: Job
   #isClosed = false
 
   constructor(options: PartitionRemoverOptions) {
     this.#options = options
+    this.#job = options.jobs.start({
+      name: 'partition-removal',
+      run: () => this.#run(),
+      backOff: 'none',
+    })
   }
 
   /** The partition's row may have changed. */
@@ -47,7 +54,7 @@ export class PartitionRemover {
     else if (this.#unwanted.get(partition) !== row.epoch) {
       this.#unwanted.set(partition, row.epoch)
       this.#queue.add(partition)
-      this.#start()
+      this.#job.wake()
     }
   }
 
@@ -57,21 +64,16 @@ export class PartitionRemover {
   }
 
   /** An interrupted removal goes on after the next start. */
-  async close(): Promise<void> {
+  close(): Promise<void> {
     this.#isClosed = true
-    await this.#running
-    clearTimeout(this.#timer)
+    return this.#job.close()
   }
 
-  #start(): void {
-    if (this.#isClosed) return
-    this.#running ??= this.#removeAll()
-      .catch(this.#options.failed)
-      .finally(() => {
-        this.#running = undefined
-        clearTimeout(this.#timer)
-        if (this.#queue.size > 0) this.#timer = setTimeout(() => this.#start(), RETRY_MS).unref()
-      })
+  async #run(): Promise<JobResult> {
+    await this.#removeAll().catch(this.#options.failed)
+    if (this.#queue.size === 0) return undefined
+    this.#job.wake(RETRY_MS)
+    return err({ reason: 'a replica that has moved away is still busy, or the disk is full' })
   }
 
   async #removeAll(): Promise<void> {

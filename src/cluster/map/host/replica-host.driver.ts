@@ -3,6 +3,7 @@ import { type AetherError, isDamage } from '../../../base/fault.ts'
 import type { NodeId, PartitionId } from '../../../base/ids.ts'
 import type { Unavailable } from '../../../base/port.ts'
 import { err } from '../../../base/result.ts'
+import { systemJobs } from '../../../base/system-clock.driver.ts'
 import { followsPartition } from '../../partition/index.ts'
 import { REPLICA_CHANNEL } from '../../wire/index.ts'
 import type { ReplicaHostOptions } from '../host-options.ts'
@@ -86,6 +87,7 @@ export class ReplicaHost {
     this.#remover = new PartitionRemover({
       self: options.self,
       engine,
+      jobs: options.jobs ?? systemJobs(() => {}),
       rowOf: (partition) => this.#placements.of(partition),
       detach: (partition) => this.#detach(partition),
       deleted: (partition, operations) => {

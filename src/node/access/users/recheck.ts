@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Job, Jobs } from '../../../base/jobs.ts'
-import { ok } from '../../../base/result.ts'
+import type { Job, JobResult, Jobs } from '../../../base/jobs.ts'
+import { err, ok } from '../../../base/result.ts'
 import type { Log } from '../../../slice/index.ts'
 import { isExpired } from '../token.ts'
 import { type AccountStatus, GROUPS_MISSING, type IdentityProvider } from './identity-provider.ts'
@@ -44,6 +44,7 @@ export class Recheck {
       intervalMs: Math.min(options.intervalMs / 2, POLL_INTERVAL_MS_MAX),
       run: (signal) => this.#checkAll(signal),
       failure: 'checking users failed',
+      backOff: 'none',
     })
   }
 
@@ -57,23 +58,26 @@ export class Recheck {
     return this.#job.close()
   }
 
-  async #checkAll(signal: AbortSignal): Promise<void> {
+  async #checkAll(signal: AbortSignal): Promise<JobResult> {
     const listed = await this.#options.users.list()
-    const due = (listed.ok ? listed.value : []).filter((user) => this.#isDue(user))
-    await this.#askProvider(due, signal)
+    if (!listed.ok) return listed
+    const due = listed.value.filter((user) => this.#isDue(user))
+    const asked = await this.#askProvider(due, signal)
     await this.#suspendUnconfirmed(due, signal)
+    return asked
   }
 
-  async #askProvider(due: readonly UserRecord[], signal: AbortSignal): Promise<void> {
+  async #askProvider(due: readonly UserRecord[], signal: AbortSignal): Promise<JobResult> {
     // The longest wait first, so that a user whose check always fails holds nobody up.
     for (const user of due.toSorted((a, b) => a.checkedMs - b.checkedMs)) {
       const provider = await this.#options.provider()
-      if (signal.aborted) return
+      if (signal.aborted) break
       if (!provider.canRecheck(user)) continue
       const status = await this.#check(user.name, provider, signal)
       if (status !== undefined) this.#logFailure(user.name, status)
-      if (status?.kind === 'unavailable') return
+      if (status?.kind === 'unavailable') return err(status)
     }
+    return undefined
   }
 
   /** Requests do not depend on this. It is for the audit log, and for nodes of 0.3.0. */
