@@ -2,6 +2,7 @@ import { type Mutant, mutant } from './mutant.ts'
 
 const ROLLOUT = 'src/platform/scheduler/rollout.ts'
 const COORDINATION = 'src/platform/scheduler/scheduler.ts'
+const ROLLBACK = 'src/platform/scheduler/rollback.ts'
 const TASKS = 'src/platform/agent/tasks.ts'
 
 /** Bugs in where instances run, and in how one version replaces another. */
@@ -56,7 +57,7 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'leave a broken version running',
-    COORDINATION,
+    ROLLBACK,
     'return { desired: restored, good, state, failure: found, failed: known, scaled }',
     "return { desired, good, state: 'failed', failure: found, failed: known, scaled }",
   ),

@@ -1,7 +1,8 @@
 import type { BlobReference, Digest, NodeId } from '../../src/base/ids.ts'
 import type { Instance, InstanceHealth } from '../../src/platform/blueprint/index.ts'
 import { withoutCanary, withVersion } from '../../src/platform/deployments/canary.ts'
-import { decide, nextRecord, type World } from '../../src/platform/scheduler/scheduler.ts'
+import { nextRecord } from '../../src/platform/scheduler/rollback.ts'
+import { decide, type World } from '../../src/platform/scheduler/scheduler.ts'
 import {
   type Assignment,
   type BlueprintRecord,

@@ -1,7 +1,8 @@
 import { Agent as HttpAgent, request as httpRequest } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import { err, ok, type Result } from '../../base/result.ts'
-import { signedHeaders, type Webhook, type WebhookMessage } from './webhook.ts'
+import type { Webhook, WebhookMessage } from './webhook.ts'
+import { signedHeaders } from './webhook-signature.ts'
 
 export type DeliveryFailure = {
   readonly reason: string

@@ -1,5 +1,5 @@
-/** What a webhook is, which events it gets, and how they are signed (Standard Webhooks 1.0). */
-import { createHmac, randomBytes } from 'node:crypto'
+/** What a webhook is, and which events it gets. */
+import { randomBytes } from 'node:crypto'
 import type { WebhookEvent } from '../../api-types/webhooks.ts'
 import type { AdvisoryAlert, ArtifactChange } from '../../slice/index.ts'
 import type { AuditEntry } from './audit-entry.ts'
@@ -20,12 +20,6 @@ export type Webhook = {
 
 /** The body of a request, and the id that stays the same when it is repeated. */
 export type WebhookMessage = { readonly id: string; readonly body: string }
-
-const SECRET_PREFIX = 'whsec_'
-
-export function newSecret(): string {
-  return SECRET_PREFIX + randomBytes(32).toString('base64')
-}
 
 export function isSubscribed(webhook: Webhook, artifact: ArtifactChange): boolean {
   if (!webhook.events.includes(artifact.change === 'deployed' ? 'deploy' : 'delete')) return false
@@ -76,20 +70,4 @@ export function alertMessageOf(
 export function newMessage(type: string, timeMs: number, data: object): WebhookMessage {
   const body = JSON.stringify({ type, timestamp: new Date(timeMs).toISOString(), data })
   return { id: `msg_${randomBytes(16).toString('hex')}`, body }
-}
-
-/** The time is that of the attempt: receivers refuse old signatures as replays. */
-export function signedHeaders(
-  { id, body }: WebhookMessage,
-  secret: string,
-  nowMs: number,
-): Record<string, string> {
-  const timestamp = String(Math.floor(nowMs / 1_000))
-  const key = Buffer.from(secret.slice(SECRET_PREFIX.length), 'base64')
-  const signature = createHmac('sha256', key).update(`${id}.${timestamp}.${body}`).digest('base64')
-  return {
-    'webhook-id': id,
-    'webhook-timestamp': timestamp,
-    'webhook-signature': `v1,${signature}`,
-  }
 }

@@ -9,17 +9,11 @@ import { sleep } from '../../base/system-clock.driver.ts'
 import type { Log } from '../../slice/index.ts'
 import type { AuditEntry } from './audit-entry.ts'
 import type { BatchWriter } from './batch-writer.ts'
-import {
-  alertMessageOf,
-  isSubscribed,
-  messageOf,
-  newMessage,
-  newSecret,
-  type Webhook,
-} from './webhook.ts'
+import { alertMessageOf, isSubscribed, messageOf, newMessage, type Webhook } from './webhook.ts'
 import { type QueueStatus, WebhookQueue } from './webhook-queue.ts'
 import { deliver } from './webhook-request.ts'
 import { startSender } from './webhook-sender.ts'
+import { newSecret } from './webhook-signature.ts'
 
 export type WebhooksOptions = {
   readonly control: ControlStore

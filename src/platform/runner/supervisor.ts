@@ -13,7 +13,7 @@
  *    to be on the safe side.
  */
 
-import { Instance, type Turn } from './instance.ts'
+import { Instance, type Turn } from './instance-lifecycle.ts'
 import type { InstanceSpec, InstanceStatus, Late } from './protocol.ts'
 import type { InstanceInput, RunnerEffect, Usage } from './supervisor-messages.ts'
 

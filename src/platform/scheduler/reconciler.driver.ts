@@ -11,7 +11,8 @@ import type { StatusReports } from '../agent/status-reports.driver.ts'
 import { ASSIGNMENTS, BLUEPRINTS, encodeBlueprintRecord, encodeRecord } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { isLeader } from './leader.ts'
-import { type Decision, decide, nextRecord, type World } from './scheduler.ts'
+import { nextRecord } from './rollback.ts'
+import { type Decision, decide, type World } from './scheduler.ts'
 
 export type ReconcilerOptions = {
   readonly control: ControlStore
