@@ -51,3 +51,10 @@ export function hex(bytes: Uint8Array): string {
 export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
+
+/** Bytes in memory, for whoever takes a stream. */
+export async function* streamOf(
+  pieces: readonly Uint8Array[],
+): AsyncGenerator<Uint8Array, undefined> {
+  yield* pieces
+}

@@ -17,3 +17,14 @@ export function errorStack(cause: unknown): string {
 export function splitList(text: string): string[] {
   return text.split(',').flatMap((item) => item.trim() || [])
 }
+
+/** By UTF-16 code units, which is the same in every locale. */
+export function compareText(a: string, b: string): number {
+  if (a === b) return 0
+  return a < b ? -1 : 1
+}
+
+/** `maxBytes` as `max_bytes`. */
+export function snakeCase(name: string): string {
+  return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
+}

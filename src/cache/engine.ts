@@ -151,3 +151,7 @@ export function deleteFrom(engine: Engine, key: Span): void {
 
 /** The time at which an entry without an expiry expires. */
 export const NEVER = 0
+
+export function spanOf(bytes: Uint8Array): Span {
+  return { bytes, start: 0, end: bytes.length }
+}

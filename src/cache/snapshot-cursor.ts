@@ -1,4 +1,4 @@
-import type { Engine, Entry, Kind, Span } from './engine.ts'
+import { type Engine, type Entry, type Kind, type Span, spanOf } from './engine.ts'
 
 /** Takes entries, and after each the items that it has. */
 export type Visitor = {
@@ -79,10 +79,6 @@ export class SnapshotCursor {
     }
     return true
   }
-}
-
-function spanOf(bytes: Uint8Array): Span {
-  return { bytes, start: 0, end: bytes.length }
 }
 
 /** Items between two checks of the page's size. */

@@ -1,4 +1,4 @@
-import type { Engine, Entry, Kind, Span } from './engine.ts'
+import { type Engine, type Entry, type Kind, type Span, spanOf } from './engine.ts'
 
 /** The writes of a cache through which the log restores it. */
 type Undoable = {
@@ -190,10 +190,6 @@ class Chunk {
     this.size -= size
     return { bytes: this.bytes, start: this.size, end: this.size + size }
   }
-}
-
-function spanOf(bytes: Uint8Array): Span {
-  return { bytes, start: 0, end: bytes.length }
 }
 
 function sizeOf({ start, end }: Span): number {

@@ -1,8 +1,8 @@
 import type { MapOperation } from 'aether/slice'
+import { decodeJson, encodeJson } from '../base/json.ts'
 import { Mutex } from '../base/mutex.ts'
 import { ok } from '../base/result.ts'
 import type { Outcome } from './broker.ts'
-import { decodeJson, encodeJson } from './log/entry.ts'
 import { deletion, FencedKey, HEAD, OPERATIONS_MAX } from './log/fenced-key.ts'
 import type { Stores, Term } from './log/stores.ts'
 

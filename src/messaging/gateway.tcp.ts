@@ -17,8 +17,6 @@ export type Gateway = {
   route(blueprint: string, note: string): Promise<Outcome<Route>>
 }
 
-export type { Login }
-
 export type Route =
   | { readonly kind: 'local'; readonly broker: Broker }
   | { readonly kind: 'remote'; readonly socket: Duplex }

@@ -11,8 +11,6 @@ import {
 import { readConfig } from './config/config.ts'
 import type { ConfigRefusal, Flags, Variables } from './config/given.ts'
 
-export type { ProcessIdentity }
-
 export type StopTarget = {
   readonly flags: Pick<Flags, 'data' | 'config'>
   readonly env: Variables

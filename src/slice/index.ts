@@ -84,6 +84,5 @@ export {
   readSettings,
   SETTINGS_VENDOR,
   settingsSchema,
-  snakeCase,
   suggestion,
 } from './settings.ts'

@@ -1,5 +1,6 @@
 import * as z from 'zod/mini'
 import { nearest } from '../base/nearest.ts'
+import { snakeCase } from '../base/text.ts'
 import type { Schema, SchemaIssue, SchemaResult } from './definition.ts'
 
 /**
@@ -169,9 +170,4 @@ function copyOf(value: unknown): unknown {
 /** `max_bytes` as `maxBytes`. */
 export function camelCase(name: string): string {
   return name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase())
-}
-
-/** `maxBytes` as `max_bytes`. */
-export function snakeCase(name: string): string {
-  return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
 }

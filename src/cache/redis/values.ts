@@ -15,10 +15,6 @@ export function textIn({ bytes, start, end }: Span): string {
   return decoder.decode(bytes.subarray(start, end))
 }
 
-export function spanOf(bytes: Uint8Array): Span {
-  return { bytes, start: 0, end: bytes.length }
-}
-
 /** A copy that outlives the request. */
 export function copyOf({ bytes, start, end }: Span): Uint8Array {
   // The `slice` of a Buffer would not copy.

@@ -25,6 +25,7 @@ import {
   MalformedError,
   maybe,
   record,
+  tryDecode,
   whole,
   word,
 } from '../wire/index.ts'
@@ -93,7 +94,7 @@ export function encodeCall(call: MapCall): Uint8Array {
  * Values written are views.
  */
 export function decodeCall(bytes: Uint8Array): MapCall | undefined {
-  return attempt(() => {
+  return tryDecode(() => {
     if (isWriteBytes(bytes)) return checkedWrite(decodeWriteCall(bytes))
     const packed: unknown = packr.unpack(bytes)
     const [kind, parts] = Array.isArray(packed) && packed.length === 2 ? packed : []
@@ -117,7 +118,7 @@ export function decodeAnswer<K extends MapCall['kind']>(
   kind: K,
   bytes: Uint8Array,
 ): Result<MapAnswers[K], MapRefusal> | undefined {
-  return attempt(() => {
+  return tryDecode(() => {
     const made = ANSWERS[kind].decode(bytes)
     if (made !== undefined) return made
     const packed: unknown = packr.unpack(bytes)
@@ -236,13 +237,4 @@ function isKind(kind: unknown): kind is ListKind {
 
 function isRefusal(kind: unknown): kind is MapRefusal['kind'] {
   return typeof kind === 'string' && Object.hasOwn(REFUSALS, kind)
-}
-
-/** An exception of the msgpack decoder means the same as one of the fields. */
-function attempt<T>(decode: () => T): T | undefined {
-  try {
-    return decode()
-  } catch {
-    return undefined
-  }
 }

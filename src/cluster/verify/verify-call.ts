@@ -5,7 +5,17 @@
 import { text, utf8 } from '../../base/bytes.ts'
 import { type Digest, isDigest } from '../../base/ids.ts'
 import { KEY_BYTES_MAX } from '../../base/port.ts'
-import { choice, type Field, flag, list, plain, record, whole, word } from '../wire/index.ts'
+import {
+  choice,
+  type Field,
+  flag,
+  list,
+  plain,
+  record,
+  tryDecode,
+  whole,
+  word,
+} from '../wire/index.ts'
 import { type BlobHolder, CHECK_STATES, type NodeCheck, type RecordKey } from './verifier.ts'
 
 type Findings = {
@@ -78,7 +88,7 @@ export function encodeRequest<N extends CallName>(name: N, input: Input<N>): Uin
 
 /** Undefined when it is none. */
 export function decodeRequest(bytes: Uint8Array) {
-  return attempt(() => {
+  return tryDecode(() => {
     const [name, input] = JSON.parse(text(bytes)) as [CallName, unknown]
     return { name, input: CALLS[name].input.unpack(input) }
   })
@@ -93,13 +103,5 @@ export function decodeAnswer<N extends CallName>(
   name: N,
   bytes: Uint8Array,
 ): Output<N> | undefined {
-  return attempt(() => CALLS[name].output.unpack(JSON.parse(text(bytes))))
-}
-
-function attempt<T>(decode: () => T): T | undefined {
-  try {
-    return decode()
-  } catch {
-    return undefined
-  }
+  return tryDecode(() => CALLS[name].output.unpack(JSON.parse(text(bytes))))
 }

@@ -105,3 +105,12 @@ export function record<T extends object>(
 }
 
 type Part<T> = { readonly key: keyof T; readonly field: Field<T[keyof T]> }
+
+/** An exception of a decoder means the same as one of the fields: the message is malformed. */
+export function tryDecode<T>(decode: () => T): T | undefined {
+  try {
+    return decode()
+  } catch {
+    return undefined
+  }
+}

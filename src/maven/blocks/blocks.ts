@@ -1,9 +1,9 @@
 /** Which versions and files no build may get. Pure: `BlockStore` says which blocks there are. */
-import { err, ok, type Result } from '../../base/result.ts'
+import { ok, type Result } from '../../base/result.ts'
 import type { Metadata } from '../metadata/metadata.ts'
 import { withoutVersions } from '../metadata/metadata.ts'
 import type { LayoutPath } from '../model/layout.ts'
-import { type Refusal, refusal } from '../model/refusal.ts'
+import { invalid, type Refusal } from '../model/refusal.ts'
 import { parentOf, parseArtifactSelector } from '../model/selector.ts'
 import { compareVersions } from '../model/version.ts'
 import { parseVersionRange, type VersionRange } from '../model/version-range.ts'
@@ -69,10 +69,6 @@ function parseVersions(text: string): VersionRange | undefined {
 
 const FORMS =
   "Write group:artifact, group:artifact:1.0, 'group:artifact:[1.0,1.5)', or a file's SHA-256 or SHA-1."
-
-function invalid(detail: string): Result<never, Refusal> {
-  return err(refusal('invalid', detail))
-}
 
 /** The blocks in force. A check takes one or two hash lookups, however many there are. */
 export class Blocks {

@@ -1,3 +1,4 @@
+import { streamOf } from '../../base/bytes.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { Manifest, PluginName } from '../bundle-format/index.ts'
 import type { Deployer } from '../deploy/deployer.ts'
@@ -54,7 +55,7 @@ export class MetadataImport {
       const bytes = renderMetadata(metadata)
       const request = { repository: found.value, path, publisher: `bundle for ${site}` }
       const upload = await this.#parts.deployer.begin({ ...request, sizeBytes: bytes.length })
-      const stored = upload.ok ? await upload.value.receive(once(bytes)) : upload
+      const stored = upload.ok ? await upload.value.receive(streamOf([bytes])) : upload
       if (!stored.ok) return stored
     }
     return ok(undefined)
@@ -77,7 +78,7 @@ export class MetadataImport {
     const checkedMs = (copy.value?.record.origin?.checkedMs ?? 0) + 1
     const taken = await cacheImport.take(
       { repository, path, sums: {}, origin: { checkedMs } },
-      () => once(renderMetadata(merged)),
+      () => streamOf([renderMetadata(merged)]),
     )
     return taken.ok ? ok(undefined) : taken
   }
@@ -92,8 +93,4 @@ function prefixesOf(all: readonly PluginName[]): readonly Addition[] {
     })
     return { repository, directory: groupId.replaceAll('.', '/'), metadata: { ...EMPTY, plugins } }
   })
-}
-
-async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array, undefined> {
-  yield bytes
 }

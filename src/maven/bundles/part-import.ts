@@ -1,3 +1,4 @@
+import { streamOf } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Blocks } from '../blocks/blocks.ts'
 import {
@@ -303,7 +304,7 @@ async function bodyIn(frame: Frame, sizeBytes: number): Promise<Body> {
   if (sizeBytes <= INLINE_BODY_BYTES_MAX) {
     const pieces: Uint8Array[] = []
     for await (const piece of bytes) pieces.push(piece.slice())
-    return { bytes: each(pieces), isRead: Promise.resolve() }
+    return { bytes: streamOf(pieces), isRead: Promise.resolve() }
   }
   const { promise, resolve } = Promise.withResolvers<void>()
   async function* watched(): AsyncGenerator<Uint8Array, undefined> {
@@ -314,8 +315,4 @@ async function bodyIn(frame: Frame, sizeBytes: number): Promise<Body> {
     }
   }
   return { bytes: watched(), isRead: promise }
-}
-
-async function* each(pieces: readonly Uint8Array[]): AsyncGenerator<Uint8Array, undefined> {
-  yield* pieces
 }

@@ -1,6 +1,7 @@
 import { boundedMap } from '../../base/bounded-map.ts'
 import { text, utf8 } from '../../base/bytes.ts'
 import type { Digest, RequestId } from '../../base/ids.ts'
+import { Mutex } from '../../base/mutex.ts'
 import type { DistributedMap, MapOperation, MapSpace } from '../../base/port.ts'
 import { OPERATIONS_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -155,7 +156,7 @@ export class SiteStore {
 class Recording {
   readonly #write: (names: readonly string[]) => Promise<Result<void, Refusal>>
   readonly #noted = new Map<string, Promise<Result<void, Refusal>>>()
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #writes = new Mutex()
   #next: { readonly names: string[]; readonly written: Promise<Result<void, Refusal>> } | undefined
 
   constructor(write: (names: readonly string[]) => Promise<Result<void, Refusal>>) {
@@ -181,11 +182,10 @@ class Recording {
 
   #begin() {
     const names: string[] = []
-    const written = this.#last.then(() => {
+    const written = this.#writes.run(() => {
       this.#next = undefined
       return this.#write(names)
     })
-    this.#last = written
     this.#next = { names, written }
     return this.#next
   }

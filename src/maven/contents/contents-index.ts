@@ -1,7 +1,9 @@
 /** Keeps the index of contents complete. It follows the search index, and has an indexer of its own. */
+
 import type { Coverage } from '../../api-types/contents.ts'
 import { sha256Hex } from '../../base/hash.ts'
 import type { Job, Jobs } from '../../base/jobs.ts'
+import { decodeJson } from '../../base/json.ts'
 import { ok } from '../../base/result.ts'
 import { refusal } from '../model/refusal.ts'
 import { baseVersionOf } from '../model/version.ts'
@@ -9,7 +11,6 @@ import type { Reader } from '../read/reader.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import type { UpdateRequest } from '../search/artifact-update.ts'
 import type { Catalog, CatalogEntry } from '../search/catalog.ts'
-import { decodeJson } from '../search/index-store.ts'
 import type { WriterParts } from '../search/index-writer.ts'
 import { Indexer, type IndexerParts } from '../search/indexer.ts'
 import { orRefusal, orThrow, ReadFailure } from '../store/read-failure.ts'

@@ -14,13 +14,15 @@
  * one is long, and the same until a dependency changes, so it is stored once for many versions.
  * An unidentified jar has a `holds` posting with an empty group.
  */
+
 import { hash } from 'node:crypto'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import type { Component, Inventory } from '../../api-types/contents.ts'
+import { decodeJson, encodeJson } from '../../base/json.ts'
 import { type MapOperation, type MapSpace, VALUE_BYTES_MAX } from '../../base/port.ts'
 import { formatGav } from '../model/coordinates.ts'
 import { storeRefusal } from '../model/refusal.ts'
-import { BUCKETS, bucketOf, decodeJson, encodeJson, postingKey } from '../search/index-store.ts'
+import { BUCKETS, bucketOf, postingKey } from '../search/index-store.ts'
 import { orThrow, ReadFailure } from '../store/read-failure.ts'
 import { pagesIn } from '../store/walk.ts'
 import type { ArtifactKey } from '../stored/scope.ts'

@@ -1,9 +1,10 @@
 /** Makes the indexed contents of one hosted artifact agree with its records. */
+
 import type { Inventory } from '../../api-types/contents.ts'
+import { encodeJson } from '../../base/json.ts'
 import { type MapOperation, VALUE_BYTES_MAX } from '../../base/port.ts'
 import { formatGav, type Gav } from '../model/coordinates.ts'
 import type { UpdateRequest } from '../search/artifact-update.ts'
-import { encodeJson } from '../search/index-store.ts'
 import { IndexWriter, type WriterParts } from '../search/index-writer.ts'
 import { fingerprintOf } from '../search/version-terms.ts'
 import { orThrow } from '../store/read-failure.ts'

@@ -1,9 +1,10 @@
 /** Which hosted versions have a library, from the postings. All of it rejects with `ReadFailure`. */
+
 import type { Match } from '../../api-types/contents.ts'
 import { assert } from '../../base/assert.ts'
 import { concurrently } from '../../base/concurrently.ts'
+import { decodeJson } from '../../base/json.ts'
 import { formatGav } from '../model/coordinates.ts'
-import { decodeJson } from '../search/index-store.ts'
 import { type ArtifactKey, type Ids, idsOf, type Scope } from '../stored/scope.ts'
 import { mayRead, merged } from './analysis.ts'
 import { type ContentsStore, HOLDS, summaryKey, type Way, withVersion } from './contents-store.ts'

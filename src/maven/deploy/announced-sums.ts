@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
 import { hex } from '../../base/bytes.ts'
-import { err, ok, type Result } from '../../base/result.ts'
+import { ok, type Result } from '../../base/result.ts'
 import { CHECKSUM_ALGORITHMS, type ChecksumAlgorithm, HEX_DIGITS } from '../model/checksum.ts'
-import { type Refusal, refusal } from '../model/refusal.ts'
+import { invalid, type Refusal, refusal } from '../model/refusal.ts'
 
 /** The checksums that an upload's headers announce for its body, in lowercase hex. */
 export type AnnouncedSums = Readonly<Partial<Record<ChecksumAlgorithm, string>>>
@@ -122,8 +122,4 @@ function hexOfBase64(value: string): string | undefined {
   } catch {
     return undefined
   }
-}
-
-function invalid(detail: string): { readonly ok: false; readonly error: Refusal } {
-  return err(refusal('invalid', detail))
 }

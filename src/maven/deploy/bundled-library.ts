@@ -1,3 +1,4 @@
+import { streamOf } from '../../base/bytes.ts'
 import {
   BUILT_WITHOUT_JDK,
   JAVA_LIBRARY,
@@ -99,11 +100,7 @@ export class BundledLibrary {
   ): Promise<Result<void, Refusal>> {
     const request = { repository, path, sizeBytes: bytes.length, publisher }
     const upload = await this.#parts.deployer.begin(request)
-    const stored = upload.ok ? await upload.value.receive(once(bytes)) : upload
+    const stored = upload.ok ? await upload.value.receive(streamOf([bytes])) : upload
     return stored.ok ? ok(undefined) : stored
   }
-}
-
-async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield bytes
 }

@@ -11,7 +11,7 @@ import {
 } from '../model/coordinates.ts'
 import { parseLayout } from '../model/layout.ts'
 import { POM_BYTES_MAX, type PomFacts, parsePom, synthesizePom } from '../model/pom.ts'
-import { type Refusal, refusal } from '../model/refusal.ts'
+import { invalid, type Refusal, refusal } from '../model/refusal.ts'
 import { checkVersionPolicy, type HostedRepository } from '../repositories/repository.ts'
 import { bytesOf, sumsOf } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
@@ -250,8 +250,4 @@ function pathOf(coordinates: Project & FileKind): Result<string, Refusal> {
 
 function about(name: string, { kind, detail }: Refusal): Refusal {
   return refusal(kind, `${name}: ${detail}`)
-}
-
-function invalid(detail: string): { readonly ok: false; readonly error: Refusal } {
-  return err(refusal('invalid', detail))
 }

@@ -1,13 +1,15 @@
 /** A directory of all visible repositories, with the sizes and dates of what lies below. */
+
 import type { BrowseEntry, BrowsePage } from '../../api-types/catalog.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { compareText } from '../../base/text.ts'
 import { parseLayout } from '../model/layout.ts'
 import { checkPath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
 import { sortVersions } from '../model/version.ts'
 import type { StoredCatalogEntry } from '../search/catalog.ts'
-import { compareTexts, type SearchParts } from '../search/search.ts'
+import type { SearchParts } from '../search/search.ts'
 import { decodeRecord, type FileRecord, isQuarantined } from '../store/record.ts'
 import { versionsIn } from '../store/walk.ts'
 import { idsOf, type Scope } from '../stored/scope.ts'
@@ -86,7 +88,7 @@ function directoriesOf(lines: readonly StoredCatalogEntry[], base: string): Brow
     const version = own.length === 1 ? own[0]?.latest : latestOf(own.map(({ latest }) => latest))
     return { ...amounts, kind: 'artifact', artifact: nameOf(path), version }
   })
-  return entries.sort((a, b) => compareTexts(a.name, b.name))
+  return entries.sort((a, b) => compareText(a.name, b.name))
 }
 
 async function versionsOf(
@@ -124,7 +126,7 @@ async function filesOfVersion(
     ...fileEntry(file.repository, file.place.path, file.stored.record),
     blocked: blockOnFile(blocks, file),
   }))
-  return ok(entries.sort((a, b) => compareTexts(a.name, b.name)))
+  return ok(entries.sort((a, b) => compareText(a.name, b.name)))
 }
 
 async function looseFilesOf(

@@ -1,6 +1,6 @@
+import { compareText } from '../../base/text.ts'
 import { endingOf, type FileKind } from '../model/coordinates.ts'
 import type { FileFact } from '../model/file-fact.ts'
-import { compareText } from './metadata.ts'
 
 /**
  * Classifier and extension of an artifact's files. A name such as `app-1.0-disk.img.gz` can be

@@ -4,6 +4,7 @@
  * lose a version. Laws: equal records give equal metadata, in whatever order they come;
  * `mergeMetadata` is commutative, associative and, for metadata made here, idempotent.
  */
+import { compareText } from '../../base/text.ts'
 import type { FileKind } from '../model/coordinates.ts'
 import {
   type FileFact,
@@ -223,11 +224,6 @@ function greatest<T>(items: readonly T[], compare: (a: T, b: T) => number): T | 
     (best, item) => (best === undefined || compare(item, best) > 0 ? item : best),
     undefined,
   )
-}
-
-export function compareText(a: string, b: string): number {
-  if (a === b) return 0
-  return a < b ? -1 : 1
 }
 
 function isDefined<T>(value: T | undefined): value is T {

@@ -11,13 +11,13 @@
  * client that may not read the metadata.
  */
 
+import { compareText } from '../../base/text.ts'
 import { endingOf, type FileKind } from '../model/coordinates.ts'
 import type { FileFact, VersionMark } from '../model/file-fact.ts'
 import type { ArtifactPath, SnapshotName } from '../model/layout.ts'
 import type { ArtifactFacts } from './facts.ts'
 import { FileKinds } from './file-kind.ts'
 import {
-  compareText,
   formatTime,
   isComplete,
   isNamed,

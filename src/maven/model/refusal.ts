@@ -1,5 +1,5 @@
 import type { Conflict, NoSpace, OutcomeUnknown, Unavailable } from '../../base/port.ts'
-import { err } from '../../base/result.ts'
+import { err, type Result } from '../../base/result.ts'
 import type { Permission } from '../../slice/index.ts'
 
 /** Why the repository refuses a request. `detail` is a sentence for the user. */
@@ -94,3 +94,7 @@ export function storeRefusal(
 export const FILE_CONTENDED = err(
   refusal('unavailable', 'Many requests are changing this file. Try again.'),
 )
+
+export function invalid(detail: string): Result<never, Refusal> {
+  return err(refusal('invalid', detail))
+}

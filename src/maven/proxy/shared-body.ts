@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { streamOf } from '../../base/bytes.ts'
 import type { Digest } from '../../base/ids.ts'
 import type { BlobStore, ByteRange, PartialBlob } from '../../base/port.ts'
 import { giveBack } from '../../base/transient.ts'
@@ -68,10 +69,10 @@ export class SharedBody {
 
   /** A body that is not stored. */
   static async of(bytes: Uint8Array, blobs: BlobStore): Promise<SharedBody> {
-    async function* once() {
-      yield bytes
-    }
-    const body = new SharedBody(once(), bytes.length, { blobs, windowBytesMax: () => bytes.length })
+    const body = new SharedBody(streamOf([bytes]), bytes.length, {
+      blobs,
+      windowBytesMax: () => bytes.length,
+    })
     await body
       .taken(() => {})
       [Symbol.asyncIterator]()

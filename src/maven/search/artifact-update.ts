@@ -1,4 +1,5 @@
 /** Makes the index of one artifact agree with its records. */
+import { decodeJson, encodeJson } from '../../base/json.ts'
 import type { MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { JarReader } from '../jar/stored-jar.ts'
@@ -11,7 +12,7 @@ import type { PlacedPom, StoredPoms } from '../stored/stored-poms.ts'
 import { filesOf, latestOf } from '../stored/stored-versions.ts'
 import type { CatalogEntry } from './catalog.ts'
 import { ClassUpdate } from './class-update.ts'
-import { bucketOf, decodeJson, encodeJson, type Term, versionKey } from './index-store.ts'
+import { bucketOf, type Term, versionKey } from './index-store.ts'
 import { IndexWriter, type WriterParts } from './index-writer.ts'
 import {
   checksumTerms,

@@ -147,11 +147,3 @@ function takeLowest(cursors: readonly Cursor[]): Entry | undefined {
   }
   return lowest?.cursor.left.pop()
 }
-
-export function encodeJson(value: object): Uint8Array {
-  return utf8(JSON.stringify(value))
-}
-
-export function decodeJson<T>(bytes: Uint8Array): T {
-  return JSON.parse(text(bytes)) as T
-}

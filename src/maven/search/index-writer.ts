@@ -1,5 +1,6 @@
 /** Writes the entries of one artifact, so that two nodes never mix their changes. */
 
+import { decodeJson, encodeJson } from '../../base/json.ts'
 import {
   type Condition,
   type MapOperation,
@@ -13,15 +14,7 @@ import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { ArtifactKey } from '../stored/scope.ts'
 import { type CatalogEntry, withLines } from './catalog.ts'
-import {
-  bucketOf,
-  decodeJson,
-  encodeJson,
-  entryKey,
-  type HeadKind,
-  shardKey,
-  type Term,
-} from './index-store.ts'
+import { bucketOf, entryKey, type HeadKind, shardKey, type Term } from './index-store.ts'
 
 export type WriterParts = {
   readonly store: ArtifactStore

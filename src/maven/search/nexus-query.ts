@@ -1,7 +1,7 @@
 /** The parameters of the search in the REST API of Sonatype Nexus. Pure. */
 import { ownValue } from '../../base/own-value.ts'
-import { err, ok, type Result } from '../../base/result.ts'
-import { type Refusal, refusal } from '../model/refusal.ts'
+import { ok, type Result } from '../../base/result.ts'
+import { invalid, type Refusal } from '../model/refusal.ts'
 
 /** Ids, versions, extension and classifier are patterns, in which `*` stands for any text. */
 export type NexusQuery = {
@@ -117,8 +117,4 @@ export function fits(pattern: string, text: string): boolean {
     at = found + part.length
   }
   return text.length - at >= last.length && text.endsWith(last)
-}
-
-function invalid(detail: string): Result<never, Refusal> {
-  return err(refusal('invalid', detail))
 }

@@ -1,5 +1,7 @@
 /** Finds components as Nexus has them: the files of one version, or of one build of a SNAPSHOT. */
+
 import { err, ok, type Result } from '../../base/result.ts'
+import { compareText } from '../../base/text.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { baseVersionOf, sortVersions } from '../model/version.ts'
@@ -14,7 +16,7 @@ import {
 } from '../stored/stored-versions.ts'
 import { fits, type NexusQuery } from './nexus-query.ts'
 import { rankByWords, withChecksum } from './ranking.ts'
-import { compareTexts, hasChecksum, type SearchParts } from './search.ts'
+import { hasChecksum, type SearchParts } from './search.ts'
 
 /** `matching` is never empty. */
 export type Component = {
@@ -54,8 +56,8 @@ export async function findComponents(
   }
   const sign = query.isDescending ? -1 : 1
   const batches = [...Map.groupBy(candidates.value, (it) => batchOf(it, query))]
-    .filter(([name]) => first === '' || sign * compareTexts(name, first) >= 0)
-    .sort(([a], [b]) => sign * compareTexts(a, b))
+    .filter(([name]) => first === '' || sign * compareText(name, first) >= 0)
+    .sort(([a], [b]) => sign * compareText(a, b))
   const components: Component[] = []
   for (const [count, [name, batch]] of batches.entries()) {
     if (count === ARTIFACTS_PER_PAGE_MAX) return ok({ components, next: [name, 0] })

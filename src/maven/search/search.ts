@@ -1,7 +1,9 @@
 /** Finds artifacts in the index, and checks each against its records. Asks no other server. */
+
 import type { SearchAnswer, SearchHit } from '../../api-types/catalog.ts'
 import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { compareText } from '../../base/text.ts'
 import type { Blocks } from '../blocks/blocks.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
@@ -96,7 +98,7 @@ async function matchesOf(
     }))
     matches.sort(
       (a, b) =>
-        compareTexts(a.artifactDirectory, b.artifactDirectory) ||
+        compareText(a.artifactDirectory, b.artifactDirectory) ||
         compareVersions(b.version, a.version),
     )
     return ok(matches.map((match) => ({ ...match, rank: 0 })))
@@ -141,7 +143,7 @@ function rankerFor(
 /** The first `count` in order. One letter matches all artifacts, which would take long to sort. */
 function lowest(matches: readonly Match[], count: number): Match[] {
   const compare = (a: Match, b: Match) =>
-    a.rank - b.rank || compareTexts(a.artifactDirectory, b.artifactDirectory)
+    a.rank - b.rank || compareText(a.artifactDirectory, b.artifactDirectory)
   let kept: Match[] = []
   let worst: Match | undefined
   for (const match of matches) {
@@ -151,10 +153,6 @@ function lowest(matches: readonly Match[], count: number): Match[] {
     worst = kept.at(-1)
   }
   return kept.sort(compare).slice(0, count)
-}
-
-export function compareTexts(a: string, b: string): number {
-  return a < b ? -1 : Number(a > b)
 }
 
 type Found = {

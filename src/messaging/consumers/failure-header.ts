@@ -1,5 +1,5 @@
 /** A dead letter is its message with one more header, which says why it has failed. */
-import { decodeJson, encodeJson } from '../log/entry.ts'
+import { decodeJson, encodeJson } from '../../base/json.ts'
 import type { StoredRecord } from '../records/index.ts'
 
 const FAILURE = 'aether-failure'

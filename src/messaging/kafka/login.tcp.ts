@@ -1,8 +1,10 @@
 /** The beginning of a connection: ApiVersions, and SASL PLAIN with a blueprint and a token. */
+
 import type { Socket } from 'node:net'
 import { concat } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Gateway, Login } from '../gateway.tcp.ts'
+import type { Login } from '../broker.ts'
+import type { Gateway } from '../gateway.tcp.ts'
 import { ERROR, SUCCESS } from './errors.ts'
 import {
   answerApiVersions,

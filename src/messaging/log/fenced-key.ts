@@ -1,14 +1,15 @@
 /**
  * Fencing: writes to a key by compare-and-swap, which fail once another process has taken it over.
  */
+
 import type { MapOperation, MapSpace, Page, Unavailable, Version } from 'aether/slice'
 import { compareBytes, utf8 } from '../../base/bytes.ts'
+import { decodeJson } from '../../base/json.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { scanAll } from '../../base/scan.ts'
 import { isSameVersion } from '../../base/write-version.ts'
 import type { Outcome } from '../broker.ts'
 import { NOT_OWNER, refuse } from '../refusal.ts'
-import { decodeJson } from './entry.ts'
 import { MapWait } from './map-wait.ts'
 import type { Stores, Term } from './stores.ts'
 

@@ -1,9 +1,10 @@
+import { decodeJson } from '../../base/json.ts'
 import { ok } from '../../base/result.ts'
 import type { Outcome } from '../broker.ts'
 import { ProducerTable } from '../records/index.ts'
 import { batchesOf } from './batches.ts'
 import { type Chunk, chunksOf, SLOT_PREFIX } from './chunk.ts'
-import { decodeJson, numberedKey } from './entry.ts'
+import { numberedKey } from './entry.ts'
 import type { FencedKey } from './fenced-key.ts'
 import { SEGMENT_PREFIX, type Segment } from './segment.ts'
 

@@ -1,10 +1,12 @@
 /** A segment is sealed batches in a blob. It is read in blocks, which begin and end with a batch. */
+
 import type { BlobReference, BlobStore, Digest, MapOperation } from 'aether/slice'
+import { encodeJson } from '../../base/json.ts'
 import { ok } from '../../base/result.ts'
 import type { Outcome } from '../broker.ts'
 import { refuse } from '../refusal.ts'
 import { batchesOf } from './batches.ts'
-import { encodeJson, numberedKey } from './entry.ts'
+import { numberedKey } from './entry.ts'
 
 export const SEGMENT_PREFIX = 's/'
 

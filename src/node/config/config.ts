@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import * as z from 'zod'
 import { ok, type Result } from '../../base/result.ts'
-import { splitList } from '../../base/text.ts'
+import { snakeCase, splitList } from '../../base/text.ts'
 import type { EncryptionKeys } from '../../cluster/control/keyring.driver.ts'
 import { readPublicKey } from '../../maven/bundle-format/index.ts'
 import { boolean, integer, readSettings, type SliceSettings } from '../../slice/index.ts'
@@ -126,9 +126,7 @@ const Settings = z.strictObject({
 })
 
 /** The names as in the file. */
-export const SETTING_NAMES = Object.keys(Settings.shape).map((name) =>
-  name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
-)
+export const SETTING_NAMES = Object.keys(Settings.shape).map(snakeCase)
 
 /**
  * Reads all four sources. A refusal names the source, the key, the given value and what is

@@ -1,13 +1,14 @@
 /** The settings of a service in `aether.toml`, checked against its descriptor. */
+
 import * as z from 'zod/mini'
 import { ok, type Result } from '../../base/result.ts'
+import { snakeCase } from '../../base/text.ts'
 import { isSameName, readSettings, SETTINGS_VENDOR } from '../../slice/index.ts'
 import {
   isGiven,
   type ServiceDescriptor,
   type SettingValues,
   schemaOfSettings,
-  snakeCase,
 } from '../../slice/service/index.ts'
 import { type Config, SETTING_NAMES } from '../config/config.ts'
 import { type ConfigRefusal, refuse } from '../config/given.ts'

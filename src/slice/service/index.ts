@@ -8,7 +8,6 @@ export type {
   ServiceToken,
   ServiceView,
 } from 'aether/slice'
-export { snakeCase } from '../settings.ts'
 export {
   DESCRIPTOR_PATH,
   fillTemplate,

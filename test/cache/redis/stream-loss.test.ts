@@ -1,10 +1,15 @@
 import { expect, test } from 'vitest'
 import { Caches } from '../../../src/cache/caches.ts'
-import { copyInto, copyItemInto, deleteItemFrom, type Span } from '../../../src/cache/engine.ts'
+import {
+  copyInto,
+  copyItemInto,
+  deleteItemFrom,
+  type Span,
+  spanOf,
+} from '../../../src/cache/engine.ts'
 import type { NamedCache } from '../../../src/cache/named-cache.ts'
 import { Reply } from '../../../src/cache/redis/protocol/reply.ts'
 import { Service } from '../../../src/cache/redis/server/service.ts'
-import { spanOf } from '../../../src/cache/redis/values.ts'
 import { SEED } from '../../fixture/seed.ts'
 import { seededRandom } from '../../twin/random.ts'
 

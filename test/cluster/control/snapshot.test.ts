@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { NodeId, RequestId } from '../../../src/base/ids.ts'
 import type { ControlChange } from '../../../src/base/port.ts'
-import { controlGenesis } from '../../../src/cluster/control/genesis.ts'
+import { controlGenesis } from './genesis.ts'
 import { ControlMachine } from '../../../src/cluster/control/machine.ts'
 import { encodeOrdered, type OrderedCommand } from '../../../src/cluster/control/ordered-command.ts'
 import { ReplicatedControlStore } from '../../../src/cluster/control/replicated-store.ts'

@@ -1,6 +1,5 @@
-import type { Entry, Kind, Span } from '../../engine.ts'
+import { type Entry, type Kind, type Span, spanOf } from '../../engine.ts'
 import type { NamedCache } from '../../named-cache.ts'
-import { spanOf } from '../values.ts'
 
 /**
  * The items under one key, in the order of their bytes. The entry comes with its first item and

@@ -1,8 +1,8 @@
+import { spanOf } from '../../engine.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { globOf } from '../glob.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
-import { spanOf } from '../values.ts'
 import type { Collection } from './collection.ts'
 
 /** The page of a scan: the items from `start` to before `end`. */

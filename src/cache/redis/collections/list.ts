@@ -1,5 +1,4 @@
-import type { Span } from '../../engine.ts'
-import { spanOf } from '../values.ts'
+import { type Span, spanOf } from '../../engine.ts'
 import type { Collection } from './collection.ts'
 
 export type End = 'left' | 'right'

@@ -1,5 +1,5 @@
 import { compareBytes } from '../../../base/bytes.ts'
-import { spanOf } from '../values.ts'
+import { spanOf } from '../../engine.ts'
 import type { Collection } from './collection.ts'
 
 /** Members of some sets, each once. */

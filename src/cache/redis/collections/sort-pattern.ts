@@ -1,7 +1,7 @@
-import type { Span } from '../../engine.ts'
+import { type Span, spanOf } from '../../engine.ts'
 import { textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
-import { HASH, STRING, spanOf } from '../values.ts'
+import { HASH, STRING } from '../values.ts'
 import { Collection } from './collection.ts'
 
 /** What SORT reads for an element: a copy, undefined when there is nothing. */

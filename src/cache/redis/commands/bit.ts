@@ -1,9 +1,10 @@
 import { ownValue } from '../../../base/own-value.ts'
+import { spanOf } from '../../engine.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
-import { STRING, spanOf } from '../values.ts'
+import { STRING } from '../values.ts'
 import { replace } from './string.ts'
 
 const KEY = [1, 1, 1] as const

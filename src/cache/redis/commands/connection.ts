@@ -1,10 +1,11 @@
 import { utf8 } from '../../../base/bytes.ts'
+import { spanOf } from '../../engine.ts'
 import type { Commands } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
 import { textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
-import { spanOf, textIn } from '../values.ts'
+import { textIn } from '../values.ts'
 import { setName } from './client.ts'
 
 /** For the client itself. Those that need no user say so. */

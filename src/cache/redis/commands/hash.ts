@@ -1,3 +1,4 @@
+import { spanOf } from '../../engine.ts'
 import type { Collection } from '../collections/collection.ts'
 import { scanItems } from '../collections/item-scan.ts'
 import { replyRandom } from '../collections/random-items.ts'
@@ -6,7 +7,7 @@ import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { decimalIn, decimalText, integerIn, sumOf, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
-import { HASH, spanOf } from '../values.ts'
+import { HASH } from '../values.ts'
 
 const KEY = [1, 1, 1] as const
 

@@ -1,11 +1,11 @@
-import type { Span } from '../../engine.ts'
+import { type Span, spanOf } from '../../engine.ts'
 import { type End, List } from '../collections/list.ts'
 import type { Commands } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
 import { timeoutIn } from '../timeout.ts'
-import { areSame, copyOf, LIST, spanOf } from '../values.ts'
+import { areSame, copyOf, LIST } from '../values.ts'
 
 const TWO_KEYS = [1, 2, 1] as const
 

@@ -1,11 +1,11 @@
-import type { Span } from '../../engine.ts'
+import { type Span, spanOf } from '../../engine.ts'
 import { type End, List } from '../collections/list.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, NO_KEY, SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
-import { areSame, LIST, spanOf } from '../values.ts'
+import { areSame, LIST } from '../values.ts'
 import { MOVING_COMMANDS, popSome } from './list-move.ts'
 
 const KEY = [1, 1, 1] as const

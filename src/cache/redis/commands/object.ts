@@ -1,9 +1,10 @@
+import { spanOf } from '../../engine.ts'
 import type { Collection } from '../collections/collection.ts'
 import type { Commands } from '../command.ts'
 import { SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import type { Client } from '../server/client.ts'
-import { HASH, LIST, SORTED_SET, STREAM, STRING, spanOf } from '../values.ts'
+import { HASH, LIST, SORTED_SET, STREAM, STRING } from '../values.ts'
 
 /** What tools ask of a value besides its type. */
 export const OBJECT_COMMANDS: Commands = {

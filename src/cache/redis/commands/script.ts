@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { bytesOfText } from '../../byte-text.ts'
-import type { Span } from '../../engine.ts'
+import { type Span, spanOf } from '../../engine.ts'
 import {
   compileScript,
   LimitFault,
@@ -23,7 +23,7 @@ import { OK, Reply } from '../protocol/reply.ts'
 import { replyWith } from '../script-reply.ts'
 import type { Client } from '../server/client.ts'
 import type { ServerState } from '../server/server-state.ts'
-import { copyOf, spanOf } from '../values.ts'
+import { copyOf } from '../values.ts'
 
 /** Scripts in Lua 5.1, whose commands nothing comes between. */
 export const SCRIPT_COMMANDS: Commands = {

@@ -1,4 +1,4 @@
-import type { Span } from '../../engine.ts'
+import { type Span, spanOf } from '../../engine.ts'
 import { type Collection, EMPTY } from '../collections/collection.ts'
 import { scanItems } from '../collections/item-scan.ts'
 import { randomIndexes } from '../collections/random-indexes.ts'
@@ -15,7 +15,7 @@ import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { integerIn, textOf } from '../protocol/number.ts'
 import { replacementFor } from '../replacement.ts'
 import type { Client } from '../server/client.ts'
-import { SET, spanOf } from '../values.ts'
+import { SET } from '../values.ts'
 
 const KEY = [1, 1, 1] as const
 const KEYS = [1, -1, 1] as const

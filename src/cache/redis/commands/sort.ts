@@ -1,5 +1,5 @@
 import { compareBytes } from '../../../base/bytes.ts'
-import type { Span } from '../../engine.ts'
+import { type Span, spanOf } from '../../engine.ts'
 import { List } from '../collections/list.ts'
 import { type Lookup, lookupOf } from '../collections/sort-pattern.ts'
 import type { Commands } from '../command.ts'
@@ -8,7 +8,7 @@ import { decimalIn, integerIn, textOf } from '../protocol/number.ts'
 import { replacementFor } from '../replacement.ts'
 import type { Client } from '../server/client.ts'
 import { SortedSet } from '../sorted-sets/index.ts'
-import { copyOf, LIST, SET, SORTED_SET, spanOf } from '../values.ts'
+import { copyOf, LIST, SET, SORTED_SET } from '../values.ts'
 
 const KEY = [1, 1, 1] as const
 

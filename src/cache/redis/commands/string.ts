@@ -1,11 +1,11 @@
-import { NEVER, type Span } from '../../engine.ts'
+import { NEVER, type Span, spanOf } from '../../engine.ts'
 import type { Commands } from '../command.ts'
 import { NO_INTEGER, SYNTAX } from '../errors.ts'
 import { expiryIn } from '../expiry-option.ts'
 import { decimalIn, decimalText, integerIn, sumOf, textOf } from '../protocol/number.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
-import { STRING, spanOf } from '../values.ts'
+import { STRING } from '../values.ts'
 
 const KEY = [1, 1, 1] as const
 const KEYS = [1, -1, 1] as const

@@ -1,8 +1,8 @@
-import type { Span } from '../../engine.ts'
+import { type Span, spanOf } from '../../engine.ts'
 import type { Commands } from '../command.ts'
 import { OK } from '../protocol/reply.ts'
 import type { Client } from '../server/client.ts'
-import { copyOf, spanOf } from '../values.ts'
+import { copyOf } from '../values.ts'
 
 /** Requests that run one after the other with nothing between them. */
 export const TRANSACTION_COMMANDS: Commands = {

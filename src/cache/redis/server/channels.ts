@@ -1,9 +1,9 @@
 import { utf8 } from '../../../base/bytes.ts'
-import type { Span } from '../../engine.ts'
+import { type Span, spanOf } from '../../engine.ts'
 import type { KeyEvent, KeyEvents } from '../../named-cache.ts'
 import { spaceOf } from '../../settings.ts'
 import { globOf } from '../glob.ts'
-import { copyOf, spanOf } from '../values.ts'
+import { copyOf } from '../values.ts'
 
 /**
  * The database whose leader has all who listen to a channel. Messages about the entries of a

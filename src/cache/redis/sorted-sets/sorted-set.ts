@@ -1,6 +1,5 @@
-import type { Span } from '../../engine.ts'
+import { type Span, spanOf } from '../../engine.ts'
 import { type Collection, EMPTY } from '../collections/collection.ts'
-import { spanOf } from '../values.ts'
 
 export type Scored = { readonly member: Span; readonly score: number }
 

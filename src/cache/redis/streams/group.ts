@@ -1,5 +1,5 @@
+import { spanOf } from '../../engine.ts'
 import { EMPTY } from '../collections/collection.ts'
-import { spanOf } from '../values.ts'
 import { ID, type StreamId } from './id.ts'
 import { RecordReader, recordOf } from './record.ts'
 import { headOf, NAME, NUMBER, Section } from './section.ts'

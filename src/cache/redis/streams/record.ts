@@ -1,5 +1,4 @@
-import type { Span } from '../../engine.ts'
-import { spanOf } from '../values.ts'
+import { type Span, spanOf } from '../../engine.ts'
 import { ID, ID_BYTES, type StreamId } from './id.ts'
 
 /** Writes ids and numbers one after the other. Numbers are exact up to 2^53. */

@@ -1,6 +1,5 @@
-import type { Span } from '../../engine.ts'
+import { type Span, spanOf } from '../../engine.ts'
 import type { Collection } from '../collections/collection.ts'
-import { spanOf } from '../values.ts'
 
 /** How keys of one type are written, so that the order of the bytes is theirs. */
 export type KeyForm<Key> = {

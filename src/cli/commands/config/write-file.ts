@@ -1,7 +1,7 @@
 import { stringify } from 'smol-toml'
 import type { Grant } from '../../../api-types/grants.ts'
 import { ALL_SETTINGS } from '../../../api-types/repository-settings.ts'
-import { snakeCase } from '../../../slice/index.ts'
+import { snakeCase } from '../../../base/text.ts'
 import type { Configuration } from './configuration.ts'
 
 /** The text of a configuration file. Equal configurations give equal texts, in any order. */

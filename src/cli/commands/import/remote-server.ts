@@ -1,6 +1,7 @@
 import http from 'node:http'
 import https from 'node:https'
 import got, { type Got, HTTPError, type Request, type Response } from 'got'
+import { streamOf } from '../../../base/bytes.ts'
 import { errorMessage } from '../../../base/text.ts'
 import type { KnownSum, Opened, Summary } from './source.ts'
 
@@ -68,7 +69,7 @@ export class RemoteServer {
     const pieces: Uint8Array[] = []
     for await (const piece of stream) pieces.push(piece)
     const whole = Buffer.concat(pieces)
-    return { sizeBytes: whole.length, sum, modifiedMs, bytes: () => once(whole) }
+    return { sizeBytes: whole.length, sum, modifiedMs, bytes: () => streamOf([whole]) }
   }
 
   async *bytes(url: string): AsyncGenerator<Uint8Array> {
@@ -109,8 +110,4 @@ function moved(statusCode: number): string {
 export function reasonIn(error: unknown): string {
   if (error instanceof HTTPError) return `the server answers ${error.response.statusCode}`
   return errorMessage(error)
-}
-
-export async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield bytes
 }

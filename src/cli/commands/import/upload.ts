@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { FileHistory } from '../../../api-types/import.ts'
+import { streamOf } from '../../../base/bytes.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
 import {
@@ -15,7 +16,7 @@ import type { SmallUploads } from '../../client/small-uploads.ts'
 import type { Failure } from '../../output/failure.ts'
 import { reasonOf } from './directory.ts'
 import { historyHeaders } from './history.ts'
-import { once, ServerGone } from './remote-server.ts'
+import { ServerGone } from './remote-server.ts'
 import type { KnownSum, Opened, SourceFile } from './source.ts'
 import type { StoredFiles } from './stored-files.ts'
 import { sha1Of } from './sum.ts'
@@ -121,7 +122,11 @@ export class ImportUpload {
     for (const some of named) {
       const target = this.#targets.of(file, some)
       if ('missing' in target) return ok(target)
-      const sent = await this.#send(file.path, { ...opened, bytes: () => once(bytes) }, target)
+      const sent = await this.#send(
+        file.path,
+        { ...opened, bytes: () => streamOf([bytes]) },
+        target,
+      )
       if (!sent.ok) return sent
       taken = sent.value
     }

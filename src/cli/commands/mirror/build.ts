@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
-import { homedir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import { decodeXml, escapeXml } from '../../../maven/index.ts'
+import { homeOf } from '../../local-tools/installations.ts'
 import { mavenHome } from '../../local-tools/maven-central.ts'
 import { gradleScript } from './gradle-script.ts'
 
@@ -172,10 +172,6 @@ function optionIn(args: readonly string[], short: string, long: string): string 
   const at = args.findIndex((each) => each === short || each === long)
   if (at >= 0) return args[at + 1]
   return args.find((each) => each.startsWith(`${long}=`))?.slice(long.length + 1)
-}
-
-function homeOf(env: Variables): string {
-  return env['HOME'] || homedir()
 }
 
 async function writeSecret(path: string, text: string): Promise<void> {
