@@ -147,13 +147,14 @@ export class Lifecycle {
       intervalMs: TRASH_INTERVAL_MS,
       run: (signal) => expiry.poll(() => signal.aborted),
       failure: 'the trash could not be purged',
+      backOff: 'none',
     })
     jobs.start({
       name: 'clean-up',
       intervalMs: CLEANUP_INTERVAL_MS,
       run: (signal) => schedule.poll(() => signal.aborted),
       failure: 'a clean-up has stopped; it goes on within an hour',
-      backOff: { firstMs: CLEANUP_INTERVAL_MS, maxMs: CLEANUP_INTERVAL_MS },
+      backOff: 'none',
     })
   }
 

@@ -1,3 +1,4 @@
+import { type JobResult } from '../../base/jobs.ts'
 import { TRASH_DAYS } from '../../api-types/trash-retention.ts'
 import { bytesToFree, type DiskSpace, uploadFloorBytes } from '../../base/disk-shortage.ts'
 import type { Hosting, Log, Reclaim, WriteAudit } from '../../slice/index.ts'
@@ -33,12 +34,15 @@ const EXPIRY_INTERVAL_MS = 60 * 60_000
 /** Purged bytes leave the disk within this time. */
 const SWEEP_MS_MAX = 2 * 60_000
 
-/** Finding that the trash cannot help reads all of it. */
+/** Finding that the trash cannot help reads all of it. Also the pause after a failed expiry. */
 const RETRY_MS = 60_000
 
 /** A purge that does not end the shortage has to free this much, or this share of a small disk. */
 const USEFUL_BYTES = 64 * 1_024 * 1_024
 const USEFUL_SHARE = 0.01
+
+const BY_AGE = `after ${TRASH_DAYS} days`
+const FOR_SPACE = 'since disk space is short'
 
 /** The items that an entry of the audit log names. */
 const NAMED_MAX = 10
@@ -57,6 +61,8 @@ export class TrashExpiry {
   #lastFreeBytes = 0
   /** When the trash was last found too small for the current shortage. */
   #tooSmallMs: number | undefined
+  /** By the reason for the purge, the refusal of its last attempt. */
+  readonly #failures = new Map<string, JobResult>()
 
   constructor(parts: TrashExpiryParts) {
     this.#parts = parts
@@ -64,20 +70,24 @@ export class TrashExpiry {
     this.#expiredMs = parts.clock.nowMs() - EXPIRY_INTERVAL_MS + 60_000
   }
 
-  /** Call it every few seconds. What fails is tried again when it is next due. */
-  async poll(isStopping: () => boolean): Promise<void> {
+  /** Call it every few seconds. It fails for as long as the last purge by age has failed. */
+  async poll(isStopping: () => boolean): Promise<JobResult> {
     const { trash, clock, hosting } = this.#parts
-    if (Math.abs(clock.nowMs() - this.#expiredMs) >= EXPIRY_INTERVAL_MS) {
+    const intervalMs = this.#failures.has(BY_AGE) ? RETRY_MS : EXPIRY_INTERVAL_MS
+    if (Math.abs(clock.nowMs() - this.#expiredMs) >= intervalMs) {
       this.#expiredMs = clock.nowMs()
       const isDue = ({ deletion }: TrashItem) =>
         !isStopping() && clock.reachedMs() - deletion.timeMs >= RETENTION_MS
-      await this.#audited(`after ${TRASH_DAYS} days`, (onPurged) =>
+      await this.#audited(BY_AGE, (onPurged) =>
         trash.purgeOldest(isDue, onPurged),
       )
     }
+    this.#failures.delete(FOR_SPACE)
     // An older node knows only its own disk.
-    if (hosting?.reclaim === undefined) return
-    await this.#makeRoom(await hosting.freeSpace(), hosting.reclaim, isStopping)
+    if (hosting?.reclaim !== undefined) {
+      await this.#makeRoom(await hosting.freeSpace(), hosting.reclaim, isStopping)
+    }
+    return this.#failures.get(FOR_SPACE) ?? this.#failures.get(BY_AGE)
   }
 
   async #makeRoom(measured: DiskSpace, reclaim: Reclaim, isStopping: () => boolean): Promise<void> {
@@ -98,6 +108,7 @@ export class TrashExpiry {
       return
     }
     const found = await trash.oldestToFree(missingBytes, reclaim.freesDisk, isStopping)
+    if (!found.ok) this.#failures.set(FOR_SPACE, found)
     if (!found.ok || isStopping()) return
     const { items, bytes } = found.value
     if (!isUseful(bytes, space)) {
@@ -105,7 +116,7 @@ export class TrashExpiry {
       this.#tooSmallMs = clock.nowMs()
       return
     }
-    const purgedBytes = await this.#audited('since disk space is short', (onPurged) =>
+    const purgedBytes = await this.#audited(FOR_SPACE, (onPurged) =>
       trash.purgeItems(items, isStopping, onPurged),
     )
     if (purgedBytes === 0) return
@@ -132,15 +143,17 @@ export class TrashExpiry {
   /** Records what was purged, also if `purge` fails halfway. Resolves with the bytes. */
   async #audited(
     why: string,
-    purge: (onPurged: (item: TrashItem) => void) => Promise<unknown>,
+    purge: (onPurged: (item: TrashItem) => void) => Promise<JobResult>,
   ): Promise<number> {
     let amount = NOTHING
     let count = 0
     const names: string[] = []
-    await purge((item) => {
+    const purged = await purge((item) => {
       amount = addAmounts(amount, item)
       if (++count <= NAMED_MAX) names.push(itemName(item))
     })
+    if (purged?.ok === false) this.#failures.set(why, purged)
+    else this.#failures.delete(why)
     if (count === 0) return 0
     const more = count > NAMED_MAX ? ` and ${count - NAMED_MAX} more` : ''
     const detail = `${describeAmount(amount)}, ${why}: ${names.join(', ')}${more}`

@@ -38,7 +38,7 @@ async function open() {
     await expiry.poll(() => false)
     return (await opened.admin('trash', {})).items.map(({ name }) => name)
   }
-  return { ...opened, space, cluster, left, audited, warnings }
+  return { ...opened, expiry, space, cluster, left, audited, warnings }
 }
 
 describe('by age', () => {
@@ -50,6 +50,19 @@ describe('by age', () => {
     expect(await left()).toEqual(['g:a:3', 'g:a:2'])
     expect(await hasBlob(large('1'))).toBe(false)
     expect(audited).toEqual(['trash: 2 files, 68 KB, after 14 days: g:a:1'])
+  })
+
+  test('a refused purge counts as a failure until it is repeated, a minute later', async () => {
+    const { expiry, left, pass, store } = await open()
+    pass(30 * DAY_MINUTES)
+    const { write } = store
+    store.write = async () => ({ ok: false, error: { kind: 'unavailable', reason: 'no quorum' } })
+    expect((await expiry.poll(() => false)).ok).toBe(false)
+    store.write = write
+    expect((await expiry.poll(() => false)).ok).toBe(false)
+    pass(1)
+    expect(await expiry.poll(() => false)).toBeUndefined()
+    expect(await left()).toEqual([])
   })
 
   test('the trash stays until the cluster has reached that time', async () => {
