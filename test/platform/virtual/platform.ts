@@ -70,11 +70,19 @@ export class VirtualPlatform {
       read: async () => (await state.read()).ok,
       renewed: () => this.#renewal.sendList(),
     })
-    const jobs = new Jobs({ clock, wallClock: clock, warn: ({ reason }) => assert(false, reason) })
+    // A job may fail only because the cluster has refused its write.
+    const refusals = new Set()
+    const write = async (operations, options) => {
+      const written = await control.write(operations, options)
+      if (!written.ok) refusals.add(written.error.reason)
+      return written
+    }
+    const warn = ({ reason }) => assert(refusals.has(reason), reason)
+    const jobs = new Jobs({ clock, wallClock: clock, warn })
     this.#reconciler = new Reconciler({
       jobs,
       clock,
-      control,
+      control: { write },
       state,
       newRequestId,
       members: member,
@@ -88,7 +96,7 @@ export class VirtualPlatform {
     new Autoscaler({
       jobs,
       clock,
-      control,
+      control: { write },
       state,
       newRequestId,
       members: member,
