@@ -3,7 +3,6 @@
  * deletes, from listings and from the background comparison. It keeps nothing on disk: what it
  * forgets in a restart or a failover, one of the last two finds again.
  */
-
 import { bytesOfHex, hex } from '../../base/bytes.ts'
 import type { PartitionId } from '../../base/ids.ts'
 import type { Job, JobResult, Jobs } from '../../base/jobs.ts'

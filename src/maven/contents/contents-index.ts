@@ -1,5 +1,4 @@
 /** Keeps the index of contents complete. It follows the search index, and has an indexer of its own. */
-
 import type { Coverage } from '../../api-types/contents.ts'
 import { sha256Hex } from '../../base/hash.ts'
 import type { Job, Jobs } from '../../base/jobs.ts'

@@ -14,7 +14,6 @@
  * one is long, and the same until a dependency changes, so it is stored once for many versions.
  * An unidentified jar has a `holds` posting with an empty group.
  */
-
 import { hash } from 'node:crypto'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import type { Component, Inventory } from '../../api-types/contents.ts'

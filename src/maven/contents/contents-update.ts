@@ -1,5 +1,4 @@
 /** Makes the indexed contents of one hosted artifact agree with its records. */
-
 import type { Inventory } from '../../api-types/contents.ts'
 import { encodeJson } from '../../base/json.ts'
 import { type MapOperation, VALUE_BYTES_MAX } from '../../base/port.ts'

@@ -1,5 +1,4 @@
 /** Which hosted versions have a library, from the postings. All of it rejects with `ReadFailure`. */
-
 import type { Match } from '../../api-types/contents.ts'
 import { assert } from '../../base/assert.ts'
 import { concurrently } from '../../base/concurrently.ts'

@@ -1,5 +1,4 @@
 /** A directory of all visible repositories, with the sizes and dates of what lies below. */
-
 import type { BrowseEntry, BrowsePage } from '../../api-types/catalog.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareText } from '../../base/text.ts'

@@ -1,5 +1,4 @@
 /** Finds components as Nexus has them: the files of one version, or of one build of a SNAPSHOT. */
-
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareText } from '../../base/text.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'

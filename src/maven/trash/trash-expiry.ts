@@ -1,6 +1,6 @@
-import { type JobResult } from '../../base/jobs.ts'
 import { TRASH_DAYS } from '../../api-types/trash-retention.ts'
 import { bytesToFree, type DiskSpace, uploadFloorBytes } from '../../base/disk-shortage.ts'
+import type { JobResult } from '../../base/jobs.ts'
 import type { Hosting, Log, Reclaim, WriteAudit } from '../../slice/index.ts'
 import { addAmounts, NOTHING } from '../store/entry-move.ts'
 import type { ArtifactStore } from '../store/store.ts'
@@ -78,9 +78,7 @@ export class TrashExpiry {
       this.#expiredMs = clock.nowMs()
       const isDue = ({ deletion }: TrashItem) =>
         !isStopping() && clock.reachedMs() - deletion.timeMs >= RETENTION_MS
-      await this.#audited(BY_AGE, (onPurged) =>
-        trash.purgeOldest(isDue, onPurged),
-      )
+      await this.#audited(BY_AGE, (onPurged) => trash.purgeOldest(isDue, onPurged))
     }
     this.#failures.delete(FOR_SPACE)
     // An older node knows only its own disk.

@@ -1,5 +1,4 @@
 /** The beginning of a connection: ApiVersions, and SASL PLAIN with a blueprint and a token. */
-
 import type { Socket } from 'node:net'
 import { concat } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'

@@ -1,7 +1,6 @@
 /**
  * Fencing: writes to a key by compare-and-swap, which fail once another process has taken it over.
  */
-
 import type { MapOperation, MapSpace, Page, Unavailable, Version } from 'aether/slice'
 import { compareBytes, utf8 } from '../../base/bytes.ts'
 import { decodeJson } from '../../base/json.ts'

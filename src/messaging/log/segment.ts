@@ -1,5 +1,4 @@
 /** A segment is sealed batches in a blob. It is read in blocks, which begin and end with a batch. */
-
 import type { BlobReference, BlobStore, Digest, MapOperation } from 'aether/slice'
 import { encodeJson } from '../../base/json.ts'
 import { ok } from '../../base/result.ts'

@@ -41,7 +41,8 @@ export class BatchWriter {
     this.#job = options.jobs.start({
       name: 'audit-write',
       run: () => this.flush(),
-      backOff: { firstMs: RETRY_DELAY_MS, maxMs: RETRY_DELAY_MS },
+      failure: 'entries of the audit log or of webhooks are written later',
+      backOff: 'none',
     })
   }
 

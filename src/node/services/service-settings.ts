@@ -1,5 +1,4 @@
 /** The settings of a service in `aether.toml`, checked against its descriptor. */
-
 import * as z from 'zod/mini'
 import { ok, type Result } from '../../base/result.ts'
 import { snakeCase } from '../../base/text.ts'

@@ -1,7 +1,7 @@
-import { genesis, type Snapshot } from '../../../src/cluster/rabia/index.ts'
 import { ControlMachine } from '../../../src/cluster/control/machine.ts'
 import type { Member } from '../../../src/cluster/control/members.ts'
 import type { ControlState } from '../../../src/cluster/control/state.ts'
+import { genesis, type Snapshot } from '../../../src/cluster/rabia/index.ts'
 
 /**
  * The initial state of a cluster: its founders and, if it grows out of a single node, the control

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
 import type { NodeId, RequestId } from '../../../src/base/ids.ts'
 import type { ControlChange } from '../../../src/base/port.ts'
-import { controlGenesis } from './genesis.ts'
 import { ControlMachine } from '../../../src/cluster/control/machine.ts'
 import { encodeOrdered, type OrderedCommand } from '../../../src/cluster/control/ordered-command.ts'
 import { ReplicatedControlStore } from '../../../src/cluster/control/replicated-store.ts'
 import { ControlState } from '../../../src/cluster/control/state.ts'
 import { decodeSnapshot, Rabia } from '../../../src/cluster/rabia/index.ts'
+import { controlGenesis } from './genesis.ts'
 import { rosterOf } from './roster.ts'
 
 const [a, b] = ['a', 'b'] as NodeId[] as [NodeId, NodeId]
