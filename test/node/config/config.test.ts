@@ -125,7 +125,7 @@ test.each([
   ['repostories = 1', 'did you mean repositories?'],
   [
     REPOSITORY.replace('hosted', 'mirror'),
-    '2: repositories.x.type: must be "hosted", "proxy" or "group", not "mirror"',
+    '2: repositories.x.type: must be "hosted", "proxy", "group" or "cache", not "mirror"',
   ],
   [
     REPOSITORY.replace('any', 'relaese'),
