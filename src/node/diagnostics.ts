@@ -23,7 +23,8 @@ export async function diagnosticsOf(
     previousEncryptionKeyFile,
     tlsKey,
     backup?.keyFile,
-    cluster?.openSecretFile,
+    config.adminTokenFile?.path,
+    ...(cluster?.keyFiles ?? []),
   ]
   return {
     version: VERSION,

@@ -14,6 +14,8 @@ import { isWildcard } from '../access/guard.ts'
 export type ClusterConfig = Peering & {
   /** The file of the secret if other users of this machine may read it. */
   readonly openSecretFile: string | undefined
+  /** The files of the secrets and of the key for TLS. */
+  readonly keyFiles: readonly string[]
 }
 
 /** Short enough for every log line and key, and the same on every file system and in every tool. */
@@ -117,12 +119,16 @@ export function readClusterConfig(
   const openSecretFile = isOpenToOthers(secretFile) ? secretFile : undefined
   const tls = readTls(section, directory)
   if (!tls.ok) return tls
+  const keyFiles = [section.secretFile, section.previousSecretFile, section.tlsKey]
+    .filter((path) => path !== undefined)
+    .map((path) => resolve(directory, path))
   return ok({
     name,
     id,
     secret: secret.value,
     previousSecret: previousSecret.value,
     openSecretFile,
+    keyFiles,
     join,
     autoJoin,
     listen,

@@ -1,0 +1,28 @@
+import { chmodSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { readConfig } from '../../src/node/config/config.ts'
+import { diagnosticsOf } from '../../src/node/diagnostics.ts'
+import { temporaryDirectory } from '../fixture/server.ts'
+
+test('names the files of the first token and of both secrets if others may read them', async () => {
+  const directory = temporaryDirectory()
+  const files = ['token', 'secret', 'previous'].map((name) => join(directory, name))
+  for (const file of files) {
+    writeFileSync(file, 's'.repeat(32))
+    chmodSync(file, 0o644)
+  }
+  const [token, secret, previous] = files
+  const config = readConfig(
+    {},
+    {
+      AETHER_ADMIN_TOKEN_FILE: token,
+      AETHER_CLUSTER_ID: 'n1',
+      AETHER_CLUSTER_PEERS: 'n1=127.0.0.1:8090',
+      AETHER_CLUSTER_SECRET_FILE: secret,
+      AETHER_CLUSTER_PREVIOUS_SECRET_FILE: previous,
+    },
+  )
+  if (!config.ok) throw new Error(config.error.detail)
+  expect((await diagnosticsOf(config.value, undefined, [])).openKeyFiles).toEqual(files)
+})
