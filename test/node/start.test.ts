@@ -49,7 +49,8 @@ test('settings that a slice refuses end the start like those of the node, before
   })
   expect(await stopped).toBe(2)
   stderr.end()
-  const sentence = 'repositories.x.type: must be "hosted", "proxy" or "group", not "mirror"'
+  const sentence =
+    'repositories.x.type: must be "hosted", "proxy", "group" or "cache", not "mirror"'
   expect(await text(stderr)).toBe(`aether: ${config}:2: ${sentence}\n`)
   expect(readdirSync(data)).toEqual(['slices'])
 })
