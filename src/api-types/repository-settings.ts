@@ -6,7 +6,7 @@
 
 export const REPOSITORY_TYPES = {
   hosted: 'takes your deploys',
-  proxy: 'fetches from another server',
+  proxy: 'fetches from an upstream',
   group: 'several repositories as one',
   cache: 'a build cache for Gradle and Maven',
 } as const
@@ -71,7 +71,7 @@ export const REPOSITORY_SETTINGS = {
     type: 'url',
     of: ['proxy'],
     requiredOf: 'proxy',
-    help: 'the address of the Maven repository on the other server',
+    help: 'the address of the Maven repository on the upstream',
     field: { label: 'URL', form: 'add' },
   },
   versions: {
@@ -80,7 +80,7 @@ export const REPOSITORY_SETTINGS = {
     requiredOf: 'hosted',
     choices: ['release', 'snapshot', 'any'],
     argument: 'kind',
-    help: 'which versions it takes or fetches: release, snapshot or any',
+    help: 'release, snapshot or any; a proxy fetches releases by default, a hosted one takes any',
     field: { label: 'Versions', form: 'add' },
   },
   members: {
@@ -96,7 +96,7 @@ export const REPOSITORY_SETTINGS = {
     of: ['proxy'],
     format: GROUP_IDS,
     argument: 'groups',
-    help: 'ask the other server only for these groups, such as com.acme; empty means all',
+    help: 'ask the upstream only for these groups, such as com.acme; empty means all',
     field: { label: 'Allowed groups', form: 'edit' },
   },
   deny: {
@@ -104,7 +104,7 @@ export const REPOSITORY_SETTINGS = {
     of: ['proxy'],
     format: GROUP_IDS,
     argument: 'groups',
-    help: 'never ask the other server for these groups',
+    help: 'never ask the upstream for these groups',
     field: { label: 'Denied groups', form: 'edit' },
   },
   storageBytesMax: {
@@ -130,7 +130,7 @@ export const REPOSITORY_SETTINGS = {
     type: 'text',
     of: ['proxy'],
     argument: 'name',
-    help: 'the user, if the other server asks for one',
+    help: 'the user, if the upstream asks for one',
     field: { label: 'User name', form: 'add' },
   },
   bearer: {
@@ -167,7 +167,7 @@ export const REPOSITORY_SETTINGS = {
     type: 'text',
     of: ['proxy'],
     argument: 'file',
-    help: 'a PEM file with the authority that signed the certificate of the other server',
+    help: 'a PEM file with the authority that signed the certificate of the upstream',
   },
   httpProxy: {
     type: 'text',
@@ -180,13 +180,13 @@ export const REPOSITORY_SETTINGS = {
     type: 'integer',
     of: ['proxy'],
     range: [1, 600],
-    help: 'how long to wait for the answer of the other server, without its body',
+    help: "how long to wait for the head of the upstream's answer; 10 by default",
     field: { label: 'Timeout in seconds', form: 'edit' },
   },
   notFoundStatuses: {
     type: 'statuses',
     of: ['proxy'],
-    help: '401 or 403, if that is the answer of the other server for missing files',
+    help: '401 or 403, if that is the answer of the upstream for missing files',
     feature: 'upstream-settings',
   },
   checksumOverrides: {
