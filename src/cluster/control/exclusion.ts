@@ -47,5 +47,6 @@ function readdition(self: NodeId): string {
     'Here end what still runs with `aether stop --data <directory>`, empty the data directory,',
     'set `join = true` in [cluster] and start; then on another node run',
     `\`aether cluster add ${self}\`. The others give it what it needs.`,
+    'With `auto_join` it is enough to empty the data directory and start.',
   ].join('\n')
 }

@@ -112,7 +112,9 @@ export function checkClocks({ cluster }: Facts): Finding[] {
       return [problem(fault.replace(/^clocks?: /, ''), 'on each machine: timedatectl set-ntp true')]
     }
     if (members.length === 1) return [good('the clock has not jumped')]
-    const compared = clocks.offsets.map(({ node }) => node)
+    // The last report of a member that has gone down still counts for a minute.
+    const isUp = (node: string) => members.some(({ id, state }) => id === node && state !== 'down')
+    const compared = clocks.offsets.map(({ node }) => node).filter(isUp)
     const others = members.map(({ id }) => id).filter((id) => !compared.includes(id))
     return [good(`the clocks of ${compared.join(', ')} agree`), ...unanswered(others)]
   })

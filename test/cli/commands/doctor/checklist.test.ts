@@ -88,6 +88,20 @@ test.each([
   ])
 })
 
+test('the clock of a member that is down is not checked', () => {
+  const members = [
+    { id: 'n1', state: 'up' },
+    { id: 'n2', state: 'up' },
+    { id: 'n3', state: 'down' },
+  ]
+  const offsets = members.map(({ id }) => ({ node: id, aheadMs: 0 }))
+  const cluster = ok({ members, hasQuorum: true, clocks: { isKnown: true, offsets } })
+  expect(findings('clocks', { cluster })).toEqual([
+    'ok: the clocks of n1, n2 agree',
+    expect.stringMatching(/^not-checked: .*n3/),
+  ])
+})
+
 test('a clock that differs is a problem, and one that is unknown is not checked', () => {
   const members = ['n1', 'n2', 'n3'].map((id) => ({ id }))
   const clusterWith = (aheadMs: number) => {
