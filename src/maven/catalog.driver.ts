@@ -92,6 +92,7 @@ export class ArtifactCatalog {
     this.search = { store, space, blocks, refresh, catalog }
     this.contents = new ContentsService({
       store,
+      tree: parts.tree,
       space,
       serverId,
       repositories,

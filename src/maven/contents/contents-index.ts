@@ -1,4 +1,5 @@
 /** Keeps the index of contents complete. It follows the search index, and has an indexer of its own. */
+
 import type { Coverage } from '../../api-types/contents.ts'
 import { sha256Hex } from '../../base/hash.ts'
 import type { Job, Jobs } from '../../base/jobs.ts'
@@ -13,6 +14,7 @@ import type { Catalog, CatalogEntry } from '../search/catalog.ts'
 import type { WriterParts } from '../search/index-writer.ts'
 import { Indexer, type IndexerParts } from '../search/indexer.ts'
 import { orRefusal, orThrow, ReadFailure } from '../store/read-failure.ts'
+import type { Tree } from '../store/tree.ts'
 import { type ArtifactKey, idsOf, type Scope } from '../stored/scope.ts'
 import { AWAITS, ContentsStore, SUMMARY, type Summary, summaryKey } from './contents-store.ts'
 import { type ContentsUpdateParts, updateContents } from './contents-update.ts'
@@ -23,6 +25,7 @@ import { StoredLibraries } from './stored-libraries.ts'
 export type ContentsIndexParts = WriterParts &
   IndexerParts & {
     readonly repositories: Repositories
+    readonly tree: Tree
     readonly reader: Reader
     readonly catalog: Catalog
     readonly inventories: Inventories
@@ -80,6 +83,7 @@ export class ContentsIndex {
     })
     this.#fetcher = new PomFetcher({
       store,
+      tree: parts.tree,
       repositories,
       reader,
       jobs,

@@ -4,8 +4,9 @@ import { parseDeclaredPom } from '../dependencies/declared-pom.ts'
 import { artifactPath, formatGav, type Gav } from '../model/coordinates.ts'
 import { parseLayout } from '../model/layout.ts'
 import type { Reader } from '../read/reader.ts'
-import { membersOf, type Repositories } from '../repositories/repository.ts'
+import { type Member, membersOf, type Repositories } from '../repositories/repository.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
 import { UNINDEXED } from '../stored/scope.ts'
 import { readDescriptor } from '../stored/stored-poms.ts'
 import { isIndexable, organisationOf } from './names.ts'
@@ -13,6 +14,7 @@ import { isIndexable, organisationOf } from './names.ts'
 export type PomFetcherParts = {
   readonly store: ArtifactStore
   readonly repositories: Repositories
+  readonly tree: Tree
   readonly reader: Reader
   readonly jobs: Jobs
   readonly sleep: (ms: number) => Promise<void>
@@ -74,10 +76,7 @@ export class PomFetcher {
     const { store, repositories, reader, sleep, onFound } = this.#parts
     const layout = parseLayout(artifactPath({ groupId, artifactId, version, extension: 'pom' }))
     if (layout.kind !== 'artifact') return
-    const usual = repositories.find('public')
-    const proxies = (usual.ok && mayAskUpstream ? membersOf(usual.value) : []).filter(
-      ({ type }) => type === 'proxy',
-    )
+    const proxies = mayAskUpstream ? await this.#proxiesWith(groupId) : []
     const members = [...repositories.hosted().filter(({ name }) => name !== UNINDEXED), ...proxies]
     const found = await reader.file({ type: 'group', name: 'public', members }, layout)
     if (found.ok) await onFound({ groupId, artifactId, version })
@@ -87,5 +86,22 @@ export class PomFetcher {
       if (pom?.ok && pom.value.parent !== undefined) this.want([pom.value.parent])
     }
     if (proxies.length > 0 && (!found.ok || found.value.isFetched)) await sleep(PAUSE_MS)
+  }
+
+  /**
+   * The proxies of `public` from which builds have fetched something of the group. Asking for
+   * another group could reveal an internal name, and an answer would end the group's protection
+   * against dependency confusion.
+   */
+  async #proxiesWith(groupId: string): Promise<Member[]> {
+    const { repositories, tree } = this.#parts
+    const usual = repositories.find('public')
+    const proxies: Member[] = []
+    for (const member of usual.ok ? membersOf(usual.value) : []) {
+      if (member.type !== 'proxy') continue
+      const has = await tree.has(member.name, groupId.replaceAll('.', '/'))
+      if (has.ok && has.value) proxies.push(member)
+    }
+    return proxies
   }
 }

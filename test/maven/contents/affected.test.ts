@@ -261,6 +261,18 @@ describe('the index', () => {
     expect(await hostedWith(admin, 'org.far:deep')).toEqual([])
   }, 90_000)
 
+  test('asks an upstream only for groups that builds have fetched from it', async () => {
+    const [unknown, known] = ['de.sister:billing:1', 'org.web:extra:1']
+    for (const name of [unknown, known]) {
+      upstream.answer(`${stemOf(name)}.pom`, { body: pomOf(name) })
+    }
+    await publish(admin, 'com.acme:invoices:1', { needs: [unknown, known] })
+    const asked = () => upstream.requests.map(({ path }) => path).join()
+    await expect.poll(asked, WAITING).toContain('org/web/extra')
+    expect(asked()).not.toContain('sister')
+    await admin.ok('delete com.acme:invoices:1')
+  })
+
   test('calls a version incomplete until the jars of its dependencies are here', async () => {
     const sdk = 'org.vendor:sdk:1'
     upstream.answer(`${stemOf(sdk)}.pom`, { body: pomOf(sdk) })
