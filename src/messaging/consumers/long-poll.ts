@@ -14,8 +14,8 @@ export type Poll<T> = {
   /** Subscribes to all that may change the result of `attempt`. */
   watch(wake: () => void): readonly (() => void)[]
   attempt(): Promise<Outcome<readonly T[]>>
-  /** When an attempt may succeed without any event. */
-  dueMs?(): number
+  /** When an attempt may succeed without any event, if the last one began at `attemptMs`. */
+  dueMs?(attemptMs: number): number
 }
 
 /** Repeats an attempt until it finds something, fails, or the time is up. */
@@ -29,9 +29,10 @@ export async function longPoll<T>(
   const subscriptions = [...poll.watch(wake), poll.caller.onGone(wake)]
   try {
     for (;;) {
+      const attemptMs = timers.nowMs()
       const found = await poll.attempt()
       if (!found.ok || found.value.length > 0 || timers.nowMs() >= untilMs) return found
-      const nextMs = Math.min(untilMs, poll.dueMs?.() ?? untilMs)
+      const nextMs = Math.min(untilMs, poll.dueMs?.(attemptMs) ?? untilMs)
       const timer = timers.after(Math.max(1, nextMs - timers.nowMs()), wake)
       await woken.promise
       timer.cancel()

@@ -93,9 +93,9 @@ export class StreamGroup implements Consumable {
         this.#released.add(wake),
       ],
       attempt: () => this.#turns.run(() => this.#take(request)),
-      dueMs: () => {
+      dueMs: (attemptMs) => {
         const dues = [...this.#leases.values()].map(({ dueMs }) => dueMs)
-        return Math.min(...dues.filter((dueMs) => dueMs > this.#timers.nowMs()))
+        return Math.min(...dues.filter((dueMs) => dueMs > attemptMs))
       },
     })
   }
