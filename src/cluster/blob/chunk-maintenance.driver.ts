@@ -138,6 +138,8 @@ export class ChunkMaintenance {
       isOffloading,
       pauseMs,
     })
+    // An upload or a repair can deliver a copy after its chunk was offloaded and swept.
+    if (isOffloading) chunks.onPublished(() => this.sweeper.schedule())
     const { members } = options
     this.replicaCounter = new ReplicaCounter({
       chunks,

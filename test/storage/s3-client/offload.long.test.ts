@@ -125,6 +125,16 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     expect(await world.node('n2').maintenance.fetcher.fetch(entry)).toBe('unneeded')
   })
 
+  test('a copy that arrives after its chunk was offloaded leaves the disk too', async () => {
+    const world = await openWorld()
+    const blob = blobOf(1, MIB)
+    await world.put(blob)
+    await world.untilOffloaded()
+    const [entry] = await world.chunks()
+    expect(await world.node('n2').maintenance.fetcher.store(entry, blob.bytes)).toBe(true)
+    await world.untilOffloaded()
+  })
+
   test('a damaged copy in the cache is fetched again', async () => {
     const world = await openWorld()
     const blob = blobOf(1, MIB)
