@@ -115,7 +115,7 @@ describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
   })
 
   test('sets up three nodes with TLS, sign-in and a backup', { tags: ['ci'] }, async () => {
-    const people = await Directory.create()
+    const people = await Directory.create('read')
     onTestFinished(() => people.stop())
     await people.addUser('alice')
     // The lesson appends a node's number to the first digits of its ports.

@@ -29,14 +29,17 @@ afterEveryFile.push(async () => {
 export class Directory {
   readonly port: number
   readonly #folder = temporaryDirectory()
+  readonly #anonymous: string
   #process
 
-  private constructor(port: number) {
+  private constructor(port: number, anonymous: string) {
+    this.#anonymous = anonymous
     this.port = port
   }
 
-  static async create(): Promise<Directory> {
-    const directory = new Directory(await freePort(2))
+  /** With `read`, anybody may search it. */
+  static async create(anonymous = 'auth'): Promise<Directory> {
+    const directory = new Directory(await freePort(2), anonymous)
     directory.#configure()
     await directory.start()
     return directory
@@ -136,7 +139,7 @@ export class Directory {
       `rootdn "${ROOT}"`,
       `rootpw "${ROOT_PASSWORD}"`,
       `directory ${file('data')}`,
-      'access to * by anonymous auth',
+      `access to * by anonymous ${this.#anonymous}`,
     ]
     mkdirSync(file('data'))
     writeFileSync(file('slapd.conf'), `${lines.join('\n')}\n`)

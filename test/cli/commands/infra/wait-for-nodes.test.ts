@@ -9,7 +9,15 @@ async function upgrade(seconds: string, versions: readonly (string | undefined)[
     const members = [VERSION, versions[Math.min(asked++, versions.length - 1)]].map(
       (version, at) => ({ id: `n${at + 1}`, vitals: { isReady: true, version } }),
     )
-    const status = { cluster: 'c', epoch: 1, slot: 1, self: 'n1', hasQuorum: true, members, waiting: [] }
+    const status = {
+      cluster: 'c',
+      epoch: 1,
+      slot: 1,
+      self: 'n1',
+      hasQuorum: true,
+      members,
+      waiting: [],
+    }
     const services = [{ name: 'artifact-repo', version: VERSION }]
     response.end(JSON.stringify(request.url === '/api/v1/cluster' ? status : { services }))
     return true
