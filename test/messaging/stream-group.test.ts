@@ -20,7 +20,7 @@ test.each([1, 2, 3, 4, 5, 6])(
     let passedMs = 0
     world.timers.nowMs = () => nowMs() + passedMs++
     await group.nack([receipt])
-    let again
+    let again = []
     void group.receive(request).then((received) => {
       again = got(received)
     })

@@ -105,15 +105,26 @@ test('a bad sector in a table loses the files that are listed, and no others', a
 
 const CHUNK = new RegExp(hash('sha256', [...FILES.values()][2]))
 
-test.each([/\/values\//, CHUNK])('so does one in %s', async (file) => {
-  const report = salvage(file, zeroSector)
-  expect(report.lostFiles.length).toBeGreaterThan(0)
-  expect(await missingOn(report)).toEqual(report.lostFiles)
+/** Where one of these files begins. The node stores its own services among them, at any time. */
+function offsetOfFile(path: string, indexes: readonly number[]): number {
+  const [stored, files] = [readFileSync(path), [...FILES.values()]]
+  const offsets = indexes.map((index) => stored.indexOf(files[index].subarray(0, 16)))
+  return offsets.find((offset) => offset >= 0) ?? expect.unreachable(`none is in ${path}`)
+}
+
+test.each([
+  [/\/values\//, (path) => zeroSector(path, Math.ceil(offsetOfFile(path, [16, 46]) / 4_096))],
+  [CHUNK, zeroSector],
+])('so does one in %s', async (file, damage) => {
+  const report = salvage(file, damage)
+  const lostFiles = report.lostFiles.filter((path) => FILES.has(path))
+  expect(lostFiles.length).toBeGreaterThan(0)
+  expect(await missingOn(report)).toEqual(lostFiles)
 })
 
 test('a node whose log is cut off names the command, which counts the lost writes', async () => {
   const report = salvage(/engine\/\d+\.log$/, (path) =>
-    truncateSync(path, statSync(path).size >> 1),
+    truncateSync(path, offsetOfFile(path, [45, 48])),
   )
   await expect(startServer({ data: report.from })).rejects.toThrow(/is damaged.*aether salvage/s)
   const lost = await missingOn(report)
