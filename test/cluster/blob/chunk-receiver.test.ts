@@ -134,14 +134,15 @@ describe('a chunk that is stored', () => {
   test.each(['its sender is lost', 'nothing was said for an hour'])(
     'stays when %s, whatever is said later',
     async (reason) => {
-      const { receiver, disk, away } = await openReceiver()
+      const { receiver, disk, chunks, away } = await openReceiver()
       await receiver.store(a, segment(0, whole))
+      expect(chunks.needsSweep).toBe(false)
       const laterMs = performance.now() + 3_700_000
       const clock = vi.spyOn(performance, 'now')
       if (reason === 'its sender is lost') away.add(a)
       else clock.mockReturnValue(laterMs)
-      // The clock is looked at when all chunks are.
-      await vi.waitFor(() => expect(clock).toHaveBeenCalled(), 5_000)
+      // The receiver gives the chunk up to the sweep.
+      await vi.waitFor(() => expect(chunks.needsSweep).toBe(true), 5_000)
       clock.mockRestore()
       receiver.abandon(a, 1)
       await receiver.close()
