@@ -83,7 +83,10 @@ const Settings = z.strictObject({
    * default is 7, and 0 on loopback without `hosts`.
    */
   stopDelaySeconds: z.optional(integer(0, 3_600)),
-  /** Writes one log line for each request. */
+  /**
+   * Writes one log line for each request. Successful health probes, scrapes of metrics and reports
+   * of instances have the level `debug`.
+   */
   requestLog: z._default(boolean(), true),
   /** `debug`, `info`, `warn` or `error`. */
   logLevel: z.enum(['debug', 'info', 'warn', 'error']).default('info'),

@@ -22,6 +22,7 @@ import { closeWhenUnauthorized, verifyCredentials } from './credentials.ts'
 import { HttpExchange } from './exchange.ts'
 import { Mounts, SliceMounts } from './mounts.ts'
 import { routedTarget } from './path-prefix.ts'
+import { isRoutine } from './routine-requests.ts'
 
 /** A client that has not sent its head by then is slow on purpose. */
 const HEADERS_MS = 60_000
@@ -325,7 +326,7 @@ export class HttpServer {
     if (!this.#server.listening) this.#server.closeIdleConnections()
     if (status === DISK_FULL) this.#warnOfFullDisk()
     if (!this.#parts.requestLog) return
-    this.#parts.logger.info(
+    this.#parts.logger[isRoutine(request, status) ? 'debug' : 'info'](
       {
         requestId: exchange.requestId,
         method,
