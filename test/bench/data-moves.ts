@@ -27,7 +27,7 @@ const COMPILE_MS = 250
 
 const BASELINE_MS = 10_000
 
-/** One node's files go to a second one; then builds run while three nodes become four. */
+/** One node's files go to a second one. */
 export async function measureMoves(
   scratch: string,
   running: Running,
@@ -44,32 +44,48 @@ export async function measureMoves(
   for (const { pid } of nodes) resetResidentPeakOf(pid)
   const moveSeconds = await site.add(['n2'])
   const extra = nodes.map(({ pid }, at) => (residentPeakBytesOf(pid) - before[at]!) / 1e6)
-
-  await site.startJoiners(['n3'])
-  await site.add(['n3'])
-  await site.startJoiners(['n4'])
-  await site.buildRate(paths, sleep(BASELINE_MS / 2))
-  const calm = await site.buildRate(paths, sleep(BASELINE_MS))
-  const moving = await site.buildRate(paths, site.add(['n4']))
-  await concurrently(paths, 4, (path) =>
-    site.expectFile(site.node('n4'), path, readFileSync(join(files, path))),
-  )
+  await site.expectFiles('n2', paths, files)
 
   const rate = rsync.seconds / moveSeconds
-  const builds = moving / calm
   return outcomeOf(
     [
       [`rsync of ${showBytes(sizeBytes)} in ${paths.length} files`, `${round(rsync.seconds)} s`],
       ['their move to a new node', `${round(moveSeconds)} s`],
-      ['builds a second on three nodes', round(calm)],
-      ['the same while a fourth takes its share', round(moving)],
     ],
     [
       ['rate of the move, against rsync', rate, rate >= RSYNC_RATIO_MIN, '≥ 0.5×'],
       ['extra MB of the sending node', extra[0]!, extra[0]! <= EXTRA_MB_MAX, '≤ 100'],
       ['extra MB of the receiving node', extra[1]!, extra[1]! <= EXTRA_MB_MAX, '≤ 100'],
-      ['rate of builds during a move', builds, builds >= BUILD_RATIO_MIN, '≥ 0.8×'],
     ],
+  )
+}
+
+/** Builds run while three nodes become four. */
+export async function measureBuilds(
+  scratch: string,
+  running: Running,
+  sizeBytes: number,
+): Promise<Outcome> {
+  const site = await Site.open(['n1', 'n2', 'n3'], scratch, running)
+  const files = join(scratch, 'files')
+  const paths = await fill(site.node('n1'), files, sizeBytes)
+  await site.startJoiners(['n4'])
+  await site.buildRate(paths, sleep(BASELINE_MS))
+  const calm = await site.buildRate(paths, sleep(BASELINE_MS))
+  const adding = site.add(['n4'])
+  const moving = await site.buildRate(paths, adding)
+  const after = await site.buildRate(paths, sleep(BASELINE_MS))
+  await site.expectFiles('n4', paths, files)
+
+  const ratio = moving / calm
+  return outcomeOf(
+    [
+      [`builds a second on three nodes with ${showBytes(sizeBytes)}`, round(calm)],
+      ['the same while a fourth takes its share', round(moving)],
+      ['the same afterwards', round(after)],
+      ['time of the move', `${round(await adding)} s`],
+    ],
+    [['rate of builds during a move', ratio, ratio >= BUILD_RATIO_MIN, '≥ 0.8×']],
   )
 }
 
@@ -169,7 +185,7 @@ class Site {
   }
 
   static async open(founders: readonly string[], directory: string, running: Running) {
-    const cluster = await ClusterFixture.found(founders, { directory })
+    const cluster = await ClusterFixture.found(founders, { directory, requestLog: true })
     running.push(cluster)
     await Promise.all(founders.map((id) => cluster.node(id).start()))
     await Promise.all(founders.map((id) => cluster.node(id).ready()))
@@ -233,6 +249,13 @@ class Site {
     const { status, body } = await this.#client.once(node, 'GET', belowRepository(path))
     if (status !== 200) throw new Error(`${node.id} answered GET ${path} with ${status}`)
     if (bytes && !body.equals(bytes)) throw new Error(`${node.id} gave other bytes for ${path}`)
+  }
+
+  /** Compares what the node serves with the files below `directory`. */
+  expectFiles(id: string, paths: readonly string[], directory: string): Promise<void> {
+    return concurrently(paths, 4, (path) =>
+      this.expectFile(this.node(id), path, readFileSync(join(directory, path))),
+    )
   }
 
   /** Runs builds against n1 to n3 until `end`, and returns how many ended per second. */

@@ -1,7 +1,7 @@
 /**
  * `npm run bench:data`: a backup and a move beside `rsync` of the same files, the map's catching up,
- * and a cluster of twelve nodes. `--only moves,twelve` picks cases. `--size 500MB` instead of 5 GB;
- * the disk needs five times that.
+ * builds during a move, and a cluster of twelve nodes. `--only moves,builds` picks cases.
+ * `--size 500MB` instead of 5 GB; the disk needs five times that.
  * Exit code 1 when a bar is missed, 2 when the machine lacks something.
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
@@ -12,7 +12,7 @@ import { LAUNCHER, startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench, unknownName } from './bench.ts'
 import { fill, run, timeRsync } from './data-files.ts'
 import { measureMap } from './data-map.ts'
-import { measureMoves, measureTwelveNodes } from './data-moves.ts'
+import { measureBuilds, measureMoves, measureTwelveNodes } from './data-moves.ts'
 import { describeMachine } from './machine.ts'
 import { round, table } from './report.ts'
 import { type Server, verify } from './server.ts'
@@ -30,6 +30,7 @@ const CASES: Record<string, (scratch: string, running: Running) => Promise<Outco
   backup: measureBackup,
   map: (scratch) => measureMap(scratch, Math.max(sizeBytes / 5, 200e6)),
   moves: (scratch, running) => measureMoves(scratch, running, sizeBytes),
+  builds: (scratch, running) => measureBuilds(scratch, running, Math.min(sizeBytes, 700e6)),
   twelve: (scratch, running) => measureTwelveNodes(scratch, running, flags.quick ? 1_000 : 100_000),
 }
 const only = flags.only?.split(',') ?? Object.keys(CASES)
@@ -66,7 +67,7 @@ async function measureBackup(scratch: string, running: Running): Promise<Outcome
     const directory = join(scratch, name)
     mkdirSync(directory, { recursive: true })
     const nodeFlags = flags['node-flag']
-    const node = await startAether({ directory, requestLog: false, core: 'any', nodeFlags })
+    const node = await startAether({ directory, requestLog: true, core: 'any', nodeFlags })
     running.push({ close: () => node.stop() })
     return node
   }

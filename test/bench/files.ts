@@ -2,7 +2,7 @@
  * The service `files` on one node beside Garage with syncing on, and a page of a listing in a small
  * and a large bucket. Servers and client share all cores.
  *
- *     npm run bench:files -- [--quick] [--only transfers,listing] [--objects 1000000]
+ *     npm run bench:files -- [--quick] [--only put,get,listing] [--objects 1000000]
  */
 import { randomBytes } from 'node:crypto'
 import { Agent } from 'node:http'
@@ -19,7 +19,7 @@ import { cpuMsOf, residentPeakBytesOf } from './process.ts'
 import { asPrinted, ratioText, round, spreadOf, table, verdict } from './report.ts'
 
 const MIB = 1_024 ** 2
-const PARTS = ['transfers', 'listing']
+const PARTS = ['put', 'get', 'listing']
 
 const { values: flags } = parseArgs({
   options: {
@@ -29,7 +29,7 @@ const { values: flags } = parseArgs({
   },
 })
 const only = flags.only.split(',')
-const PAIRS = flags.quick ? 1 : 3
+const PAIRS = flags.quick ? 1 : 5
 const RUN_MS = flags.quick ? 1_500 : 4_000
 const LARGE_COUNT = Number(flags.objects ?? (flags.quick ? 10_000 : 200_000))
 
@@ -37,8 +37,8 @@ const TRANSFERS = [
   { title: 'PUT of 4 KB, 32 at a time', method: 'PUT', sizeBytes: 4_096, clients: 32, bar: 1 },
   { title: 'PUT of 4 KB, one at a time', method: 'PUT', sizeBytes: 4_096, clients: 1, bar: 1 },
   { title: 'PUT of 16 MB, 4 at a time', method: 'PUT', sizeBytes: 16 * MIB, clients: 4, bar: 0.6 },
-  { title: 'GET of 16 MB, 4 at a time', method: 'GET', sizeBytes: 16 * MIB, clients: 4, bar: 0.8 },
-]
+  { title: 'GET of 16 MB, 4 at a time', method: 'GET', sizeBytes: 16 * MIB, clients: 4, bar: 1 },
+].filter(({ method }) => only.includes(method.toLowerCase()))
 
 /** Together larger than the node's cache of blobs. */
 const READ_COUNT = flags.quick ? 4 : 16
@@ -53,19 +53,19 @@ process.exitCode = await runBench({
   flags,
   packages: {},
   lack: () =>
-    hasGarage || !only.includes('transfers')
+    hasGarage || TRANSFERS.length === 0
       ? unknownName(only, PARTS)
       : 'garage is not on PATH; conda-forge has it',
   machine: describeMachine,
   async measure(scratch, running) {
     // The nodes of tests keep their data below it.
     process.env['TMPDIR'] = scratch
-    const site = await FilesSite.open(['n1'], 'quota = "1TB"')
+    const site = await FilesSite.open(['n1'], 'quota = "1TB"', { requestLog: true })
     running.push(site, { close: async () => agent.destroy() })
     const pids = [site.arena.node('n1').pid, site.runnerOf('n1')]
     const ours = { endpoint: site.endpoint('n1'), credentials: site.credentials, pids }
     const parts = []
-    if (only.includes('transfers')) {
+    if (TRANSFERS.length > 0) {
       const garage = await startGarage(join(scratch, 'garage'))
       running.push({ close: garage.stop })
       parts.push(await measureTransfers(ours, { ...garage, pids: [garage.pid] }))

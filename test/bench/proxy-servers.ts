@@ -47,7 +47,9 @@ type = "group"
 members = ["releases", "snapshots", "central"]`,
   )
   const server = await startAether({
-    ...{ directory, requestLog: false, nodeFlags },
+    directory,
+    requestLog: true,
+    nodeFlags,
     flags: ['--config', settings],
   })
   const url = `${server.origin}/repository/public`
@@ -81,7 +83,7 @@ error_log ${directory}/error.log;
 events { worker_connections 1024; }
 http {
 ${temporary.join('\n')}
-  access_log off;
+  access_log ${directory}/access.log;
   keepalive_requests 1000000000;
   proxy_cache_path ${directory}/cache levels=1:2 keys_zone=files:10m max_size=40g inactive=1d;
   upstream central { server ${upstream}; keepalive 20; }

@@ -8,8 +8,12 @@ export class FilesSite extends Site {
   readonly #s3Ports = new Map<string, number>()
 
   /** `settings` are lines of `[services.files]` in the blueprint. */
-  static async open(nodes: readonly string[] = NODES, settings = ''): Promise<FilesSite> {
-    const site = await FilesSite.openEmpty(nodes)
+  static async open(
+    nodes: readonly string[] = NODES,
+    settings = '',
+    { requestLog = false } = {},
+  ): Promise<FilesSite> {
+    const site = await FilesSite.openEmpty(nodes, { requestLog })
     try {
       await site.succeed('infra install files')
       await site.store('idle', '1.0', 'export const fetch = () => new Response()')
@@ -23,8 +27,12 @@ export class FilesSite extends Site {
   }
 
   /** Without the service and the blueprint. */
-  static async openEmpty(nodes: readonly string[]): Promise<FilesSite> {
+  static async openEmpty(
+    nodes: readonly string[],
+    { requestLog = false } = {},
+  ): Promise<FilesSite> {
     const site = new FilesSite()
+    site.requestLog = requestLog
     await site.start(nodes, undefined, async (id) => {
       site.#s3Ports.set(id, await freePort())
       return `[services.files]\nport = ${site.#s3Ports.get(id)}\n`

@@ -22,6 +22,8 @@ export type ArenaOptions = {
   readonly host?: string
   /** As `ClusterOptions.replaceAfter`. */
   readonly replaceAfter?: string
+  /** As `ClusterOptions.requestLog`. */
+  readonly requestLog?: boolean
   /** As `ClusterOptions.launcher`. */
   readonly launcher?: (node: string) => string
 }
@@ -64,6 +66,7 @@ export class Arena {
       host,
       route,
       replaceAfter: options.replaceAfter,
+      requestLog: options.requestLog,
       ...(launcher && { launcher }),
     })
     const last = cluster.node(founders.at(-1) ?? '')

@@ -18,6 +18,8 @@ const ATTEMPTS = 5
 
 export class Site {
   arena: Arena
+  /** As `ClusterOptions.requestLog`; set it before `start`. */
+  requestLog = false
   /** Of the router of each node. */
   readonly #ports = new Map<string, number>()
 
@@ -33,7 +35,12 @@ export class Site {
     launcher?: ArenaOptions['launcher'],
     settingsOf = async (_id: string) => '',
   ): Promise<void> {
-    this.arena = await Arena.open({ seed: 1, founders: nodes, launcher })
+    this.arena = await Arena.open({
+      seed: 1,
+      founders: nodes,
+      launcher,
+      requestLog: this.requestLog,
+    })
     try {
       // So that slices have users of their own, if this user may start programs as others.
       chmodSync(this.directory, 0o755)
