@@ -20,6 +20,7 @@ import type { Socket } from 'node:net'
 import { pathToFileURL } from 'node:url'
 import type { HttpRoutes, Slice } from 'aether/slice'
 import type { RouteRegistry } from '#route-registry'
+import { keepNextTickFast } from '../../base/next-tick.driver.ts'
 import { errorStack } from '../../base/text.ts'
 import type { CallServer } from '../../slice/calls/call-server.http.ts'
 import type { MultiplexerServer } from '../../slice/calls/multiplexer-server.http.ts'
@@ -76,6 +77,7 @@ subscribe('tracing:net.server.listen:asyncStart', (message) => {
   server.close().closeAllConnections()
 })
 
+keepNextTickFast()
 const module: Exports = await import(pathToFileURL(main).href)
 const handler = handlerIn(module)
 const methods = module.slice?.methods
