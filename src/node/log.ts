@@ -1,10 +1,11 @@
 import { type DestinationStream, destination, type Logger, pino } from 'pino'
+import type { RequestLog } from './http/request-log.ts'
 
 /**
- * Lines are written when this much has gathered, or once a second: a request does not wait for its
- * log line.
+ * Lines are written when this many characters have gathered, or once a second: a request does not
+ * wait for its log line. Each write wakes a thread, which costs as much as a dozen lines.
  */
-const BUFFER_BYTES = 8 * 1_024
+const BATCH_LENGTH = 64 * 1_024
 const FLUSH_INTERVAL_MS = 1_000
 
 /**
@@ -19,12 +20,10 @@ const STALLED_MS = 1_000
 const RECENT_LINES_MAX = 500
 const RECENT_LINE_LENGTH_MAX = 2_000
 
-/** Lines of requests would push all others out within a moment. */
-const END_OF_REQUEST_LINE = '"msg":"request"}\n'
-
 export type NodeLog = {
   readonly logger: Logger
-  /** The latest lines, oldest first, without those of requests. */
+  readonly requests: RequestLog
+  /** The latest lines, oldest first, without those of requests, which would push all others out. */
   readonly recentLines: readonly string[]
   /** Resolves when every line is written, or the reader is gone or stuck. */
   close(): Promise<void>
@@ -40,7 +39,8 @@ export function openLog(level: string): NodeLog {
   const stream = destination({
     dest: 2,
     sync: false,
-    minLength: BUFFER_BYTES,
+    // With 0 the stream would ignore `flush`.
+    minLength: 1,
     maxLength: WAITING_BYTES_MAX,
     // Asked whenever a full pipe has refused a write.
     retryEAGAIN: () => !isClosing || performance.now() - movedMs < STALLED_MS,
@@ -55,19 +55,33 @@ export function openLog(level: string): NodeLog {
     writtenBytes += sizeBytes
     movedMs = performance.now()
   })
-  const flush = setInterval(() => stream.flush(), FLUSH_INTERVAL_MS)
+  // The stream could gather lines too, but measures all that it holds again for each one.
+  let batch = ''
+  const writeBatch = () => {
+    if (batch !== '') stream.write(batch)
+    batch = ''
+  }
+  const append = (line: string) => {
+    batch += line
+    if (batch.length >= BATCH_LENGTH) writeBatch()
+  }
+  const flush = setInterval(() => {
+    writeBatch()
+    stream.flush()
+  }, FLUSH_INTERVAL_MS)
   flush.unref()
   const recentLines: string[] = []
   const write = (line: string) => {
-    stream.write(line)
-    if (line.endsWith(END_OF_REQUEST_LINE)) return
+    append(line)
     recentLines.push(line.slice(0, RECENT_LINE_LENGTH_MAX).trimEnd())
     if (recentLines.length > RECENT_LINES_MAX) recentLines.shift()
   }
+  // Without `flushSync`, which pino would use and which tries for ever when the reader is gone.
+  const logger = newLogger(level, { write })
   return {
     recentLines,
-    // Without `flushSync`, which pino would use and which tries for ever when the reader is gone.
-    logger: newLogger(level, { write }),
+    logger,
+    requests: newRequestLog(logger, append),
     async close() {
       clearInterval(flush)
       isClosing = true
@@ -75,6 +89,7 @@ export function openLog(level: string): NodeLog {
       // One flush may leave lines that came during the write it waits for.
       for (let before = -1; writtenBytes > before; ) {
         before = writtenBytes
+        writeBatch()
         await new Promise<void>((resolve) => stream.flush(() => resolve()))
       }
     },
@@ -91,6 +106,15 @@ function newLogger(level: string, stream: DestinationStream): Logger {
     },
     stream,
   )
+}
+
+/** Writes lines like those of `logger`, if that has their level. */
+function newRequestLog(logger: Logger, append: (line: string) => void): RequestLog {
+  const isEnabled = { debug: logger.isLevelEnabled('debug'), info: logger.isLevelEnabled('info') }
+  const timeMember = isoTimeMember()
+  return (level, members) => {
+    if (isEnabled[level]) append(`{"level":"${level}"${timeMember()},${members},"msg":"request"}\n`)
+  }
 }
 
 /**

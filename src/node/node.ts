@@ -23,6 +23,7 @@ import { BringUp } from './bring-up.ts'
 import type { Config } from './config/config.ts'
 import { Certificates } from './http/certificates.ts'
 import { lazyHandler } from './http/lazy-handler.ts'
+import type { RequestLog } from './http/request-log.ts'
 import { HttpServer } from './http/server.ts'
 import { showCertificates } from './metrics/certificate-metrics.ts'
 import { showClocks } from './metrics/clock-metrics.ts'
@@ -48,6 +49,7 @@ import type { PublicAddress } from './ui/shown-url.ts'
 export type NodeOptions = {
   readonly config: Config
   readonly logger: Logger
+  readonly requestLog?: RequestLog
   /** The latest lines of the log, which the logger keeps current. */
   readonly recentLog?: readonly string[]
   /** Instead of the bundled jars: for tests of altered ones. */
@@ -320,7 +322,7 @@ function metricsOfInstances(metrics: NodeMetrics, own: Platform['own']) {
 }
 
 function httpOf(
-  { config, logger }: NodeOptions,
+  { config, logger, requestLog }: NodeOptions,
   tls: Certificates | undefined,
   parts: Omit<OperationParts, 'knows' | 'pathPrefix'>,
 ): HttpServer {
@@ -332,7 +334,7 @@ function httpOf(
     metrics,
     pathPrefix,
     logger,
-    requestLog: config.requestLog,
+    requestLog: config.requestLog ? requestLog : undefined,
     tls,
     idleMs: config.idleSeconds * 1_000,
     fallback: operationListener({ ...parts, ...placeOf(config) }),

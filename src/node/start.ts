@@ -84,6 +84,7 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
     const node = await openNode({
       config: config.value,
       logger: log.logger,
+      requestLog: log.requests,
       recentLog: log.recentLines,
       newAdminToken: options.newAdminToken,
       onStopRequest: (by) => request.resolve({ by }),

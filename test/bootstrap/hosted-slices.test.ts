@@ -24,7 +24,6 @@ const http = new HttpServer({
   authenticator: new Authenticator('all'),
   metrics,
   logger: pino({ level: 'silent' }),
-  requestLog: false,
   tls: undefined,
   idleMs: 620_000,
   pathPrefix: '',

@@ -22,7 +22,7 @@ import { closeWhenUnauthorized, verifyCredentials } from './credentials.ts'
 import { HttpExchange } from './exchange.ts'
 import { Mounts, SliceMounts } from './mounts.ts'
 import { routedTarget } from './path-prefix.ts'
-import { isRoutine } from './routine-requests.ts'
+import { logRequest, type RequestLog } from './request-log.ts'
 
 /** A client that has not sent its head by then is slow on purpose. */
 const HEADERS_MS = 60_000
@@ -45,7 +45,7 @@ export type HttpParts = {
   readonly authenticator: Authenticator
   readonly metrics: NodeMetrics
   readonly logger: Logger
-  readonly requestLog: boolean
+  readonly requestLog?: RequestLog | undefined
   readonly tls: Certificates | undefined
   /** How long a connection is kept between two requests; two minutes at least. */
   readonly idleMs: number
@@ -217,7 +217,7 @@ export class HttpServer {
   #receive(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): void {
     const exchange = new HttpExchange(request, response, awaitsContinue)
     this.#connections.began(exchange)
-    response.on('close', () => this.#logRequest(exchange))
+    response.on('close', () => this.#record(exchange))
     if (this.#draining) response.shouldKeepAlive = false
     const { headers, method } = request
     // `*` means the server as a whole (RFC 9110 §9.3.7).
@@ -314,37 +314,20 @@ export class HttpServer {
     this.#parts.logger.warn('the disk is full: uploads are refused until there is space again')
   }
 
-  #logRequest(exchange: HttpExchange): void {
+  #record(exchange: HttpExchange): void {
     const { request, response, durationMs } = exchange
     const status = response.writableFinished ? response.statusCode : 0
     const method = request.method ?? ''
     this.#connections.ended(exchange)
-    const { metrics } = this.#parts
+    const { metrics, requestLog } = this.#parts
     metrics.request(method, status, durationMs)
     // The 503 with which a starting node answers its load balancer is no error of a build.
     if (!request.url?.startsWith('/health/')) metrics.history.record(status, durationMs, Date.now())
     if (!this.#server.listening) this.#server.closeIdleConnections()
     if (status === DISK_FULL) this.#warnOfFullDisk()
-    if (!this.#parts.requestLog) return
-    this.#parts.logger[isRoutine(request, status) ? 'debug' : 'info'](
-      {
-        requestId: exchange.requestId,
-        method,
-        url: request.url?.replace(TICKET, '$1/'),
-        status,
-        durationMs: Math.round(durationMs * 100) / 100,
-        principal: exchange.principal.name,
-        // Node takes the socket off a request whose body was not read to its end, whatever its
-        // types say.
-        remote: (request.socket as Socket | null)?.remoteAddress,
-      },
-      'request',
-    )
+    if (requestLog !== undefined) logRequest(requestLog, exchange, status, durationMs)
   }
 }
-
-/** In the URL of a jar's contents: whoever has it may read that jar. */
-const TICKET = /(\/(?:javadoc|sources)(?:\/[^/]+){3}\/~)[^/]+\/?/
 
 /** Other protocols are offers that a server may ignore, such as HTTP/2 without TLS. */
 function asksForFrames({ headers }: IncomingMessage): boolean {

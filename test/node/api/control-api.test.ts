@@ -255,7 +255,6 @@ describe('a node that reaches no other', () => {
       authenticator,
       metrics: new NodeMetrics('0'),
       logger,
-      requestLog: false,
       tls: undefined,
       idleMs: 620_000,
       pathPrefix: '',

@@ -24,7 +24,6 @@ beforeEach(async () => {
     authenticator: new Authenticator('all'),
     metrics: new NodeMetrics('1'),
     logger: pino({ level: 'silent' }),
-    requestLog: true,
     tls: undefined,
     idleMs: 620_000,
     pathPrefix: '',

@@ -95,7 +95,6 @@ export class ContextNode {
       authenticator,
       metrics: METRICS,
       logger: SILENT,
-      requestLog: false,
       tls: undefined,
       idleMs: 620_000,
       pathPrefix: '',

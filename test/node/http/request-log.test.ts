@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import { get } from 'node:http'
 import { expect, test } from 'vitest'
 import { startServer } from '../../fixture/server.ts'
 
@@ -24,4 +26,31 @@ test('logs probes and scrapes at the level debug, and other requests at the defa
   expect(await loggedAt('info')).toEqual(others)
   const routine = ['debug /health/ready', 'debug /', 'debug /metrics']
   expect(await loggedAt('debug')).toEqual([...routine, ...others])
+})
+
+test('a line is JSON whatever the client sends as its target and its id', async () => {
+  const server = await startServer({ env: { AETHER_LOG_LEVEL: 'info' } })
+  const path = '/repository/releases/a","status":200,"\\u0041\\\xe9'
+  for (const id of ['build-17', '"}']) {
+    const asked = get(server.url, { path, headers: { 'X-Request-Id': id } })
+    const [response] = await once(asked, 'response')
+    await once(response.resume(), 'end')
+  }
+  await server.stop()
+  const lines = server.output.stderr.split('\n').filter((line) => line.includes('"msg":"request"'))
+  const common = {
+    level: 'info',
+    time: expect.stringMatching(/^\d{4}-.*Z$/),
+    method: 'GET',
+    url: path,
+    status: 400,
+    durationMs: expect.any(Number),
+    principal: 'anonymous',
+    remote: '127.0.0.1',
+    msg: 'request',
+  }
+  expect(lines.map((line) => JSON.parse(line))).toEqual([
+    { ...common, requestId: 'build-17' },
+    { ...common, requestId: expect.stringMatching(/^\w+-\w+$/) },
+  ])
 })
