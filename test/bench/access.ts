@@ -52,7 +52,7 @@ async function prepare(directory: string, grants: number): Promise<() => Promise
   mkdirSync(directory)
   // The node keeps the administrator's token there.
   process.env.XDG_CONFIG_HOME = directory
-  const server = await startAether({ directory, requestLog: false })
+  const server = await startAether({ directory })
   await store(server, `/repository/releases/${POM}`, utf8(pomOf(GROUP, 'app', '1.0')))
   await store(
     server,

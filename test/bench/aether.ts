@@ -8,7 +8,6 @@ import { emptyFiles, type Server, untilReady } from './server.ts'
 export type AetherOptions = {
   /** An existing directory for the data and the log. */
   readonly directory: string
-  readonly requestLog: boolean
   readonly cacheBytesMax?: number
   /** `SERVER_CORE` if absent; 'any' to share the machine with others that are measured. */
   readonly core?: 'any'
@@ -20,9 +19,9 @@ export type AetherOptions = {
 
 export const LAUNCHER = fileURLToPath(new URL('../../bin/aether.mjs', import.meta.url))
 
-/** Starts a node of this working tree on a free port. Resolves when it is ready. */
+/** Starts a node of this working tree with default settings on a free port. Resolves when it is ready. */
 export async function startAether(options: AetherOptions): Promise<Server> {
-  const { directory, requestLog, cacheBytesMax, core, flags = [], nodeFlags = [] } = options
+  const { directory, cacheBytesMax, core, flags = [], nodeFlags = [] } = options
   const logPath = join(directory, 'aether.log')
   const log = openSync(logPath, 'a')
   const program = new PinnedProcess(
@@ -37,10 +36,7 @@ export async function startAether(options: AetherOptions): Promise<Server> {
       ...(core === 'any' ? {} : { core: SERVER_CORE }),
       stdout: 'pipe',
       stderr: log,
-      env: {
-        AETHER_REQUEST_LOG: String(requestLog),
-        ...(cacheBytesMax === undefined ? {} : { AETHER_CACHE_BYTES_MAX: String(cacheBytesMax) }),
-      },
+      env: cacheBytesMax === undefined ? {} : { AETHER_CACHE_BYTES_MAX: String(cacheBytesMax) },
     },
   )
   closeSync(log)

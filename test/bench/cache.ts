@@ -63,7 +63,7 @@ async function startCaches(directory: string, running: Running): Promise<number>
   const port = await freePort()
   const [config, data] = [join(directory, 'aether.toml'), join(directory, 'data')]
   writeFileSync(config, `[caching]\nport = ${port}\n`)
-  const node = await startAether({ directory, requestLog: false, flags: ['--config', config] })
+  const node = await startAether({ directory, flags: ['--config', config] })
   running.push({ close: () => node.stop().then(() => killRunner(data)) })
   const blueprint = '[blueprint]\nname = "bench"\nrequires = ["caching"]\n[slices]\n'
   writeFileSync(join(directory, 'bench.toml'), blueprint)

@@ -83,7 +83,7 @@ async function measureHttp(
 ): Promise<CostRow[]> {
   const directory = join(scratch, 'one')
   mkdirSync(directory)
-  const node = await startAether({ directory, requestLog: false, core: 'any' })
+  const node = await startAether({ directory, core: 'any' })
   const one: Nodes = { origins: [node.origin], pids: () => [node.process.pid] }
   const three: Nodes = {
     origins: cluster.members.map(({ origin }) => origin),

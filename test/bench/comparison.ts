@@ -9,78 +9,77 @@ import { startAether } from './aether.ts'
 import { alternate } from './bench.ts'
 import { deployRun, pomOf, REQUESTS_PER_DEPLOY } from './deploy.ts'
 import { startNginx } from './nginx.ts'
-import { type Server, store, verify } from './server.ts'
+import { type Contender, store, untilQuiet, verify } from './server.ts'
 import { type Load, type Measured, measureLoad } from './wrk.ts'
 
 const KiB = 1_024
 const MiB = 1_024 * KiB
 
-/** A rate of ours held against the same rate of nginx. */
+/** A rate of ours held against the same rate of a peer, both with default settings. */
 export type Comparison = {
   readonly name: string
   readonly title: string
   readonly unit: string
+  readonly peer: 'nginx' | 'Nexus'
   /** The least acceptable ratio. */
   readonly bar: number
-  readonly requestLog: boolean
   readonly cacheBytesMax?: number
   /** Called once; what it returns measures one run on one server. */
-  prepare(scratch: string, servers: readonly Server[]): Promise<Workload>
+  prepare(scratch: string, servers: readonly Contender[]): Promise<Workload>
 }
 
 type Workload = {
   rate(measured: Measured): number
   /** `run` is never used twice on one server. */
-  begin(server: Server, run: number, durationS: number): Promise<Load>
+  begin(server: Contender, run: number, durationS: number): Promise<Load>
   /** After the run: checks answers. */
-  end(server: Server, run: number): Promise<void>
+  end(server: Contender, run: number): Promise<void>
 }
 
-export type Pair = { readonly aether: Sample; readonly nginx: Sample; readonly ratio: number }
+export type Pair = { readonly aether: Sample; readonly peer: Sample; readonly ratio: number }
 export type Sample = Measured & { readonly rate: number }
 
 export type PairOptions = {
-  /** Runs of each server before the first pair. */
+  /** Runs of our server before the first pair. */
   readonly warmRuns: number
   readonly pairs: number
   readonly durationS: number
   /** For our server. */
   readonly nodeFlags: readonly string[]
+  /** One for all comparisons, since it takes a minute to start. */
+  readonly nexus: () => Promise<Contender>
 }
 
 const REPOSITORY = '/repository/releases/bench'
+const GROUP = '/repository/public/bench'
+
+const POM = {
+  title: 'GET a 3 KB POM through a group',
+  unit: 'req/s',
+  prepare: (_, servers) => getting(servers, 'pom', Buffer.from(pomOf('bench', 'pom', '1.0'))),
+} satisfies Partial<Comparison>
+
+const JAR = {
+  title: 'GET a 1 MB jar through a group',
+  unit: 'MB/s',
+  prepare: (_, servers) => getting(servers, 'jar', randomBytes(MiB)),
+} satisfies Partial<Comparison>
+
+const DEPLOY = {
+  title: 'mvn deploy: 9 PUT and 1 GET',
+  unit: 'deploys/s',
+  prepare: deploying,
+} satisfies Partial<Comparison>
 
 export const COMPARISONS: readonly Comparison[] = [
-  {
-    name: 'pom',
-    title: 'GET a 3 KB pom, warm, no request log',
-    unit: 'req/s',
-    bar: 0.5,
-    requestLog: false,
-    prepare: (_, servers) => getting(servers, 'pom', Buffer.from(pomOf('bench', 'get', '1.0'))),
-  },
-  {
-    name: 'pom-log',
-    title: 'GET a 3 KB pom, warm, request log',
-    unit: 'req/s',
-    bar: 0.35,
-    requestLog: true,
-    prepare: (_, servers) => getting(servers, 'pom', Buffer.from(pomOf('bench', 'get', '1.0'))),
-  },
-  {
-    name: 'jar',
-    title: 'GET a 1 MB jar, warm',
-    unit: 'MB/s',
-    bar: 1,
-    requestLog: false,
-    prepare: (_, servers) => getting(servers, 'jar', randomBytes(MiB)),
-  },
+  { ...POM, name: 'pom', peer: 'nginx', bar: 0.8 },
+  { ...JAR, name: 'jar', peer: 'nginx', bar: 1 },
   {
     name: 'large',
     title: 'GET a 50 MB jar, outside the cache',
     unit: 'MB/s',
+    peer: 'nginx',
     bar: 0.8,
-    requestLog: false,
     cacheBytesMax: 16 * MiB,
     prepare: (_, servers) => getting(servers, 'jar', randomBytes(50 * MiB)),
   },
@@ -88,23 +87,22 @@ export const COMPARISONS: readonly Comparison[] = [
     name: 'put',
     title: 'PUT a 1 MB jar, hashed and synced; nginx unsynced',
     unit: 'req/s',
+    peer: 'nginx',
     bar: 0.5,
-    requestLog: false,
     prepare: putting,
   },
-  {
-    name: 'deploy',
-    title: 'mvn deploy: 9 PUT and 1 GET',
-    unit: 'deploys/s',
-    bar: 0.5,
-    requestLog: false,
-    prepare: deploying,
-  },
+  { ...DEPLOY, name: 'deploy', peer: 'nginx', bar: 0.5 },
+  { ...POM, name: 'nexus-pom', peer: 'Nexus', bar: 12 },
+  { ...JAR, name: 'nexus-jar', peer: 'Nexus', bar: 4 },
+  { ...DEPLOY, name: 'nexus-deploy', peer: 'Nexus', bar: 6 },
 ]
 
+/** The JVM compiles for about a minute of load on one core, which is four times as long as V8. */
+const NEXUS_WARM_FACTOR = 4
+
 /**
- * Runs the alternating pairs of one comparison on servers of its own. Leaves its files below `scratchRoot`, since deleting
- * them would burden the next comparison.
+ * Runs the alternating pairs of one comparison on a node of its own. Leaves its files below
+ * `scratchRoot`, since deleting them would burden the next comparison.
  */
 export async function compare(
   comparison: Comparison,
@@ -112,64 +110,66 @@ export async function compare(
   options: PairOptions,
 ): Promise<readonly Pair[]> {
   const scratch = await mkdtemp(join(scratchRoot, `${comparison.name}-`))
-  const servers: Server[] = []
+  const started: Contender[] = []
   try {
-    const { requestLog, cacheBytesMax } = comparison
+    const { cacheBytesMax } = comparison
     const [ours, theirs] = [join(scratch, 'aether'), join(scratch, 'nginx')]
     for (const directory of [ours, theirs]) mkdirSync(directory)
-    const cache = cacheBytesMax === undefined ? {} : { cacheBytesMax }
     const { nodeFlags } = options
-    const aether = await startAether({ directory: ours, requestLog, nodeFlags, ...cache })
-    servers.push(aether)
-    const nginx = await startNginx({ directory: theirs, accessLog: requestLog })
-    servers.push(nginx)
-    return await runPairs(await comparison.prepare(scratch, servers), aether, nginx, {
-      ...options,
-      scratch,
-    })
+    const aether = await startAether({ directory: ours, nodeFlags, cacheBytesMax })
+    started.push(aether)
+    const isNexus = comparison.peer === 'Nexus'
+    const peer = isNexus ? await options.nexus() : await startNginx({ directory: theirs })
+    if (!isNexus) started.push(peer)
+    const workload = await comparison.prepare(scratch, [aether, peer])
+    const peerWarmRuns = isNexus ? NEXUS_WARM_FACTOR * options.warmRuns : 1
+    return await runPairs(workload, aether, peer, { ...options, scratch, peerWarmRuns })
   } finally {
-    await Promise.all(servers.map((server) => server.stop()))
+    await Promise.all(started.map((server) => server.stop()))
   }
 }
 
 async function runPairs(
   workload: Workload,
-  aether: Server,
-  nginx: Server,
-  options: PairOptions & { scratch: string },
+  aether: Contender,
+  peer: Contender,
+  options: PairOptions & { scratch: string; peerWarmRuns: number },
 ): Promise<readonly Pair[]> {
   let run = 0
-  const measure = async (server: Server): Promise<Sample> => {
+  const measure = async (server: Contender): Promise<Sample> => {
     run += 1
     const load = await workload.begin(server, run, options.durationS)
     // Nobody pays for the writes of the run before.
     execFileSync('sync', ['-f', options.scratch])
     const measured = await measureLoad(server, load, options.durationS)
+    await untilQuiet(server)
     await workload.end(server, run)
     return { ...measured, rate: workload.rate(measured) }
   }
-  for (let warm = 0; warm < options.warmRuns; warm++) {
-    for (const server of [aether, nginx]) await measure(server)
-  }
+  for (let warm = 0; warm < options.peerWarmRuns; warm++) await measure(peer)
+  for (let warm = 0; warm < options.warmRuns; warm++) await measure(aether)
   const pairs = await alternate(
     options.pairs,
     () => measure(aether),
-    () => measure(nginx),
+    () => measure(peer),
   )
   return pairs.map(({ ours, theirs }) => {
-    return { aether: ours, nginx: theirs, ratio: ours.rate / theirs.rate }
+    return { aether: ours, peer: theirs, ratio: ours.rate / theirs.rate }
   })
 }
 
 async function getting(
-  servers: readonly Server[],
+  servers: readonly Contender[],
   extension: string,
   body: Buffer,
 ): Promise<Workload> {
-  const path = `${REPOSITORY}/get/1.0/get-1.0.${extension}`
+  // Each kind of file is an artifact of its own, since one Nexus gets them all.
+  const file = `${extension}/1.0/${extension}-1.0.${extension}`
+  const path = `${GROUP}/${file}`
+  const metadata = utf8(metadataNaming('1.0'))
   for (const server of servers) {
-    await store(server, path, body)
-    await store(server, `${REPOSITORY}/get/maven-metadata.xml`, utf8(metadataNaming('1.0')))
+    await store(server, `${REPOSITORY}/${file}`, body)
+    await store(server, `${REPOSITORY}/${extension}/maven-metadata.xml`, metadata)
     await verify(server, path, body)
   }
   const isSmall = body.length < 64 * KiB

@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fetchBytes, type Server, store, verify } from './server.ts'
+import { type Contender, fetchBytes, store, verify } from './server.ts'
 import type { Load } from './wrk.ts'
 
 /**
@@ -22,8 +22,8 @@ export const REQUESTS_PER_DEPLOY = 10
 export type DeployRun = {
   readonly load: Load
   /** Gives every artifact its first version, so that the client finds metadata to extend. */
-  seed(server: Server): Promise<void>
-  verify(server: Server): Promise<void>
+  seed(server: Contender): Promise<void>
+  verify(server: Contender): Promise<void>
 }
 
 /** Makes the bodies of a run, with correct checksums. Several servers may get the same run. */

@@ -189,10 +189,7 @@ process.exitCode = await runBench({
     // Slices have users of their own where those can reach the data directory.
     chmodSync(scratch, 0o755)
     const routerPort = await freePort()
-    writeFileSync(
-      join(scratch, 'aether.toml'),
-      `request_log = false\n[routing]\nport = ${routerPort}\n`,
-    )
+    writeFileSync(join(scratch, 'aether.toml'), `[routing]\nport = ${routerPort}\n`)
     const server = await startServer({ data: join(scratch, 'data'), cwd: scratch })
     running.push({
       async close() {

@@ -74,10 +74,7 @@ async function startBrokers(scratch: string, running: Running) {
   const cwd = join(scratch, 'aether')
   const port = await freePort()
   mkdirSync(cwd)
-  writeFileSync(
-    join(cwd, 'aether.toml'),
-    `request_log = false\n[services.messaging]\nport = ${port}\n`,
-  )
+  writeFileSync(join(cwd, 'aether.toml'), `[services.messaging]\nport = ${port}\n`)
   writeFileSync(
     join(cwd, 'a.toml'),
     '[blueprint]\nname = "a"\nrequires = ["messaging"]\n[slices]\n',

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePort } from '../fixture/port.ts'
 import { PinnedProcess, SERVER_CORE } from './process.ts'
@@ -8,19 +8,25 @@ import { emptyFiles, type Server, untilReady } from './server.ts'
 export type NginxOptions = {
   /** An existing directory for all that nginx writes. */
   readonly directory: string
-  readonly accessLog: boolean
+  /** Served as the repositories `releases` and `public`; a new, empty one if absent. */
+  readonly repository?: string
+  /** `SERVER_CORE` if absent; 'any' to share the machine with its clients. */
+  readonly core?: 'any'
 }
 
 /** Serves static files, and takes PUT by WebDAV, as Debian configures it: sendfile, one worker. */
-export async function startNginx({ directory, accessLog }: NginxOptions): Promise<Server> {
+export async function startNginx(options: NginxOptions): Promise<Server> {
+  const { directory, repository = join(directory, 'files'), core } = options
   const port = await freePort()
   const root = join(directory, 'root')
-  mkdirSync(root)
+  mkdirSync(repository, { recursive: true })
+  mkdirSync(join(root, 'repository'), { recursive: true })
+  for (const name of ['releases', 'public']) symlinkSync(repository, join(root, 'repository', name))
   writeFileSync(join(root, 'ready'), 'ready\n')
   const path = join(directory, 'nginx.conf')
-  writeFileSync(path, configuration(directory, root, port, accessLog))
+  writeFileSync(path, configuration(directory, root, port))
   const program = new PinnedProcess(['nginx', '-p', directory, '-c', path, '-e', 'error.log'], {
-    core: SERVER_CORE,
+    ...(core === 'any' ? {} : { core: SERVER_CORE }),
   })
   const origin = `http://127.0.0.1:${port}`
   await untilReady(`${origin}/ready`, program)
@@ -40,7 +46,7 @@ export function nginxVersion(): string {
     .replace(/^.*\//, '')
 }
 
-function configuration(directory: string, root: string, port: number, accessLog: boolean): string {
+function configuration(directory: string, root: string, port: number): string {
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (kind) => `  ${kind}_temp_path ${directory}/${kind};`,
   )
@@ -53,7 +59,7 @@ error_log ${directory}/error.log;
 events { worker_connections 1024; }
 http {
 ${temporary.join('\n')}
-  access_log ${accessLog ? `${directory}/access.log combined` : 'off'};
+  access_log ${directory}/access.log combined;
   types { text/xml xml pom; application/java-archive jar; }
   default_type application/octet-stream;
   sendfile on;

@@ -5,11 +5,12 @@ export type ComparisonRow = {
   readonly name: string
   readonly title: string
   readonly unit: string
+  readonly peerName: string
   readonly bar: number
   readonly passed: boolean
   readonly ratio: Spread
   readonly aether: Figures
-  readonly nginx: Figures
+  readonly peer: Figures
   readonly pairs: readonly Pair[]
 }
 
@@ -32,11 +33,12 @@ export function comparisonRow(comparison: Comparison, pairs: readonly Pair[]): C
     name,
     title,
     unit,
+    peerName: comparison.peer,
     bar,
     passed: asPrinted(ratio) >= bar,
     ratio,
     aether: figuresOf(pairs, 'aether'),
-    nginx: figuresOf(pairs, 'nginx'),
+    peer: figuresOf(pairs, 'peer'),
     pairs,
   }
 }
@@ -53,12 +55,12 @@ export function renderTables(
   const rates = comparisons.map((row) => [
     row.title,
     `${round(row.aether.rate)} ${row.unit}`,
-    `${round(row.nginx.rate)} ${row.unit}`,
+    `${row.peerName}: ${round(row.peer.rate)} ${row.unit}`,
     ratioText(row.ratio),
     `≥ ${times(row.bar)}`,
     verdict(row.passed),
-    `${percent(row.aether.serverCpu)} / ${percent(row.nginx.serverCpu)}`,
-    `${percent(row.aether.loadCpu)} / ${percent(row.nginx.loadCpu)}`,
+    `${percent(row.aether.serverCpu)} / ${percent(row.peer.serverCpu)}`,
+    `${percent(row.aether.loadCpu)} / ${percent(row.peer.loadCpu)}`,
   ])
   const limits = footprints.map((row) => [
     row.title,
@@ -68,7 +70,7 @@ export function renderTables(
   ])
   const tables: string[] = []
   if (rates.length > 0) {
-    const heads = ['', 'Aether', 'nginx', 'ratio', 'bar', '', 'server CPU', 'client CPU']
+    const heads = ['', 'Aether', 'peer', 'ratio', 'bar', '', 'server CPU', 'client CPU']
     tables.push(table(heads, rates))
   }
   if (limits.length > 0) tables.push(table(['', 'Aether', 'limit', ''], limits))
@@ -85,7 +87,7 @@ export function table(heads: readonly string[], rows: readonly (readonly string[
   return line(heads) + line(widths.map((width) => '-'.repeat(width))) + rows.map(line).join('')
 }
 
-function figuresOf(pairs: readonly Pair[], side: 'aether' | 'nginx'): Figures {
+function figuresOf(pairs: readonly Pair[], side: 'aether' | 'peer'): Figures {
   const median = (key: keyof Figures) => spreadOf(pairs.map((pair) => pair[side][key])).median
   return {
     rate: median('rate'),

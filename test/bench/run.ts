@@ -1,7 +1,7 @@
 /**
- * `npm run bench`: how fast and how small one node is, beside nginx from Debian on the same machine in the same run. One
- * core serves, the other one sends. Takes a quarter of an hour and 40 GB at most. Exit code 1 when a bar is missed, 2 when the
- * machine lacks something.
+ * `npm run bench`: how fast and how small one node is, beside nginx and Nexus on the same machine
+ * in the same run. One core serves, the other one sends. Takes 25 minutes and 40 GB at most. Exit
+ * code 1 when a bar is missed, 2 when the machine lacks something.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, statfsSync } from 'node:fs'
@@ -9,10 +9,11 @@ import { cpus } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { FLAGS, type Outcome, runBench, unknownName } from './bench.ts'
+import { FLAGS, type Outcome, type Running, runBench, unknownName } from './bench.ts'
 import { COMPARISONS, compare } from './comparison.ts'
 import { measureStart, measureStreams } from './footprint.ts'
 import { describeMachine } from './machine.ts'
+import { startNexusRepository } from './nexus.ts'
 import { nginxVersion } from './nginx.ts'
 import { LOAD_CORE, SERVER_CORE } from './process.ts'
 import {
@@ -23,6 +24,7 @@ import {
   renderTables,
   round,
 } from './report.ts'
+import type { Contender } from './server.ts'
 
 /** V8 goes on compiling for some ten seconds of load, which is nothing in the life of a server. */
 const FULL = {
@@ -51,23 +53,30 @@ const options = flags.quick ? QUICK : FULL
 
 process.exitCode = await runBench({
   flags,
-  packages: { nginx: 'nginx', wrk: 'wrk', taskset: 'util-linux' },
+  packages: { nginx: 'nginx', wrk: 'wrk', taskset: 'util-linux', mvn: 'maven' },
   lack: () => unknownName(flags.only, NAMES) ?? lackOfRoom(),
   machine: () => ({ ...describeMachine(), nginx: `nginx ${nginxVersion()}` }),
   measure,
 })
 
-async function measure(scratch: string): Promise<Outcome> {
+async function measure(scratch: string, running: Running): Promise<Outcome> {
   // This program and its clients must not take time from the server.
   execFileSync('taskset', ['-acp', String(LOAD_CORE), String(process.pid)], { stdio: 'ignore' })
   const nodeFlags = flags['node-flag']
+  let started: Contender | undefined
+  const nexus = async () => {
+    started ??= await startNexusRepository({ core: SERVER_CORE })
+    return started
+  }
+  running.push({ close: async () => started?.stop() })
   const comparisons: ComparisonRow[] = []
   for (const comparison of COMPARISONS) {
     if (!isChosen(comparison.name)) continue
-    console.log(`… ${comparison.title}`)
-    const pairs = await compare(comparison, scratch, { ...options, nodeFlags })
+    console.log(`… ${comparison.title}, beside ${comparison.peer}`)
+    const pairs = await compare(comparison, scratch, { ...options, nodeFlags, nexus })
     comparisons.push(comparisonRow(comparison, pairs))
   }
+  await started?.stop()
   const footprints: FootprintRow[] = []
   for (const [name, work] of Object.entries(FOOTPRINTS)) {
     if (!isChosen(name)) continue

@@ -16,6 +16,18 @@ export type Server = {
   stop(): Promise<void>
 }
 
+/** The same of a server that may have been started in another way. */
+export type Contender = Omit<Server, 'name' | 'process'> & {
+  readonly name: string
+  readonly process: Pick<PinnedProcess, 'cpuMs' | 'assertAlive'>
+}
+
+/** A server is quiet when it computes no more than this within `QUIET_WINDOW_MS`. */
+const QUIET_CPU_MS = 30
+const QUIET_WINDOW_MS = 300
+/** Background work that takes longer goes on during the next run. */
+const QUIET_WAIT_MS = 20_000
+
 const READY_MS = 10_000
 const POLL_MS = 5
 
@@ -35,21 +47,30 @@ export async function untilReady(url: string, program: PinnedProcess): Promise<v
   }
 }
 
+/** Waits for the background work after a run, such as indexing, which would burden the next one. */
+export async function untilQuiet({ process }: Contender): Promise<void> {
+  for (let waitedMs = 0; waitedMs < QUIET_WAIT_MS; waitedMs += QUIET_WINDOW_MS) {
+    const beforeMs = process.cpuMs()
+    await sleep(QUIET_WINDOW_MS)
+    if (process.cpuMs() - beforeMs <= QUIET_CPU_MS) return
+  }
+}
+
 /** Stores bytes under a path; throws unless the server took them. */
-export async function store(server: Server, path: string, bytes: Uint8Array): Promise<void> {
+export async function store(server: Contender, path: string, bytes: Uint8Array): Promise<void> {
   const { status } = await send('PUT', server.origin + path, bytes)
   if (status < 200 || status > 299)
     throw new Error(`${server.name} answered PUT ${path} with ${status}`)
 }
 
 /** Throws unless the server gives back exactly these bytes: a fast wrong answer must not count. */
-export async function verify(server: Server, path: string, bytes: Uint8Array): Promise<void> {
+export async function verify(server: Contender, path: string, bytes: Uint8Array): Promise<void> {
   const got = await fetchBytes(server, path)
   if (!got.equals(bytes))
     throw new Error(`${server.name} gave other bytes for ${path} than were stored`)
 }
 
-export async function fetchBytes(server: Server, path: string): Promise<Buffer> {
+export async function fetchBytes(server: Contender, path: string): Promise<Buffer> {
   const { status, body } = await send('GET', server.origin + path)
   if (status !== 200) throw new Error(`${server.name} answered GET ${path} with ${status}`)
   return body

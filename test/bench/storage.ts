@@ -39,7 +39,7 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
     mkdirSync(directory)
     const config = join(directory, 'aether.toml')
     writeFileSync(config, settings)
-    const options = { directory, requestLog: false, cacheBytesMax: 1, flags: ['--config', config] }
+    const options = { directory, cacheBytesMax: 1, flags: ['--config', config] }
     const node = await startAether(options)
     running.push({ close: () => node.stop() })
     for (const size of Object.values(SIZES)) await store(node, pathOf(size), randomBytes(size))

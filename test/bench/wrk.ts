@@ -1,6 +1,7 @@
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { LOAD_CORE, PinnedProcess } from './process.ts'
+import type { Contender } from './server.ts'
 
 export type WrkOptions = {
   /** Who answers, for the person who reads that it failed. */
@@ -69,7 +70,7 @@ export type Measured = {
 
 /** One run against a server that has its core to itself. Throws when one request failed or was refused. */
 export async function measureLoad(
-  server: { readonly name: string; readonly origin: string; readonly process: PinnedProcess },
+  server: Pick<Contender, 'name' | 'origin' | 'process'>,
   { path, connections = CONNECTIONS, ...load }: Load,
   durationS: number,
 ): Promise<Measured> {
