@@ -33,6 +33,8 @@ const NOTHING = new Uint8Array()
 export class Tree {
   readonly #store: ArtifactStore
   readonly #known = boundedMap<string, true>(KNOWN_MAX)
+  /** The files of a new directory come together, and share the write of its entry. */
+  readonly #adding = new Map<string, Promise<Result<void, Refusal>>>()
   /** Most directories have none, and every request for metadata needs to know. */
   readonly #plugins = boundedMap<string, KnownPlugins>(KNOWN_MAX)
 
@@ -46,8 +48,9 @@ export class Tree {
     let parent = `${repository}/`
     for (const name of directory.split('/')) {
       const sortKey = `${name}/`
-      if (name !== '' && !this.#known.has(parent + sortKey)) {
-        missing.push(this.#addChild(parent, sortKey))
+      const entry = nameOf(parent, sortKey)
+      if (name !== '' && !this.#known.has(entry)) {
+        missing.push(this.#adding.get(entry) ?? this.#beginToAdd(parent, sortKey))
       }
       parent = parent.endsWith('/') ? parent + name : `${parent}/${name}`
     }
@@ -146,6 +149,13 @@ export class Tree {
     return written.ok ? ok(undefined) : err(storeRefusal(written.error))
   }
 
+  #beginToAdd(partitionKey: string, sortKey: string): Promise<Result<void, Refusal>> {
+    const name = nameOf(partitionKey, sortKey)
+    const added = this.#addChild(partitionKey, sortKey).finally(() => this.#adding.delete(name))
+    this.#adding.set(name, added)
+    return added
+  }
+
   async #addChild(partitionKey: string, sortKey: string): Promise<Result<void, Refusal>> {
     const found = await this.#store.tree.get(partitionKey, sortKey)
     if (!found.ok) return err(storeRefusal(found.error))
@@ -153,7 +163,7 @@ export class Tree {
       const added = await this.#put(partitionKey, sortKey, NOTHING)
       if (!added.ok) return added
     }
-    this.#known.set(partitionKey + sortKey, true)
+    this.#known.set(nameOf(partitionKey, sortKey), true)
     return ok(undefined)
   }
 
@@ -183,6 +193,10 @@ export class Tree {
 }
 
 type KnownPlugins = { readonly version: Version; readonly plugins: readonly PluginPrefix[] }
+
+function nameOf(partitionKey: string, sortKey: string): string {
+  return `${partitionKey}/${sortKey}`
+}
 
 function pluginKeyOf(repository: string, artifactDirectory: string) {
   const sortKey = PLUGIN_PREFIX + artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)
