@@ -51,3 +51,36 @@ export const lookUpFiles = adminSpec({
   // Clients repeat a PUT when a node cannot answer.
   aliases: [{ method: 'PUT', path: '/import/lookups' }],
 })
+
+/** The files of a batch are in memory, 16 MiB at most. Each is written with its record. */
+export const BATCH_FILES_MAX = 256
+export const BATCH_FILE_BYTES_MAX = 64 * 1_024
+
+/** The first line of a batch. `headers` are those of the file's own PUT, in lower case. */
+export const BatchHead = z.object({
+  files: z
+    .array(
+      z.object({
+        repository: z.string(),
+        path: z.string(),
+        sizeBytes: z.int().check(z.nonnegative(), z.lte(BATCH_FILE_BYTES_MAX)),
+        headers: z.record(z.string(), z.string()),
+      }),
+    )
+    .check(z.maxLength(BATCH_FILES_MAX)),
+})
+export type BatchedFile = z.output<typeof BatchHead>['files'][number]
+
+export const importFiles = adminSpec({
+  name: 'import-files',
+  description:
+    'Deploy small files to hosted repositories: a line of JSON that lists them, then their bytes',
+  right: 'administer',
+  streams: 'request',
+  input: z.strictObject({}),
+  output: z.object({
+    /** In the order of the files. A PUT of a `skipped` one stores it, or says why not. */
+    outcomes: z.array(z.enum(['created', 'replaced', 'unchanged', 'skipped'])),
+  }),
+  aliases: [{ method: 'PUT', path: '/import/files' }],
+})

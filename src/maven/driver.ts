@@ -18,6 +18,7 @@ import {
 } from '../slice/index.ts'
 import { RepositoryAdmin } from './admin/admin.driver.ts'
 import { createBackend, methodsForOlderNodes } from './admin/backend.ts'
+import { type FileBatchParts, fileBatchMethod } from './admin/file-batch.ts'
 import { type FileLookupParts, fileLookupMethod } from './admin/file-lookup.ts'
 import { advisoryMethods } from './advisories/advisory-admin.ts'
 import { AdvisoryUpdates } from './advisories/advisory-updates.ts'
@@ -66,7 +67,7 @@ const NO_AUDIT: AuditRecorder = { record: async () => {}, enqueue: () => {} }
 const admin = new RepositoryAdmin()
 
 let jobs: Jobs | undefined
-let lookup: FileLookupParts | undefined
+let importing: (FileLookupParts & FileBatchParts) | undefined
 let service: ArtifactService | undefined
 let jsonService: JsonService | undefined
 let proxies: ProxyCache | undefined
@@ -101,7 +102,8 @@ export const slice = defineSlice({
       () => active(catalog),
       () => active(lifecycle),
     ),
-    fileLookupMethod(() => active(lookup)),
+    fileLookupMethod(() => active(importing)),
+    fileBatchMethod(() => active(importing)),
     ...findingMethods(() => {
       const { advisories, repositories } = active(lifecycle)
       return { advisories, repositories, contents: active(catalog).contents }
@@ -208,7 +210,7 @@ export const slice = defineSlice({
     const ownership = new Ownership({ facts, tree, repositories, privateGroups })
     const refusals = new Refusals(repositories, advisories)
     sources = new ArtifactSources({ repositories, ownership, store, tree, facts, blocks, refusals })
-    const deployer = new Deployer({
+    const deploying = {
       store,
       tree,
       facts,
@@ -218,7 +220,8 @@ export const slice = defineSlice({
       remover,
       downloads,
       uploadBytesMax,
-    })
+    }
+    const deployer = new Deployer(deploying)
     const { javaLibrary: library } = context
     const bundled = library && new BundledLibrary({ library, repositories, store, deployer, audit })
     const reader = new Reader({ store, tree, facts, proxies, blocks, bundled, refusals })
@@ -238,7 +241,15 @@ export const slice = defineSlice({
       blocks,
       keepsHistory,
     }
-    lookup = { repositories, store, reader, downloads: lifecycle.downloads, keepsHistory }
+    importing = {
+      repositories,
+      store,
+      reader,
+      downloads: lifecycle.downloads,
+      keepsHistory,
+      deploying,
+      sleep,
+    }
     const http = new MavenHttp({ serverId, served, audit, remover, downloads, ...carried })
     advisoryUpdates = new AdvisoryUpdates({ context, advisories, store, audit, jobs, sleep })
     advisoryUpdates.open()
@@ -277,7 +288,7 @@ export const slice = defineSlice({
 
   async stop(): Promise<void> {
     service = undefined
-    lookup = undefined
+    importing = undefined
     admin.close()
     await Promise.all([jobs?.close(), catalog?.close(), storage?.close()])
     await lifecycle?.close()

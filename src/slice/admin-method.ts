@@ -85,6 +85,8 @@ export type AdminCall = {
   /** Cheap, and may be called for every item: the node sends only the latest event. */
   readonly progress: (event: AdminProgress) => void
   readonly audit: WriteAudit
+  /** The client's address, for a service inside the node. */
+  readonly from?: string
   /** For a method that streams its request. The client sends the bytes once this is called. */
   readonly body?: () => AsyncIterable<Uint8Array>
 }

@@ -224,7 +224,7 @@ export class FileUpload implements Upload {
     packaging: string | undefined,
     { existing, checks, held, timeMs }: Decided,
   ): Promise<Result<'written' | 'changed', Refusal>> {
-    const { store, tree, quotas, downloads } = this.#parts
+    const { store, tree, quotas, downloads, writes = store } = this.#parts
     const { repository, path, publisher, kind, layout, history } = this.#request
     const isCalled = kind !== undefined && isAmbiguous(kind) && isOfSnapshot(layout)
     const checked = await this.#check(content, held.claims)
@@ -249,7 +249,7 @@ export class FileUpload implements Upload {
     const addedBytes = record.sizeBytes - (existing?.record.sizeBytes ?? 0)
     const charged = await quotas.charge(repository, Math.max(0, addedBytes))
     if (!charged.ok) return charged
-    const written = await store.write(store.artifacts, place.partitionKey, [
+    const written = await writes.write(store.artifacts, place.partitionKey, [
       ...recordOperations(place, record, content.source, existing),
       claimsOperation(path, held),
       ...checks,

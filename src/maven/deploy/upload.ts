@@ -26,7 +26,9 @@ export type DeployerParts = {
   readonly remover: Remover
   /** The largest artifact accepted, in bytes. */
   readonly uploadBytesMax: number
-  readonly audit: AuditRecorder
+  readonly audit: Pick<AuditRecorder, 'enqueue'>
+  /** What writes the records of files, if not `store` itself. */
+  readonly writes?: Pick<ArtifactStore, 'write'>
 }
 
 export type UploadRequest = {

@@ -187,6 +187,7 @@ export const ADMIN_METHODS = {
   'artifact-repo/list-trusted-keys': ADMIN,
   'artifact-repo/list-upstreams': READ,
   'artifact-repo/look-up-files': ADMIN,
+  'artifact-repo/import-files': ADMIN,
   'artifact-repo/next-part': ADMIN,
   'artifact-repo/promote': DEPLOY_PART,
   'artifact-repo/public-proxies': READ_PART,

@@ -5,14 +5,14 @@ import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import { upstreamsOf } from '../mirror/status.ts'
 import { Copies } from './copies.ts'
-import { ImportRun, UPLOADS_MAX } from './import-run.ts'
+import { ImportRun } from './import-run.ts'
 import { ImportProgress } from './progress.ts'
 import { ImportReport } from './report.ts'
 import type { ImportFlags } from './source.ts'
 import { GRADLE, sourceAt } from './sources.ts'
 import { StoredFiles } from './stored-files.ts'
 import { type Known, Targets, USUAL } from './target.ts'
-import { ImportUpload } from './upload.ts'
+import { ImportUpload, UPLOADS_MAX } from './upload.ts'
 
 /**
  * `aether import <directory or URL>`: brings the repositories of another server, or of Maven on

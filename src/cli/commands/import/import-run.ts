@@ -1,4 +1,5 @@
 import { tmpdir } from 'node:os'
+import { BATCH_FILES_MAX } from '../../../api-types/import.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { METADATA_FILE } from '../../../maven/index.ts'
 import type { Server } from '../../client/server.ts'
@@ -9,13 +10,10 @@ import type { ImportProgress } from './progress.ts'
 import type { ImportReport } from './report.ts'
 import type { Finding, LeftOut, Skipped, Source, SourceFile } from './source.ts'
 import type { Targets } from './target.ts'
-import type { ImportUpload, Taken } from './upload.ts'
+import { type ImportUpload, type Taken, UPLOADS_MAX } from './upload.ts'
 
-/**
- * The server syncs the files that arrive together at once, so many at a time are much faster than
- * one after the other.
- */
-export const UPLOADS_MAX = 64
+/** Files of a directory that are worked on at once: some batches, so that none waits for another. */
+const LOCAL_FILES_MAX = 4 * BATCH_FILES_MAX
 
 /** Counting reads the source's directories a second time, which a short import does not need. */
 const COUNT_AFTER_FILES = 500
@@ -53,7 +51,8 @@ export class ImportRun {
       'skipped' in finding ? report.skip(finding) : report.add(finding, { missing: finding.why })
     source.leftOut?.forEach(note)
     this.#isCopying = true
-    const failure = await forEachFile(source.findings(), note, async (file) => {
+    const filesMax = source.isLocal ? LOCAL_FILES_MAX : UPLOADS_MAX
+    const failure = await forEachFile(source.findings(), filesMax, note, async (file) => {
       const taken = await this.#take(file, isDryRun)
       if (!taken.ok) return taken
       report.add(file, taken.value)
@@ -75,7 +74,7 @@ export class ImportRun {
       if ('why' in finding) comparison.add({ file: finding.place, why: finding.why })
     }
     source.leftOut?.forEach(note)
-    const failure = await forEachFile(findings, note, async (found) => {
+    const failure = await forEachFile(findings, UPLOADS_MAX, note, async (found) => {
       const { file } = await copies.sort(found)
       const target = targets.of(file)
       done += 1
@@ -124,6 +123,7 @@ export class ImportRun {
  */
 async function forEachFile(
   findings: AsyncIterable<Finding>,
+  filesMax: number,
   note: (finding: LeftOut | Skipped) => void,
   work: (file: SourceFile) => Promise<Result<unknown, Failure>>,
 ): Promise<Failure | undefined> {
@@ -151,7 +151,7 @@ async function forEachFile(
       next.resolve()
     })
     underWay.set(done, finding.path)
-    while (underWay.size >= UPLOADS_MAX) {
+    while (underWay.size >= filesMax) {
       await next.promise
       next = Promise.withResolvers()
     }

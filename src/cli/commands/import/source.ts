@@ -19,6 +19,8 @@ export type Source = {
   readonly kind: string
   /** The source is one repository, whose name may mean nothing. */
   readonly isSingle: boolean
+  /** Its files are on this machine, and none is held open while it waits for its turn. */
+  readonly isLocal?: boolean
   /** It has whole repositories, so a file that it lacks is a difference. */
   readonly isWhole?: boolean
   /** Call it first. Resolves with the number of findings; rejects when they cannot be kept. */

@@ -17,14 +17,14 @@ import { filesBelow, type Position } from './tree.ts'
 
 export const GRADLE = "Gradle's cache"
 
-export function sourceAt(
+export async function sourceAt(
   from: string,
   flags: ImportFlags,
   { environment }: Session,
 ): Promise<Result<Source, Failure>> {
-  return /^https?:/i.test(from)
-    ? serverAt(from, flags, environment.env)
-    : directoryAt(from, resolve(environment.cwd, from))
+  if (/^https?:/i.test(from)) return serverAt(from, flags, environment.env)
+  const found = await directoryAt(from, resolve(environment.cwd, from))
+  return found.ok ? ok({ ...found.value, isLocal: true }) : found
 }
 
 async function serverAt(

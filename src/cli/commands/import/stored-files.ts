@@ -1,4 +1,6 @@
+import { setImmediate } from 'node:timers/promises'
 import { LOOKUP_FILES_MAX, lookUpFiles } from '../../../api-types/import.ts'
+import { Batcher } from '../../../base/batcher.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import { callRepository } from '../../client/api.ts'
 import type { Server } from '../../client/server.ts'
@@ -10,16 +12,16 @@ type Asked = {
   downloadedMs?: number | undefined
 }
 
-type Waiting = {
-  readonly file: Asked
-  readonly resolve: (answer: Result<string | undefined, Failure>) => void
-}
+type Answer = Result<string | undefined, Failure>
 
 /** Asks the server which files it has. Questions that come together share one request. */
 export class StoredFiles {
   readonly #server: Server
-  readonly #waiting: Waiting[] = []
-  #isAsking = false
+  readonly #batcher = new Batcher<Asked, Answer>({
+    run: (files) => this.#ask(files),
+    itemsMax: LOOKUP_FILES_MAX,
+    gather: setImmediate,
+  })
 
   private constructor(server: Server) {
     this.#server = server
@@ -37,23 +39,12 @@ export class StoredFiles {
   }
 
   /** The SHA-1 of the file there; undefined if it has none. The server notes `downloadedMs`. */
-  sha1(file: Asked): Promise<Result<string | undefined, Failure>> {
-    const { promise, resolve } = Promise.withResolvers<Result<string | undefined, Failure>>()
-    this.#waiting.push({ file, resolve })
-    if (!this.#isAsking) void this.#askAll()
-    return promise
+  sha1(file: Asked): Promise<Answer> {
+    return this.#batcher.add(file)
   }
 
-  async #askAll(): Promise<void> {
-    this.#isAsking = true
-    while (this.#waiting.length > 0) {
-      const batch = this.#waiting.splice(0, LOOKUP_FILES_MAX)
-      const files = batch.map(({ file }) => file)
-      const answer = await callRepository(this.#server, lookUpFiles, { files })
-      for (const [index, { resolve }] of batch.entries()) {
-        resolve(answer.ok ? ok(answer.value.sha1s[index] ?? undefined) : answer)
-      }
-    }
-    this.#isAsking = false
+  async #ask(files: readonly Asked[]): Promise<readonly Answer[]> {
+    const answer = await callRepository(this.#server, lookUpFiles, { files })
+    return files.map((_, at) => (answer.ok ? ok(answer.value.sha1s[at] ?? undefined) : answer))
   }
 }

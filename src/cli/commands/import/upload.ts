@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { FileHistory } from '../../../api-types/import.ts'
+import { BATCH_FILE_BYTES_MAX, type FileHistory } from '../../../api-types/import.ts'
 import { streamOf } from '../../../base/bytes.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
@@ -15,6 +15,7 @@ import type { Server } from '../../client/server.ts'
 import type { SmallUploads } from '../../client/small-uploads.ts'
 import type { Failure } from '../../output/failure.ts'
 import { reasonOf } from './directory.ts'
+import { FileBatches } from './file-batches.ts'
 import { historyHeaders } from './history.ts'
 import { ServerGone } from './remote-server.ts'
 import type { KnownSum, Opened, SourceFile } from './source.ts'
@@ -24,6 +25,12 @@ import type { Target, Targets } from './target.ts'
 
 /** Larger files are streamed, and sent only when the server lacks them. */
 const SMALL_BYTES_MAX = 256 * 1_024
+
+/**
+ * The server syncs the files that arrive together at once, so many at a time are much faster than
+ * one after the other.
+ */
+export const UPLOADS_MAX = 64
 
 /** More large files at once are not faster, and make the server's disk seek. */
 const LARGE_MAX = 6
@@ -44,9 +51,14 @@ export class ImportUpload {
   readonly #small: SmallUploads
   readonly #targets: Targets
   readonly #stored: StoredFiles | undefined
+  readonly #batches: FileBatches | undefined
+  readonly #single = new Semaphore(UPLOADS_MAX, Number.POSITIVE_INFINITY)
   readonly #large = new Semaphore(LARGE_MAX, Number.POSITIVE_INFINITY)
 
-  /** Without `stored`, files are sent without their history, and small ones again in each run. */
+  /**
+   * Without `stored`, files are sent one by one and without their history, and small ones again in
+   * each run.
+   */
   constructor(
     server: Server,
     small: SmallUploads,
@@ -54,6 +66,7 @@ export class ImportUpload {
     stored: StoredFiles | undefined,
   ) {
     this.#stored = stored
+    this.#batches = stored && new FileBatches(server)
     this.#server = server
     this.#small = small
     this.#targets = targets
@@ -141,12 +154,17 @@ export class ImportUpload {
   ): Promise<Result<Taken, Failure>> {
     const { sizeBytes, sum } = opened
     if (sizeBytes === 0 && sum === undefined) return ok({ missing: 'it is empty' })
-    const url = this.#server.urlOf(repository, path)
     const headers = {
       ...headersOf(sum),
       ...(history && historyHeaders(history, opened.modifiedMs, origin !== undefined)),
       ...(origin === undefined ? {} : { 'aether-origin': origin }),
     }
+    const isBatched = sizeBytes <= BATCH_FILE_BYTES_MAX && origin === undefined && isOfVersion(path)
+    const batches = isBatched ? this.#batches : undefined
+    const bytes = batches && (await wholeOf(opened))
+    const isNew = bytes && (await batches.put({ repository, path, headers }, bytes))
+    if (isNew !== undefined) return ok({ repository, isNew, sizeBytes })
+    const url = this.#server.urlOf(repository, path)
     const isLarge = sizeBytes > SMALL_BYTES_MAX
     // Asking a copy of another server for a file would make it fetch the file.
     const mayAsk =
@@ -158,7 +176,9 @@ export class ImportUpload {
     }
     const sent = isLarge
       ? await this.#large.take(() => this.#stream(url, path, opened, headers))
-      : await this.#small.put(url, await wholeOf(opened), headers)
+      : await this.#single.take(async () =>
+          this.#small.put(url, bytes ?? (await wholeOf(opened)), headers),
+        )
     if (sent === undefined || sent.ok)
       return ok({ repository, isNew: sent?.value ?? true, sizeBytes })
     return isOfFile(sent.error) ? ok({ missing: reasonIn(sent.error) }) : sent
@@ -217,6 +237,11 @@ function isOfFile({ statusCode = 0 }: Failure): boolean {
 /** The reason of a failure, without the request that its message begins with. */
 function reasonIn({ message }: Failure): string {
   return message.replace(/ \(\d{3} for PUT .*\)$/, '')
+}
+
+/** Whether the server stores the file as a part of a version, and under this name. */
+function isOfVersion(path: string): boolean {
+  return parseLayout(path).kind === 'artifact' && !isLiteral(path)
 }
 
 /** An upload under a literal SNAPSHOT name makes a new build each time. */

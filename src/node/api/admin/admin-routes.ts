@@ -68,7 +68,9 @@ function adminRoute(
     using response = new AdminResponse(exchange, stopping)
     const { signal, progress } = response
     const body = () => acceptStream(exchange)
-    const call = { principal, signal, progress, audit, ...(info.streams === 'request' && { body }) }
+    const from = exchange.request.socket.remoteAddress ?? ''
+    const streamed = info.streams === 'request' && { body }
+    const call = { principal, from, signal, progress, audit, ...streamed }
     const result = await method.invoke(input.value, call)
     if (!result.ok) {
       return response.refuse(withInputAdvice(adminRefusal(result.error, principal), outdated))
