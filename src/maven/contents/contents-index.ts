@@ -1,6 +1,7 @@
 /** Keeps the index of contents complete. It follows the search index, and has an indexer of its own. */
 
 import type { Coverage } from '../../api-types/contents.ts'
+import { Batcher } from '../../base/batcher.ts'
 import { sha256Hex } from '../../base/hash.ts'
 import type { Job, Jobs } from '../../base/jobs.ts'
 import { decodeJson } from '../../base/json.ts'
@@ -12,7 +13,7 @@ import type { Repositories } from '../repositories/repository.ts'
 import type { UpdateRequest } from '../search/artifact-update.ts'
 import type { Catalog, CatalogEntry } from '../search/catalog.ts'
 import type { WriterParts } from '../search/index-writer.ts'
-import { Indexer, type IndexerParts } from '../search/indexer.ts'
+import { Indexer, type IndexerParts, UPDATES_AT_ONCE_MAX } from '../search/indexer.ts'
 import { orRefusal, orThrow, ReadFailure } from '../store/read-failure.ts'
 import type { Tree } from '../store/tree.ts'
 import { type ArtifactKey, idsOf, type Scope } from '../stored/scope.ts'
@@ -55,6 +56,15 @@ export class ContentsIndex {
   readonly #indexer: Indexer
   readonly #fetcher: PomFetcher
   readonly #check: Job
+  /** Whether any version waits for an artifactId. Few do, and one look serves several names. */
+  readonly #awaited = new Batcher<string, boolean>({
+    run: async (names) => {
+      const awaited = await this.store.withPostings(AWAITS, names)
+      return names.map((name) => awaited.includes(name))
+    },
+    itemsMax: UPDATES_AT_ONCE_MAX,
+    gather: () => this.#parts.sleep(0),
+  })
   #libraries: { shared: StoredLibraries; uses: number; sinceMs: number } | undefined
   #retriesOpen = false
   #isClosed = false
@@ -199,6 +209,7 @@ export class ContentsIndex {
 
   /** Has the versions analysed again that wait for one of these. */
   async #wake(artifactId: string, versions: readonly string[] | undefined): Promise<void> {
+    if (!(await this.#awaited.add(artifactId))) return
     const postings = await this.store.everywhere(`${AWAITS}${artifactId}:`)
     const waiting = postings.flatMap(({ rest }) => {
       const [awaited = '', artifactDirectory = '', repository = '', list = ''] = rest.split(':')

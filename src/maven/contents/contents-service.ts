@@ -11,7 +11,7 @@ import type { Ids, Scope } from '../stored/scope.ts'
 import { analyse } from './analyser.ts'
 import { type Analysis, visibleTo } from './analysis.ts'
 import { ContentsIndex, type ContentsIndexParts } from './contents-index.ts'
-import { joinLists } from './contents-store.ts'
+import { HOLDS, joinLists } from './contents-store.ts'
 import { type Holder, type Holding, holdersOf, holdingsOf } from './holdings.ts'
 import { parseGav } from './names.ts'
 import { gavOf, type Jars, RunningAnalyses } from './running-analyses.ts'
@@ -108,7 +108,7 @@ export class ContentsService {
 
   /** Those of the `g:a` that some hosted version may have. Far cheaper than `holdings` for each. */
   occurring(libraries: Iterable<string>): Answer<readonly string[]> {
-    return orRefusal(this.index.store.withPostings(libraries))
+    return orRefusal(this.index.store.withPostings(HOLDS, libraries))
   }
 
   holdings(scope: Scope, library: Ids, includes?: (version: string) => boolean): Answer<Holding[]> {

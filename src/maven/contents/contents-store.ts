@@ -197,25 +197,32 @@ export class ContentsStore {
     return (await Promise.all(BUCKETS.map((bucket) => this.#scan(bucket, prefix)))).flat()
   }
 
-  /** Those of the `g:a` that have a posting. It skips over the names that lie between two keys. */
-  async withPostings(libraries: Iterable<string>): Promise<string[]> {
-    let left = Array.from(libraries, (name) => `${HOLDS}${name}:`).sort()
+  /**
+   * Those of the names that have a posting of this kind: `g:a` for `HOLDS`, an artifactId for
+   * `AWAITS`. It skips over the names that lie between two keys.
+   */
+  async withPostings(
+    kind: typeof HOLDS | typeof AWAITS,
+    names: Iterable<string>,
+  ): Promise<string[]> {
+    const prefixes = Array.from(names, (name) => `${kind}${name}:`).sort()
     const found = new Set<string>()
-    for (const bucket of BUCKETS) {
+    const search = async (bucket: string) => {
       let next = ''
-      for (const prefix of left) {
+      for (const prefix of prefixes) {
+        if (found.has(prefix)) continue
         if (next < prefix) {
-          const page = await this.#space.scan(bucket, HOLDS, { after: prefix, limit: 1 })
+          const page = await this.#space.scan(bucket, kind, { after: prefix, limit: 1 })
           if (!page.ok) throw new ReadFailure(storeRefusal(page.error))
           const [entry] = page.value.entries
-          if (entry === undefined) break
+          if (entry === undefined) return
           next = entry.sortKey
         }
         if (next.startsWith(prefix)) found.add(prefix)
       }
-      left = left.filter((prefix) => !found.has(prefix))
     }
-    return Array.from(found, (prefix) => prefix.slice(HOLDS.length, -1))
+    await Promise.all(BUCKETS.map(search))
+    return prefixes.filter((it) => found.has(it)).map((it) => it.slice(kind.length, -1))
   }
 
   async #scan(bucket: string, prefix: string): Promise<{ rest: string; value: Uint8Array }[]> {

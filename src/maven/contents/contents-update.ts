@@ -7,7 +7,7 @@ import type { UpdateRequest } from '../search/artifact-update.ts'
 import { IndexWriter, type WriterParts } from '../search/index-writer.ts'
 import { fingerprintOf } from '../search/version-terms.ts'
 import { orThrow } from '../store/read-failure.ts'
-import { decodeRecord, type FileRecord, isQuarantined } from '../store/record.ts'
+import { type FileRecord, isQuarantined } from '../store/record.ts'
 import type { Entry } from '../store/store.ts'
 import { versionsIn } from '../store/walk.ts'
 import { type ArtifactKey, idsOf } from '../stored/scope.ts'
@@ -111,7 +111,7 @@ class ContentsUpdate {
   /** Resolves with whether the version has files. */
   async #compare(version: string, entries: readonly Entry[]): Promise<boolean> {
     const records = entries
-      .map(({ value }) => decodeRecord(value))
+      .map((entry) => this.#parts.store.decode(entry).record)
       .filter((it) => !isQuarantined(it))
     if (records.length === 0) return false
     const known = this.#entries.get(version)

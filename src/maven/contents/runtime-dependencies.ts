@@ -1,18 +1,15 @@
 /** The transitive runtime dependencies of a POM, as far as the stored POMs tell. */
 import { assert } from '../../base/assert.ts'
-import { compareBytes } from '../../base/bytes.ts'
 import { faultIn, needsPom } from '../dependencies/class-path.ts'
 import { fileOf } from '../dependencies/dependency.ts'
 import { pathTo, resolveTree, type TreeNode } from '../dependencies/dependency-tree.ts'
-import { EffectivePoms } from '../dependencies/effective-poms.ts'
-import type { PomSource } from '../dependencies/pom-source.ts'
 import { scopesOf } from '../dependencies/scopes.ts'
 import type { Coordinates } from '../model/coordinates.ts'
 import { formatGav, type Gav } from '../model/coordinates.ts'
 import { baseVersionOf, isSnapshot } from '../model/version.ts'
 import { joinPlaces, type Placed } from './analysis.ts'
 import { isIndexable } from './names.ts'
-import { type StoredLibraries, SYSTEM } from './stored-libraries.ts'
+import type { StoredLibraries } from './stored-libraries.ts'
 
 export type RuntimeDependency = Placed<{
   readonly file: Coordinates
@@ -34,7 +31,8 @@ export async function runtimeDependenciesOf(
   pom: Uint8Array,
 ): Promise<RuntimeDependencies> {
   const own = formatGav(project)
-  const effective = await effectiveOf(libraries, project, pom)
+  const effective = await libraries.poms.of(project, pom)
+  assert(effective !== undefined, 'a POM that is given is not missing')
   const ownPlaces = libraries.placesOf([...effective.sources].filter((name) => name !== own))
   const gaps = effective.faults.map((text) => ({ text, places: ownPlaces }))
   const tree = await resolveTree(effective, libraries.descriptors)
@@ -69,19 +67,4 @@ export async function runtimeDependenciesOf(
     dependencies.push({ file, chain, places: placesBelow(range === undefined ? parent : node) })
   }
   return { dependencies, gaps, changing }
-}
-
-/** The shared POMs have the parents and BOMs at hand, but may know another POM of the project. */
-async function effectiveOf(libraries: StoredLibraries, project: Gav, pom: Uint8Array) {
-  const stored = await libraries.pom(project)
-  const isStored = stored instanceof Uint8Array && compareBytes(stored, pom) === 0
-  const source: PomSource = {
-    pom: async (gav) => (formatGav(gav) === formatGav(project) ? pom : libraries.pom(gav)),
-    versions: (groupId, artifactId) => libraries.versions(groupId, artifactId),
-  }
-  const effective = await (isStored ? libraries.poms : new EffectivePoms(source, SYSTEM)).of(
-    project,
-  )
-  assert(effective !== undefined, 'the source has the POM of the project')
-  return effective
 }

@@ -29,7 +29,7 @@ export type LibraryParts = {
 }
 
 /** Profiles for a JDK or a system are decided as on a usual server. */
-export const SYSTEM = systemPropertiesOf(17, 'linux', 'x64')
+const SYSTEM = systemPropertiesOf(17, 'linux', 'x64')
 
 /** The same jar is deployed with thousands of versions, and a few tell as much as all. */
 const COPIES_MAX = 8
@@ -124,9 +124,9 @@ export class StoredLibraries implements PomSource {
 class NotedPoms extends EffectivePoms {
   readonly sources = new Map<string, ReadonlySet<string>>()
 
-  override async of(gav: Gav): Promise<EffectivePom | undefined> {
-    const pom = await super.of(gav)
-    if (pom !== undefined) this.sources.set(formatGav(gav), pom.sources)
+  override async of(gav: Gav, bytes?: Uint8Array): Promise<EffectivePom | undefined> {
+    const pom = await super.of(gav, bytes)
+    if (pom !== undefined && bytes === undefined) this.sources.set(formatGav(gav), pom.sources)
     return pom
   }
 }

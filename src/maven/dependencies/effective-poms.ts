@@ -65,11 +65,20 @@ export class EffectivePoms {
     this.#system = system
   }
 
-  /** Undefined when there is no such POM. Rejects only when the source does. */
-  async of({ groupId, artifactId, version }: Gav): Promise<EffectivePom | undefined> {
+  /**
+   * Undefined when there is no such POM. Rejects only when the source does. With `bytes` the source
+   * is asked only for parents and BOMs, and the POM itself is not remembered.
+   */
+  async of(
+    { groupId, artifactId, version }: Gav,
+    bytes?: Uint8Array,
+  ): Promise<EffectivePom | undefined> {
     const gav = { groupId, artifactId, version }
     try {
-      return await this.#build(gav, [], new Budget())
+      const budget = new Budget()
+      if (bytes === undefined || !isValidGav(gav)) return await this.#build(gav, [], budget)
+      budget.spendOnPom(formatGav(gav), bytes.length)
+      return await this.#resolve(gav, this.#parse(formatGav(gav), bytes), [], budget)
     } catch (cause) {
       if (!(cause instanceof OverBudget)) throw cause
       const fault = `${formatGav(gav)} with its parents and BOMs has ${cause.message}`
@@ -258,11 +267,14 @@ export class EffectivePoms {
     if (found === undefined || 'reason' in found) {
       return { pom: found && `${name} is refused: ${found.reason}`, sizeBytes: 0 }
     }
-    const parsed = parseDeclaredPom(found)
-    const pom = parsed.ok
+    return { pom: this.#parse(name, found), sizeBytes: found.length }
+  }
+
+  #parse(name: string, bytes: Uint8Array): DeclaredPom | string {
+    const parsed = parseDeclaredPom(bytes)
+    return parsed.ok
       ? withProfiles(parsed.value, this.#system)
       : `the POM of ${name} cannot be read: ${parsed.error.detail.replace(/\.$/, '')}`
-    return { pom, sizeBytes: found.length }
   }
 }
 

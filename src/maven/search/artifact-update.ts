@@ -4,12 +4,12 @@ import type { MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { JarReader } from '../jar/stored-jar.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
-import { decodeRecord, isQuarantined } from '../store/record.ts'
+import { isQuarantined } from '../store/record.ts'
 import type { Entry } from '../store/store.ts'
 import { pagesIn, versionsIn } from '../store/walk.ts'
 import type { ArtifactKey } from '../stored/scope.ts'
 import type { PlacedPom, StoredPoms } from '../stored/stored-poms.ts'
-import { filesOf, latestOf } from '../stored/stored-versions.ts'
+import { filesOf, latestOf, readVersion, type VersionFile } from '../stored/stored-versions.ts'
 import type { CatalogEntry } from './catalog.ts'
 import { ClassUpdate } from './class-update.ts'
 import { bucketOf, type Term, versionKey } from './index-store.ts'
@@ -49,6 +49,12 @@ type Summary = {
 
 type VersionEntry = Summary & { readonly terms: readonly Term[] }
 
+type ReadVersion = {
+  readonly version: string
+  readonly files: readonly VersionFile[]
+  readonly pom: PlacedPom | undefined
+}
+
 /** Stands for a version: the files that lie in the directory itself. */
 const LOOSE = ''
 
@@ -69,6 +75,8 @@ class ArtifactUpdate {
   readonly #isRebuilt: boolean
   readonly #only: readonly string[] | undefined
   readonly #summaries = new Map<string, Summary>()
+  /** The version that was read last, which is mostly the latest. */
+  #last: ReadVersion | undefined
   #classes: ClassUpdate | undefined
   #hasChanged: boolean
 
@@ -131,8 +139,9 @@ class ArtifactUpdate {
   }
 
   async #compare(version: string, entries: readonly Entry[]): Promise<Result<void, Refusal>> {
+    const { store } = this.#parts
     const records = entries
-      .map(({ value }) => decodeRecord(value))
+      .map((entry) => store.decode(entry).record)
       .filter((it) => !isQuarantined(it))
     const known = this.#summaries.get(version)
     if (records.length === 0) {
@@ -141,8 +150,10 @@ class ArtifactUpdate {
     const fingerprint = fingerprintOf(records)
     const isSame = !this.#isRebuilt && known?.fingerprint === fingerprint
     if (isSame && !known.isPartial) return ok(undefined)
-    const pom = await this.#pomOf(version)
+    const files = filesOf(store, this.#key, entries)
+    const pom = await this.#pomOf(version, files)
     if (!pom.ok) return pom
+    this.#last = { version, files, pom: pom.value }
     const isPartial = (pom.value?.faults.length ?? 0) > 0
     if (isSame && isPartial) return ok(undefined)
     const entry: VersionEntry = {
@@ -156,13 +167,16 @@ class ArtifactUpdate {
           ? []
           : [...checksumTerms(records), ...dependencyTerms(this.#key, pom.value)],
     }
-    return this.#replace(version, entry, entries)
+    return this.#replace(version, entry, files)
   }
 
-  async #pomOf(version: string): Promise<Result<PlacedPom | undefined, Refusal>> {
+  async #pomOf(
+    version: string,
+    files: readonly VersionFile[],
+  ): Promise<Result<PlacedPom | undefined, Refusal>> {
     const { isHosted, poms } = this.#parts
     return isHosted && version !== LOOSE
-      ? poms.effective(this.#key.artifactDirectory, version)
+      ? poms.effective(this.#key.artifactDirectory, version, files)
       : ok(undefined)
   }
 
@@ -170,7 +184,7 @@ class ArtifactUpdate {
   async #replace(
     version: string,
     entry: VersionEntry | undefined,
-    files: readonly Entry[],
+    files: readonly VersionFile[],
   ): Promise<Result<void, Refusal>> {
     const sortKey = versionKey(this.#key, version)
     const stored = this.#summaries.has(version)
@@ -193,28 +207,31 @@ class ArtifactUpdate {
     ])
   }
 
-  async #changeClasses(version: string, files: readonly Entry[]): Promise<Result<void, Refusal>> {
+  async #changeClasses(
+    version: string,
+    files: readonly VersionFile[],
+  ): Promise<Result<void, Refusal>> {
     if (!this.#parts.isHosted || version === LOOSE) return ok(undefined)
     const classes = this.#classes
       ? ok(this.#classes)
       : await ClassUpdate.open(this.#parts, this.#key)
     if (!classes.ok) return classes
     this.#classes = classes.value
-    return classes.value.change(version, filesOf(this.#parts.store, this.#key, files))
+    return classes.value.change(version, files)
   }
 
   async #finish(): Promise<Result<void, Refusal>> {
     const versions = [...this.#summaries.keys()].filter((version) => version !== LOOSE)
     const latest = latestOf(versions) ?? LOOSE
-    const pom = await this.#pomOf(latest)
-    if (!pom.ok) return pom
+    const read = this.#last?.version === latest ? ok(this.#last) : await this.#read(latest)
+    if (!read.ok) return read
+    const { files, pom } = read.value
     // All who may read the artifact see its name and description, so no parent has a part in them.
-    const about =
-      latest === LOOSE ? ok(undefined) : await this.#parts.poms.declared(this.#key, latest)
+    const about = await this.#parts.poms.declared(files)
     if (!about.ok) return about
     const classes = (await this.#classes?.operations(versions, this.#isRebuilt)) ?? ok([])
     if (!classes.ok) return classes
-    const terms = { before: this.#writer.terms, after: latestDependencyTerms(this.#key, pom.value) }
+    const terms = { before: this.#writer.terms, after: latestDependencyTerms(this.#key, pom) }
     const operations: MapOperation[] = postingChanges(this.#key, '', terms, this.#isRebuilt)
     const added = await this.#writer.add([...operations, ...classes.value])
     if (!added.ok) return added
@@ -227,6 +244,14 @@ class ArtifactUpdate {
       terms.after,
       lines.filter(({ files }) => files > 0),
     )
+  }
+
+  async #read(version: string): Promise<Result<ReadVersion, Refusal>> {
+    const files =
+      version === LOOSE ? ok([]) : await readVersion(this.#parts.store, this.#key, version)
+    if (!files.ok) return files
+    const pom = await this.#pomOf(version, files.value)
+    return pom.ok ? ok({ version, files: files.value, pom: pom.value }) : pom
   }
 
   #lineOf(versions: readonly string[]): CatalogEntry {

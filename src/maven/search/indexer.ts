@@ -37,7 +37,10 @@ const POSTPONED_MS_MAX = 30_000
 const BUSY_PAUSE_FACTOR = 9
 
 /** Enough to share syncs. Deploys wait behind no more than these. */
-export const UPDATES_AT_ONCE = 8
+const BUSY_UPDATES_AT_ONCE = 8
+
+/** On a node that has nothing else to do, as after an import. They share reads too. */
+export const UPDATES_AT_ONCE_MAX = 32
 
 /** What a search indexes before it answers: the modules of a large build. */
 const CAUGHT_UP_MAX = 32
@@ -62,6 +65,7 @@ export class Indexer {
   readonly #taken = new Set<Promise<boolean>>()
   #changedMs = 0
   #isWorking = false
+  #wasIdle = false
   #isClosed = false
 
   constructor(parts: IndexerParts, updater: Updater) {
@@ -71,6 +75,11 @@ export class Indexer {
 
   get isBehind(): boolean {
     return this.pending.size + this.#taken.size > 0
+  }
+
+  /** How many updates to begin together. */
+  get updatesAtOnce(): number {
+    return this.#wasIdle && this.#isQuiet() ? UPDATES_AT_ONCE_MAX : BUSY_UPDATES_AT_ONCE
   }
 
   /** Called for each write to the records, so it only takes a note. True if that was needed. */
@@ -123,7 +132,8 @@ export class Indexer {
   async pause(startMs: number): Promise<void> {
     const { store, sleep, isLoaded } = this.#parts
     const workedMs = Math.min(store.nowMs() - startMs, QUIET_MS)
-    if (this.#isQuiet() && !(await isLoaded())) return
+    this.#wasIdle = this.#isQuiet() && !(await isLoaded())
+    if (this.#wasIdle) return
     // In steps, since the stop waits for a sweep.
     for (let step = 0; step < BUSY_PAUSE_FACTOR && !this.#isClosed; step++) await sleep(workedMs)
   }
@@ -155,7 +165,7 @@ export class Indexer {
     }
     while (this.pending.size > 0 && !this.#isClosed) {
       const startMs = store.nowMs()
-      const done = await Promise.all(this.#begin(this.pending.take(UPDATES_AT_ONCE, 'oldest')))
+      const done = await Promise.all(this.#begin(this.pending.take(this.updatesAtOnce, 'oldest')))
       await (done.includes(false) ? sleep(RETRY_MS) : this.pause(startMs))
     }
     this.#isWorking = false

@@ -8,7 +8,7 @@ import type { Tree } from '../store/tree.ts'
 import { directoriesIn } from '../store/walk.ts'
 import { UNINDEXED } from '../stored/scope.ts'
 import type { UpdateRequest } from './artifact-update.ts'
-import { Indexer, type IndexerParts, UPDATES_AT_ONCE } from './indexer.ts'
+import { Indexer, type IndexerParts } from './indexer.ts'
 import { SearchUpdater, type SearchUpdaterParts } from './search-updater.ts'
 import { claimSweep, type SweepState } from './sweep-state.ts'
 
@@ -136,7 +136,7 @@ export class SearchIndex {
       for await (const artifactDirectory of directoriesIn(tree, repository, '')) {
         if (!artifactDirectory.ok) return yield artifactDirectory
         batch.push({ repository, artifactDirectory: artifactDirectory.value, isRebuilt })
-        if (batch.length === UPDATES_AT_ONCE) yield ok(batch.splice(0))
+        if (batch.length >= this.#indexer.updatesAtOnce) yield ok(batch.splice(0))
       }
       yield ok(batch)
     }

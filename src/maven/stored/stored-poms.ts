@@ -50,15 +50,25 @@ export class StoredPoms {
     this.#repositoriesOf = repositoriesOf
   }
 
-  /** The POM merged with its parents and BOMs, as far as they are stored here. */
+  /**
+   * The POM merged with its parents and BOMs, as far as they are stored here. If the version's
+   * `files` are given and have the POM, it is not looked for, and its own place is left out.
+   */
   async effective(
     artifactDirectory: string,
     version: string,
+    files: readonly VersionFile[] = [],
   ): Promise<Result<PlacedPom | undefined, Refusal>> {
-    const found = await orRefusal(this.#effective.of({ ...idsOf(artifactDirectory), version }))
+    const bytes = await this.#pomIn(files)
+    if (!bytes.ok) return bytes
+    const gav = { ...idsOf(artifactDirectory), version }
+    const found = await orRefusal(this.#effective.of(gav, bytes.value))
     if (!found.ok) return found
     const pom = found.value
-    const places = [...(pom?.sources ?? [])].flatMap((name) => this.#places.get(name) ?? [])
+    const names = [...(pom?.sources ?? [])].filter(
+      (name) => !bytes.value || name !== formatGav(gav),
+    )
+    const places = names.flatMap((name) => this.#places.get(name) ?? [])
     return ok(pom && { ...pom, places })
   }
 
@@ -70,12 +80,11 @@ export class StoredPoms {
     return orRefusal(this.#effective.variantsOf({ ...idsOf(artifactDirectory), version }))
   }
 
-  /** What the POM itself says, without texts that are made of properties. */
+  /** What the POM among a version's files says itself, without texts that are made of properties. */
   async declared(
-    key: ArtifactKey,
-    version: string,
+    files: readonly VersionFile[],
   ): Promise<Result<Pick<PomFacts, 'name' | 'description'> | undefined, Refusal>> {
-    const bytes = await this.#read(key, version)
+    const bytes = await this.#pomIn(files)
     if (!bytes.ok) return bytes
     const pom = bytes.value && parsePom(bytes.value)
     if (!pom?.ok) return ok(undefined)
@@ -85,8 +94,11 @@ export class StoredPoms {
 
   async #read(key: ArtifactKey, version: string): Promise<Result<Uint8Array | undefined, Refusal>> {
     const files = await readVersion(this.#store, key, version)
-    if (!files.ok) return files
-    const pom = fileOfKind(files.value, 'pom')
+    return files.ok ? this.#pomIn(files.value) : files
+  }
+
+  async #pomIn(files: readonly VersionFile[]): Promise<Result<Uint8Array | undefined, Refusal>> {
+    const pom = fileOfKind(files, 'pom')
     return pom === undefined ? ok(undefined) : readDescriptor(this.#store, pom)
   }
 }

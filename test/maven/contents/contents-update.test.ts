@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
-import { ContentsStore } from '../../../src/maven/contents/contents-store.ts'
+import { ContentsStore, HOLDS } from '../../../src/maven/contents/contents-store.ts'
 import { updateContents } from '../../../src/maven/contents/contents-update.ts'
 import { inflate } from '../../../src/maven/contents/inflate.driver.ts'
 import { Inventories } from '../../../src/maven/contents/inventories.ts'
@@ -67,6 +67,6 @@ test('tells which of many libraries have a posting', async () => {
   await deploy('com.acme:app:1', ['x:lib:1', 'x:lib-more:1', 'z:last:1'])
   await update('kept', KEY)
   const asked = ['z:last', 'x:li', 'x:lib', 'x:lib-less', 'x:lib-more', 'a:first', 'zz:beyond']
-  const found = await new ContentsStore(map.space('kept')).withPostings(asked)
+  const found = await new ContentsStore(map.space('kept')).withPostings(HOLDS, asked)
   expect(found.sort()).toEqual(['x:lib', 'x:lib-more', 'z:last'])
 })
