@@ -1,11 +1,11 @@
-/** The repository of a large company, for `bench:console`. Its files are small: only their number counts. */
+/** The repository of a large company, for benchmarks. Its files are small: only their number counts. */
 import { crc32 } from 'node:zlib'
 
 export const FILES_PER_VERSION = 4
 const VERSIONS_PER_ARTIFACT = 5
 const CLASSES_PER_JAR = 20
 
-/** It has a fiftieth of all versions, and all other artifacts depend on it. */
+/** It has the most versions, and all other artifacts depend on it. */
 export const LARGE = { groupId: 'com.acme.base', artifactId: 'core', className: 'Core' }
 
 const TOPICS = ['billing', 'orders', 'search', 'identity', 'ledger', 'shipping', 'catalog']
@@ -15,9 +15,9 @@ export function artifactAt(index: number) {
   return { groupId: `com.acme.team${index % 200}`, artifactId, className: `Service${index}Client` }
 }
 
-export function* versionsFor(files: number) {
+/** Those of `LARGE` come first, by default a fiftieth of all. */
+export function* versionsFor(files: number, ofLarge = Math.max(101, Math.floor(files / 200))) {
   const count = Math.floor(files / FILES_PER_VERSION)
-  const ofLarge = Math.max(101, Math.floor(count / 50))
   for (let at = 0; at < ofLarge; at++) yield { ...LARGE, version: `1.${at}` }
   for (let at = 0; at < count - ofLarge; at++) {
     const artifact = artifactAt(Math.floor(at / VERSIONS_PER_ARTIFACT))

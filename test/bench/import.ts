@@ -3,16 +3,15 @@
  * Nexus beside the time in which that lists and sends them to a client that drops them.
  * Exit code 1 when a bar is missed, 2 when the machine lacks something.
  */
-import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { concurrently } from '../../src/base/concurrently.ts'
 import { NEXUS_ADMIN, type Nexus, startNexus } from '../fixture/nexus.ts'
-import { LAUNCHER, startAether } from './aether.ts'
+import { startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench } from './bench.ts'
+import { runCommand } from './command.ts'
 import { describeMachine } from './machine.ts'
-import { PinnedProcess } from './process.ts'
 import { round, table, verdict } from './report.ts'
 import type { Server } from './server.ts'
 
@@ -25,10 +24,6 @@ const COMMAND_MB_MAX = 400
 const CONNECTIONS = 6
 const FILE_BYTES = 2_000
 const VERSIONS = 50
-
-/** Has the command print its own use of resources as it ends. */
-const REPORTER =
-  "data:text/javascript,process.on('exit',()=>console.log(JSON.stringify(process.resourceUsage())))"
 
 const { values: flags } = parseArgs({
   options: { ...FLAGS, files: { type: 'string' }, 'directory-only': { type: 'boolean' } },
@@ -46,7 +41,7 @@ process.exitCode = await runBench({
 async function measure(scratch: string, running: Running): Promise<Outcome> {
   // A node keeps its administrator's token there.
   process.env['XDG_CONFIG_HOME'] = scratch
-  const node = await startAether({ directory: scratch, requestLog: false, core: 'any' })
+  const node = await startAether({ directory: scratch, requestLog: true, core: 'any' })
   running.push({ close: () => node.stop() })
   const fromDirectory = await measureImport('from a directory', node, writeFiles(scratch))
   const fromNexus = flags['directory-only'] ? undefined : await measureNexus(scratch, node, running)
@@ -101,21 +96,14 @@ async function measureDelivery(nexus: Nexus): Promise<number> {
 }
 
 async function measureImport(name: string, node: Server, from: string) {
-  const nodeBeforeMs = node.process.cpuMs()
-  const startMs = performance.now()
-  const program = [process.execPath, ...flags['node-flag'], '--import', REPORTER, LAUNCHER]
-  const command = [...program, 'import', from, '--server', node.origin]
-  const { child } = new PinnedProcess(command, { stdout: 'pipe', stderr: 2 })
-  const [pieces, [code]] = await Promise.all([child.stdout.toArray(), once(child, 'exit')])
-  const output = Buffer.concat(pieces).toString().trim()
-  if (code !== 0 || !output.includes(` ${files} files`)) throw new Error(`${name}: ${output}`)
-  const { userCPUTime, systemCPUTime, maxRSS } = JSON.parse(output.split('\n').at(-1))
+  const run = await runCommand({ node, nodeFlags: flags['node-flag'] }, 'import', from)
+  if (!run.output.includes(` ${files} files`)) throw new Error(`${name}: ${run.output}`)
   return {
     name,
-    seconds: (performance.now() - startMs) / 1_000,
-    commandUs: userCPUTime + systemCPUTime,
-    nodeUs: (node.process.cpuMs() - nodeBeforeMs) * 1_000,
-    commandMB: maxRSS / 1_000,
+    seconds: run.seconds,
+    commandUs: run.commandCpuSeconds * 1e6,
+    nodeUs: run.cpuSeconds * 1e6,
+    commandMB: run.commandMB,
     nodeMB: node.process.residentPeakBytes() / 1e6,
   }
 }

@@ -1,0 +1,114 @@
+/** Fills the node of `bench:scale` with `aether import`, a part at a time. */
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type Command, runCommand } from './command.ts'
+import { FILES_PER_VERSION, filesOf, versionsFor } from './console-data.ts'
+import { fetchBytes, type Server, timed } from './server.ts'
+
+/** Only one part lies in the directory at a time, where it takes 0.5 GB and 130,000 inodes. */
+const PART_FILES = 100_000
+
+/** The totals of all parts so far. They are kept beside the data, so that a fill can go on. */
+export type Fill = {
+  readonly files: number
+  readonly importSeconds: number
+  readonly commandCpuSeconds: number
+  readonly nodeCpuSeconds: number
+  /** After each import, until both indexes are complete. */
+  readonly indexSeconds: number
+  readonly indexCpuSeconds: number
+  readonly commandPeakMB: number
+  readonly nodePeakMB: number
+}
+
+export type FillOptions = {
+  /** That of the node. */
+  readonly directory: string
+  readonly files: number
+  /** Those of the largest artifact. */
+  readonly versions: number
+  readonly nodeFlags: Command['nodeFlags']
+}
+
+export function readFill(directory: string): Fill {
+  const path = join(directory, 'fill.json')
+  return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : NOTHING
+}
+
+const NOTHING: Fill = {
+  files: 0,
+  importSeconds: 0,
+  commandCpuSeconds: 0,
+  nodeCpuSeconds: 0,
+  indexSeconds: 0,
+  indexCpuSeconds: 0,
+  commandPeakMB: 0,
+  nodePeakMB: 0,
+}
+
+export async function fill(node: Server, options: FillOptions): Promise<void> {
+  const { directory, files, nodeFlags } = options
+  const source = join(directory, 'part')
+  let done = readFill(directory)
+  const versions = versionsFor(files, options.versions).drop(done.files / FILES_PER_VERSION)
+  for (;;) {
+    rmSync(source, { recursive: true, force: true })
+    const count = writeVersions(source, versions)
+    if (count === 0) return
+    const copy = await runCommand({ node, nodeFlags }, 'import', source)
+    if (!copy.output.includes(` ${count} files`)) throw new Error(`import: ${copy.output}`)
+    const index = await timed(node, () => untilIndexed(node))
+    done = {
+      files: done.files + count,
+      importSeconds: done.importSeconds + copy.seconds,
+      commandCpuSeconds: done.commandCpuSeconds + copy.commandCpuSeconds,
+      nodeCpuSeconds: done.nodeCpuSeconds + copy.cpuSeconds,
+      indexSeconds: done.indexSeconds + index.seconds,
+      indexCpuSeconds: done.indexCpuSeconds + index.cpuSeconds,
+      commandPeakMB: Math.max(done.commandPeakMB, copy.commandMB),
+      nodePeakMB: Math.max(done.nodePeakMB, node.process.residentPeakBytes() / 1e6),
+    }
+    writeFileSync(join(directory, 'fill.json'), JSON.stringify(done))
+    const cpu = [copy.commandCpuSeconds, copy.cpuSeconds, index.cpuSeconds]
+    const [command, copying, indexing] = cpu.map((seconds) => Math.round((1e6 * seconds) / count))
+    console.log(
+      `${done.files} of ${files} files: ${Math.round(count / copy.seconds)} files/s; ` +
+        `CPU µs/file: command ${command}, node ${copying}, indexes ${indexing}`,
+    )
+  }
+}
+
+/** Writes the next part, and returns the number of its files. */
+function writeVersions(root: string, versions: Iterator<Parameters<typeof filesOf>[0]>): number {
+  let count = 0
+  for (; count < PART_FILES; count += FILES_PER_VERSION) {
+    const next = versions.next()
+    if (next.done) break
+    const files = filesOf(next.value)
+    mkdirSync(dirname(join(root, files[0][0])), { recursive: true })
+    for (const [path, bytes] of files) writeFileSync(join(root, path), bytes)
+  }
+  return count
+}
+
+/** Asks for the coverage only when the node has come to rest, since that question costs too. */
+export async function untilIndexed(node: Server): Promise<void> {
+  for (;;) {
+    await untilIdle(node)
+    const answer = await fetchBytes(node, '/api/v1/affected?target=no:library')
+    const { coverage, isIndexing } = JSON.parse(answer.toString())
+    if (!isIndexing && coverage.notIndexed === 0) return
+  }
+}
+
+/** Indexing begins a second after the last deploy. */
+const REST_MS = 2_000
+const REST_CPU_MS_MAX = 30
+
+async function untilIdle({ process: program }: Server): Promise<void> {
+  for (let beforeMs = -Infinity; program.cpuMs() - beforeMs > REST_CPU_MS_MAX; ) {
+    beforeMs = program.cpuMs()
+    await sleep(REST_MS)
+  }
+}

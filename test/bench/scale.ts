@@ -1,0 +1,154 @@
+/**
+ * `npm run bench:scale`: fills a node with two million files (`--files`) by `aether import`, and
+ * compares it with a node that has only what the requests need. Start and idle memory are compared
+ * with an empty one.
+ *
+ * `--data <directory>` keeps the filled node, and goes on where an earlier fill has ended.
+ * `--only fill` measures nothing else. `--only <job>`, which can be repeated, measures what the
+ * directory has without filling it further, and `--only all` does so with all jobs.
+ * Exit code 1 when a bar is missed, 2 when the machine lacks something.
+ */
+import { mkdirSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { parseArgs } from 'node:util'
+import { startAether } from './aether.ts'
+import { FLAGS, type Outcome, type Running, runBench, unknownName } from './bench.ts'
+import { FILES_PER_VERSION } from './console-data.ts'
+import { describeMachine } from './machine.ts'
+import { mappedBytesOf } from './process.ts'
+import { round, table, times, verdict } from './report.ts'
+import { type Fill, fill, readFill } from './scale-fill.ts'
+import { agent, JOBS, type Row } from './scale-jobs.ts'
+import type { Server } from './server.ts'
+
+const FILES_PER_S_MIN = 1_000
+
+/** The small node has the largest artifact, and so many files of others. */
+const OTHER_FILES = 5_000
+
+const { values: flags } = parseArgs({
+  options: {
+    ...FLAGS,
+    files: { type: 'string' },
+    data: { type: 'string' },
+    only: { type: 'string', multiple: true, default: [] },
+  },
+})
+const files = Number(flags.files ?? (flags.quick ? 20_000 : 2_000_000))
+const versions = flags.quick ? 500 : 5_000
+const smallFiles = versions * FILES_PER_VERSION + OTHER_FILES
+const nodeFlags = flags['node-flag']
+const isWanted = (name: string) => flags.only.length === 0 || flags.only.includes(name)
+const jobs = Object.entries(JOBS).filter(([name]) => isWanted(name) || flags.only.includes('all'))
+
+/** The node has given back what it does not need by then. */
+const IDLE_MS = flags.quick ? 3_000 : 60_000
+
+process.exitCode = await runBench({
+  flags,
+  packages: {},
+  lack: () =>
+    unknownName(flags.only, ['fill', 'all', ...Object.keys(JOBS)]) ??
+    (files >= smallFiles ? undefined : `--files takes a number from ${smallFiles} on`),
+  machine: describeMachine,
+  measure,
+})
+
+async function measure(scratch: string, running: Running): Promise<Outcome> {
+  const [small, full] = [join(scratch, 'small'), resolve(flags.data ?? join(scratch, 'full'))]
+  running.push({ close: async () => agent.destroy() })
+  if (isWanted('fill')) await fillNode(full, files)
+  const filled = readFill(full)
+  if (filled.files < smallFiles) throw new Error(`${full} is not filled yet: add --only fill`)
+  const passed = filled.files / filled.importSeconds >= FILES_PER_S_MIN
+  const lines = [...describeFill(filled), `At least ${FILES_PER_S_MIN} files/s: ${verdict(passed)}`]
+  if (jobs.length === 0) return { passed, text: lines.join('\n'), report: { filled } }
+  // The first start of a directory also creates it.
+  await (await start(small)).node.stop()
+  const starts = [await measureStart(small), await measureStart(full)]
+  await fillNode(small, smallFiles)
+  const works = [await measureJobs(small, scratch), await measureJobs(full, scratch)]
+  const [few, many] = [0, 1].map((at) => ({
+    rows: [starts[at].row, ...works[at].rows],
+    memory: { ...starts[at].memory, ...works[at].memory },
+  }))
+  const heads = ['small, ms', 'full, ms', 'small, CPU ms', 'full, CPU ms', 'CPU, full to small']
+  const rows = few.rows.map(({ name, ms, cpuMs }, at) => {
+    const other = many.rows[at]
+    const ratio = cpuMs > 0 ? times(other.cpuMs / cpuMs) : ''
+    return [name, ...[ms, other.ms, cpuMs, other.cpuMs].map(precise), ratio]
+  })
+  const memory = Object.keys(few.memory).map((name) => [
+    name,
+    round(few.memory[name]),
+    round(many.memory[name]),
+  ])
+  lines.push(
+    table([`${smallFiles} and ${filled.files} files`, ...heads], rows),
+    table(['memory', 'small, MB', 'full, MB'], memory),
+  )
+  return { passed, text: lines.join('\n'), report: { filled, small: few, full: many } }
+}
+
+/** With default settings. `runBench` stops it if nobody else does. */
+async function start(directory: string): Promise<{ node: Server; row: Row }> {
+  mkdirSync(directory, { recursive: true })
+  // A node keeps its administrator's token there.
+  process.env['XDG_CONFIG_HOME'] = directory
+  const startMs = performance.now()
+  const node = await startAether({ directory, requestLog: true, core: 'any', nodeFlags })
+  const ms = performance.now() - startMs
+  return { node, row: { name: 'start (small: empty)', ms, cpuMs: node.process.cpuMs() } }
+}
+
+async function fillNode(directory: string, wanted: number): Promise<void> {
+  const { node } = await start(directory)
+  await fill(node, { directory, files: wanted, versions, nodeFlags })
+  await node.stop()
+}
+
+async function measureStart(directory: string) {
+  const { node, row } = await start(directory)
+  const memory = await idleMemoryOf(node, 'idle after the start (small: empty)')
+  await node.stop()
+  return { row, memory }
+}
+
+async function measureJobs(directory: string, scratch: string) {
+  const { node } = await start(directory)
+  const site = { node, nodeFlags, scratch, versions, files: readFill(directory).files }
+  const rows: Row[] = []
+  for (const [name, job] of jobs) {
+    console.log(`${name} with ${site.files} files`)
+    rows.push(...(await job(site)))
+  }
+  const peak = { 'the most during the jobs': node.process.residentPeakBytes() / 1e6 }
+  const memory = { ...peak, ...(await idleMemoryOf(node, 'idle after the jobs')) }
+  await node.stop()
+  return { rows, memory }
+}
+
+async function idleMemoryOf({ process: program }: Server, name: string) {
+  await sleep(IDLE_MS)
+  return {
+    [name]: program.residentBytes() / 1e6,
+    [`${name}, of that mapped files`]: mappedBytesOf(program.pid) / 1e6,
+  }
+}
+
+function describeFill(filled: Fill): string[] {
+  const each = (seconds: number) => round((1e6 * seconds) / filled.files)
+  const { files: count, importSeconds, indexSeconds, commandPeakMB, nodePeakMB } = filled
+  return [
+    `Importing ${count} files: ${round(importSeconds)} s, ${round(count / importSeconds)} files/s. ` +
+      `Indexing what was left: ${round(indexSeconds)} s.`,
+    `CPU µs/file: command ${each(filled.commandCpuSeconds)}, node ${each(filled.nodeCpuSeconds)}, ` +
+      `indexes ${each(filled.indexCpuSeconds)}.`,
+    `The most memory: command ${round(commandPeakMB)} MB, node ${round(nodePeakMB)} MB.`,
+  ]
+}
+
+function precise(ms: number): string {
+  return ms < 1 ? ms.toFixed(3) : round(ms)
+}
