@@ -83,6 +83,7 @@ export const ROUTES = {
   'GET /grants': ADMIN,
   'POST /grants': ADMIN,
   'PUT /import/lookups': ADMIN,
+  'PUT /import/files': ADMIN,
   'GET /instances': ADMIN,
   'POST /kept-passwords': ADMIN,
   'DELETE /map/user/{partitionKey}/{sortKey}': ADMIN,
