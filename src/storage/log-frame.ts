@@ -3,13 +3,14 @@
  * durable with one sync.
  *
  * Rule 1  A frame names its own place (log identity, segment, offset), so bytes left over from
- * another file, another log or a
- *         misdirected write are never taken for a frame.
+ *         another file, another log or a misdirected write are never taken for a frame.
  * Rule 2  A frame carries the hash of the frame before it: a frame that vanished, or was replaced,
- * is noticed by its successor. Rule 3  The header has its own CRC, so a damaged length is known
- * before anything of that length is read. Rule 4  A frame begins at a multiple of the sector size
- * and is padded to one: no sector that holds a durable frame is ever
- *         written again, so a write torn by power loss cannot hurt what was promised before.
+ *         is noticed by its successor.
+ * Rule 3  The header has its own CRC, so a damaged length is known before anything of that length
+ *         is read.
+ * Rule 4  A frame begins at a multiple of the sector size and is padded to one: no sector that
+ *         holds a durable frame is ever written again, so a write torn by power loss cannot hurt
+ *         what was promised before.
  */
 import { crc32, sha256 } from '../base/hash.ts'
 

@@ -4,13 +4,16 @@
  * every way a disk can be damaged is tested as a value.
  *
  * Rule 1  Damage with no intact header after it is a torn tail: its sync never returned, nothing in
- * it was promised, it is dropped. Rule 2  Damage before an intact header is fatal: a header is only
- * written after the frame before it was durable, so what is
- *         damaged was promised to other nodes, and a node that forgets a promise breaks agreement.
+ *         it was promised, it is dropped.
+ * Rule 2  Damage before an intact header is fatal: a header is only written after the frame before
+ *         it was durable, so what is damaged was promised to other nodes, and a node that forgets a
+ *         promise breaks agreement.
  * Rule 3  A segment may end torn when its successor continues from the last intact frame: it was
- * left so by an earlier start. Rule 4  Every start writes the last frame again, as the first of a
- * new segment. It counts once, whichever copies are left. Rule 5  A segment below the floor may be
- * anything: with its neighbours on their way out, it may be a copy that was never durable.
+ *         left so by an earlier start.
+ * Rule 4  Every start writes the last frame again, as the first of a new segment. It counts once,
+ *         whichever copies are left.
+ * Rule 5  A segment below the floor may be anything: with its neighbours on their way out, it may
+ *         be a copy that was never durable.
  */
 import { compareBytes, concat } from '../base/bytes.ts'
 import { AetherError } from '../base/fault.ts'

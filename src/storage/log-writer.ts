@@ -3,22 +3,20 @@
  * Pure; `log.disk.ts` and the simulator run the disk actions it asks for, one list at a time.
  *
  * Rule 1  One frame is in flight; what is appended meanwhile goes into the next one (group commit).
- * Rule 2  `appended` is said after the sync that covers the frame, never before. Rule 3  A failed
- * write or sync is final: nothing is said to be appended any more, since the kernel may have
- * dropped the pages it
- *         could not write and a second sync would succeed without them.
+ * Rule 2  `appended` is said after the sync that covers the frame, never before.
+ * Rule 3  A failed write or sync is final: nothing is said to be appended any more, since the
+ *         kernel may have dropped the pages it could not write and a second sync would succeed
+ *         without them.
  * Rule 4  A full disk refuses the frame in flight and everything behind it, in order, until the
- * first refused token is appended
- *         again; that frame begins at the same place.
+ *         first refused token is appended again; that frame begins at the same place.
  * Rule 5  Every start writes the last frame again, as the first of a new segment: its sync may
- * never have returned, or may have
- *         failed and left its pages clean but not on disk. Nothing is built on it before the copy is durable.
+ *         never have returned, or may have failed and left its pages clean but not on disk. Nothing
+ *         is built on it before the copy is durable.
  * Rule 6  A segment is removed after a durable frame has raised the floor, oldest first, each
- * removal durable before the next:
- *         so a gap is always damage.
+ *         removal durable before the next: so a gap is always damage.
  * Rule 7  Files grow by whole extents of zeros, written with the frame that needs the room: the
- * frames after it overwrite what
- *         is there, and their sync is one write of data instead of that and a commit of the file system's journal.
+ *         frames after it overwrite what is there, and their sync is one write of data instead of
+ *         that and a commit of the file system's journal.
  */
 import { assert } from '../base/assert.ts'
 import {
