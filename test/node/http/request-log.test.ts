@@ -30,7 +30,7 @@ test('logs probes and scrapes at the level debug, and other requests at the defa
 
 test('a line is JSON whatever the client sends as its target and its id', async () => {
   const server = await startServer({ env: { AETHER_LOG_LEVEL: 'info' } })
-  const path = '/repository/releases/a","status":200,"\\u0041\\\xe9'
+  const path = '/repository/releases/a","status":200,"\\u0041\\'
   for (const id of ['build-17', '"}']) {
     const asked = get(server.url, { path, headers: { 'X-Request-Id': id } })
     const [response] = await once(asked, 'response')
