@@ -10,6 +10,8 @@
  * 3. A call under way is repeated at once when its partition gets another primary.
  * 4. A node that is not the primary says so; then the other replicas are asked in turn. The table
  *    here may be outdated, for instance while this node's disk has no room for the log.
+ * 5. A success counts also when it comes after its call was repeated. Otherwise an overloaded
+ *    primary would do all its work for nothing.
  */
 import type { NodeId, PartitionId } from '../../base/ids.ts'
 import type {
@@ -133,6 +135,7 @@ export class MapRouter {
     let request: Uint8Array | undefined
     let asked: PartitionRow | undefined
     let misses = 0
+    let late: LateSuccess<K> | undefined
     for (;;) {
       const leftMs = deadlineMs - performance.now()
       if (leftMs <= 0 || this.#isClosed) return err(refusal)
@@ -146,7 +149,9 @@ export class MapRouter {
       else if (to === this.#options.self) outcome = await here()
       else {
         request ??= encodeCall(call)
-        outcome = await this.#ask({ location, row, to }, call.kind, request, leftMs)
+        late ??= Promise.withResolvers()
+        const attempt = { location, row, to, leftMs, late }
+        outcome = await Promise.race([late.promise, this.#ask(attempt, call.kind, request)])
       }
       if (outcome.ok) return outcome
       const { error } = outcome
@@ -162,23 +167,26 @@ export class MapRouter {
   }
 
   #ask<K extends MapCall['kind']>(
-    { location, row, to }: Pick<OpenCall, 'location' | 'row'> & { readonly to: NodeId },
+    { location, row, to, leftMs, late }: Attempt<K>,
     kind: K,
     request: Uint8Array,
-    leftMs: number,
   ): Promise<Result<MapAnswers[K], MapRefusal>> {
     const { promise, resolve } = Promise.withResolvers<Result<MapAnswers[K], MapRefusal>>()
     const giveUp = (reason: string) => resolve(err({ kind: 'outcome-unknown', reason }))
     const openCall: OpenCall = { location, row, giveUp }
     this.#openCalls.add(openCall)
     const decode = (bytes: Uint8Array) => decodeAnswer(kind, bytes)
-    const timeoutMs = Math.min(leftMs, ATTEMPT_MS)
-    void this.#calls.call(to, request, { timeoutMs, decode }).then((called) => {
+    const timer = setTimeout(() => giveUp(`${to} does not answer`), ATTEMPT_MS)
+    void this.#calls.call(to, request, { timeoutMs: leftMs, decode }).then((called) => {
+      if (called.ok && called.value.ok) late.resolve(called.value)
       if (called.ok) resolve(called.value)
       else if (called.error.kind === 'no-answer') giveUp(called.error.reason)
       else resolve(err({ kind: 'unavailable', reason: called.error.reason }))
     })
-    return promise.finally(() => this.#openCalls.delete(openCall))
+    return promise.finally(() => {
+      clearTimeout(timer)
+      this.#openCalls.delete(openCall)
+    })
   }
 
   #row({ partition }: Destination): PartitionRow | undefined {
@@ -250,6 +258,15 @@ type OpenCall = {
   /** The row at the time of the call. */
   readonly row: PartitionRow
   giveUp(reason: string): void
+}
+
+type LateSuccess<K extends MapCall['kind']> = PromiseWithResolvers<Result<MapAnswers[K], never>>
+
+type Attempt<K extends MapCall['kind']> = Pick<OpenCall, 'location' | 'row'> & {
+  readonly to: NodeId
+  readonly leftMs: number
+  /** Shared by all attempts of the call. */
+  readonly late: LateSuccess<K>
 }
 
 type SharedPause = {

@@ -4,7 +4,7 @@ import { text, utf8 } from '../../../src/base/bytes.ts'
 import type { NodeId, RequestId } from '../../../src/base/ids.ts'
 import type { Condition, MapSpace } from '../../../src/base/port.ts'
 import { RECORDS_RETAINED } from '../../../src/cluster/map/replica/history.ts'
-import { RELAY_CHANNEL } from '../../../src/cluster/wire/index.ts'
+import { MAP_CHANNEL, RELAY_CHANNEL } from '../../../src/cluster/wire/index.ts'
 import { seeds } from '../../fixture/seed.ts'
 import { useVirtualTime } from '../../fixture/virtual-time.ts'
 import { eventually } from './host-world.ts'
@@ -217,6 +217,21 @@ test.each([1, 3])('node %i, which learns of no later table, still serves', async
   expect(await read(2, 'k')).toBe('2')
   world.elect(4 - place)
   expect(await read(place, 'k')).toBe('2')
+})
+
+test('a primary that answers only after the call was repeated still serves', async () => {
+  await openWorld({ waitMs: 5_000 })
+  const [one, , three] = world.ids as [NodeId, NodeId, NodeId]
+  await written(3, 'k', '1')
+  // Each answer takes longer than an attempt, as on an overloaded machine.
+  world.network.observe = (from, to, _payload, channel) =>
+    from === one && to === three && channel === MAP_CHANNEL
+      ? new Promise((resolve) => setTimeout(resolve, 2_500))
+      : undefined
+  world.hasOlderMember = true
+  expect(await read(3, 'k')).toBe('1')
+  await written(3, 'k', '2')
+  expect(await read(2, 'k')).toBe('2')
 })
 
 describe('without a primary', () => {
