@@ -139,6 +139,19 @@ describe('when the connection is lost', () => {
   })
 })
 
+test('the memory of a piece is given back when the next one is asked for', async () => {
+  const { blobs } = node.client()
+  const { bytes, digest } = blobOf(1, 2 * MIB)
+  await blobs.put(inPieces(bytes, MIB))
+  const reader = (await blobs.get(digest)).value
+  const first = (await reader.next()).value
+  expect(bytes.subarray(0, MIB).equals(first)).toBe(true)
+  const second = (await reader.next()).value
+  expect([first.length, second.length]).toEqual([0, MIB])
+  reader.close()
+  expect(second.length).toBe(0)
+})
+
 describe('back-pressure', () => {
   test('calls beyond the window wait for their turn, and those beyond the queue are refused', async () => {
     const space = node.client().map.space('values')

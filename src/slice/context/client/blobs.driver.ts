@@ -10,6 +10,7 @@ import type {
   PartialBlob,
 } from '../../../base/port.ts'
 import { ok } from '../../../base/result.ts'
+import { discard } from '../channel.tcp.ts'
 import type { Request } from '../requests.ts'
 import { Namespace } from '../server/namespace.ts'
 import type { NodeConnection } from './connection.tcp.ts'
@@ -100,6 +101,8 @@ class RemoteReader implements BlobReader {
   readonly #reading: Request<'blob.read'> & { end: number }
   /** The piece that is read while the caller works on the one before. */
   #ahead: ReturnType<BlobReader['next']> | undefined
+  /** The piece that the caller has now. */
+  #given: Uint8Array | undefined
   #isClosed = false
 
   constructor(connection: NodeConnection, reading: Request<'blob.read'>, end: number) {
@@ -108,7 +111,9 @@ class RemoteReader implements BlobReader {
   }
 
   async next(): ReturnType<BlobReader['next']> {
+    this.#discardGiven()
     const piece = await (this.#ahead ?? this.#read())
+    if (piece.ok) this.#given = piece.value
     this.#ahead = piece.ok ? this.#read() : undefined
     this.#ahead?.catch(() => {})
     return piece
@@ -116,7 +121,13 @@ class RemoteReader implements BlobReader {
 
   close(): void {
     this.#isClosed = true
+    this.#discardGiven()
     this.#closeOnNode()
+  }
+
+  #discardGiven(): void {
+    if (this.#given !== undefined) discard(this.#given)
+    this.#given = undefined
   }
 
   async #read(): ReturnType<BlobReader['next']> {
