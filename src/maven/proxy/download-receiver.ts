@@ -158,7 +158,8 @@ export class DownloadReceiver {
           return taken
         }
       }
-      if (!taken.ok) {
+      if (taken.ok) body.recorded()
+      else {
         body.fail('the file could not be fetched')
         arriving.fail()
       }

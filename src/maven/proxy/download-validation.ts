@@ -2,7 +2,7 @@
 import { text } from '../../base/bytes.ts'
 import { parseChecksumFile } from '../model/checksum.ts'
 import type { Sums } from '../store/record.ts'
-import { isErrorPage, START_BYTES, textOf } from './error-page.ts'
+import { isErrorPage, latin1Of, START_BYTES, textOf } from './error-page.ts'
 
 /** What a server says of a file; empty when it says nothing. */
 export type ExpectedSums = Partial<Pick<Sums, 'sha256' | 'sha1'>>
@@ -77,12 +77,12 @@ export function hasKnownFormat(path: string): boolean {
 export function formatError(path: string, start: Uint8Array, end: Uint8Array): string | undefined {
   if (isErrorPage(path, start)) return 'it sends a web page or an error message instead of the file'
   if (ZIP.test(path) && !endsAsZip(end)) return 'the received file is not a complete zip file'
-  if (XML.test(path) && !(/^\W*</.test(String.fromCharCode(...start)) && endsAsXml(path, end))) {
+  if (XML.test(path) && !(/^\W*</.test(latin1Of(start)) && endsAsXml(path, end))) {
     return 'the received file is not a complete XML file'
   }
   const text = textOf(start)
   if (text === undefined) return undefined
-  const ending = String.fromCharCode(...end.subarray(-START_BYTES)).replaceAll('\0', '')
+  const ending = latin1Of(end.subarray(-START_BYTES)).replaceAll('\0', '')
   if (JSON_FILE.test(path) && !(/^\s*[[{]/.test(text) && /[\]}]\s*$/.test(ending))) {
     return 'the received file is not a complete JSON file'
   }
@@ -99,7 +99,7 @@ export function formatError(path: string, start: Uint8Array, end: Uint8Array): s
  * POMs use.
  */
 function endsAsXml(path: string, end: Uint8Array): boolean {
-  const ending = String.fromCharCode(...end.subarray(-START_BYTES)).replaceAll('\0', '')
+  const ending = latin1Of(end.subarray(-START_BYTES)).replaceAll('\0', '')
   return path.endsWith('.pom') ? /<\/(?:[\w.-]+:)?project\s*>/.test(ending) : />\s*$/.test(ending)
 }
 

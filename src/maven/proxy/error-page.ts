@@ -27,10 +27,15 @@ export function isHtmlName(path: string): boolean {
 
 /** The ASCII of a text in any usual encoding; undefined when the bytes are no text. */
 export function textOf(bytes: Uint8Array): string | undefined {
-  const latin1 = String.fromCharCode(...bytes.subarray(0, START_BYTES))
+  const latin1 = latin1Of(bytes.subarray(0, START_BYTES))
   const isUtf16 = /^(?:\xff\xfe|\xfe\xff)/.test(latin1)
   const text = isUtf16 ? latin1.slice(2).replaceAll('\0', '') : latin1.replace(/^\xef\xbb\xbf/, '')
   return /[^\t\n\f\r\x20-\xff]/.test(text) ? undefined : text
+}
+
+/** For some kilobytes at most. Spreading the bytes would take ten times as long. */
+export function latin1Of(bytes: Uint8Array): string {
+  return Reflect.apply(String.fromCharCode, undefined, bytes)
 }
 
 const XML_PROLOG = /^(?:(?:<\?xml[^>]*>|<!--.*?-->)\s*)+/s

@@ -37,6 +37,7 @@ export class SharedBody {
   #isPassedOn = false
   #arrivedBytes = 0
   #isVerified = false
+  #isRecorded = false
   /** The blob, once it is stored. */
   #digest: Digest | undefined
   #fault: string | undefined
@@ -101,6 +102,12 @@ export class SharedBody {
   store(digest: Digest): void {
     this.#digest = digest
     this.verify()
+  }
+
+  /** The blob stays, so the memory is given back as soon as nobody reads. */
+  recorded(): void {
+    this.#isRecorded = true
+    this.#freeIfUnread()
   }
 
   /**
@@ -189,8 +196,14 @@ export class SharedBody {
       }
     } finally {
       this.#readers.delete(reader)
+      this.#freeIfUnread()
       this.#changed()
     }
+  }
+
+  #freeIfUnread(): void {
+    if (!this.#isRecorded || this.#readers.size > 0) return
+    for (const { bytes } of this.#window.splice(0)) giveBack(bytes)
   }
 
   #has(at: number): boolean {
