@@ -10,7 +10,7 @@ import { ClusterFixture, type ClusterNode, sendRequest } from '../fixture/cluste
 import { MavenClient } from '../nemesis/maven-client.ts'
 import type { Outcome, Running } from './bench.ts'
 import { fill, timeRsync } from './data-files.ts'
-import { resetResidentPeakOf, residentBytesOf, residentPeakBytesOf } from './process.ts'
+import { cpuMsOf, resetResidentPeakOf, residentBytesOf, residentPeakBytesOf } from './process.ts'
 import { round, table } from './report.ts'
 
 const RSYNC_RATIO_MIN = 0.5
@@ -77,12 +77,14 @@ export async function measureBuilds(
   const after = await site.buildRate(paths, sleep(BASELINE_MS))
   await site.expectFiles('n4', paths, files)
 
-  const ratio = moving / calm
+  const ratio = moving.rate / calm.rate
+  const show = ({ rate, cpuMs }) =>
+    `${rate.toFixed(1)}, each with ${round(cpuMs)} ms of the nodes' processor time`
   return outcomeOf(
     [
-      [`builds a second on three nodes with ${showBytes(sizeBytes)}`, round(calm)],
-      ['the same while a fourth takes its share', round(moving)],
-      ['the same afterwards', round(after)],
+      [`builds a second on three nodes with ${showBytes(sizeBytes)}`, show(calm)],
+      ['the same while a fourth takes its share', show(moving)],
+      ['the same afterwards', show(after)],
       ['time of the move', `${round(await adding)} s`],
     ],
     [['rate of builds during a move', ratio, ratio >= BUILD_RATIO_MIN, '≥ 0.8×']],
@@ -258,8 +260,10 @@ class Site {
     )
   }
 
-  /** Runs builds against n1 to n3 until `end`, and returns how many ended per second. */
-  async buildRate(paths: readonly string[], end: Promise<unknown>): Promise<number> {
+  /** Runs builds against n1 to n3 until `end`, and returns their rate and cost. */
+  async buildRate(paths: readonly string[], end: Promise<unknown>) {
+    const usedMs = () => this.cluster.running().reduce((sum, { pid }) => sum + cpuMsOf(pid), 0)
+    const usedBeforeMs = usedMs()
     let isOver = false
     let count = 0
     const build = async (builder: number) => {
@@ -281,7 +285,7 @@ class Site {
     })
     const builders = Array.from({ length: BUILDERS }, (_, builder) => build(builder))
     const seconds = await timed(() => Promise.all([ending, ...builders]))
-    return count / seconds
+    return { rate: count / seconds, cpuMs: (usedMs() - usedBeforeMs) / count }
   }
 }
 

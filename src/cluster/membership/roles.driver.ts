@@ -32,6 +32,10 @@ export class Roles {
       self,
       replaceAfterMs,
       isEnabled: canMove,
+      isBusy: () =>
+        this.liveness
+          .health()
+          .some(({ state, vitals }) => state !== 'down' && vitals?.storage?.isBusy),
       send: sendMoveReport,
       report,
     })

@@ -39,6 +39,7 @@ const STEPS_MAX = 256
 export function advanceMoves(
   rows: readonly PartitionRow[],
   facts: MoveFacts,
+  stepsMax = STEPS_MAX,
 ): readonly PartitionRow[] | undefined {
   const next = [...rows]
   const isCopying = ({ learners }: PartitionRow) =>
@@ -53,7 +54,7 @@ export function advanceMoves(
     if (change > 0 && copying >= COPYING_MAX) continue
     copying += change
     next[partition] = stepped
-    if (++steps === STEPS_MAX) break
+    if (++steps === Math.min(stepsMax, STEPS_MAX)) break
   }
   return steps > 0 ? next : undefined
 }

@@ -22,6 +22,8 @@ export type MovesOptions = {
   readonly replaceAfterMs: number | undefined
   /** Whether all members know moves. Nothing is sent or moved before. */
   readonly isEnabled: () => boolean
+  /** Whether builds use any member now; never if absent. */
+  readonly isBusy?: () => boolean
   /** Best effort. */
   readonly send: (to: readonly NodeId[], report: Uint8Array) => void
   readonly report: Report
@@ -56,6 +58,7 @@ export class Moves {
   follow(table: PartitionTable): void {
     if (this.#table !== undefined) this.#log(this.#table, table)
     this.#table = table
+    this.#rebalancer.tableChanged()
   }
 
   /** Call it whenever the members change. */
@@ -96,7 +99,8 @@ export class Moves {
     candidates: readonly Candidate[],
     conditions: MemberConditions,
   ): PartitionTable | undefined {
-    return this.isEnabled ? this.#rebalancer.next(table, candidates, conditions) : undefined
+    if (!this.isEnabled) return undefined
+    return this.#rebalancer.next(table, candidates, conditions, this.#options.isBusy?.() === true)
   }
 
   /** Undefined when nothing moves. */

@@ -15,7 +15,7 @@ import {
 } from '../partition/index.ts'
 import { diskCapacity } from './disk-capacity.ts'
 import type { MoveReports } from './move-reports.ts'
-import { advanceMoves } from './move-step.ts'
+import { advanceMoves, type MoveFacts } from './move-step.ts'
 import type { PlanMember } from './planner.ts'
 import { retarget } from './targets.ts'
 
@@ -32,6 +32,13 @@ const CAPACITY_STEP_BYTES = 256 * 1_024 ** 2
 /** A disk that gave data away needs a while to delete it, and looks as full until then. */
 const RELIEF_PAUSE_MS = 5 * 60_000
 
+/**
+ * While builds run, moves take so many steps a second for each member. A step costs each replica a
+ * sync and about a millisecond of processor time, and holds the requests to its partition up.
+ */
+export const BUSY_STEPS_PER_MEMBER = 16
+const BUSY_PAUSE_MS = 1_000
+
 export class Rebalancer {
   readonly #reports: MoveReports
   readonly #replaceAfterMs: number
@@ -40,6 +47,8 @@ export class Rebalancer {
   /** For what the targets were last found good, and when. An idle cluster makes no plans. */
   #checked = { layout: '', usage: '', atMs: 0 }
   #reliefPausedUntilMs = 0
+  /** When this node last saw a new table. */
+  #changedMs = 0
 
   constructor(reports: MoveReports, replaceAfterMs = REPLACE_AFTER_MS) {
     this.#reports = reports
@@ -57,19 +66,26 @@ export class Rebalancer {
     }
   }
 
+  /** Call it with each new table. */
+  tableChanged(): void {
+    this.#changedMs = this.#nowMs
+  }
+
   /**
    * The next table; undefined when there is nothing to do. `conditions` has all members, and
-   * `candidates` those whose zone is known.
+   * `candidates` those whose zone is known. `isBusy`: builds use some member now.
    */
   next(
     table: PartitionTable,
     candidates: readonly Candidate[],
     conditions: MemberConditions,
+    isBusy: boolean,
   ): PartitionTable | undefined {
     const version = table.version + 1
     const excluded = this.#exclusions(table, conditions)
     if (excluded !== undefined) return { ...table, version, excluded }
-    const rows = this.#retarget(table, candidates, conditions) ?? this.#advance(table, conditions)
+    const rows =
+      this.#retarget(table, candidates, conditions) ?? this.#advance(table, conditions, isBusy)
     return rows && { ...table, version, rows }
   }
 
@@ -118,20 +134,33 @@ export class Rebalancer {
   #advance(
     table: PartitionTable,
     conditions: MemberConditions,
+    isBusy: boolean,
   ): readonly PartitionRow[] | undefined {
     const { version, rows, excluded } = table
-    const next = advanceMoves(rows, {
+    const isFilling = (id: NodeId) => diskCapacity(this.#reports.usageOf(id)).isFilling
+    const needsRoom = [...conditions.keys()].some(isFilling)
+    const yields = isBusy && !needsRoom && !rows.some((row) => lacksCopies(row, conditions))
+    if (yields && this.#nowMs - this.#changedMs < BUSY_PAUSE_MS) return undefined
+    const facts: MoveFacts = {
       conditionOf: (id) => conditions.get(id) ?? 'down',
       isGone: (id) => !conditions.has(id) || excluded?.get(id) === 'absent',
       isReady: (partition, id) => this.#reports.isReady(version, partition, id),
       isEventualCopied: (partition, id) => this.#reports.isEventualCopied(version, partition, id),
-    })
-    const isFilling = (id: NodeId) => diskCapacity(this.#reports.usageOf(id)).isFilling
-    if (next !== undefined && [...conditions.keys()].some(isFilling)) {
-      this.#reliefPausedUntilMs = this.#nowMs + RELIEF_PAUSE_MS
     }
+    const stepsMax = yields ? BUSY_STEPS_PER_MEMBER * conditions.size : undefined
+    const next = advanceMoves(rows, facts, stepsMax)
+    if (next !== undefined && needsRoom) this.#reliefPausedUntilMs = this.#nowMs + RELIEF_PAUSE_MS
     return next
   }
+}
+
+/** Whether the row has fewer live replicas than its target. Its artifacts are at risk until then. */
+function lacksCopies(
+  { replicas, target = [] }: PartitionRow,
+  conditions: MemberConditions,
+): boolean {
+  const isLive = (id: NodeId) => (conditions.get(id) ?? 'down') !== 'down'
+  return target.length > 0 && replicas.filter(isLive).length < target.length
 }
 
 /** Changes whenever the members, the settings or an accepted loss call for a new plan. */

@@ -12,6 +12,7 @@ import {
 import { Moves } from '../../../src/cluster/rebalance/index.ts'
 import { decodeMoveReport } from '../../../src/cluster/rebalance/move-report.ts'
 import { COPYING_MAX } from '../../../src/cluster/rebalance/move-step.ts'
+import { BUSY_STEPS_PER_MEMBER } from '../../../src/cluster/rebalance/rebalancer.ts'
 
 const MB = 2 ** 20
 const GB = 2 ** 30
@@ -26,6 +27,7 @@ class Cluster {
   readonly tables = []
   isEnabled = true
   hasQuorum = true
+  isBusy = false
   sent = 0
 
   constructor(count: number) {
@@ -46,6 +48,7 @@ class Cluster {
       self,
       replaceAfterMs: REPLACE_AFTER_MS,
       isEnabled: () => this.isEnabled,
+      isBusy: () => this.isBusy,
       send: (to, report) => {
         this.sent++
         for (const id of to) this.nodes.get(id).receive(self, report)
@@ -122,6 +125,26 @@ test('a replica moves as a learner, is added, and then the old one is removed, a
   const moving = cluster.tables[5]
   expect(decodeTable(encodeTable(moving))).toEqual({ ok: true, value: moving })
   expect(encodeTable(moving)).toMatch(/^2\n3 6 2=draining\n/)
+})
+
+test('while builds run, a planned move takes few steps a second, and still ends', () => {
+  const cluster = new Cluster(3)
+  cluster.isBusy = true
+  cluster.add('n4')
+  cluster.run(10)
+  const epochs = cluster.table.rows.reduce((sum, { epoch }) => sum + epoch - 1, 0)
+  expect(epochs).toBeGreaterThan(0)
+  expect(epochs).toBeLessThanOrEqual(10 * 4 * BUSY_STEPS_PER_MEMBER)
+  cluster.settle()
+  expect(cluster.shares()[3] / 768).toBeCloseTo(1, 1)
+})
+
+test('copies that are missing are made at full speed, also while builds run', () => {
+  const cluster = new Cluster(1)
+  cluster.isBusy = true
+  for (const id of ['n2', 'n3']) cluster.add(id)
+  cluster.run(10)
+  expect(cluster.table.rows.every(({ replicas }) => replicas.length === 3)).toBe(true)
 })
 
 test('one node grows to three, gets five copies on six, and shrinks to one', () => {
