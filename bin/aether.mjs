@@ -1,7 +1,19 @@
-#!/usr/bin/env node
+#!/bin/sh
+':' /*
+# This file is a shell script as well. A Node before 24 may lack process.execve, and would have to
+# stay in memory while another Node runs Aether. So it only names that Node, and the shell starts it.
+node=node
+case $(node --version 2>/dev/null) in
+  v1?.* | v2[0-3].*) node=$(NODE_OPTIONS= NAME_NODE_OF_AETHER=1 node "$0") || exit ;;
+esac
+# glibc would give each of some twenty threads a heap, and keep what was freed in each.
+export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
+exec "$node" "$0" "$@"
+*/
+
 // Runs the command line of Aether on a Node that can: this one, or the one that npm installed beside it. Plain
 // JavaScript that every Node since 16 understands, so that an old Node gets an explanation and not a syntax error.
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { constants } from 'node:os'
@@ -30,6 +42,9 @@ const SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP']
 /** In the environment of the other Node: the process of the launcher that waits for it. */
 const LAUNCHER = 'LAUNCHER_OF_AETHER'
 
+/** In the environment when the shell script above asks which Node to start. */
+const ASKED_BY_SHELL = 'NAME_NODE_OF_AETHER'
+
 /** Less than the second within which a node takes two signals to stop for the same one. */
 const ANCESTRY_CHECK_MS = 250
 
@@ -43,9 +58,7 @@ if (Number.parseInt(process.versions.node, 10) >= NODE_MAJOR_NEEDED) {
   const entry = await entryPoint()
   if (entry !== undefined) await import(entry)
 } else {
-  const node = findPinnedNode()
-  if (node === undefined) refuse('and none came with the installation')
-  else runOn(node)
+  handOver(findPinnedNode())
 }
 
 /**
@@ -84,16 +97,31 @@ function findPinnedNode() {
   }
 }
 
+/** Has `node` run this command, in this very process where that is possible. */
+function handOver(node) {
+  if (node === undefined) return refuse('and none came with the installation')
+  // Tried first, since a failed exec ends the process without an explanation.
+  const { status, error, stderr } = spawnSync(node, ['--version'], { encoding: 'utf8' })
+  if (status !== 0) {
+    const reason = error?.message ?? stderr.trim()
+    return refuse(`and the one that came with it does not start: ${reason}`)
+  }
+  // With the script as it was called: a link on its path may lead to another version when the node restarts.
+  const args = [...process.execArgv, ...process.argv.slice(1)]
+  if (process.env[ASKED_BY_SHELL] !== undefined) process.stdout.write(node)
+  else if (process.execve !== undefined) process.execve(node, [node, ...args], process.env)
+  else runOn(node, args)
+}
+
 /** Becomes, as far as one process can for another, the same command on `node`: its streams, signals and end. */
-function runOn(node) {
+function runOn(node, args) {
   const forward = (signal) => {
     // A terminal sends Ctrl-C and its hangup to both processes itself; twice could mean "do not wait" to the child.
     if (signal === 'SIGTERM' || !process.stdin.isTTY) child.kill(signal)
   }
   // Before the child exists, or a signal that comes at once would end this process alone.
   for (const signal of SIGNALS) process.on(signal, forward)
-  // With the script as it was called: a link on its path may lead to another version when the node restarts.
-  const child = spawn(node, [...process.execArgv, ...process.argv.slice(1)], {
+  const child = spawn(node, args, {
     stdio: 'inherit',
     env: { ...process.env, [LAUNCHER]: `${process.pid}` },
   })

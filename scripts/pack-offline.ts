@@ -36,6 +36,7 @@ while [ -L "$self" ]; do
     *) self=\${self%/*}/$link ;;
   esac
 done
+export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-2}"
 exec "\${self%/*}/../node/bin/node" "\${self%/*}/aether.mjs" "$@"
 `
 

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
   chmodSync,
@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { temporaryDirectory } from './fixture.ts'
 
 const LAUNCHER = join(import.meta.dirname, '../../bin/aether.mjs')
@@ -65,66 +65,83 @@ test.skipIf(process.platform !== 'linux')(
   },
 )
 
-test('hands over to the Node that was installed with it', async () => {
-  const launcher = plantForOldNode('echo "$@"; exit 7')
-  const { exitCode, stdout } = await run(launcher, ['deploy', 'a b.jar'])
-  expect(stdout).toBe(`${launcher} deploy a b.jar\n`)
-  expect(exitCode).toBe(7)
+describe.each(['shell', 'execve', 'child'] as const)('on an older Node, by %s,', (way) => {
+  test('hands over to the Node that was installed with it', async () => {
+    const { launcher, start } = plantForOldNode(way, 'echo "$@"; exit 7')
+    const { exitCode, stdout } = await start(launcher, ['deploy', 'a b.jar'])
+    expect(stdout).toBe(`${launcher} deploy a b.jar\n`)
+    expect(exitCode).toBe(7)
+  })
+
+  test('tells the other Node the path by which it was called', async () => {
+    const { launcher, start } = plantForOldNode(way, 'echo "$@"')
+    const link = join(temporaryDirectory(), 'my aether')
+    symlinkSync(launcher, link)
+    expect(await start(link, ['start'])).toMatchObject({ stdout: `${link} start\n` })
+  })
+
+  test.each(['SIGTERM', 'SIGINT', 'SIGHUP'] as const)(
+    'passes %s on and waits for the end',
+    async (signal) => {
+      const name = signal.slice(3)
+      const script = `trap 'echo got ${name}; exit 5' ${name}; echo ready; while :; do sleep 0.05; done`
+      const { launcher, start } = plantForOldNode(way, script)
+      const ran = await start(launcher, [], signal)
+      expect(ran).toMatchObject({ exitCode: 5, stdout: `ready\ngot ${name}\n` })
+    },
+  )
+
+  test('ends by the signal by which the other Node ended', async () => {
+    const { launcher, start } = plantForOldNode(way, 'kill -KILL $$')
+    expect(await start(launcher, [])).toMatchObject({ exitCode: null, signal: 'SIGKILL' })
+  })
+
+  test.each([
+    ['there is no other Node', undefined],
+    ['the other Node does not start', ''],
+  ])('says which Node it needs when %s', async (_case, script) => {
+    const { launcher, start } = plantForOldNode(way, script)
+    const ran = await start(launcher, ['version'])
+    expect(ran).toMatchObject({ exitCode: 1, stdout: '' })
+    expect(ran.stderr).toContain(
+      `aether: this is Node ${process.versions.node} on ${platform()}, and`,
+    )
+    expect(ran.stderr).toContain('Aether needs Node 99 or newer')
+  })
+})
+
+test.each(['shell', 'execve'] as const)('leaves no process of its own by %s', async (way) => {
+  const { launcher, start } = plantForOldNode(way, 'echo $PPID $LAUNCHER_OF_AETHER')
+  expect(await start(launcher, [])).toMatchObject({ stdout: `${process.pid}\n` })
 })
 
 test('tells the other Node who waits for it', async () => {
-  const { stdout } = await run(plantForOldNode('echo $LAUNCHER_OF_AETHER $PPID'), [])
-  expect(stdout).toMatch(/^(\d+) \1\n$/)
+  const { launcher, start } = plantForOldNode('child', 'echo $LAUNCHER_OF_AETHER $PPID')
+  expect((await start(launcher, [])).stdout).toMatch(/^(\d+) \1\n$/)
 })
 
-test('tells the other Node the path by which it was called', async () => {
-  const launcher = plantForOldNode('echo "$@"')
-  const link = join(temporaryDirectory(), 'aether')
-  symlinkSync(launcher, link)
-  expect(await run(link, ['start'])).toMatchObject({ stdout: `${link} start\n` })
-})
-
-test.each(['SIGTERM', 'SIGINT', 'SIGHUP'] as const)(
-  'passes %s on and waits for the end',
-  async (signal) => {
-    const name = signal.slice(3)
-    const script = `trap 'echo got ${name}; exit 5' ${name}; echo ready; while :; do sleep 0.05; done`
-    const ran = await run(plantForOldNode(script), [], signal)
-    expect(ran).toMatchObject({ exitCode: 5, stdout: `ready\ngot ${name}\n` })
-  },
-)
-
-test('ends by the signal by which the other Node ended', async () => {
-  const ran = await run(plantForOldNode('kill -KILL $$'), [])
-  expect(ran).toMatchObject({ exitCode: null, signal: 'SIGKILL' })
-})
-
-test.each([
-  ['there is no other Node', undefined],
-  ['the other Node does not start', ''],
-])('says which Node it needs when %s', async (_case, script) => {
-  const ran = await run(plantForOldNode(script), ['version'])
-  expect(ran).toMatchObject({ exitCode: 1, stdout: '' })
-  expect(ran.stderr).toContain(
-    `aether: this is Node ${process.versions.node} on ${platform()}, and`,
-  )
-  expect(ran.stderr).toContain('Aether needs Node 99 or newer')
-})
-
-/** A launcher for which this Node is too old, beside a Node that is a shell script. */
-function plantForOldNode(script: string | undefined): string {
+/**
+ * A launcher for which this Node is too old, beside a Node that is a shell script. By `shell` it is
+ * run as a command, and otherwise given to Node. Only by `execve` has that Node `process.execve`.
+ */
+function plantForOldNode(way: 'shell' | 'execve' | 'child', script: string | undefined) {
   const root = temporaryDirectory()
-  const text = readFileSync(LAUNCHER, 'utf8').replace(
-    'NODE_MAJOR_NEEDED = 26',
-    'NODE_MAJOR_NEEDED = 99',
-  )
-  plant(root, 'node_modules/aether/bin/aether.mjs', text)
+  const text = readFileSync(LAUNCHER, 'utf8')
+    .replace('NODE_MAJOR_NEEDED = 26', 'NODE_MAJOR_NEEDED = 99')
+    .replace('const platform', way === 'execve' ? '$&' : 'delete process.execve\n$&')
+  const launcher = plant(root, 'node_modules/aether/bin/aether.mjs', text)
+  chmodSync(launcher, 0o755)
+  const plantNode = (path: string, version: string, rest: string) =>
+    plant(root, path, `#!/bin/sh\n[ "$1" = --version ] && exec echo ${version}\n${rest}\n`)
   if (script !== undefined) {
     plant(root, `node_modules/${PACKAGE}/package.json`, '{}')
-    const node = plant(root, `node_modules/${PACKAGE}/bin/node`, `#!/bin/sh\n${script}\n`)
+    const node = plantNode(`node_modules/${PACKAGE}/bin/node`, 'v99.0.0', script)
     if (script !== '') chmodSync(node, 0o755)
   }
-  return join(root, 'node_modules/aether/bin/aether.mjs')
+  chmodSync(plantNode('system/node', 'v20.0.0', `exec '${process.execPath}' "$@"`), 0o755)
+  const env = { PATH: `${join(root, 'system')}:${process.env['PATH']}` }
+  const asCommand: typeof run = (path, args, signal) => watch(spawn(path, args, { env }), signal)
+  return { launcher, start: way === 'shell' ? asCommand : run }
 }
 
 function plant(root: string, path: string, text: string): string {
@@ -134,8 +151,11 @@ function plant(root: string, path: string, text: string): string {
 }
 
 /** Runs the launcher, and sends it `signal` once it has printed something. */
-async function run(launcher: string, args: readonly string[], signal?: NodeJS.Signals) {
-  const child = spawn(process.execPath, [launcher, ...args])
+function run(launcher: string, args: readonly string[], signal?: NodeJS.Signals) {
+  return watch(spawn(process.execPath, [launcher, ...args]), signal)
+}
+
+async function watch(child: ChildProcessWithoutNullStreams, signal?: NodeJS.Signals) {
   const output = { stdout: '', stderr: '' }
   child.stdout.on('data', (chunk) => {
     if (output.stdout === '' && signal !== undefined) child.kill(signal)
