@@ -23,7 +23,10 @@ import { progressOf } from './member-condition.ts'
 import type { Observations } from './view.ts'
 import type { Applicant } from './waiting-list.ts'
 
-/** The cluster's status as one node knows it. */
+/**
+ * The cluster's status as one node knows it. The platform asks for its members many times a second,
+ * so what takes passes over all partitions is computed only when it is read.
+ */
 export function clusterStatus(known: Known): ClusterStatus {
   const { cluster, committed, observed, table } = known
   return {
@@ -34,8 +37,12 @@ export function clusterStatus(known: Known): ClusterStatus {
     hasQuorum: missingQuorum(committed, observed) === undefined,
     members: memberStatuses(known),
     waiting: known.applicants.map(({ id, address }) => ({ id, address })),
-    partitions: table && partitionStatus(table, known),
-    copies: copyStatus(table, known.health),
+    get partitions() {
+      return table && partitionStatus(table, known)
+    },
+    get copies() {
+      return copyStatus(table, known.health)
+    },
   }
 }
 
@@ -101,9 +108,17 @@ function reportedBehind(table: PartitionTable, health: readonly MemberHealth[]):
 
 /** The partitions of which the node should hold a replica. */
 function partitionsOf(id: NodeId, table: PartitionTable | undefined): readonly number[] {
-  const rows = table?.rows ?? []
-  return rows.flatMap(({ replicas }, partition) => (replicas.includes(id) ? [partition] : []))
+  if (table === undefined) return []
+  const byNode = HELD.get(table) ?? new Map<NodeId, readonly number[]>()
+  const held =
+    byNode.get(id) ??
+    table.rows.flatMap(({ replicas }, partition) => (replicas.includes(id) ? [partition] : []))
+  HELD.set(table, byNode.set(id, held))
+  return held
 }
+
+/** A table never changes, and is replaced rarely. */
+const HELD = new WeakMap<PartitionTable, Map<NodeId, readonly number[]>>()
 
 /**
  * How many replicas of the node are behind, as reported by their primaries. The node's own report

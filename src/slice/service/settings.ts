@@ -52,13 +52,17 @@ export function schemaOfSettings(declared: DeclaredSettings) {
 /** The values in `table` that fit the declared settings; the others get their defaults. */
 export function validSettings(declared: DeclaredSettings, table: object): SettingValues {
   const values = Object.entries(declared).map(([name, setting]) => {
-    const schema = schemaOfSettings({ [name]: setting })
+    const schema = SCHEMAS.get(setting) ?? schemaOfSettings({ value: setting })
+    SCHEMAS.set(setting, schema)
     const given = Object.entries(table).find(([key]) => isSameName(key, name))?.[1]
-    const read = z.safeParse(schema, { [name]: given }).data ?? z.safeParse(schema, {}).data
-    return [name, read?.[name]]
+    const read = z.safeParse(schema, { value: given }).data ?? z.safeParse(schema, {}).data
+    return [name, read?.['value']]
   })
   return Object.fromEntries(values)
 }
+
+/** The node reads the settings of every service each second, and a schema is costly to build. */
+const SCHEMAS = new WeakMap<Setting, z.ZodMiniType<SettingValues>>()
 
 /** Whether the process gets the setting through the feed instead of at its start. */
 export function isReloaded({ type, reload = false }: Setting): boolean {

@@ -17,8 +17,8 @@ const idle = {
   remainsOn: () => [],
 }
 
-/** The status of a cluster in which all nodes are well, but for what the second one says of its replicas. */
-function statusWhen(progress: MemberHealth['progress'], rows = table.rows) {
+/** A cluster in which all nodes are well, but for what the second one says of its replicas. */
+function knownWhen(progress: MemberHealth['progress'], rows = table.rows) {
   const health = ids.map((id) => ({
     id,
     state: 'up' as const,
@@ -32,20 +32,40 @@ function statusWhen(progress: MemberHealth['progress'], rows = table.rows) {
     members: ids.map((id) => ({ id, address: '', role: 'voter' as const, incarnation: id })),
   }
   const observed = { self: n1, connected: new Set(ids), applied: new Map() }
-  const known = {
+  return {
     cluster: 'c',
     applicants: [],
     committed,
     observed,
     health,
     table: { ...table, rows },
+    ...idle,
   }
-  const { members, partitions } = clusterStatus({ ...known, ...idle })
+}
+
+function statusWhen(progress: MemberHealth['progress'], rows = table.rows) {
+  const { members, partitions } = clusterStatus(knownWhen(progress, rows))
   return {
     lacks: members.map(({ replicasBehind }) => replicasBehind),
     underReplicated: partitions?.underReplicated,
   }
 }
+
+test('listing the members again reads no replicas of the same table', () => {
+  let reads = 0
+  const rows = table.rows.map(({ replicas, ...row }) => ({
+    ...row,
+    get replicas() {
+      reads++
+      return replicas
+    },
+  }))
+  const known = knownWhen({ tableVersion: 7, behind: '' }, rows)
+  const { members } = clusterStatus(known)
+  reads = 0
+  expect(clusterStatus(known).members).toEqual(members)
+  expect(reads).toBe(0)
+})
 
 test('a node that has looked at the newest table lacks what it says', () => {
   const behind = partitionSet(
