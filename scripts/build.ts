@@ -24,6 +24,7 @@ import {
 import { DESCRIPTOR_PATH, parseDescriptor } from '../src/slice/service/index.ts'
 import { buildConsole } from './build-console.ts'
 import { buildJava, JAVA_OUTPUT, NO_JDK } from './build-java.ts'
+import { httpWithoutFetch } from './http-without-fetch.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const quiet = process.argv.includes('--quiet')
@@ -36,6 +37,9 @@ const home = resolve(process.argv.slice(2).find((arg) => !arg.startsWith('--')) 
 
 /** The directory of the package to which a file belongs. */
 const PACKAGE = /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/
+
+/** Node prints the whole line in which an uncaught error was thrown. */
+const LINE_LENGTH = 200
 
 /** The infrastructure services. `aether infra install <name>` finds each that is listed here. */
 const SERVICES: readonly Service[] = [
@@ -97,6 +101,10 @@ async function bundle(entry: string, options: BuildOptions = {}): Promise<File[]
       js: "import { createRequire as makeRequire } from 'node:module'; const require = makeRequire(import.meta.url);",
     },
     legalComments: 'inline',
+    // V8 keeps the text of a module in memory. Names stay, for stack traces and profiles.
+    minifyWhitespace: true,
+    lineLimit: LINE_LENGTH,
+    plugins: [httpWithoutFetch],
     metafile: true,
     ...options,
   })

@@ -38,7 +38,12 @@ export type SlicePlatform = {
   readonly contextOf: (identity: InlineContext['identity'], http: HttpMounts) => InlineContext
 }
 
-type Loaded = { readonly file: string; readonly jar: SliceJar; readonly slice: Slice }
+type Loaded = {
+  readonly file: string
+  /** Without the bytes of its module, which are not needed once it is imported. */
+  readonly jar: Omit<SliceJar, 'module'>
+  readonly slice: Slice
+}
 
 /** One slice on this node, from its jar to its end. */
 export class HostedSlice {
@@ -91,7 +96,7 @@ export class HostedSlice {
       const jar = await this.#readJar(path)
       const found = await loadSlice(jar, this.#sources.modules)
       const slice = (await this.#sources.adapt?.(found)) ?? found
-      this.#loaded = { file: path, jar, slice }
+      this.#loaded = { file: path, jar: { manifest: jar.manifest, digest: jar.digest }, slice }
       this.#adminMethods = (slice.admin ?? []).map((method) => this.#whileActive(method))
     })
   }

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 import { UNBUNDLED } from '../../src/cli/own-package.ts'
+import { readSliceJar } from '../../src/slice/jar.disk.ts'
 import { temporaryDirectory } from './fixture.ts'
 
 const run = promisify(execFile)
@@ -25,11 +26,24 @@ test('imports only packages that are installed with it, and has the licences of 
   const root = await buildElsewhere()
   const read = (path: string) => readFileSync(join(root, path), 'utf8')
   const imported = globSync('dist/cli/*.js', { cwd: root })
-    .flatMap((path) => [...read(path).matchAll(/^import .*from "([^".]+)";$/gm)])
+    .flatMap((path) => [...read(path).matchAll(/(?:^|[;}])import\b[^;"()]*from\s*"([^".]+)"/gm)])
     .map(([, name = '']) => name)
     .filter((name) => !isBuiltin(name))
   expect([...new Set(imported)].sort()).toEqual(UNBUNDLED)
   expect(read('dist/cli/LICENSES')).toMatch(/^hono \S+\n\nMIT License\n\nCopyright/m)
+})
+
+test('makes modules that take little memory', async () => {
+  const root = await buildElsewhere()
+  const jars = globSync(join(root, 'lib/infra/*.jar'))
+  const modules = [
+    ...globSync(join(root, 'dist/{cli,launch,runner}/*.js')).map((path) => readFileSync(path)),
+    ...(await Promise.all(jars.map(async (path) => (await readSliceJar(path)).value.module))),
+  ].map(String)
+  // One character beyond Latin-1 has V8 keep the whole text with two bytes for each.
+  expect(modules.flatMap((text) => text.match(/.{0,40}[^\0-\xff].{0,40}/) ?? [])).toEqual([])
+  // That import loads Node's library for `fetch`.
+  expect(modules.filter((text) => /from\s*"(node:)?http"/.test(text))).toHaveLength(0)
 })
 
 test('packs the program that it has built first', async () => {

@@ -31,9 +31,10 @@ const CLASS_LENGTH_MIN = 3
 
 /** Takes any text: what is nothing else is words. */
 export function parseQuery(given: string): Query {
+  // Typographic quotes count as plain ones.
   const text = given
-    .replace(/[“”]/g, '"')
-    .replace(/[‘’]/g, "'")
+    .replace(/[\u201c\u201d]/g, '"')
+    .replace(/[\u2018\u2019]/g, "'")
     .replace(/\p{Cf}/gu, '')
     .trim()
   const [, hex] = CHECKSUM.exec(text) ?? []

@@ -10,8 +10,8 @@ type Line = { readonly text: string; readonly isWarning: boolean; readonly isLog
 const PREFIX =
   /^(?:\[?\d[\d:.,TZ+ -]*\]?\s+(?=\[))?(?:\[[\w-]+\] (?=\[[A-Z]+\]))?\[(INFO|WARN(?:ING)?|ERROR|DEBUG)\]/
 
-/** The branches of Maven's and Gradle's trees, in ASCII and in box drawing. */
-const BRANCH = /^[|│\s]*[+\\├└][-─]+ /
+/** The branches of Maven's and Gradle's trees, in ASCII and in box drawing (│, ├, └, ─). */
+const BRANCH = /^[|\u2502\s]*[+\\\u251c\u2514][-\u2500]+ /
 
 /** Begins a list that Maven has written into a file. */
 const HEADING = /^The following (?:files|plugins) have been resolved/
