@@ -1,5 +1,5 @@
-import { getHeapStatistics, setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
+import { getHeapStatistics } from 'node:v8'
+import { runCollector } from '../base/garbage-collector.process.ts'
 import type { Guard } from './lua/index.ts'
 
 export type ScriptLimits = {
@@ -68,17 +68,11 @@ function memoryBytes(): number {
   return used_heap_size + external_memory
 }
 
-let collect: (() => void) | undefined
-
 /** Only the collector knows how much of the heap a script still uses. */
 export function collectGarbage(): void {
-  if (collect === undefined) {
-    setFlagsFromString('--expose-gc')
-    collect = runInNewContext('gc') as () => void
-  }
-  collect()
+  runCollector('major')
   // Buffers are freed in the background, and a second run waits for that.
-  collect()
+  runCollector('major')
 }
 
 const CHECK_MS = 10

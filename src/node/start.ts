@@ -2,6 +2,7 @@ import { setFlagsFromString } from 'node:v8'
 import type { Logger } from 'pino'
 import { EXIT_RESTART } from '../base/exit-code.ts'
 import { AetherError } from '../base/fault.ts'
+import { releaseMemoryWhenIdle } from '../base/garbage-collector.process.ts'
 import { keepNextTickFast } from '../base/next-tick.driver.ts'
 import { errorMessage } from '../base/text.ts'
 import {
@@ -75,6 +76,7 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
   }
   setFlagsFromString(COUNT_BUFFERS_AS_HEAP)
   keepNextTickFast()
+  releaseMemoryWhenIdle()
   // Only this user may read the data, even in an existing directory that is open to others.
   process.umask(0o077)
   const log = openLog(config.value.logLevel)

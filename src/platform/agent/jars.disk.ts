@@ -1,8 +1,6 @@
 import { createHash } from 'node:crypto'
-import { createWriteStream } from 'node:fs'
-import { access, chmod, mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
+import { access, chmod, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { pipeline } from 'node:stream/promises'
 import { concurrently } from '../../base/concurrently.ts'
 import type { Digest } from '../../base/ids.ts'
 import type { BlobStore } from '../../base/port.ts'
@@ -89,7 +87,8 @@ export class JarFiles {
     const part = `${path}.part`
     try {
       await mkdir(this.#directory, { recursive: true })
-      await pipeline(this.#read(digest), createWriteStream(part))
+      // Writes each piece before it asks for the next, for which the reader uses the same memory.
+      await writeFile(part, this.#read(digest))
       // Whatever the umask of the node: the users of instances read it.
       await chmod(part, 0o644)
       await rename(part, path)
@@ -110,10 +109,8 @@ export class JarFiles {
         const piece = await reader.next()
         if (!piece.ok) throw new Error(reasonOf(piece.error))
         if (piece.value === undefined) break
-        // The reader uses its memory again; the file may take longer.
-        const kept = Uint8Array.from(piece.value)
-        hash.update(kept)
-        yield kept
+        hash.update(piece.value)
+        yield piece.value
       }
     } finally {
       reader.close()

@@ -6,6 +6,7 @@ import { pipeline } from 'node:stream/promises'
 import { crc32 } from 'node:zlib'
 import type { Entry, ZipFile } from 'yauzl'
 import { ZipFile as NewZipFile } from 'yazl'
+import { discardedBuffer } from '../../base/garbage-collector.process.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 import { foldLine, MANIFEST_PATH, parseAttributes } from '../../slice/index.ts'
 import { fileNameOf, manifestOfExtracted, nameInExtracted } from './extracted.ts'
@@ -168,6 +169,7 @@ async function* contentOf(zip: ZipFile, entry: Entry): AsyncGenerator<Buffer> {
   for await (const part of (await zip.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
     sum = crc32(part, sum)
     yield part
+    discardedBuffer(part.length)
   }
   if (sum !== entry.crc32) throw new Error(`${entry.fileName} is damaged`)
 }

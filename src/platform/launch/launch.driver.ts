@@ -206,7 +206,12 @@ async function startModule(
   return ok({
     command: process.execPath,
     args: [...permissions, ...(/max.old.space/.test(own) ? [] : [heap]), HOST, ...args],
-    env: { AETHER_SLICE: JSON.stringify(hosted), NODE_COMPILE_CACHE: join(work, 'compiled') },
+    env: {
+      AETHER_SLICE: JSON.stringify(hosted),
+      NODE_COMPILE_CACHE: join(work, 'compiled'),
+      // glibc would give each thread of V8 a heap, and keep what was freed in each.
+      MALLOC_ARENA_MAX: '1',
+    },
   })
 }
 

@@ -20,6 +20,7 @@ import type { Socket } from 'node:net'
 import { pathToFileURL } from 'node:url'
 import type { HttpRoutes, Slice } from 'aether/slice'
 import type { RouteRegistry } from '#route-registry'
+import { releaseMemoryWhenIdle } from '../../base/garbage-collector.process.ts'
 import { keepNextTickFast } from '../../base/next-tick.driver.ts'
 import { errorStack } from '../../base/text.ts'
 import type { CallServer } from '../../slice/calls/call-server.http.ts'
@@ -89,6 +90,7 @@ for (const [name, method] of Object.entries(methods ?? {})) {
 if (handler !== undefined || module.slice !== undefined) await serve()
 // For later starts: this process may be killed before it writes the cache.
 flushCompileCache()
+releaseMemoryWhenIdle()
 
 process.once('SIGTERM', async () => {
   // Answers requests under way; longer ones are cut off while there is still time for `stop`.

@@ -17,9 +17,10 @@ export function startRunner(data: string, ended: (failure: string | undefined) =
   makeDirectory(directory)
   const path = join(directory, 'stderr')
   const complaints = openSync(path, 'w', 0o600)
-  const child = spawn(process.execPath, [PROGRAM, resolve(data)], {
+  const child = spawn(process.execPath, [SMALL_YOUNG_GENERATION, PROGRAM, resolve(data)], {
     cwd: '/',
-    env: {},
+    // glibc would give each thread a heap, and keep what was freed in each.
+    env: { MALLOC_ARENA_MAX: '1' },
     detached: true,
     stdio: ['ignore', 'ignore', complaints],
   })
@@ -46,6 +47,9 @@ export async function killRunner(data: string): Promise<void> {
   const { runner, instances } = readRecord(data)
   await endFamily(runner === undefined ? instances : [runner, ...instances])
 }
+
+/** The runner keeps few objects for long, so it gains nothing from more room for new ones. */
+const SMALL_YOUNG_GENERATION = '--max-semi-space-size=1'
 
 /** Beside this file as source, and in a folder of its own when built. */
 const PROGRAM = fileURLToPath(

@@ -1,0 +1,73 @@
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+
+/** No multiple of a second, so that the checks fall between periodic jobs sooner or later. */
+const CHECK_MS = 2_300
+
+/** A twentieth of the time: more than the periodic jobs of a cluster take. */
+const IDLE_CPU_MS_PER_CHECK = CHECK_MS / 20
+
+/** About 15 s. Shorter pauses, such as those within a build, leave the room for its next requests. */
+const IDLE_CHECKS = 6
+
+/**
+ * V8 shrinks the young generation if less than 1 MB a second was allocated since the previous
+ * collection. This is long enough for its average to forget what came before.
+ */
+const QUIET_MS = 500
+
+/** The young generation has about half of this once it has shrunk. */
+const YOUNG_BYTES_AT_REST = 4 * 1_024 ** 2
+
+/**
+ * Has the process give back the memory that V8 took for new objects during a start or a burst of
+ * work, often 60 MB. V8 resizes that space only when it collects it, which is minutes away in an
+ * idle process. Such a collection takes about a millisecond, however large the heap is.
+ */
+export function releaseMemoryWhenIdle(): void {
+  let cpuMsBefore = 0
+  let idleChecks = 0
+  setInterval(() => {
+    const { user, system } = process.threadCpuUsage()
+    const cpuMs = (user + system) / 1_000
+    idleChecks = cpuMs - cpuMsBefore < IDLE_CPU_MS_PER_CHECK ? idleChecks + 1 : 0
+    cpuMsBefore = cpuMs
+    if (idleChecks < IDLE_CHECKS || youngBytes() <= YOUNG_BYTES_AT_REST) return
+    runCollector('minor')
+    setTimeout(() => runCollector('minor'), QUIET_MS).unref()
+  }, CHECK_MS).unref()
+}
+
+function youngBytes(): number {
+  const space = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')
+  return space?.physical_space_size ?? 0
+}
+
+/** Little beside the heap of a node, and enough that the collections take no noticeable time. */
+const DISCARDED_BYTES_MAX = 4 * 1_024 ** 2
+
+let discardedBytes = 0
+
+/**
+ * For work that passes a large file through new buffers. V8 lets about 100 MB of those gather
+ * before it frees them, and `malloc` seldom returns such a peak to the system.
+ */
+export function discardedBuffer(sizeBytes: number): void {
+  discardedBytes += sizeBytes
+  if (discardedBytes < DISCARDED_BYTES_MAX) return
+  discardedBytes = 0
+  runCollector('minor')
+}
+
+let collector = globalThis.gc
+
+/** Collects the young generation (`minor`) or the whole heap (`major`), and returns after it. */
+export function runCollector(type: 'minor' | 'major'): void {
+  if (collector === undefined) {
+    setFlagsFromString('--expose-gc')
+    collector = runInNewContext('gc') as NodeJS.GCFunction
+    // V8 takes cached code only with the flags under which it was compiled.
+    setFlagsFromString('--no-expose-gc')
+  }
+  collector({ type })
+}

@@ -1,0 +1,38 @@
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import { expect, test } from 'vitest'
+
+const MODULE = new URL('../../src/base/garbage-collector.process.ts', import.meta.url).href
+
+/** Runs the statements in a process of their own, and gives the JSON that they print. */
+async function printedBy(statements: string) {
+  const program = `import * as collector from '${MODULE}'\n${statements}`
+  const args = ['--input-type=module', '--eval', program]
+  const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 25_000 })
+  return JSON.parse(stdout)
+}
+
+test('an idle process gives back the room that it took for new objects', async () => {
+  const { busyBytes, hasGlobal } = await printedBy(`
+    const youngBytes = () =>
+      v8.getHeapSpaceStatistics().find((it) => it.space_name === 'new_space').physical_space_size
+    const kept = Array.from({ length: 1_000_000 }, (_, at) => ({ at }))
+    const busyBytes = youngBytes()
+    collector.releaseMemoryWhenIdle()
+    while (youngBytes() > 4e6) await new Promise((resolve) => setTimeout(resolve, 200))
+    const hasGlobal = vm.runInNewContext('typeof gc') !== 'undefined'
+    console.log(JSON.stringify({ busyBytes, hasGlobal, count: kept.length }))`)
+  expect(busyBytes).toBeGreaterThan(16e6)
+  expect(hasGlobal).toBe(false)
+}, 30_000)
+
+test('buffers that are reported as discarded do not gather', async () => {
+  const peakBytes = await printedBy(`
+    let peakBytes = 0
+    for (let count = 0; count < 2_000; count++) {
+      collector.discardedBuffer(Buffer.allocUnsafeSlow(65_536).length)
+      peakBytes = Math.max(peakBytes, process.memoryUsage().arrayBuffers)
+    }
+    console.log(peakBytes)`)
+  expect(peakBytes).toBeLessThan(16e6)
+})
