@@ -15,6 +15,8 @@ export type AetherOptions = {
   readonly flags?: readonly string[]
   /** Flags for Node, to profile the server by hand. */
   readonly nodeFlags?: readonly string[]
+  /** The command that runs `aether`, instead of this Node with those flags. */
+  readonly program?: readonly string[]
 }
 
 export const LAUNCHER = fileURLToPath(new URL('../../bin/aether.mjs', import.meta.url))
@@ -26,9 +28,7 @@ export async function startAether(options: AetherOptions): Promise<Server> {
   const log = openSync(logPath, 'a')
   const program = new PinnedProcess(
     [
-      process.execPath,
-      ...nodeFlags,
-      LAUNCHER,
+      ...(options.program ?? [process.execPath, ...nodeFlags, LAUNCHER]),
       ...['start', '--data', join(directory, 'data'), '--host', '127.0.0.1', '--port', '0'],
       ...flags,
     ],

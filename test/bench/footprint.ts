@@ -1,10 +1,11 @@
+import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { Agent, request } from 'node:http'
-import { join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { startAether } from './aether.ts'
+import { LAUNCHER, startAether } from './aether.ts'
 import type { Server } from './server.ts'
 
 const MiB = 1_024 * 1_024
@@ -27,21 +28,29 @@ export type FootprintOptions = {
   readonly nodeFlags: readonly string[]
 }
 
-/** After this long without a request the memory of the start has settled. */
-const IDLE_MS = 3_000
+/** After this long without a request the memory has settled. */
+export const IDLE_MS = 45_000
 
-/** Time from exec to the first ready answer, the median of several starts; and memory after doing nothing for a while. */
+/**
+ * Time from exec to the first ready answer, the median of several starts; and the resident memory
+ * of all processes after doing nothing for a while. The launcher runs as a command, on the system's
+ * older Node.
+ */
 export async function measureStart(
   scratchRoot: string,
   { starts, nodeFlags }: FootprintOptions,
 ): Promise<readonly Footprint[]> {
   const directory = await mkdtemp(join(scratchRoot, 'start-'))
+  const older = nodeFlags.length === 0 ? findOlderNode() : undefined
+  const path = [older?.directory ?? dirname(process.execPath), process.env['PATH']].join(delimiter)
+  const program = nodeFlags.length === 0 ? ['env', `PATH=${path}`, LAUNCHER] : undefined
+  const launched = older ? `launched by Node ${older.major}` : 'no older Node has launched it'
   const times: number[] = []
   let idleBytes = 0
   try {
     for (let count = 0; count < starts; count++) {
       const begunMs = performance.now()
-      const server = await startAether({ directory, requestLog: true, nodeFlags })
+      const server = await startAether({ directory, program, nodeFlags })
       times.push(performance.now() - begunMs)
       if (count === 0) {
         await sleep(IDLE_MS)
@@ -55,8 +64,24 @@ export async function measureStart(
   const median = times.toSorted((a, b) => a - b)[Math.floor(times.length / 2)] ?? Number.NaN
   return [
     { name: 'ready', title: 'Ready after', unit: 'ms', limit: 1_000, value: median },
-    { name: 'idle', title: 'Memory when idle', unit: 'MB', limit: 120, value: idleBytes / 1e6 },
+    {
+      name: 'idle',
+      title: `Memory when idle (${launched})`,
+      unit: 'MB',
+      limit: 110,
+      value: idleBytes / 1e6,
+    },
   ]
+}
+
+/** The first Node on the PATH that is older than the one that Aether runs on. */
+function findOlderNode(): { readonly directory: string; readonly major: number } | undefined {
+  for (const directory of (process.env['PATH'] ?? '').split(delimiter)) {
+    const { stdout } = spawnSync(join(directory, 'node'), ['--version'], { encoding: 'utf8' })
+    const major = Number(/^v(\d+)/.exec(stdout ?? '')?.[1])
+    if (major < Number.parseInt(process.versions.node, 10)) return { directory, major }
+  }
+  return undefined
 }
 
 /** The most memory while many clients at once upload a large file each, and then while they download them. */

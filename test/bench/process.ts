@@ -1,6 +1,6 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, readlinkSync, writeFileSync } from 'node:fs'
 
 /** The core that the measured server has to itself. */
 export const SERVER_CORE = 0
@@ -104,6 +104,17 @@ export function residentBytesOf(pid: number): number {
 /** The part of that which is mapped files: the program's code, and LevelDB's tables. */
 export function mappedBytesOf(pid: number): number {
   return sum(treeOf(pid).map((each) => statusBytes(each, 'RssFile')))
+}
+
+/**
+ * The memory of each process that runs `executable`, among a process and its children. Shared pages
+ * count in proportion (PSS).
+ */
+export function proportionalBytesOf(pid: number, executable: string): number[] {
+  return treeOf(pid)
+    .filter((each) => readlinkSync(`/proc/${each}/exe`) === executable)
+    .map((each) => /^Pss:\s+(\d+) kB/m.exec(readFileSync(`/proc/${each}/smaps_rollup`, 'utf8')))
+    .map((found) => Number(found?.[1]) * 1_024)
 }
 
 export function residentPeakBytesOf(pid: number): number {

@@ -12,6 +12,7 @@ import { parseArgs } from 'node:util'
 import { FLAGS, type Outcome, type Running, runBench, unknownName } from './bench.ts'
 import { COMPARISONS, compare } from './comparison.ts'
 import { measureStart, measureStreams } from './footprint.ts'
+import { measureServices } from './footprint-services.ts'
 import { describeMachine } from './machine.ts'
 import { startNexusRepository } from './nexus.ts'
 import { nginxVersion } from './nginx.ts'
@@ -42,7 +43,11 @@ const FREE_BYTES = 40e9
 
 const DISK_RATE = fileURLToPath(new URL('./disk-rate.ts', import.meta.url))
 
-const FOOTPRINTS = { start: measureStart, streams: measureStreams }
+const FOOTPRINTS = {
+  start: { title: 'starts', work: measureStart },
+  services: { title: 'a Spring service that uses all services', work: measureServices },
+  streams: { title: 'large files, many at once', work: measureStreams },
+}
 const NAMES = [...COMPARISONS.map((each) => each.name), ...Object.keys(FOOTPRINTS)]
 
 const { values: flags } = parseArgs({
@@ -78,9 +83,9 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   }
   await started?.stop()
   const footprints: FootprintRow[] = []
-  for (const [name, work] of Object.entries(FOOTPRINTS)) {
+  for (const [name, { title, work }] of Object.entries(FOOTPRINTS)) {
     if (!isChosen(name)) continue
-    console.log(`… ${name === 'start' ? 'starts' : 'large files, many at once'}`)
+    console.log(`… ${title}`)
     footprints.push(...(await work(scratch, { ...options, nodeFlags })).map(footprintRow))
   }
   const diskRate = isChosen('put') ? measureDisk(scratch) : undefined
