@@ -131,7 +131,7 @@ export class MetadataUpload implements Upload {
   /** Marks the named versions that have files and are not marked yet. */
   async #complete(facts: ArtifactFacts, hint: MetadataHint): Promise<Result<void, Refusal>> {
     const unnamed = unnamedVersions(facts)
-    const fresh = hint.versions.filter((version) => unnamed.has(version))
+    const fresh = [...new Set(hint.versions)].filter((version) => unnamed.has(version))
     const files = fresh.flatMap((version) =>
       filesOfBuild(unnamed.get(version) ?? [], version, hint),
     )

@@ -60,6 +60,13 @@ describe('metadata of an artifact', () => {
     expect(listOf(xml, 'artifactId')).toEqual(['order'])
   })
 
+  it('takes metadata that names a new version twice', async () => {
+    await deploy('twice', '1.0')
+    const path = 'releases/org/meta/twice/maven-metadata.xml'
+    expect((await client.put(path, metadataOf('twice', ['1.0', '1.0']))).status).toBe(200)
+    expect(listOf(await read(path), 'version')).toEqual(['1.0'])
+  })
+
   it('stays the same byte for byte while nothing changes', async () => {
     await deploy('stable', '1.0')
     const path = 'releases/org/meta/stable/maven-metadata.xml'
