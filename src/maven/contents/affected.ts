@@ -10,7 +10,7 @@ import type { SearchParts } from '../search/search.ts'
 import { orRefusal, orThrow } from '../store/read-failure.ts'
 import { type ArtifactKey, type Ids, idsOf, type Scope } from '../stored/scope.ts'
 import type { ContentsService } from './contents-service.ts'
-import { type Holder, type Holding, matchOf } from './holdings.ts'
+import { type Holder, type Holding, holdersIn, matchOf } from './holdings.ts'
 import { type DownloadParts, recentDownloads } from './recent-downloads.ts'
 
 /** Some versions of one library. */
@@ -127,8 +127,10 @@ async function hostedWith(contents: ContentsService, scope: Scope, query: Hosted
   const byArtifact = Map.groupBy(holdings.flat(), ({ artifact }) => nameOf(artifact))
   const names = [...byArtifact.keys()].filter((name) => latest.has(name)).sort()
   const { items, total, next } = orThrow(pageOf(names, paging))
-  const holders = orThrow(await contents.holders(items.flatMap((it) => byArtifact.get(it) ?? [])))
-  const holdersOf = Map.groupBy(holders, ({ holding }) => nameOf(holding.artifact))
+  const groups = orThrow(await contents.holders(items.flatMap((it) => byArtifact.get(it) ?? [])))
+  const holdersOf = Map.groupBy(groups.flatMap(holdersIn), ({ holding }) =>
+    nameOf(holding.artifact),
+  )
   const hosted = items.flatMap((name) => rowsOf(holdersOf.get(name) ?? [], latest.get(name)))
   return { hosted, totalArtifacts: total, next }
 }

@@ -12,7 +12,7 @@ import { analyse } from './analyser.ts'
 import { type Analysis, visibleTo } from './analysis.ts'
 import { ContentsIndex, type ContentsIndexParts } from './contents-index.ts'
 import { HOLDS, joinLists } from './contents-store.ts'
-import { type Holder, type Holding, holdersOf, holdingsOf } from './holdings.ts'
+import { type HolderGroup, type Holding, holderGroupsOf, holdingsOf } from './holdings.ts'
 import { parseGav } from './names.ts'
 import { gavOf, type Jars, RunningAnalyses } from './running-analyses.ts'
 import { StoredLibraries } from './stored-libraries.ts'
@@ -115,8 +115,8 @@ export class ContentsService {
     return orRefusal(holdingsOf(this.index.store, scope, library, includes))
   }
 
-  holders(holdings: readonly Holding[]): Answer<Holder[]> {
-    return orRefusal(holdersOf(this.index.store, holdings))
+  holders(holdings: readonly Holding[]): Answer<HolderGroup[]> {
+    return orRefusal(holderGroupsOf(this.index.store, holdings))
   }
 
   /** Has the latest deploys of all nodes indexed first, so call it before `holdings`. */

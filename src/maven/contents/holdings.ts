@@ -25,6 +25,14 @@ export type Holder = Ids & {
   readonly holding: Holding
 }
 
+/** Versions of one artifact that have a library in the same way. */
+export type HolderGroup = Ids & {
+  readonly repository: string
+  readonly holding: Holding
+  /** Never none. Groups share the array when the same versions have several libraries. */
+  readonly versions: readonly Pick<Holder, 'version' | 'updatedMs'>[]
+}
+
 /** Builds wait behind no more scans than these. */
 const SCANS_AT_ONCE = 8
 
@@ -48,27 +56,38 @@ export async function holdingsOf(
   )
 }
 
-/** The versions that have these lists, in no order. Scans the versions of each artifact once. */
-export async function holdersOf(
+/**
+ * The versions that have these lists, in no order. Scans the versions of each artifact once. Most
+ * versions share their lists, so there are far fewer groups than versions times libraries.
+ */
+export async function holderGroupsOf(
   index: ContentsStore,
   holdings: readonly Holding[],
-): Promise<Holder[]> {
-  const holders: Holder[] = []
+): Promise<HolderGroup[]> {
+  const groups: HolderGroup[] = []
   const byArtifact = Map.groupBy(holdings, ({ artifact }) => summaryKey(artifact))
   await concurrently(byArtifact.values(), SCANS_AT_ONCE, async (own) => {
     const artifact = own[0]?.artifact
     if (artifact === undefined) return
     const { repository } = artifact
-    const ids = idsOf(artifact.artifactDirectory)
+    const { groupId, artifactId } = idsOf(artifact.artifactDirectory)
     const byList = Map.groupBy(own, ({ list }) => list)
-    for (const [version, { lists, updatedMs }] of await index.versions(artifact)) {
-      const all = lists.flatMap((list) => byList.get(list) ?? [])
-      for (const holding of joined(all)) {
-        holders.push({ ...ids, version, repository, updatedMs, holding })
+    const alike = Map.groupBy(await index.versions(artifact), ([, { lists }]) =>
+      lists.filter((list) => byList.has(list)).join(),
+    )
+    for (const [lists, entries] of alike) {
+      const versions = entries.map(([version, { updatedMs }]) => ({ version, updatedMs }))
+      for (const holding of joined(lists.split(',').flatMap((list) => byList.get(list) ?? []))) {
+        groups.push({ groupId, artifactId, repository, holding, versions })
       }
     }
   })
-  return holders
+  return groups
+}
+
+/** One for each version. */
+export function holdersIn({ versions, ...shared }: HolderGroup): Holder[] {
+  return versions.map((each) => ({ ...shared, ...each }))
 }
 
 /** Both lists of a version may have the same library, each in its own way. */

@@ -7,8 +7,8 @@ import type { ListedFinding } from '../../api-types/findings.ts'
 import { compareAdvisories } from '../advisories/advisory-set.ts'
 import type { Matcher } from '../advisories/matcher.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
-import type { Holder } from '../contents/holdings.ts'
-import { formatGav, type Gav } from '../model/coordinates.ts'
+import type { HolderGroup } from '../contents/holdings.ts'
+import type { Gav } from '../model/coordinates.ts'
 import { orThrow } from '../store/read-failure.ts'
 import type { Scope } from '../stored/scope.ts'
 import { check, isOpen } from './checked.ts'
@@ -51,7 +51,7 @@ export async function findAll(
   if (hosted !== undefined) {
     const isWanted = (library: Gav) => matcher.findings([library]).length > 0
     const query = { scope, set: matcher.set, isWanted, signal }
-    for await (const holders of hostedHolders(contents, query)) addHolders(tally, matcher, holders)
+    for await (const groups of hostedHolders(contents, query)) addHolders(tally, matcher, groups)
   }
   const doubts = describeCoverage({
     coverage: hosted?.coverage ?? NO_VERSIONS,
@@ -65,25 +65,43 @@ export async function findAll(
 
 const NO_VERSIONS = { versions: 0, notIndexed: 0, incomplete: 0, incompleteArtifacts: [] }
 
-/** The versions of an artifact have the same findings, except those with their own dismissals. */
-function addHolders(tally: Tally, matcher: Matcher, holders: readonly Holder[]): void {
-  for (const [artifact, ofArtifact] of Map.groupBy(holders, nameOf)) {
-    for (const ofLibrary of Map.groupBy(ofArtifact, ({ holding }) => formatGav(holding)).values()) {
-      const alike = Map.groupBy(ofLibrary, (it) => matcher.dismissals.concerns(it) && it.version)
-      const counted = new Set<string>()
-      for (const group of alike.values()) {
-        const [first] = group
-        for (const finding of first ? matcher.findings([first.holding], first) : []) {
-          const isNew = isOpen(finding) && !counted.has(finding.advisory.id)
-          if (isNew) counted.add(finding.advisory.id)
-          tally.addHosted(finding, isNew ? artifact : undefined, group.length)
+function addHolders(tally: Tally, matcher: Matcher, groups: readonly HolderGroup[]): void {
+  const known = new Map<HolderGroup['versions'], readonly Product[]>()
+  for (const [artifact, ofArtifact] of Map.groupBy(groups, nameOf)) {
+    const counted = new Set<string>()
+    for (const group of ofArtifact) {
+      const products = known.get(group.versions) ?? productsOf(matcher, group)
+      known.set(group.versions, products)
+      for (const { gav, versions } of products) {
+        for (const finding of matcher.findings([group.holding], gav)) {
+          const key = keyOf(finding)
+          const isNew = isOpen(finding) && !counted.has(key)
+          if (isNew) counted.add(key)
+          tally.addHosted(finding, isNew ? artifact : undefined, versions)
         }
       }
     }
   }
 }
 
-function nameOf({ groupId, artifactId }: Holder): string {
+/** One version that stands for several with the same findings. */
+type Product = { readonly gav: Gav; readonly versions: number }
+
+/** The versions of a group have the same findings, except those with their own dismissals. */
+function productsOf(
+  { dismissals }: Matcher,
+  { groupId, artifactId, versions }: HolderGroup,
+): Product[] {
+  const gavs = versions.map(({ version }) => ({ groupId, artifactId, version }))
+  const alike = Map.groupBy(gavs, (gav) => dismissals.concerns(gav) && gav.version)
+  return [...alike.values()].flatMap((all) => (all[0] ? { gav: all[0], versions: all.length } : []))
+}
+
+function keyOf({ advisory, component }: Finding): string {
+  return `${advisory.id} ${component}`
+}
+
+function nameOf({ groupId, artifactId }: HolderGroup): string {
   return `${groupId}:${artifactId}`
 }
 
@@ -131,7 +149,7 @@ class Tally {
 
   /** Undefined for a dismissed finding. */
   #rowOf(finding: Finding): Row | undefined {
-    const key = `${finding.advisory.id} ${finding.component}`
+    const key = keyOf(finding)
     if (!isOpen(finding)) return void this.#dismissed.add(key)
     let row = this.#open.get(key)
     if (row === undefined) {

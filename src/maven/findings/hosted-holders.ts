@@ -1,7 +1,7 @@
 /** Walks the hosted versions that have a library with an advisory. */
 import type { AdvisorySet } from '../advisories/advisory-set.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
-import type { Holder, Holding } from '../contents/holdings.ts'
+import type { HolderGroup, Holding } from '../contents/holdings.ts'
 import type { Gav } from '../model/coordinates.ts'
 import { orThrow } from '../store/read-failure.ts'
 import type { Scope } from '../stored/scope.ts'
@@ -9,7 +9,7 @@ import type { Scope } from '../stored/scope.ts'
 /** Kept in memory before their versions are read. With fewer, each artifact is read more often. */
 const HOLDINGS_AT_ONCE = 50_000
 
-/** Their versions are in memory together, once for each affected library. */
+/** Their versions are in memory together. */
 const ARTIFACTS_AT_ONCE = 32
 
 export type HolderQuery = {
@@ -24,7 +24,7 @@ export type HolderQuery = {
 export async function* hostedHolders(
   contents: ContentsService,
   { scope, set, isWanted, signal }: HolderQuery,
-): AsyncGenerator<readonly Holder[]> {
+): AsyncGenerator<readonly HolderGroup[]> {
   const libraries = orThrow(await contents.occurring(set.packages('low')))
   let holdings: Holding[] = []
   for (const [at, name] of libraries.entries()) {

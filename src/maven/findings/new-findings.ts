@@ -5,7 +5,7 @@ import { namesOf } from '../advisories/advisory.ts'
 import { type AdvisorySet, compareAdvisories } from '../advisories/advisory-set.ts'
 import type { Matcher } from '../advisories/matcher.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
-import type { Holder } from '../contents/holdings.ts'
+import { type Holder, type HolderGroup, holdersIn } from '../contents/holdings.ts'
 import { formatGav, type Gav } from '../model/coordinates.ts'
 import { baseVersionOf, isSnapshot } from '../model/version.ts'
 import { orThrow } from '../store/read-failure.ts'
@@ -64,9 +64,9 @@ export async function findNews(
   orThrow(await contents.catchUp(scope))
   const isWanted = (library: Gav) => newsIn(library).length > 0
   const query = { scope, set: matcher.set, isWanted, signal }
-  for await (const holders of hostedHolders(contents, query)) {
+  for await (const groups of hostedHolders(contents, query)) {
     const reported = new Set<string>()
-    for (const holder of lateReleases(holders, releasedSinceMs)) {
+    for (const holder of lateReleases(groups, releasedSinceMs)) {
       const { groupId, artifactId, repository, holding } = holder
       for (const { advisory, component, fixedIn } of newsIn(holding, holder)) {
         const key = `${advisory.id} ${repository} ${groupId}:${artifactId}`
@@ -85,8 +85,13 @@ export async function findNews(
 }
 
 /** The latest first. */
-function lateReleases(holders: readonly Holder[], sinceMs: number): Holder[] {
-  return holders
-    .filter(({ version, updatedMs }) => updatedMs >= sinceMs && !isSnapshot(version))
+function lateReleases(groups: readonly HolderGroup[], sinceMs: number): Holder[] {
+  return groups
+    .flatMap((group) => {
+      const versions = group.versions.filter(
+        (it) => it.updatedMs >= sinceMs && !isSnapshot(it.version),
+      )
+      return holdersIn({ ...group, versions })
+    })
     .sort((a, b) => b.updatedMs - a.updatedMs)
 }
