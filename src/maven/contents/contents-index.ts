@@ -239,7 +239,7 @@ export class ContentsIndex {
 
   async #pause(startMs: number): Promise<void> {
     if (this.#isClosed) throw new ReadFailure(refusal('unavailable', 'This node is stopping.'))
-    await this.#indexer.pause(startMs)
+    await this.#indexer.pauseUpdate(startMs)
   }
 
   #isHosted(repository: string): boolean {

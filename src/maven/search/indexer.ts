@@ -63,6 +63,10 @@ export class Indexer {
   readonly #running = new Map<string, Promise<unknown>>()
   /** The updates of pending changes. */
   readonly #taken = new Set<Promise<boolean>>()
+  /** Updates that have begun and not ended. */
+  #active = 0
+  /** Those of them that wait for a pause. */
+  #turn: { readonly startMs: number; readonly waiting: (() => void)[] } | undefined
   #changedMs = 0
   #isWorking = false
   #wasIdle = false
@@ -114,7 +118,7 @@ export class Indexer {
   update(request: UpdateRequest): Promise<Result<boolean, Refusal>> {
     const key = `${request.repository}/${request.artifactDirectory}`
     const updated = Promise.resolve(this.#running.get(key))
-      .then(() => this.#attempt(request))
+      .then(() => this.#counted(() => this.#attempt(request)))
       .catch((cause) => {
         const { failure } = this.#updater
         if (!this.#isClosed) this.#parts.log.error({ err: cause, artifact: key }, failure)
@@ -138,6 +142,18 @@ export class Indexer {
     for (let step = 0; step < BUSY_PAUSE_FACTOR && !this.#isClosed; step++) await sleep(workedMs)
   }
 
+  /**
+   * The same in the middle of a long update. All updates pause together, or each would take the
+   * others for builds.
+   */
+  pauseUpdate(startMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      this.#turn ??= { startMs, waiting: [] }
+      this.#turn.waiting.push(resolve)
+      this.#pauseIfAllWait()
+    })
+  }
+
   /** Tries the request again later, if its failure may pass. Returns whether it will. */
   retryLater(request: UpdateRequest, why: Refusal): boolean {
     if (!PASSING.has(why.kind)) return false
@@ -148,6 +164,25 @@ export class Indexer {
 
   close(): void {
     this.#isClosed = true
+  }
+
+  #pauseIfAllWait(): void {
+    const turn = this.#turn
+    if (turn === undefined || turn.waiting.length < this.#active) return
+    this.#turn = undefined
+    void this.pause(turn.startMs).then(() => {
+      for (const resume of turn.waiting) resume()
+    })
+  }
+
+  async #counted<T>(update: () => Promise<T>): Promise<T> {
+    this.#active += 1
+    try {
+      return await update()
+    } finally {
+      this.#active -= 1
+      this.#pauseIfAllWait()
+    }
   }
 
   #onChange(): void {

@@ -1,6 +1,7 @@
 /** Which artifacts a query finds in the index, the best first. */
 import type { MapSpace } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
+import { compareText } from '../../base/text.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { Scope } from '../stored/scope.ts'
 import type { StoredCatalogEntry } from './catalog.ts'
@@ -16,6 +17,45 @@ export type Match = {
   readonly version?: string | undefined
   /** Those that match, and the repository that has them. */
   readonly classes?: { readonly repository: string; readonly names: readonly string[] }
+}
+
+/**
+ * The best match of each of the `count` best artifacts. The start page and one letter match all
+ * artifacts, which would take long to keep and to sort.
+ */
+export class BestMatches {
+  readonly #count: number
+  #kept = new Map<string, Match>()
+  /** At least `count` artifacts are as good as this one. */
+  #worst: Match | undefined
+
+  constructor(count: number) {
+    this.#count = count
+  }
+
+  /** How many artifacts match; exact up to `count`. */
+  get size(): number {
+    return this.#kept.size
+  }
+
+  offer(match: Match): void {
+    if (this.#worst !== undefined && compareMatches(match, this.#worst) > 0) return
+    const known = this.#kept.get(match.artifactDirectory)
+    if (known !== undefined && known.rank <= match.rank) return
+    this.#kept.set(match.artifactDirectory, match)
+    if (this.#kept.size < 2 * this.#count) return
+    const best = this.sorted()
+    this.#kept = new Map(best.map((each) => [each.artifactDirectory, each]))
+    this.#worst = best.at(-1)
+  }
+
+  sorted(): Match[] {
+    return [...this.#kept.values()].sort(compareMatches).slice(0, this.#count)
+  }
+}
+
+function compareMatches(a: Match, b: Match): number {
+  return a.rank - b.rank || compareText(a.artifactDirectory, b.artifactDirectory)
 }
 
 /** The last word is most likely the artifact's name. Undefined when a word is missing. */

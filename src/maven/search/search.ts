@@ -22,7 +22,14 @@ import type { Catalog, StoredCatalogEntry } from './catalog.ts'
 import { versionOfClass } from './class-list.ts'
 import { bucketOf, entryKey, versionKey } from './index-store.ts'
 import { parseQuery, type Query } from './query.ts'
-import { type Match, matchClasses, rankByIds, rankByWords, withChecksum } from './ranking.ts'
+import {
+  BestMatches,
+  type Match,
+  matchClasses,
+  rankByIds,
+  rankByWords,
+  withChecksum,
+} from './ranking.ts'
 
 export type SearchParts = {
   readonly store: ArtifactStore
@@ -102,29 +109,25 @@ async function matchesOf(
     )
     return ok(matches.map((match) => ({ ...match, rank: 0 })))
   }
-  const best = new Map<string, Match>()
-  const offer = (match: Match) => {
-    const known = best.get(match.artifactDirectory)
-    if (known === undefined || match.rank < known.rank) best.set(match.artifactDirectory, match)
-  }
+  const best = new BestMatches(limit + SPARE_MATCHES + 1)
   const version = query.kind === 'coordinates' ? query.version : undefined
   const rankOf = rankerFor(query)
   const listed = await catalog.forEach((entry) => {
     const rank = rankOf(entry)
     if (rank === undefined || !isVisible(scope, entry)) return
-    offer({ artifactDirectory: entry.artifactDirectory, rank, version })
+    best.offer({ artifactDirectory: entry.artifactDirectory, rank, version })
   })
   if (!listed.ok) return listed
   if (query.kind === 'coordinates') {
     // Whole coordinates need no index.
     const isWhole = parseArtifactSelector(`${query.groupId}:${query.artifactId}`).ok
-    if (isWhole) offer({ artifactDirectory: artifactDirectoryOf(query), rank: -1, version })
+    if (isWhole) best.offer({ artifactDirectory: artifactDirectoryOf(query), rank: -1, version })
   } else if (query.className !== undefined && (query.kind === 'class' || best.size < limit)) {
     const classes = await matchClasses(space, scope, query.className, { kind: query.kind, limit })
     if (!classes.ok) return classes
-    for (const match of classes.value) offer(match)
+    for (const match of classes.value) best.offer(match)
   }
-  return ok(lowest([...best.values()], limit + SPARE_MATCHES + 1))
+  return ok(best.sorted())
 }
 
 function rankerFor(
@@ -137,21 +140,6 @@ function rankerFor(
   }
   const { words } = query
   return words.length === 0 ? (line) => -line.updatedMs : (line) => rankByWords(line, words)
-}
-
-/** The first `count` in order. One letter matches all artifacts, which would take long to sort. */
-function lowest(matches: readonly Match[], count: number): Match[] {
-  const compare = (a: Match, b: Match) =>
-    a.rank - b.rank || compareText(a.artifactDirectory, b.artifactDirectory)
-  let kept: Match[] = []
-  let worst: Match | undefined
-  for (const match of matches) {
-    if (worst !== undefined && compare(match, worst) > 0) continue
-    if (kept.push(match) < 2 * count) continue
-    kept = kept.sort(compare).slice(0, count)
-    worst = kept.at(-1)
-  }
-  return kept.sort(compare).slice(0, count)
 }
 
 type Found = {
