@@ -9,6 +9,7 @@ import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { directoriesIn, type Stream, versionsIn } from '../store/walk.ts'
 import { artifactDirectoryOf } from '../stored/scope.ts'
+import { filesOf, type VersionFile } from '../stored/stored-versions.ts'
 
 type RemovalsParts = {
   readonly store: ArtifactStore
@@ -16,6 +17,9 @@ type RemovalsParts = {
   readonly repositories: Repositories
   readonly blocks: Blocks
 }
+
+/** With its files, if they were just read. */
+type Staying = StoredVersion & { readonly files?: readonly VersionFile[] }
 
 /** Versions that one run takes, whose names are in memory: some 30 MB. The next takes the rest. */
 const VERSIONS_MAX = 500_000
@@ -69,7 +73,7 @@ export class Removals {
   }
 
   /** The versions that stay in all hosted repositories, for as long as any is left to take. */
-  async *staying(): Stream<StoredVersion> {
+  async *staying(): Stream<Staying> {
     const { store, tree, repositories } = this.#parts
     for (const { name: repository } of repositories.hosted()) {
       for await (const directory of directoriesIn(tree, repository, '')) {
@@ -81,19 +85,21 @@ export class Removals {
           const { version } = found.value
           if (version === undefined) continue
           const goes = repository === this.#repository && this.has(artifactDirectory, version)
-          if (!goes) yield ok({ repository, artifactDirectory, version })
+          if (goes) continue
+          const files = filesOf(store, { repository, artifactDirectory }, found.value.files)
+          yield ok({ repository, artifactDirectory, version, files })
         }
       }
     }
   }
 
   /** Leaves out what this version needs, directly or through others. */
-  async keepNeedsOf(staying: StoredVersion): Promise<Result<void, Refusal>> {
+  async keepNeedsOf(staying: Staying): Promise<Result<void, Refusal>> {
     if (this.#followed.size > FOLLOWED_MAX) this.#followed.clear()
     const proxies = this.#parts.repositories.proxies().map(({ name }) => name)
     const left = [staying]
     for (let user = left.pop(); user !== undefined; user = left.pop()) {
-      const found = await this.#stored.of(user)
+      const found = await this.#stored.of(user, user.files)
       if (!found.ok) return found
       const { needs, fault } = found.value
       const isHosted = !proxies.includes(user.repository)

@@ -46,6 +46,8 @@ const READS_AT_ONCE = 16
 /** A POM with its active profiles, or why it cannot be read. Undefined when there is none. */
 type Parsed = DeclaredPom | string | undefined
 
+type ReadPom = { readonly pom: Parsed; readonly sizeBytes: number }
+
 /** What is noted while one POM is built. Its BOMs spend from the same budget. */
 type Build = { readonly budget: Budget; readonly faults: string[]; readonly sources: Set<string> }
 
@@ -56,7 +58,7 @@ type Build = { readonly budget: Budget; readonly faults: string[]; readonly sour
 export class EffectivePoms {
   readonly #source: PomSource
   readonly #system: SystemProperties
-  readonly #declared = new Map<string, Promise<{ pom: Parsed; sizeBytes: number }>>()
+  readonly #declared = new Map<string, Promise<ReadPom>>()
   readonly #boms = new Map<string, Bom>()
 
   /** Without `system`, no profile for a JDK or an operating system is active. */
@@ -69,35 +71,23 @@ export class EffectivePoms {
    * Undefined when there is no such POM. Rejects only when the source does. With `bytes` the source
    * is asked only for parents and BOMs, and the POM itself is not remembered.
    */
-  async of(
-    { groupId, artifactId, version }: Gav,
-    bytes?: Uint8Array,
-  ): Promise<EffectivePom | undefined> {
-    const gav = { groupId, artifactId, version }
-    try {
-      const budget = new Budget()
-      if (bytes === undefined || !isValidGav(gav)) return await this.#build(gav, [], budget)
-      budget.spendOnPom(formatGav(gav), bytes.length)
-      return await this.#resolve(gav, this.#parse(formatGav(gav), bytes), [], budget)
-    } catch (cause) {
-      if (!(cause instanceof OverBudget)) throw cause
-      const fault = `${formatGav(gav)} with its parents and BOMs has ${cause.message}`
-      return this.#resolve(gav, fault, [], new Budget())
-    }
+  async of(gav: Gav, bytes?: Uint8Array): Promise<EffectivePom | undefined> {
+    return this.#effectiveOf(gav, await this.#ownOf(gav, bytes))
   }
 
   /**
    * The POM as `of` gives it, and once more for each inactive profile that changes what it refers
    * to: another build may activate that. Empty when there is no such POM.
    */
-  async variantsOf(gav: Gav): Promise<readonly EffectivePom[]> {
-    const usual = await this.of(gav)
+  async variantsOf(gav: Gav, bytes?: Uint8Array): Promise<readonly EffectivePom[]> {
+    const read = await this.#ownOf(gav, bytes)
+    const usual = await this.#effectiveOf(gav, read)
     if (usual === undefined) return []
     const variants = [usual]
     const budget = new Budget()
     const newBuild = () => ({ budget, faults: [], sources: new Set([formatGav(gav)]) })
     try {
-      const own = await this.#read(gav, budget)
+      const own = spent(budget, gav, read)
       if (typeof own !== 'object') return variants
       const pom = await this.#inherit(own, newBuild())
       for (const profile of pom.profiles.filter(hasReferences)) {
@@ -110,6 +100,22 @@ export class EffectivePoms {
       if (!(cause instanceof OverBudget)) throw cause
       const fault = `${formatGav(gav)} with its profiles has ${cause.message}`
       return variants.with(0, { ...usual, faults: [...usual.faults, fault] })
+    }
+  }
+
+  async #effectiveOf(
+    { groupId, artifactId, version }: Gav,
+    read: ReadPom,
+  ): Promise<EffectivePom | undefined> {
+    const gav = { groupId, artifactId, version }
+    try {
+      const budget = new Budget()
+      const own = spent(budget, gav, read)
+      return own === undefined ? undefined : await this.#resolve(gav, own, [], budget)
+    } catch (cause) {
+      if (!(cause instanceof OverBudget)) throw cause
+      const fault = `${formatGav(gav)} with its parents and BOMs has ${cause.message}`
+      return this.#resolve(gav, fault, [], new Budget())
     }
   }
 
@@ -252,30 +258,38 @@ export class EffectivePoms {
   }
 
   async #read(gav: Gav, budget: Budget): Promise<Parsed> {
+    return spent(budget, gav, await this.#remembered(gav))
+  }
+
+  #ownOf(gav: Gav, bytes: Uint8Array | undefined): Promise<ReadPom> {
+    return bytes === undefined ? this.#remembered(gav) : this.#fetch(gav, bytes)
+  }
+
+  #remembered(gav: Gav): Promise<ReadPom> {
     const name = formatGav(gav)
     const known = this.#declared.get(name) ?? this.#fetch(gav)
     this.#declared.set(name, known)
-    const { pom, sizeBytes } = await known
-    budget.spendOnPom(name, sizeBytes)
-    return pom
+    return known
   }
 
-  async #fetch(gav: Gav): Promise<{ pom: Parsed; sizeBytes: number }> {
+  async #fetch(gav: Gav, bytes?: Uint8Array): Promise<ReadPom> {
     const name = formatGav(gav)
     if (!isValidGav(gav)) return { pom: describeInvalid(name), sizeBytes: 0 }
-    const found = await this.#source.pom(gav)
+    const found = bytes ?? (await this.#source.pom(gav))
     if (found === undefined || 'reason' in found) {
       return { pom: found && `${name} is refused: ${found.reason}`, sizeBytes: 0 }
     }
-    return { pom: this.#parse(name, found), sizeBytes: found.length }
-  }
-
-  #parse(name: string, bytes: Uint8Array): DeclaredPom | string {
-    const parsed = parseDeclaredPom(bytes)
-    return parsed.ok
+    const parsed = parseDeclaredPom(found)
+    const pom = parsed.ok
       ? withProfiles(parsed.value, this.#system)
       : `the POM of ${name} cannot be read: ${parsed.error.detail.replace(/\.$/, '')}`
+    return { pom, sizeBytes: found.length }
   }
+}
+
+function spent(budget: Budget, gav: Gav, { pom, sizeBytes }: ReadPom): Parsed {
+  budget.spendOnPom(formatGav(gav), sizeBytes)
+  return pom
 }
 
 type Bom = Pick<EffectivePom, 'managed' | 'sources' | 'faults'>

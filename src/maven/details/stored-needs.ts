@@ -12,7 +12,7 @@ import type { ArtifactStore } from '../store/store.ts'
 import { firstOf, versionsIn } from '../store/walk.ts'
 import type { ArtifactKey } from '../stored/scope.ts'
 import { readDescriptor, StoredPoms } from '../stored/stored-poms.ts'
-import { fileOfKind, readVersion } from '../stored/stored-versions.ts'
+import { fileOfKind, readVersion, type VersionFile } from '../stored/stored-versions.ts'
 
 type StoredNeedsParts = {
   readonly store: ArtifactStore
@@ -48,21 +48,27 @@ export class StoredNeeds {
     this.#parts = parts
   }
 
-  async of(stored: StoredVersion): Promise<Result<Needs, Refusal>> {
+  async of(stored: StoredVersion, files?: readonly VersionFile[]): Promise<Result<Needs, Refusal>> {
+    const known = files && (await this.#of(stored, files))
+    // The given files may have been replaced or deleted since they were read.
+    if (known?.ok) return known
+    const current = await readVersion(this.#parts.store, stored, stored.version)
+    return current.ok ? this.#of(stored, current.value) : current
+  }
+
+  async #of(stored: StoredVersion, files: readonly VersionFile[]): Promise<Result<Needs, Refusal>> {
     const { repository, artifactDirectory, version } = stored
     if (++this.#reads % REMEMBERED_MAX === 0) this.#poms.clear()
     const { store } = this.#parts
-    const files = await readVersion(store, stored, version)
-    if (!files.ok) return files
-    const variants = await this.#pomsOf(repository).variants(artifactDirectory, version)
+    const variants = await this.#pomsOf(repository).variants(artifactDirectory, version, files)
     if (!variants.ok) return variants
-    const module = fileOfKind(files.value, 'module')
+    const module = fileOfKind(files, 'module')
     const bytes = module ? await readDescriptor(store, module) : ok(undefined)
     if (!bytes.ok) return bytes
     const ofModule = bytes.value && needsOfModule(bytes.value)
     const needs = [...variants.value.flatMap((pom) => [...needsOf(pom)]), ...(ofModule ?? [])]
     const [pom] = variants.value
-    const isUnread = (fileOfKind(files.value, 'pom') && !pom) || (module && !ofModule)
+    const isUnread = (fileOfKind(files, 'pom') && !pom) || (module && !ofModule)
     return ok({ needs, fault: isUnread ? UNREADABLE : pom?.faults[0] })
   }
 

@@ -72,12 +72,16 @@ export class StoredPoms {
     return ok(pom && { ...pom, places })
   }
 
-  /** See `EffectivePoms.variantsOf`. */
-  variants(
+  /** See `EffectivePoms.variantsOf`. `files` are as for `effective`. */
+  async variants(
     artifactDirectory: string,
     version: string,
+    files: readonly VersionFile[] = [],
   ): Promise<Result<readonly EffectivePom[], Refusal>> {
-    return orRefusal(this.#effective.variantsOf({ ...idsOf(artifactDirectory), version }))
+    const bytes = await this.#pomIn(files)
+    if (!bytes.ok) return bytes
+    const gav = { ...idsOf(artifactDirectory), version }
+    return orRefusal(this.#effective.variantsOf(gav, bytes.value))
   }
 
   /** What the POM among a version's files says itself, without texts that are made of properties. */
