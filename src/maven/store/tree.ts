@@ -83,6 +83,25 @@ export class Tree {
     return listed.ok ? ok(names) : listed
   }
 
+  /** The same as far as they are asked for, beginning behind the directory `name`. */
+  async *directoriesAfter(
+    repository: string,
+    directory: string,
+    name: string | undefined,
+  ): AsyncGenerator<Result<string, Refusal>> {
+    const options = { limit: PAGE_ENTRIES, ...(name !== undefined && { after: `${name}/` }) }
+    for await (const page of scanPages(
+      this.#store.tree,
+      `${repository}/${directory}`,
+      '',
+      options,
+    )) {
+      if (!page.ok) return yield err(storeRefusal(page.error))
+      for (const { sortKey } of page.value)
+        if (sortKey.endsWith('/')) yield ok(sortKey.slice(0, -1))
+    }
+  }
+
   /** The plugins of a group. If several have the same prefix, the last one deployed has it. */
   async plugins(
     repository: string,

@@ -22,6 +22,9 @@ export type RepositoryFilesParts = {
   readonly blocks: Blocks
 }
 
+/** Readers stop after a page of a hundred files. */
+const SCAN_ENTRIES = 128
+
 /**
  * The files that the scope sees and that are not blocked, beginning behind the path `after`. That
  * file may be gone by now, so a client can delete what it has listed without missing the rest.
@@ -53,7 +56,7 @@ export async function* filesWith(
   if (!seesArtifact && !seesOthers) return
   const prefix = [artifactDirectory, version].map((name) => (name ? `${name}/` : '')).join('')
   const partitionKey = `${repository}/${artifactDirectory}`
-  const options = after === undefined ? {} : { after }
+  const options = { limit: SCAN_ENTRIES, ...(after !== undefined && { after }) }
   for await (const page of scanPages(store.artifacts, partitionKey, prefix, options)) {
     if (!page.ok) return yield err(storeRefusal(page.error))
     for (const entry of page.value.filter(({ sortKey }) => isFileKey(sortKey))) {
@@ -76,11 +79,11 @@ async function* directoriesFrom(
 ): Stream<string> {
   const [next, ...further] = way
   if (next === undefined) yield ok(directory)
-  const below = await tree.directories(repository, directory)
-  if (!below.ok) return yield below
-  const start = next === undefined ? 0 : below.value.indexOf(next)
-  for (const name of start < 0 ? [] : below.value.slice(start)) {
-    const child = directory === '' ? name : `${directory}/${name}`
-    yield* directoriesFrom(tree, repository, child, name === next ? further : [])
+  const below = (name: string, rest: readonly string[]) =>
+    directoriesFrom(tree, repository, directory === '' ? name : `${directory}/${name}`, rest)
+  if (next !== undefined) yield* below(next, further)
+  for await (const name of tree.directoriesAfter(repository, directory, next)) {
+    if (!name.ok) return yield name
+    yield* below(name.value, [])
   }
 }
