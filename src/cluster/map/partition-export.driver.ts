@@ -232,7 +232,7 @@ export class PartitionExport {
       .filter(({ value }) => value.length > 0)
       .flatMap((entry) => liveEntry(partition, entry) ?? [])
       .filter(({ space }) => isWanted(space, query))
-    const next = last && `${id}.${hex(last.subarray(all.length))}`
+    const next = last && `${id}.${hex(endOfPage(partition, last, query).subarray(all.length))}`
     const page = { cursor: open.cursor, isUpdate: false, entries, next }
     return damaged.length === 0 ? page : { ...page, damaged }
   }
@@ -247,6 +247,16 @@ export class PartitionExport {
 
 function isWanted(space: string, { spaces, isInverted }: ExportQuery): boolean {
   return spaces.includes(space) !== isInverted
+}
+
+/**
+ * The key after which the next page begins. The rest of an unwanted space is skipped: the search
+ * index has more entries than the records.
+ */
+function endOfPage(partition: PartitionId, last: Uint8Array, query: ExportQuery): Uint8Array {
+  const space = tryParseEntryKey(last)?.space
+  if (space === undefined || isWanted(space, query)) return last
+  return prefixEnd(spacePrefix(partition, space))
 }
 
 /** The damage may be in the key itself. */

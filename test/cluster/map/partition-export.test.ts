@@ -41,6 +41,10 @@ async function cursor(partition = PARTITION) {
   return read.ok ? read.value : read.error
 }
 
+function keyInPartition(space: string): string {
+  for (let key = 0; ; key++) if (partitionOf(space, `${key}`) === PARTITION) return `${key}`
+}
+
 /** More than a page. */
 function largeValues(letter: string) {
   return Object.fromEntries([...'abcdefgh'].map((key) => [key, letter.repeat(200_000)]))
@@ -54,6 +58,19 @@ test('all pages show one state, whatever is written between them', async () => {
   const second = await page({ after: first?.next })
   expect(second).toMatchObject({ cursor: first?.cursor, next: undefined })
   expect({ ...first?.values, ...second?.values }).toEqual(largeValues('1'))
+})
+
+test('the rest of a space that is not wanted is not read', async () => {
+  await write(largeValues('1'))
+  await write({ i: 'i'.repeat(200_000), j: 'j'.repeat(200_000), k: 'k'.repeat(200_000) })
+  await write({ l: 'l'.repeat(200_000), m: 'm'.repeat(200_000) })
+  const later = keyInPartition('reports')
+  const put = { kind: 'put', sortKey: 'kept', value: utf8('yes') } as const
+  const requestId = randomUUID() as RequestId
+  await world.map(2).space('reports').write(later, [put], { requestId })
+  const first = await page({ spaces: ['notes'] })
+  const second = await page({ spaces: ['notes'], after: first?.next })
+  expect(second).toMatchObject({ values: { kept: 'yes' }, next: undefined })
 })
 
 test('a new primary asks to start over, and has another cursor, since its entries may differ', async () => {
