@@ -1,4 +1,4 @@
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
 /** No multiple of a second, so that the checks fall between periodic jobs sooner or later. */
@@ -19,12 +19,20 @@ const QUIET_MS = 500
 /** The young generation has about half of this once it has shrunk. */
 const YOUNG_BYTES_AT_REST = 4 * 1_024 ** 2
 
+/** About that of a node that has served nothing. Less growth is not worth a full collection. */
+const HEAP_BYTES_AT_START = 30 * 1_024 ** 2
+const HEAP_GROWTH_BYTES_MAX = 16 * 1_024 ** 2
+
 /**
  * Has the process give back the memory that V8 took for new objects during a start or a burst of
  * work, often 60 MB. V8 resizes that space only when it collects it, which is minutes away in an
  * idle process. Such a collection takes about a millisecond, however large the heap is.
+ *
+ * With `isHeapSmall` the whole heap is collected too once it has grown, which stops the process
+ * for about a millisecond for each megabyte that stays.
  */
-export function releaseMemoryWhenIdle(): void {
+export function releaseMemoryWhenIdle({ isHeapSmall } = { isHeapSmall: false }): void {
+  let heapBytesAtRest = HEAP_BYTES_AT_START
   let cpuMsBefore = 0
   let idleChecks = 0
   setInterval(() => {
@@ -32,10 +40,19 @@ export function releaseMemoryWhenIdle(): void {
     const cpuMs = (user + system) / 1_000
     idleChecks = cpuMs - cpuMsBefore < IDLE_CPU_MS_PER_CHECK ? idleChecks + 1 : 0
     cpuMsBefore = cpuMs
-    if (idleChecks < IDLE_CHECKS || youngBytes() <= YOUNG_BYTES_AT_REST) return
+    if (idleChecks < IDLE_CHECKS) return
+    if (isHeapSmall && heapBytes() > heapBytesAtRest + HEAP_GROWTH_BYTES_MAX) {
+      runCollector('major', 'last-resort')
+      heapBytesAtRest = heapBytes()
+    }
+    if (youngBytes() <= YOUNG_BYTES_AT_REST) return
     runCollector('minor')
     setTimeout(() => runCollector('minor'), QUIET_MS).unref()
   }, CHECK_MS).unref()
+}
+
+function heapBytes(): number {
+  return getHeapStatistics().total_physical_size - youngBytes()
 }
 
 function youngBytes(): number {
@@ -61,13 +78,19 @@ export function discardedBuffer(sizeBytes: number): void {
 
 let collector = globalThis.gc
 
-/** Collects the young generation (`minor`) or the whole heap (`major`), and returns after it. */
-export function runCollector(type: 'minor' | 'major'): void {
+/**
+ * Collects the young generation (`minor`) or the whole heap (`major`), and returns after it.
+ * `last-resort` also compacts the heap, and returns its empty pages to the system.
+ */
+export function runCollector(
+  type: 'minor' | 'major',
+  flavor: 'regular' | 'last-resort' = 'regular',
+): void {
   if (collector === undefined) {
     setFlagsFromString('--expose-gc')
     collector = runInNewContext('gc') as NodeJS.GCFunction
     // V8 takes cached code only with the flags under which it was compiled.
     setFlagsFromString('--no-expose-gc')
   }
-  collector({ type })
+  collector({ type, flavor })
 }

@@ -76,7 +76,7 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
   }
   setFlagsFromString(COUNT_BUFFERS_AS_HEAP)
   keepNextTickFast()
-  releaseMemoryWhenIdle()
+  releaseMemoryWhenIdle({ isHeapSmall: true })
   // Only this user may read the data, even in an existing directory that is open to others.
   process.umask(0o077)
   const log = openLog(config.value.logLevel)

@@ -12,6 +12,7 @@
 import { assert } from '../base/assert.ts'
 import { compareBytes } from '../base/bytes.ts'
 import type { MonotonicClock, Timer } from '../base/clock.ts'
+import { concurrently } from '../base/concurrently.ts'
 import { isDamage } from '../base/fault.ts'
 import type { NoSpace } from '../base/port.ts'
 import { err, ok, type Result } from '../base/result.ts'
@@ -47,6 +48,9 @@ const LARGE_VALUE_BYTES = 1_024
 
 /** What LevelDB writes in a compaction before it frees anything, at most: 25 of its files. */
 const COMPACTION_BYTES = 50 * 1_024 * 1_024
+
+/** Large values that one scan reads at a time: half of the threads for files. */
+const LOADS_AT_ONCE = 8
 
 const NO_SPACE = err({ kind: 'no-space' } as const)
 
@@ -179,25 +183,27 @@ class LevelEngine implements Engine {
   async #scan(range: EngineRange, state: unknown): Promise<readonly EngineEntry[]> {
     const { bytesMax = Number.POSITIVE_INFINITY, keysOnly = false } = range
     const entries: EngineEntry[] = []
+    const large: {
+      readonly at: number
+      readonly key: Uint8Array
+      readonly pointer: ValuePointer
+    }[] = []
     let sizeBytes = 0
     // The store itself holds only small values.
     for (const { key, value: sealed } of await this.#store.scan(range, state)) {
-      const value = keysOnly ? NOTHING : await this.#opened(key, sealed, range)
-      entries.push({ key, value })
-      sizeBytes += key.length + value.length
+      const value = keysOnly ? NOTHING : openedIn(range, key, sealed)
+      const isSmall = value instanceof Uint8Array
+      if (!isSmall) large.push({ at: entries.length, key, pointer: value })
+      entries.push({ key, value: isSmall ? value : NOTHING })
+      sizeBytes += key.length + (isSmall ? value.length : value.sizeBytes)
       if (sizeBytes > bytesMax) break
     }
+    if (large.length === 0) return entries
+    await concurrently(large, LOADS_AT_ONCE, async ({ at, key, pointer }) => {
+      const value = await this.#values.load(pointer).catch((error) => orEmpty(range, error))
+      entries[at] = { key, value }
+    })
     return entries
-  }
-
-  async #opened(key: Uint8Array, sealed: Uint8Array, range: EngineRange): Promise<Uint8Array> {
-    try {
-      const found = openSealed(key, sealed)
-      return found instanceof Uint8Array ? found : await this.#values.load(found)
-    } catch (error) {
-      if (range.includesDamaged && isDamage(error)) return NOTHING
-      throw error
-    }
   }
 
   async #write(
@@ -267,6 +273,19 @@ class LevelEngine implements Engine {
 }
 
 type WriteOperation = EngineOperation | Move
+
+function openedIn(range: EngineRange, key: Uint8Array, sealed: Uint8Array) {
+  try {
+    return openSealed(key, sealed)
+  } catch (error) {
+    return orEmpty(range, error)
+  }
+}
+
+function orEmpty({ includesDamaged }: EngineRange, error: unknown): Uint8Array {
+  if (includesDamaged && isDamage(error)) return NOTHING
+  throw error
+}
 
 function ignore(): void {}
 

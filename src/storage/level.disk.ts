@@ -1,5 +1,6 @@
 import { Level } from 'level'
 import { AetherError } from '../base/fault.ts'
+import { discardedBuffer } from '../base/garbage-collector.process.ts'
 import { errorMessage } from '../base/text.ts'
 import type { EngineEntry, EngineOperation, EngineRange } from './engine.ts'
 import { errorCode, type TimeSync, UNTIMED } from './file-system.ts'
@@ -26,7 +27,10 @@ const SCAN_STEP_BYTES = 256 * 1_024
  * of megabytes in pieces too small to be given back.
  */
 const FIRST_STEP_ENTRIES = 16
-const STEP_ENTRIES_MAX = 1_024
+const STEP_ENTRIES_MAX = 256
+
+/** What the two buffers of an entry take from `malloc` besides their bytes. */
+const ENTRY_OVERHEAD_BYTES = 400
 
 /**
  * Opens LevelDB in `directory`, which it locks. Rejects with `data-directory-in-use` when another
@@ -52,6 +56,11 @@ export async function openLevelStore(
 }
 
 type Database = Level<Uint8Array, Uint8Array>
+
+type Cursor = {
+  nextv(size: number): Promise<[Uint8Array, Uint8Array][]>
+  seek(key: Uint8Array): void
+}
 
 /** The types of `level` leave out what only its binding for Node has. */
 type Compacting = { compactRange(start: Uint8Array, end: Uint8Array): Promise<void> }
@@ -87,17 +96,14 @@ class ClassicLevelStore implements LevelStore<Snapshot> {
     snapshot.scans++
     const options = {
       ...range,
+      // The limit is kept by `readEntries`, which takes one more step.
+      limit: Number.POSITIVE_INFINITY,
       snapshot: snapshot.snapshot,
       highWaterMarkBytes: SCAN_STEP_BYTES,
     }
     const iterator = this.#database.iterator(options)
     try {
-      const entries: EngineEntry[] = []
-      for (let size = FIRST_STEP_ENTRIES; ; size = Math.min(8 * size, STEP_ENTRIES_MAX)) {
-        const found = await iterator.nextv(size)
-        if (found.length === 0) return entries
-        for (const [key, value] of found) entries.push({ key, value })
-      }
+      return await readEntries(iterator, range.limit)
     } catch (error) {
       throw readFault(error)
     } finally {
@@ -142,6 +148,36 @@ class ClassicLevelStore implements LevelStore<Snapshot> {
   close(): Promise<void> {
     return this.#database.close()
   }
+}
+
+async function readEntries(cursor: Cursor, limit: number): Promise<EngineEntry[]> {
+  const entries: EngineEntry[] = []
+  let lastCount = 0
+  let sizeBytes = 0
+  let size = FIRST_STEP_ENTRIES
+  while (entries.length < limit) {
+    const found = await cursor.nextv(Math.min(size, limit - entries.length))
+    if (found.length === 0) break
+    for (const [key, value] of found) {
+      entries.push({ key, value })
+      sizeBytes += key.length + value.length + ENTRY_OVERHEAD_BYTES
+    }
+    lastCount = found.length
+    size = Math.min(8 * size, STEP_ENTRIES_MAX)
+  }
+  const [first] = entries
+  if (first && lastCount > FIRST_STEP_ENTRIES) await dropLastStep(cursor, first.key)
+  discardedBuffer(sizeBytes)
+  return entries
+}
+
+/**
+ * The binding keeps a copy of an iterator's last step even after `close`, until V8 next collects
+ * the whole heap. Only a further step frees it.
+ */
+async function dropLastStep(cursor: Cursor, key: Uint8Array): Promise<void> {
+  cursor.seek(key)
+  await cursor.nextv(1)
 }
 
 function closeUnused({ snapshot, scans, isReleased }: Snapshot): void {

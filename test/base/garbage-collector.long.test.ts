@@ -26,6 +26,19 @@ test('an idle process gives back the room that it took for new objects', async (
   expect(hasGlobal).toBe(false)
 })
 
+test('an idle process with a small heap gives back what its old objects took', async () => {
+  const busyBytes = await printedBy(`
+    const heapBytes = () => v8.getHeapStatistics().total_physical_size
+    let kept = Array.from({ length: 2_000_000 }, (_, at) => ({ at }))
+    collector.runCollector('major')
+    const busyBytes = heapBytes()
+    kept = undefined
+    collector.releaseMemoryWhenIdle({ isHeapSmall: true })
+    while (heapBytes() > 20e6) await new Promise((resolve) => setTimeout(resolve, 200))
+    console.log(busyBytes)`)
+  expect(busyBytes).toBeGreaterThan(60e6)
+}, 30_000)
+
 test('buffers that are reported as discarded do not gather', async () => {
   const peakBytes = await printedBy(`
     let peakBytes = 0
