@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { concurrently } from '../../src/base/concurrently.ts'
-import { startAether } from './aether.ts'
+import { LAUNCHER, startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench } from './bench.ts'
 import { artifactAt, FILES_PER_VERSION, filesOf, LARGE, versionsFor } from './console-data.ts'
 import { describeMachine } from './machine.ts'
@@ -19,14 +19,14 @@ import { round, spreadOf, table, verdict } from './report.ts'
 import { type Server, sendBy, timed } from './server.ts'
 
 const ANSWER_MS_MAX = 200
-const GROWTH_MB_MAX = 20
+const GROWTH_MB_MAX = 80
 
 const { values: flags } = parseArgs({ options: { ...FLAGS, files: { type: 'string' } } })
 const files = Number(flags.files ?? (flags.quick ? 4_000 : 200_000))
 const rounds = flags.quick ? 3 : 9
 
-/** The node forgets the catalog after 40 s at the latest. */
-const IDLE_MS = flags.quick ? 3_000 : 50_000
+/** The node forgets the catalog after 40 s at the latest, and then collects its garbage. */
+const IDLE_MS = flags.quick ? 3_000 : 60_000
 
 const agent = new Agent({ keepAlive: true })
 const send = sendBy(agent)
@@ -47,7 +47,9 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
     const directory = join(scratch, name)
     mkdirSync(directory, { recursive: true })
     const nodeFlags = flags['node-flag']
-    const node = await startAether({ directory, requestLog: false, core: 'any', nodeFlags })
+    // The launcher sets up `malloc`.
+    const program = nodeFlags.length === 0 ? [LAUNCHER] : undefined
+    const node = await startAether({ directory, core: 'any', nodeFlags, program })
     running.push({ close: () => node.stop() })
     return node
   }

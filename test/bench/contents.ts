@@ -55,7 +55,7 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   mkdirSync(directory)
   const start = async () => {
     const nodeFlags = flags['node-flag']
-    const node = await startAether({ directory, requestLog: false, core: 'any', nodeFlags })
+    const node = await startAether({ directory, core: 'any', nodeFlags })
     running.push({ close: () => node.stop() })
     return node
   }

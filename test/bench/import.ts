@@ -41,7 +41,7 @@ process.exitCode = await runBench({
 async function measure(scratch: string, running: Running): Promise<Outcome> {
   // A node keeps its administrator's token there.
   process.env['XDG_CONFIG_HOME'] = scratch
-  const node = await startAether({ directory: scratch, requestLog: true, core: 'any' })
+  const node = await startAether({ directory: scratch, core: 'any' })
   running.push({ close: () => node.stop() })
   const fromDirectory = await measureImport('from a directory', node, writeFiles(scratch))
   const fromNexus = flags['directory-only'] ? undefined : await measureNexus(scratch, node, running)

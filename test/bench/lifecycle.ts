@@ -39,7 +39,7 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   const start = async (name: string) => {
     const directory = join(scratch, name)
     mkdirSync(directory, { recursive: true })
-    const node = await startAether({ directory, requestLog: false, nodeFlags: flags['node-flag'] })
+    const node = await startAether({ directory, nodeFlags: flags['node-flag'] })
     running.push({ close: () => node.stop() })
     return node
   }

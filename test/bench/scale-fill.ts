@@ -1,5 +1,13 @@
 /** Fills the node of `bench:scale` with `aether import`, a part at a time. */
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  writeFileSync,
+} from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Command, runCommand } from './command.ts'
@@ -25,10 +33,23 @@ export type Fill = {
 export type FillOptions = {
   /** That of the node. */
   readonly directory: string
+  /** Where each part is written. */
+  readonly source: string
   readonly files: number
   /** Those of the largest artifact. */
   readonly versions: number
   readonly nodeFlags: Command['nodeFlags']
+}
+
+/** Writing and deleting the parts on a disk takes longer than importing them. */
+const MEMORY_DIRECTORY = '/dev/shm'
+const MEMORY_BYTES_MIN = 2e9
+
+/** A new directory for the parts: in memory if there is room, or else in `scratch`. */
+export function makePartsDirectory(scratch: string): string {
+  const { bavail = 0, bsize = 0 } = existsSync(MEMORY_DIRECTORY) ? statfsSync(MEMORY_DIRECTORY) : {}
+  const parent = bavail * bsize >= MEMORY_BYTES_MIN ? MEMORY_DIRECTORY : scratch
+  return mkdtempSync(join(parent, 'aether-bench-'))
 }
 
 export function readFill(directory: string): Fill {
@@ -48,8 +69,7 @@ const NOTHING: Fill = {
 }
 
 export async function fill(node: Server, options: FillOptions): Promise<void> {
-  const { directory, files, nodeFlags } = options
-  const source = join(directory, 'part')
+  const { directory, source, files, nodeFlags } = options
   let done = readFill(directory)
   const versions = versionsFor(files, options.versions).drop(done.files / FILES_PER_VERSION)
   for (;;) {

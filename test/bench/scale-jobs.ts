@@ -76,10 +76,10 @@ async function metadata(site: Site): Promise<Row[]> {
     for (let round = 0; round < ROUNDS; round++) {
       const version = `2.${Date.now()}`
       await deployVersion(site, { ...LARGE, version })
-      const before = await send(site.node, 'GET', path)
-      const after = before.replace('</versions>', `<version>${version}</version></versions>`)
-      await send(site.node, 'PUT', path, Buffer.from(after))
-      await send(site.node, 'PUT', `${path}.sha1`, Buffer.from(hash('sha1', after)))
+      // The node lists the version already, so a client sends back what it has got.
+      const listed = await send(site.node, 'GET', path)
+      await send(site.node, 'PUT', path, Buffer.from(listed))
+      await send(site.node, 'PUT', `${path}.sha1`, Buffer.from(hash('sha1', listed)))
     }
   })
   return [
@@ -94,7 +94,7 @@ async function listing(site: Site): Promise<Row[]> {
     ...(await repeated(site, 'listing: all groups', `${RELEASES}/com/acme/`, 'team7/')),
     ...(await repeated(site, 'listing: a group', `${RELEASES}/com/acme/team7/`, 'service7/')),
     ...(await repeated(site, `listing: ${site.versions} versions`, `${LARGE_DIRECTORY}/`, '1.7/')),
-    ...(await repeated(site, 'browse: all groups', '/api/v1/browse?path=com/acme', 'team7')),
+    ...(await repeated(site, 'browse: all groups', '/api/v1/browse?path=com/acme', 'team1')),
   ]
 }
 

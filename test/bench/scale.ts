@@ -8,17 +8,17 @@
  * directory has without filling it further, and `--only all` does so with all jobs.
  * Exit code 1 when a bar is missed, 2 when the machine lacks something.
  */
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { startAether } from './aether.ts'
+import { LAUNCHER, startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench, unknownName } from './bench.ts'
 import { FILES_PER_VERSION } from './console-data.ts'
 import { describeMachine } from './machine.ts'
 import { mappedBytesOf } from './process.ts'
 import { round, table, times, verdict } from './report.ts'
-import { type Fill, fill, readFill } from './scale-fill.ts'
+import { type Fill, fill, makePartsDirectory, readFill, untilIndexed } from './scale-fill.ts'
 import { agent, JOBS, type Row } from './scale-jobs.ts'
 import type { Server } from './server.ts'
 
@@ -39,6 +39,8 @@ const files = Number(flags.files ?? (flags.quick ? 20_000 : 2_000_000))
 const versions = flags.quick ? 500 : 5_000
 const smallFiles = versions * FILES_PER_VERSION + OTHER_FILES
 const nodeFlags = flags['node-flag']
+/** The launcher sets up `malloc`, so memory is measured with it unless Node gets flags. */
+const program = nodeFlags.length === 0 ? [LAUNCHER] : undefined
 const isWanted = (name: string) => flags.only.length === 0 || flags.only.includes(name)
 const jobs = Object.entries(JOBS).filter(([name]) => isWanted(name) || flags.only.includes('all'))
 
@@ -58,16 +60,18 @@ process.exitCode = await runBench({
 async function measure(scratch: string, running: Running): Promise<Outcome> {
   const [small, full] = [join(scratch, 'small'), resolve(flags.data ?? join(scratch, 'full'))]
   running.push({ close: async () => agent.destroy() })
-  if (isWanted('fill')) await fillNode(full, files)
+  const source = makePartsDirectory(scratch)
+  process.once('exit', () => rmSync(source, { recursive: true, force: true }))
+  if (isWanted('fill')) await fillNode(full, source, files)
   const filled = readFill(full)
   if (filled.files < smallFiles) throw new Error(`${full} is not filled yet: add --only fill`)
   const passed = filled.files / filled.importSeconds >= FILES_PER_S_MIN
   const lines = [...describeFill(filled), `At least ${FILES_PER_S_MIN} files/s: ${verdict(passed)}`]
   if (jobs.length === 0) return { passed, text: lines.join('\n'), report: { filled } }
-  // The first start of a directory also creates it.
-  await (await start(small)).node.stop()
+  await settle(small)
+  await settle(full)
   const starts = [await measureStart(small), await measureStart(full)]
-  await fillNode(small, smallFiles)
+  await fillNode(small, source, smallFiles)
   const works = [await measureJobs(small, scratch), await measureJobs(full, scratch)]
   const [few, many] = [0, 1].map((at) => ({
     rows: [starts[at].row, ...works[at].rows],
@@ -94,17 +98,30 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
 /** With default settings. `runBench` stops it if nobody else does. */
 async function start(directory: string): Promise<{ node: Server; row: Row }> {
   mkdirSync(directory, { recursive: true })
-  // A node keeps its administrator's token there.
+  // The command finds the administrator's token there, by the node's address, which changes.
   process.env['XDG_CONFIG_HOME'] = directory
   const startMs = performance.now()
-  const node = await startAether({ directory, requestLog: true, core: 'any', nodeFlags })
+  const node = await startAether({
+    directory,
+    core: 'any',
+    flags: ['--new-admin-token'],
+    nodeFlags,
+    program,
+  })
   const ms = performance.now() - startMs
   return { node, row: { name: 'start (small: empty)', ms, cpuMs: node.process.cpuMs() } }
 }
 
-async function fillNode(directory: string, wanted: number): Promise<void> {
+async function fillNode(directory: string, source: string, wanted: number): Promise<void> {
   const { node } = await start(directory)
-  await fill(node, { directory, files: wanted, versions, nodeFlags })
+  await fill(node, { directory, source, files: wanted, versions, nodeFlags })
+  await node.stop()
+}
+
+/** Creates the node, or lets it finish what an interrupted run has left to index. */
+async function settle(directory: string): Promise<void> {
+  const { node } = await start(directory)
+  await untilIndexed(node)
   await node.stop()
 }
 
