@@ -9,10 +9,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { ClusterFixture, type ClusterNode } from '../fixture/cluster.ts'
 import { FLAGS, type Outcome, type Running, runBench } from './bench.ts'
-import { growthOf, type Sample } from './consensus-memory.ts'
+import type { Sample } from './consensus-memory.ts'
 import { describeMachine } from './machine.ts'
 import { cpuMsOf, mappedBytesOf, residentBytesOf } from './process.ts'
-import { round, table, times, verdict } from './report.ts'
+import { round, spreadOf, table, times, verdict } from './report.ts'
 import { type Company, runBuilds } from './soak-build.ts'
 import { Tally } from './soak-client.ts'
 import { startUpstream } from './soak-files.ts'
@@ -21,7 +21,7 @@ const NODES = ['n1', 'n2', 'n3']
 const BUILDS = 200
 const SAMPLE_MS = 2_000
 
-/** The median of the last fifth of the time may exceed that of the second fifth by this factor. */
+/** See `growthOf`. */
 const GROWTH_MAX = 1.1
 
 /** The caches of the nodes take some minutes to fill, which must lie in the first fifth. */
@@ -105,6 +105,19 @@ async function watch(nodes: readonly ClusterNode[], tally: Tally): Promise<Sampl
   return samples
 }
 
+/**
+ * The least memory in the last fifth of the time against the median of the second, for the node
+ * that grows most. The least, since garbage may pile up for ten minutes before V8 collects it.
+ */
+function growthOf(samples: readonly Sample[]): number {
+  const fifth = samples.length / 5
+  const growths = NODES.map((_, node) => {
+    const bytes = samples.map(({ residentBytes }) => residentBytes[node]!)
+    return Math.min(...bytes.slice(4 * fifth)) / spreadOf(bytes.slice(fifth, 2 * fifth)).median
+  })
+  return Math.max(...growths)
+}
+
 function outcomeOf(tally: Tally, samples: readonly Sample[], cores: number): Outcome {
   const { requests, failures, firstFailures, builds } = tally
   const latencies = Array.from(tally.latencies, ([kind, histogram]) => ({
@@ -128,7 +141,7 @@ function outcomeOf(tally: Tally, samples: readonly Sample[], cores: number): Out
     ['cores in use, by nodes and builds', cores.toFixed(2), '', ''],
     ['failed requests', `${failures}`, '0', verdict(failures === 0)],
     [
-      'memory in the last fifth, against the second',
+      'least memory in the last fifth, against the median of the second',
       times(growth),
       `≤ ${times(GROWTH_MAX)}`,
       isJudged ? verdict(isLevel) : `needs ${JUDGED_MINUTES_MIN} minutes`,
