@@ -6,8 +6,6 @@ node=node
 case $(node --version 2>/dev/null) in
   v1?.* | v2[0-3].*) node=$(NODE_OPTIONS= NAME_NODE_OF_AETHER=1 node "$0") || exit ;;
 esac
-# glibc would give each of some twenty threads a heap, and keep what was freed in each.
-export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
 exec "$node" "$0" "$@"
 */
 

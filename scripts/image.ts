@@ -39,7 +39,7 @@ COPY runtime /
 COPY packages /
 COPY program /
 COPY --chown=${USER}:${USER} data /var/lib/aether
-ENV PATH=/usr/bin AETHER_HOST=0.0.0.0 AETHER_DATA=/var/lib/aether MALLOC_ARENA_MAX=2
+ENV PATH=/usr/bin AETHER_HOST=0.0.0.0 AETHER_DATA=/var/lib/aether
 USER ${USER}:${USER}
 WORKDIR /etc/aether
 VOLUME /var/lib/aether

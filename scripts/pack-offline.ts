@@ -36,7 +36,6 @@ while [ -L "$self" ]; do
     *) self=\${self%/*}/$link ;;
   esac
 done
-export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-2}"
 exec "\${self%/*}/../node/bin/node" "\${self%/*}/aether.mjs" "$@"
 `
 

@@ -1,5 +1,6 @@
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { trimMalloc } from './malloc-trim.process.ts'
 
 /** No multiple of a second, so that the checks fall between periodic jobs sooner or later. */
 const CHECK_MS = 2_300
@@ -9,6 +10,9 @@ const IDLE_CPU_MS_PER_CHECK = CHECK_MS / 20
 
 /** About 15 s. Shorter pauses, such as those within a build, leave the room for its next requests. */
 const IDLE_CHECKS = 6
+
+/** Repeated, since V8 frees old buffers at a time of its own choice. */
+const TRIM_CHECKS = 4
 
 /**
  * V8 shrinks the young generation if less than 1 MB a second was allocated since the previous
@@ -26,7 +30,8 @@ const HEAP_GROWTH_BYTES_MAX = 16 * 1_024 ** 2
 /**
  * Has the process give back the memory that V8 took for new objects during a start or a burst of
  * work, often 60 MB. V8 resizes that space only when it collects it, which is minutes away in an
- * idle process. Such a collection takes about a millisecond, however large the heap is.
+ * idle process. Such a collection takes about a millisecond, however large the heap is. What
+ * `malloc` has kept of a peak follows.
  *
  * With `isHeapSmall` the whole heap is collected too once it has grown, which stops the process
  * for about a millisecond for each megabyte that stays.
@@ -45,6 +50,7 @@ export function releaseMemoryWhenIdle({ isHeapSmall } = { isHeapSmall: false }):
       runCollector('major', 'last-resort')
       heapBytesAtRest = heapBytes()
     }
+    if (idleChecks % TRIM_CHECKS === 0) trimMalloc()
     if (youngBytes() <= YOUNG_BYTES_AT_REST) return
     runCollector('minor')
     setTimeout(() => runCollector('minor'), QUIET_MS).unref()
@@ -67,7 +73,7 @@ let discardedBytes = 0
 
 /**
  * For work that passes a large file through new buffers. V8 lets about 100 MB of those gather
- * before it frees them, and `malloc` seldom returns such a peak to the system.
+ * before it frees them.
  */
 export function discardedBuffer(sizeBytes: number): void {
   discardedBytes += sizeBytes

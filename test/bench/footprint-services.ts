@@ -50,8 +50,7 @@ export async function measureServices(
   // A copy, or this program and others on the machine would be charged for a part of Node's pages.
   const ownNode = join(directory, 'node')
   copyFileSync(process.execPath, ownNode)
-  const asCommand = ['env', `PATH=${directory}:${process.env['PATH']}`, LAUNCHER]
-  const program = nodeFlags.length === 0 ? asCommand : [ownNode, ...nodeFlags, LAUNCHER]
+  const program = [ownNode, ...nodeFlags, LAUNCHER]
   const node = await startAether({ directory, program, core: 'any', flags: ['--config', config] })
   const aether = (...args: string[]) => runCommand({ node, nodeFlags: [] }, ...args)
   try {

@@ -29,7 +29,7 @@ export type FootprintOptions = {
 }
 
 /** After this long without a request the memory has settled. */
-export const IDLE_MS = 45_000
+export const IDLE_MS = 60_000
 
 /**
  * Time from exec to the first ready answer, the median of several starts; and the resident memory

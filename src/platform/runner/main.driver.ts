@@ -15,6 +15,7 @@ import { createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { makeDirectory } from '../../base/directory.disk.ts'
+import { releaseMemoryWhenIdle } from '../../base/garbage-collector.process.ts'
 import { endFamily } from './instance.process.ts'
 import { receiveMessages, sendMessage } from './messages.tcp.ts'
 import { runnerDirectory, socketPath } from './paths.disk.ts'
@@ -36,6 +37,7 @@ const [data = '.'] = process.argv.slice(2)
 process.title = 'aether-runner'
 process.umask(0o022)
 closeInheritedFiles()
+releaseMemoryWhenIdle()
 makeDirectory(runnerDirectory(data))
 const lockPath = join(runnerDirectory(data), 'lock')
 const lock = claim(lockPath)
