@@ -10,6 +10,7 @@ import type { ImportProgress } from './progress.ts'
 import type { ImportReport } from './report.ts'
 import type { Finding, LeftOut, Skipped, Source, SourceFile } from './source.ts'
 import type { Targets } from './target.ts'
+import { turnsOf } from './turns.ts'
 import { type ImportUpload, type Taken, UPLOADS_MAX } from './upload.ts'
 
 /** Files of a directory that are worked on at once: some batches, so that none waits for another. */
@@ -31,6 +32,8 @@ type RunParts = {
 /** The steps of one import. Each resolves with what has ended it early, if anything has. */
 export class ImportRun {
   readonly #parts: RunParts
+  /** Telling copies from own files may ask the server, and its upstreams. */
+  readonly #asking = turnsOf(UPLOADS_MAX)
   #isCopying = false
 
   constructor(parts: RunParts) {
@@ -95,14 +98,14 @@ export class ImportRun {
 
   async #take(found: SourceFile, isDryRun: boolean): Promise<Result<Taken, Failure>> {
     const { copies, targets, upload } = this.#parts
-    const sorted = await copies.sort(found)
+    const sorted = await this.#asking(() => copies.sort(found))
     if (isDryRun) {
       const target = targets.of(sorted.file)
       return ok('missing' in target ? target : { ...target, isNew: true, sizeBytes: 0 })
     }
     const taken = await upload.take(sorted.file)
     if (!taken.ok || 'missing' in taken.value) return taken
-    const removed = await copies.removeEarlier(sorted)
+    const removed = await this.#asking(() => copies.removeEarlier(sorted))
     return removed.ok ? taken : removed
   }
 

@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto'
 import { BATCH_FILE_BYTES_MAX, type FileHistory } from '../../../api-types/import.ts'
 import { streamOf } from '../../../base/bytes.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { Semaphore } from '../../../base/semaphore.ts'
 import {
   checkPath,
   isImmutable,
@@ -22,6 +21,7 @@ import type { KnownSum, Opened, SourceFile } from './source.ts'
 import type { StoredFiles } from './stored-files.ts'
 import { sha1Of } from './sum.ts'
 import type { Target, Targets } from './target.ts'
+import { turnsOf } from './turns.ts'
 
 /** Larger files are streamed, and sent only when the server lacks them. */
 const SMALL_BYTES_MAX = 256 * 1_024
@@ -52,8 +52,9 @@ export class ImportUpload {
   readonly #targets: Targets
   readonly #stored: StoredFiles | undefined
   readonly #batches: FileBatches | undefined
-  readonly #single = new Semaphore(UPLOADS_MAX, Number.POSITIVE_INFINITY)
-  readonly #large = new Semaphore(LARGE_MAX, Number.POSITIVE_INFINITY)
+  /** For what holds a file or a connection of its own. */
+  readonly #single = turnsOf(UPLOADS_MAX)
+  readonly #large = turnsOf(LARGE_MAX)
 
   /**
    * Without `stored`, files are sent one by one and without their history, and small ones again in
@@ -113,7 +114,7 @@ export class ImportUpload {
     if (!stored.ok) return stored
     if (stored.value !== undefined) {
       if (isRefreshed(file, target)) return ok({ repository, isNew: false, sizeBytes: 0 })
-      const { sha1, sizeBytes } = await sha1Of(file)
+      const { sha1, sizeBytes } = await this.#single(() => sha1Of(file))
       if (sha1 === stored.value) return ok({ repository, isNew: false, sizeBytes })
     }
     return this.#send(path, await file.open(), target, history)
@@ -170,17 +171,16 @@ export class ImportUpload {
     const mayAsk =
       this.#stored === undefined && origin === undefined && (isLarge || isLiteral(path))
     if (mayAsk) {
-      const known = await this.#has(url, opened)
+      const known = await this.#single(() => this.#has(url, opened))
       if (!known.ok) return known
       if (known.value) return ok({ repository, isNew: false, sizeBytes })
     }
     const sent = isLarge
-      ? await this.#large.take(() => this.#stream(url, path, opened, headers))
-      : await this.#single.take(async () =>
+      ? await this.#large(() => this.#stream(url, path, opened, headers))
+      : await this.#single(async () =>
           this.#small.put(url, bytes ?? (await wholeOf(opened)), headers),
         )
-    if (sent === undefined || sent.ok)
-      return ok({ repository, isNew: sent?.value ?? true, sizeBytes })
+    if (sent.ok) return ok({ repository, isNew: sent.value, sizeBytes })
     return isOfFile(sent.error) ? ok({ missing: reasonIn(sent.error) }) : sent
   }
 
