@@ -1,6 +1,7 @@
 /**
- * `npm run bench:import`: copies 100,000 small files (`--files`) from a directory, and from a real
- * Nexus beside the time in which that lists and sends them to a client that drops them.
+ * `npm run bench:import`: copies 100,000 small files (`--files`) from a directory, and 5,000
+ * (`--nexus-files`) from a real Nexus beside the time in which that lists and sends them to a
+ * client that drops them.
  * Exit code 1 when a bar is missed, 2 when the machine lacks something.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -26,14 +27,22 @@ const FILE_BYTES = 2_000
 const VERSIONS = 50
 
 const { values: flags } = parseArgs({
-  options: { ...FLAGS, files: { type: 'string' }, 'directory-only': { type: 'boolean' } },
+  options: {
+    ...FLAGS,
+    files: { type: 'string' },
+    'nexus-files': { type: 'string' },
+    'directory-only': { type: 'boolean' },
+  },
 })
-const files = Number(flags.files ?? (flags.quick ? 2_000 : 100_000))
+const files = Number(flags.files ?? (flags.quick ? 10_000 : 100_000))
+
+/** Nexus takes most of a minute of processor time for each thousand, with its six listings. */
+const nexusFiles = Number(flags['nexus-files'] ?? (flags.quick ? 1_000 : 5_000))
 
 process.exitCode = await runBench({
   flags,
   packages: { mvn: 'maven' },
-  lack: () => (files >= 100 ? undefined : '--files takes a number from 100 on'),
+  lack: () => (Math.min(files, nexusFiles) >= 100 ? undefined : 'name at least 100 files'),
   machine: describeMachine,
   measure,
 })
@@ -43,7 +52,7 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   process.env['XDG_CONFIG_HOME'] = scratch
   const node = await startAether({ directory: scratch, core: 'any' })
   running.push({ close: () => node.stop() })
-  const fromDirectory = await measureImport('from a directory', node, writeFiles(scratch))
+  const fromDirectory = await measureImport('from a directory', node, writeFiles(scratch), files)
   const fromNexus = flags['directory-only'] ? undefined : await measureNexus(scratch, node, running)
   const steps = [fromDirectory, ...(fromNexus?.steps ?? [])]
   const rate = files / fromDirectory.seconds
@@ -56,12 +65,12 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
     ...(fromNexus === undefined ? [] : [fromNexus.bar]),
   ]
   const heads = ['seconds', 'command, CPU µs/file', 'node, CPU µs/file', 'command, MB', 'node, MB']
-  const rows = steps.map(({ name, seconds, commandUs, nodeUs, commandMB, nodeMB }) => [
-    name,
-    ...[seconds, commandUs / files, nodeUs / files, commandMB, nodeMB].map(round),
+  const rows = steps.map(({ name, count, seconds, commandUs, nodeUs, commandMB, nodeMB }) => [
+    `${count} ${name}`,
+    ...[seconds, commandUs / count, nodeUs / count, commandMB, nodeMB].map(round),
   ])
   const verdicts = bars.map(({ text, passed }) => `${text}: ${verdict(passed)}`)
-  const text = [table([`${files} files`, ...heads], rows), ...verdicts].join('\n')
+  const text = [table(['files', ...heads], rows), ...verdicts].join('\n')
   return { passed: bars.every(({ passed }) => passed), text, report: { files, steps, bars } }
 }
 
@@ -69,15 +78,15 @@ async function measureNexus(scratch: string, node: Server, running: Running) {
   const nexus = await startNexus()
   running.push({ close: nexus.stop })
   await nexus.addHosted('releases')
-  await concurrently(Array(files).keys(), CONNECTIONS, (index) =>
+  await concurrently(Array(nexusFiles).keys(), CONNECTIONS, (index) =>
     nexus.put('releases', pathOf('nexus', index), contentOf(index)),
   )
   const login = `default login ${NEXUS_ADMIN.name} password ${NEXUS_ADMIN.password}`
   process.env['NETRC'] = join(scratch, 'netrc')
   writeFileSync(process.env['NETRC'], login)
   // The copy goes first, and so bears the warm-up of Nexus and its notes of first downloads.
-  const copy = await measureImport('from Nexus, compared', node, nexus.url)
-  const again = await measureImport('the same again', node, nexus.url)
+  const copy = await measureImport('from Nexus, compared', node, nexus.url, nexusFiles)
+  const again = await measureImport('of them again', node, nexus.url, nexusFiles)
   const aloneS = await measureDelivery(nexus)
   const ratio = aloneS / copy.seconds
   const text = `Nexus alone needs ${round(aloneS)} s; the copy has ${round(100 * ratio)}% of that rate`
@@ -95,11 +104,12 @@ async function measureDelivery(nexus: Nexus): Promise<number> {
   return (performance.now() - startMs) / 1_000
 }
 
-async function measureImport(name: string, node: Server, from: string) {
+async function measureImport(name: string, node: Server, from: string, count: number) {
   const run = await runCommand({ node, nodeFlags: flags['node-flag'] }, 'import', from)
-  if (!run.output.includes(` ${files} files`)) throw new Error(`${name}: ${run.output}`)
+  if (!run.output.includes(` ${count} files`)) throw new Error(`${name}: ${run.output}`)
   return {
     name,
+    count,
     seconds: run.seconds,
     commandUs: run.commandCpuSeconds * 1e6,
     nodeUs: run.cpuSeconds * 1e6,
