@@ -63,6 +63,14 @@ const IDLE_STEPS = 20
 const IDLE_GARBAGE_SHARE = 0.1
 const IDLE_GARBAGE_BYTES = 256 * 1_024
 
+/**
+ * A start counts as a collection, or each would read every key while the node warms up. The keys
+ * are not counted yet, so the wait goes by the value files: an idle check for so many bytes, which
+ * come with about `IDLE_STEPS` steps of keys. A small engine does not wait.
+ */
+const START_BYTES_PER_CHECK = 2 * 1_024 * 1_024
+const START_BYTES_FREE = 32 * 1_024 * 1_024
+
 type LiveBytes = ReadonlyMap<number, number>
 
 /**
@@ -78,10 +86,14 @@ export class ValueCollector {
   #recentGroups = 0
   /** There were writes since the last idle collection began, or it has ended early. */
   #mayHaveGarbage = true
+  /** The newest value file of earlier runs. */
+  readonly #newestAtStart: number
+  #idleChecks = 0
   #isClosed = false
 
   constructor(parts: ValueCollectorParts) {
     this.#parts = parts
+    this.#newestAtStart = parts.values.newest
   }
 
   /** A group was written. */
@@ -112,6 +124,7 @@ export class ValueCollector {
     const isIdle = this.#recentGroups < IDLE_GROUPS_MAX
     this.#recentGroups = 0
     if (!isIdle) return
+    this.#idleChecks++
     this.#readsOwed = Math.max(0, this.#readsOwed - IDLE_STEPS)
     if (!this.#mayCollect || !this.#mayHaveGarbage) return
     this.#mayHaveGarbage = false
@@ -156,6 +169,7 @@ export class ValueCollector {
     const { newest } = values
     const sizes = await values.sizes()
     if (![...sizes.values()].some((sizeBytes) => sizeBytes >= IDLE_GARBAGE_BYTES)) return true
+    if (this.#isSoonAfterStart(sizes)) return false
     let liveBytes = await this.#liveBytes()
     if (wastefulFiles(sizes, liveBytes).includes(newest)) {
       // Only once nothing more is on its way into the file is it known what lives there.
@@ -164,6 +178,12 @@ export class ValueCollector {
       liveBytes = await this.#liveBytes()
     }
     return this.#free(wastefulFiles(sizes, liveBytes), liveBytes)
+  }
+
+  #isSoonAfterStart(sizes: ReadonlyMap<number, number>): boolean {
+    const earlier = [...sizes].filter(([file]) => file <= this.#newestAtStart)
+    const earlierBytes = earlier.reduce((sum, [, sizeBytes]) => sum + sizeBytes, 0)
+    return earlierBytes > START_BYTES_FREE + this.#idleChecks * START_BYTES_PER_CHECK
   }
 
   /** Keyed by the number of the file. */

@@ -50,6 +50,20 @@ test('it does so after a restart too', async () => {
   await expect.poll(() => valuesOnDisk(disk)).toBe(0)
 })
 
+test('a large engine does not read all keys right after a restart, but later', async () => {
+  const { engine, disk } = await open()
+  const value = new Uint8Array(10 * 1_024 * 1_024)
+  for (const number of upTo(4)) await engine.commit([{ ...put(number), value }])
+  await engine.commit(upTo(40).map(remove))
+  await engine.close()
+  const clock = new VirtualClock()
+  await openEngineTwin(disk, { clock })
+  await clock.advance(2 * IDLE_CHECK_MS)
+  expect(await disk.list('/values')).toEqual(['1-0'])
+  await clock.advance(10 * IDLE_CHECK_MS)
+  await expect.poll(() => valuesOnDisk(disk)).toBe(0)
+})
+
 test('a busy engine waits, and a little garbage is not worth rewriting a file', async () => {
   const { engine, disk, clock } = await open()
   await engine.commit(upTo(2).map(remove))
