@@ -14,6 +14,9 @@ import { code, page, sentence, table } from './markdown.ts'
 
 const SERVICES = ['caching', 'messaging', 'files']
 
+/** How the names of metrics begin that services report. */
+const REPORTED = ['cache_', 'files_', 'aether_router_']
+
 /** Services report their metrics every few seconds. */
 const REPORT_SECONDS_MAX = 120
 
@@ -61,7 +64,7 @@ async function askNode(directory: string, port: number): Promise<Served> {
     const get = async (path: string) => (await fetch(node.url + path, { headers })).text()
     for (let second = 0; second < REPORT_SECONDS_MAX; second++) {
       const metrics = await get('/metrics')
-      const isWhole = ['cache_', 'files_', 'aether_router_'].every((it) => metrics.includes(it))
+      const isWhole = REPORTED.every((prefix) => metrics.includes(`# HELP ${prefix}`))
       if (isWhole) return { metrics, openApi: JSON.parse(await get('/api/v1/openapi.json')) }
       await setTimeout(1_000)
     }
