@@ -17,7 +17,14 @@ import { isDamage } from '../base/fault.ts'
 import type { NoSpace } from '../base/port.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { CommitQueue } from './commit-queue.ts'
-import type { Engine, EngineEntry, EngineOperation, EngineRange, EngineSnapshot } from './engine.ts'
+import {
+  type Engine,
+  type EngineEntry,
+  type EngineOperation,
+  type EngineRange,
+  type EngineSnapshot,
+  entriesBytes,
+} from './engine.ts'
 import type { FailStop } from './fail-stop.ts'
 import { type Disk, isNoSpace } from './file-system.ts'
 import type { SpaceGuard } from './free-space.ts'
@@ -181,6 +188,11 @@ class LevelEngine implements Engine {
   }
 
   async #scan(range: EngineRange, state: unknown): Promise<readonly EngineEntry[]> {
+    return this.#opened(await this.#store.scan(range, state), range)
+  }
+
+  /** The first of the sealed entries with their values, up to the one that exceeds `bytesMax`. */
+  async #opened(found: readonly EngineEntry[], range: EngineRange): Promise<EngineEntry[]> {
     const { bytesMax = Number.POSITIVE_INFINITY, keysOnly = false } = range
     const entries: EngineEntry[] = []
     const large: {
@@ -190,7 +202,7 @@ class LevelEngine implements Engine {
     }[] = []
     let sizeBytes = 0
     // The store itself holds only small values.
-    for (const { key, value: sealed } of await this.#store.scan(range, state)) {
+    for (const { key, value: sealed } of found) {
       const value = keysOnly ? NOTHING : openedIn(range, key, sealed)
       const isSmall = value instanceof Uint8Array
       if (!isSmall) large.push({ at: entries.length, key, pointer: value })
@@ -203,7 +215,11 @@ class LevelEngine implements Engine {
       const value = await this.#values.load(pointer).catch((error) => orEmpty(range, error))
       entries[at] = { key, value }
     })
-    return entries
+    // A damaged value is empty. Its room is filled, or `isCut` would take the range for finished.
+    const roomBytes = bytesMax - entriesBytes(entries)
+    if (entries.length === found.length || roomBytes < 0) return entries
+    const rest = await this.#opened(found.slice(entries.length), { ...range, bytesMax: roomBytes })
+    return entries.concat(rest)
   }
 
   async #write(

@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rm, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Level } from 'level'
@@ -6,7 +6,7 @@ import { afterEach, describe, expect, test } from 'vitest'
 import { utf8 } from '../../src/base/bytes.ts'
 import { AetherError } from '../../src/base/fault.ts'
 import { localDisk } from '../../src/storage/disk.ts'
-import type { Engine } from '../../src/storage/engine.ts'
+import { type Engine, isCut } from '../../src/storage/engine.ts'
 import { FailStop } from '../../src/storage/fail-stop.ts'
 import { SpaceGuard } from '../../src/storage/free-space.ts'
 import { openLevelStore } from '../../src/storage/level.disk.ts'
@@ -50,6 +50,26 @@ describe('the level engine', () => {
       await engine.close()
       return openAt(directoryOf.get(engine) as string)
     },
+  })
+
+  test('a damaged large value does not make a part of a range look like all of it', async () => {
+    const directory = await temporaryDirectory()
+    const values = join(directory, '..', 'values')
+    const put = (key: string) =>
+      ({ kind: 'put', key: utf8(key), value: new Uint8Array(20_000).fill(7) }) as const
+    const before = await openAt(directory)
+    await before.commit([put('a')])
+    await before.close()
+    const damaged = await readdir(values)
+    const engine = await openAt(directory)
+    await engine.commit(['b', 'c', 'd'].map(put))
+    for (const name of damaged) await truncate(join(values, name))
+
+    const range = { gte: utf8('a'), lt: utf8('z'), limit: 10, bytesMax: 30_000 }
+    const found = await engine.scan({ ...range, includesDamaged: true })
+    await engine.close()
+    expect(found.map(({ value }) => value.length)).toEqual([0, 20_000, 20_000])
+    expect(isCut(range, found)).toBe(true)
   })
 
   test('refuses a directory that is in use', async () => {
