@@ -1,5 +1,11 @@
 /** The admin method with which `aether import` deploys many small files in one request. */
-import { type BatchedFile, BatchHead, importFiles } from '../../api-types/import.ts'
+import {
+  BATCH_FILES_MAX,
+  type BatchedFile,
+  BatchHead,
+  HISTORY_HEADERS,
+  importFiles,
+} from '../../api-types/import.ts'
 import { streamOf } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import {
@@ -16,6 +22,7 @@ import { Deployer } from '../deploy/deployer.ts'
 import { announcedHistory } from '../deploy/history-headers.ts'
 import { readBody } from '../deploy/request-body.ts'
 import type { DeployerParts, Stored } from '../deploy/upload.ts'
+import { CHECKSUM_ALGORITHMS } from '../model/checksum.ts'
 import { isStoredAsNamed, parseLayout } from '../model/layout.ts'
 import { checkPath } from '../model/path.ts'
 import { invalid, type Refusal, refusal } from '../model/refusal.ts'
@@ -33,6 +40,15 @@ type Received = { readonly file: BatchedFile; readonly bytes: Uint8Array }
 
 /** An import has four full batches under way at most. This bounds the memory of all together. */
 const BATCHES_MAX = 8
+
+/** Room for the longest path and all headers of each file. */
+const HEAD_BYTES_MAX = BATCH_FILES_MAX * 4 * 1_024
+
+/** A file with another header, such as a condition, needs its own PUT. */
+const OBEYED_HEADERS: ReadonlySet<string> = new Set([
+  ...Object.values(HISTORY_HEADERS),
+  ...CHECKSUM_ALGORITHMS.map((algorithm) => `x-checksum-${algorithm}`),
+])
 
 export function fileBatchMethod(parts: () => FileBatchParts): AdminMethod {
   let batches = 0
@@ -54,7 +70,7 @@ export function fileBatchMethod(parts: () => FileBatchParts): AdminMethod {
 
 async function receive({ body }: AdminCall): Promise<Result<Received[], Refusal>> {
   const frame = body && new Frame(body())
-  const line = await frame?.head().catch(() => undefined)
+  const line = await frame?.head(HEAD_BYTES_MAX).catch(() => undefined)
   const head = line?.ok ? BatchHead.safeParse(line.value).data : undefined
   if (frame === undefined || head === undefined) {
     return invalid('The body begins with a line of JSON that lists its files.')
@@ -97,6 +113,7 @@ async function deploy(
   { file: { repository, path, sizeBytes, headers }, bytes }: Received,
 ): Promise<Stored['outcome'] | 'skipped'> {
   if (!checkPath(path).ok) return 'skipped'
+  if (!Object.keys(headers).every((name) => OBEYED_HEADERS.has(name))) return 'skipped'
   const layout = parseLayout(path)
   if (layout.kind !== 'artifact' || !isStoredAsNamed(layout)) return 'skipped'
   const hosted = findWritable(repositories, principal, repository, 'deploy')

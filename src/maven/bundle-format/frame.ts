@@ -36,7 +36,7 @@ export class Frame {
    * The first line; it needs no end when nothing follows. Call it first. Rejects when the source
    * does.
    */
-  async head(): Promise<Result<unknown, FrameRefusal>> {
+  async head(bytesMax = HEAD_BYTES_MAX): Promise<Result<unknown, FrameRefusal>> {
     const parts: Uint8Array[] = []
     let sizeBytes = 0
     for (let end = -1; end < 0; ) {
@@ -45,7 +45,7 @@ export class Frame {
       end = next.value.indexOf(LINE_FEED)
       const part = next.value.slice(0, end < 0 ? undefined : end)
       sizeBytes += part.length
-      if (sizeBytes > HEAD_BYTES_MAX) {
+      if (sizeBytes > bytesMax) {
         return err({ kind: 'no-frame', detail: 'its first line is too long' })
       }
       parts.push(part)

@@ -55,6 +55,8 @@ export class ImportUpload {
   /** For what holds a file or a connection of its own. */
   readonly #single = turnsOf(UPLOADS_MAX)
   readonly #large = turnsOf(LARGE_MAX)
+  /** What has ended the import. */
+  #failure: Failure | undefined
 
   /**
    * Without `stored`, files are sent one by one and without their history, and small ones again in
@@ -171,17 +173,26 @@ export class ImportUpload {
     const mayAsk =
       this.#stored === undefined && origin === undefined && (isLarge || isLiteral(path))
     if (mayAsk) {
-      const known = await this.#single(() => this.#has(url, opened))
+      const known = await this.#single(() => this.#unlessFailed(() => this.#has(url, opened)))
       if (!known.ok) return known
       if (known.value) return ok({ repository, isNew: false, sizeBytes })
     }
-    const sent = isLarge
-      ? await this.#large(() => this.#stream(url, path, opened, headers))
-      : await this.#single(async () =>
-          this.#small.put(url, bytes ?? (await wholeOf(opened)), headers),
-        )
+    const put = async () =>
+      isLarge
+        ? this.#stream(url, path, opened, headers)
+        : this.#small.put(url, bytes ?? (await wholeOf(opened)), headers)
+    const inTurn = isLarge ? this.#large : this.#single
+    const sent = await inTurn(() => this.#unlessFailed(put))
     if (sent.ok) return ok({ repository, isNew: sent.value, sizeBytes })
     return isOfFile(sent.error) ? ok({ missing: reasonIn(sent.error) }) : sent
+  }
+
+  /** A thousand files may wait for their turn, and each would repeat its attempts. */
+  async #unlessFailed<T>(request: () => Promise<Result<T, Failure>>): Promise<Result<T, Failure>> {
+    if (this.#failure !== undefined) return err(this.#failure)
+    const answer = await request()
+    if (!answer.ok && !isOfFile(answer.error)) this.#failure ??= answer.error
+    return answer
   }
 
   /** Rejects when the file cannot be read, which does not concern the following ones. */

@@ -1,7 +1,8 @@
 import { hash } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { UPLOADS_MAX } from '../../../../src/cli/commands/import/upload.ts'
 import { type Server, startServer } from '../../../fixture/server.ts'
 import { aether, temporaryDirectory } from '../../fixture.ts'
 
@@ -76,4 +77,29 @@ test('a batch skips what a PUT would refuse, and stores nothing if it ends early
   const { outcomes } = await (await sendBatch(`${head}\nabcd`)).json()
   expect(outcomes).toEqual(['created', 'skipped', 'skipped', 'skipped'])
   expect(await got(file.path)).toBe('a')
+})
+
+test('a batch skips a file with a header that only its own PUT obeys', async () => {
+  const headers = { 'if-match': '"other"' }
+  const file = { repository: 'releases', path: jarOf('condition', 1), sizeBytes: 1, headers }
+  const answer = await sendBatch(`${JSON.stringify({ files: [file] })}\na`)
+  expect(await answer.json()).toEqual({ outcomes: ['skipped'] })
+})
+
+test('a batch whose first line is too long is refused', async () => {
+  const answer = await sendBatch(`{"files":[]}${' '.repeat(1_024 ** 2)}\n`)
+  expect(answer.status).toBe(400)
+})
+
+test('after a failure that ends the import, the files that wait for their turn are not sent', async () => {
+  expect((await run('repo', 'set', 'releases', '--quota', '1KB')).exitCode).toBe(0)
+  onTestFinished(async () => void (await run('repo', 'set', 'releases', '--quota', '1GB')))
+  // In one directory, so that all are under way before the first is refused.
+  const paths = Array.from({ length: 300 }, (_, at) => `com/full/lib/1/lib-1-part${at}.jar`)
+  const files = paths.map((path) => [path, 'x'.repeat(2_000)])
+  const root = treeOf(Object.fromEntries(files))
+  expect((await run('import', root)).stderr).toContain('quota')
+  await got('end-of-the-log')
+  await expect.poll(() => server.output.stderr, { timeout: 5_000 }).toContain('end-of-the-log')
+  expect(server.output.stderr.match(/"status":507/g)?.length).toBeLessThanOrEqual(UPLOADS_MAX)
 })
