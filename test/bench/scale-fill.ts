@@ -112,23 +112,19 @@ function writeVersions(root: string, versions: Iterator<Parameters<typeof filesO
   return count
 }
 
-/** Asks for the coverage only when the node has come to rest, since that question costs too. */
+/** Polls until the indexes of search and contents are complete. */
 export async function untilIndexed(node: Server): Promise<void> {
-  for (;;) {
-    await untilIdle(node)
+  for (let pauseMs = POLL_MS; ; ) {
+    await sleep(pauseMs)
+    const startMs = performance.now()
     const answer = await fetchBytes(node, '/api/v1/affected?target=no:library')
     const { coverage, isIndexing } = JSON.parse(answer.toString())
     if (!isIndexing && coverage.notIndexed === 0) return
+    pauseMs = Math.max(POLL_MS, PAUSE_FACTOR * (performance.now() - startMs))
   }
 }
 
 /** Indexing begins a second after the last deploy. */
-const REST_MS = 2_000
-const REST_CPU_MS_MAX = 30
-
-async function untilIdle({ process: program }: Server): Promise<void> {
-  for (let beforeMs = -Infinity; program.cpuMs() - beforeMs > REST_CPU_MS_MAX; ) {
-    beforeMs = program.cpuMs()
-    await sleep(REST_MS)
-  }
-}
+const POLL_MS = 2_000
+/** The question reads every artifact's summary, and is to take little of the node's time. */
+const PAUSE_FACTOR = 8
