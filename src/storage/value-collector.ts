@@ -45,6 +45,9 @@ const COLLECT_STEP = 500
  */
 const MOVE_ROOM = 1.5
 
+/** Values that share a sync: about a hundred POMs, and too few to delay a deploy behind them. */
+const MOVE_BATCH_BYTES = 256 * 1_024
+
 /** Above every key: none begins with this many bytes of 0xff. */
 const ABOVE_ALL = new Uint8Array(8).fill(0xff)
 
@@ -228,6 +231,8 @@ export class ValueCollector {
    */
   async #empty(files: readonly number[], liveBytes: LiveBytes): Promise<boolean> {
     const left = new Map(files.map((file) => [file, liveBytes.get(file) ?? 0]))
+    const batch: Move[] = []
+    let batchBytes = 0
     for await (const { key, sealed, pointer } of this.#pointers()) {
       const { file, sizeBytes } = pointer
       const before = left.get(file)
@@ -238,14 +243,20 @@ export class ValueCollector {
         left.delete(file)
         continue
       }
-      const moved = await this.#parts.move([{ kind: 'move', key, sealed, value }])
-      if (!moved.ok) return false
+      batch.push({ kind: 'move', key, sealed, value })
+      batchBytes += sizeBytes
       left.set(file, before - sizeBytes)
-      if (before > sizeBytes) continue
+      const isLastOfFile = before <= sizeBytes
+      if (!isLastOfFile && batchBytes < MOVE_BATCH_BYTES) continue
+      const moved = await this.#parts.move(batch.splice(0))
+      if (!moved.ok) return false
+      batchBytes = 0
+      if (!isLastOfFile) continue
       left.delete(file)
       await this.#remove([file])
     }
     if (this.#isClosed) return false
+    if (batch.length > 0 && !(await this.#parts.move(batch)).ok) return false
     // The files' other values were replaced or deleted meanwhile.
     await this.#remove([...left.keys()])
     return true

@@ -40,7 +40,23 @@ test.each([40, 15])('an idle engine gives back the space of %i deleted values', 
     expect(again.get(keyOf(number))).toEqual(bytesOf(number))
 })
 
-test('it does so after a restart too', async () => {
+test('small values that are moved share their syncs', async () => {
+  const clock = new VirtualClock()
+  const { engine, disk } = await openEngineTwin(new DiskTwin(), { clock })
+  const small = (number: number) => ({ ...put(number), value: bytesOf(number).subarray(0, 2_000) })
+  await engine.commit(upTo(1_000).map(small))
+  await engine.commit(upTo(500).map(remove))
+  const stepsBefore = disk.steps
+  await clock.advance(IDLE_CHECK_MS)
+  await expect.poll(() => valuesOnDisk(disk)).toBe(50)
+  expect(disk.steps - stepsBefore).toBeLessThan(100)
+  const { engine: again } = await openEngineTwin(disk.crash())
+  for (const number of upTo(1_000).slice(500)) {
+    expect(again.get(keyOf(number))).toEqual(small(number).value)
+  }
+})
+
+test('space is given back after a restart too', async () => {
   const { engine, disk } = await open()
   await engine.commit(upTo(40).map(remove))
   await engine.close()
