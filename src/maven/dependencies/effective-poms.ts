@@ -261,7 +261,9 @@ export class EffectivePoms {
     return spent(budget, gav, await this.#remembered(gav))
   }
 
-  #ownOf(gav: Gav, bytes: Uint8Array | undefined): Promise<ReadPom> {
+  #ownOf({ groupId, artifactId, version }: Gav, bytes: Uint8Array | undefined): Promise<ReadPom> {
+    // Callers pass dependencies, whose classifier must not become part of the POM's path.
+    const gav = { groupId, artifactId, version }
     return bytes === undefined ? this.#remembered(gav) : this.#fetch(gav, bytes)
   }
 

@@ -19,6 +19,13 @@ test('is undefined without a POM', async () => {
   expect(await effective({})).toBeUndefined()
 })
 
+test('asks for the POM of a dependency without its classifier', async () => {
+  const asked = []
+  const poms = new EffectivePoms({ pom: async (gav) => void asked.push(gav) })
+  await poms.of({ ...APP, classifier: 'linux', extension: 'jar' })
+  expect(asked).toEqual([APP])
+})
+
 test('inherits licences, addresses and dependencies, with the properties of the child', async () => {
   const about = `<name>Parent</name><description>Of \${project.artifactId}</description>
     <url>https://example.com/</url><licenses><license><name>MIT</name></license></licenses>`
