@@ -7,7 +7,7 @@ import { utf8 } from '../../src/base/bytes.ts'
 import { metadataNaming } from '../maven/protocol/client.ts'
 import { startAether } from './aether.ts'
 import { alternate } from './bench.ts'
-import { deployRun, pomOf, REQUESTS_PER_DEPLOY } from './deploy.ts'
+import { deployRun, pomOf, REQUESTS_PER_DEPLOY, USUAL_PACE } from './deploy.ts'
 import { startNginx } from './nginx.ts'
 import { type Contender, store, untilQuiet, verify } from './server.ts'
 import { type Load, type Measured, measureLoad } from './wrk.ts'
@@ -68,8 +68,12 @@ const JAR = {
 const DEPLOY = {
   title: 'mvn deploy: 9 PUT and 1 GET',
   unit: 'deploys/s',
-  prepare: deploying,
+  prepare: (scratch) => deploying(scratch, USUAL_PACE.artifacts),
 } satisfies Partial<Comparison>
+
+/** Nexus would not finish a version of more artifacts within a run. */
+const NEXUS_ARTIFACTS = 64
+const NEXUS_DEPLOYS_PER_SECOND_MAX = 400
 
 export const COMPARISONS: readonly Comparison[] = [
   { ...POM, name: 'pom', peer: 'nginx', bar: 0.8 },
@@ -94,7 +98,13 @@ export const COMPARISONS: readonly Comparison[] = [
   { ...DEPLOY, name: 'deploy', peer: 'nginx', bar: 0.5 },
   { ...POM, name: 'nexus-pom', peer: 'Nexus', bar: 12 },
   { ...JAR, name: 'nexus-jar', peer: 'Nexus', bar: 4 },
-  { ...DEPLOY, name: 'nexus-deploy', peer: 'Nexus', bar: 6 },
+  {
+    ...DEPLOY,
+    name: 'nexus-deploy',
+    peer: 'Nexus',
+    bar: 6,
+    prepare: (scratch) => deploying(scratch, NEXUS_ARTIFACTS),
+  },
 ]
 
 /** The JVM compiles for about a minute of load on one core, which is four times as long as V8. */
@@ -122,8 +132,8 @@ export async function compare(
     const peer = isNexus ? await options.nexus() : await startNginx({ directory: theirs })
     if (!isNexus) started.push(peer)
     const workload = await comparison.prepare(scratch, [aether, peer])
-    const peerWarmRuns = isNexus ? NEXUS_WARM_FACTOR * options.warmRuns : 1
-    return await runPairs(workload, aether, peer, { ...options, scratch, peerWarmRuns })
+    const peerWarmS = options.durationS * (isNexus ? NEXUS_WARM_FACTOR * options.warmRuns : 1)
+    return await runPairs(workload, aether, peer, { ...options, scratch, peerWarmS })
   } finally {
     await Promise.all(started.map((server) => server.stop()))
   }
@@ -133,20 +143,20 @@ async function runPairs(
   workload: Workload,
   aether: Contender,
   peer: Contender,
-  options: PairOptions & { scratch: string; peerWarmRuns: number },
+  options: PairOptions & { scratch: string; peerWarmS: number },
 ): Promise<readonly Pair[]> {
   let run = 0
-  const measure = async (server: Contender): Promise<Sample> => {
+  const measure = async (server: Contender, durationS = options.durationS): Promise<Sample> => {
     run += 1
-    const load = await workload.begin(server, run, options.durationS)
+    const load = await workload.begin(server, run, durationS)
     // Nobody pays for the writes of the run before.
     execFileSync('sync', ['-f', options.scratch])
-    const measured = await measureLoad(server, load, options.durationS)
+    const measured = await measureLoad(server, load, durationS)
     await untilQuiet(server)
     await workload.end(server, run)
     return { ...measured, rate: workload.rate(measured) }
   }
-  for (let warm = 0; warm < options.peerWarmRuns; warm++) await measure(peer)
+  await measure(peer, options.peerWarmS)
   for (let warm = 0; warm < options.warmRuns; warm++) await measure(aether)
   const pairs = await alternate(
     options.pairs,
@@ -202,12 +212,14 @@ async function putting(scratch: string): Promise<Workload> {
   }
 }
 
-async function deploying(scratch: string): Promise<Workload> {
+async function deploying(scratch: string, artifacts: number): Promise<Workload> {
   const runs = new Map<number, ReturnType<typeof deployRun>>()
   return {
     rate: (measured) => measured.requestsPerSecond / REQUESTS_PER_DEPLOY,
     async begin(server, run, durationS) {
-      const made = deployRun(scratch, `deploy${run}`, durationS)
+      const deploysPerSecondMax =
+        server.name === 'Nexus' ? NEXUS_DEPLOYS_PER_SECOND_MAX : USUAL_PACE.deploysPerSecondMax
+      const made = deployRun(scratch, `deploy${run}`, durationS, { artifacts, deploysPerSecondMax })
       runs.set(run, made)
       await made.seed(server)
       return made.load

@@ -67,7 +67,7 @@ async function measureBackup(scratch: string, running: Running): Promise<Outcome
     const directory = join(scratch, name)
     mkdirSync(directory, { recursive: true })
     const nodeFlags = flags['node-flag']
-    const node = await startAether({ directory, requestLog: true, core: 'any', nodeFlags })
+    const node = await startAether({ directory, core: 'any', nodeFlags })
     running.push({ close: () => node.stop() })
     return node
   }

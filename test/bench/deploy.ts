@@ -4,13 +4,18 @@ import { join } from 'node:path'
 import { type Contender, fetchBytes, store, verify } from './server.ts'
 import type { Load } from './wrk.ts'
 
-/**
- * Artifacts deployed at a time. Each gets one version after the other, so their metadata grows to a few dozen versions.
- * Far more than connections: see lua/deploy.lua.
- */
-const ARTIFACTS = 256
-/** More than any server here reaches on one core; the bodies of a run are made in advance. */
-const DEPLOYS_PER_SECOND_MAX = 4_000
+export type DeployPace = {
+  /**
+   * Deployed at a time, each one version after the other. Far more than connections (see
+   * lua/deploy.lua), and few enough that each gets a whole version in a run.
+   */
+  readonly artifacts: number
+  /** More than the server reaches on one core; the bodies of a run are made in advance. */
+  readonly deploysPerSecondMax: number
+}
+
+export const USUAL_PACE: DeployPace = { artifacts: 256, deploysPerSecondMax: 4_000 }
+
 const JARS = 16
 const JAR_BYTES = 20_000
 const POM_BYTES = 3_000
@@ -27,7 +32,13 @@ export type DeployRun = {
 }
 
 /** Makes the bodies of a run, with correct checksums. Several servers may get the same run. */
-export function deployRun(directory: string, run: string, durationS: number): DeployRun {
+export function deployRun(
+  directory: string,
+  run: string,
+  durationS: number,
+  pace = USUAL_PACE,
+): DeployRun {
+  const { artifacts, deploysPerSecondMax } = pace
   const groupId = `bench.${run}`
   const path = `/repository/releases/bench/${run}`
   const bodies = join(directory, run)
@@ -35,11 +46,11 @@ export function deployRun(directory: string, run: string, durationS: number): De
   const jars = Array.from({ length: JARS }, () =>
     randomBytes((JAR_BYTES * 3) / 4).toString('base64'),
   )
-  const rounds = Math.ceil((durationS * DEPLOYS_PER_SECOND_MAX) / ARTIFACTS) + 1
+  const rounds = Math.ceil((durationS * deploysPerSecondMax) / artifacts) + 1
   const poms: string[] = []
   const metadata: string[] = []
   for (let round = 0; round < rounds; round++) {
-    for (let artifact = 0; artifact < ARTIFACTS; artifact++) {
+    for (let artifact = 0; artifact < artifacts; artifact++) {
       poms.push(pomOf(groupId, `a${artifact}`, `1.${round}`))
       metadata.push(metadataOf(groupId, `a${artifact}`, round))
     }
@@ -52,13 +63,13 @@ export function deployRun(directory: string, run: string, durationS: number): De
     return `${path}/${name}/${version}/${name}-${version}`
   }
   const jarOf = (artifact: number, round: number) =>
-    Buffer.from(jars[(round * ARTIFACTS + artifact) % JARS] ?? '')
+    Buffer.from(jars[(round * artifacts + artifact) % JARS] ?? '')
   const pomAt = (artifact: number, round: number) =>
-    Buffer.from(poms[round * ARTIFACTS + artifact] ?? '')
+    Buffer.from(poms[round * artifacts + artifact] ?? '')
   return {
-    load: { script: 'deploy', path, args: [path, String(ARTIFACTS), bodies] },
+    load: { script: 'deploy', path, args: [path, String(artifacts), bodies] },
     async seed(server) {
-      for (let artifact = 0; artifact < ARTIFACTS; artifact++) {
+      for (let artifact = 0; artifact < artifacts; artifact++) {
         await store(server, `${fileOf(artifact, 0)}.jar`, jarOf(artifact, 0))
         await store(server, `${fileOf(artifact, 0)}.pom`, pomAt(artifact, 0))
         const hint = Buffer.from(metadata[artifact] ?? '')

@@ -94,7 +94,7 @@ export async function measureStreams(
   // 20 MiB hold none of the files.
   const { nodeFlags } = options
   const cacheBytesMax = 20 * MiB
-  const server = await startAether({ directory, requestLog: false, cacheBytesMax, nodeFlags })
+  const server = await startAether({ directory, cacheBytesMax, nodeFlags })
   const agent = new Agent({ keepAlive: true, maxSockets: options.clients })
   const what = `${options.clients} clients × ${options.bytesPerClient / 1e6} MB`
   try {

@@ -48,7 +48,6 @@ members = ["releases", "snapshots", "central"]`,
   )
   const server = await startAether({
     directory,
-    requestLog: true,
     nodeFlags,
     flags: ['--config', settings],
   })

@@ -22,6 +22,7 @@ import {
   comparisonRow,
   type FootprintRow,
   footprintRow,
+  ratioText,
   renderTables,
   round,
 } from './report.ts'
@@ -79,7 +80,9 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
     if (!isChosen(comparison.name)) continue
     console.log(`… ${comparison.title}, beside ${comparison.peer}`)
     const pairs = await compare(comparison, scratch, { ...options, nodeFlags, nexus })
-    comparisons.push(comparisonRow(comparison, pairs))
+    const row = comparisonRow(comparison, pairs)
+    console.log(`  ${round(row.aether.rate)} ${row.unit}, ${ratioText(row.ratio)}`)
+    comparisons.push(row)
   }
   await started?.stop()
   const footprints: FootprintRow[] = []

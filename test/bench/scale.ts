@@ -138,7 +138,9 @@ async function measureJobs(directory: string, scratch: string) {
   const rows: Row[] = []
   for (const [name, job] of jobs) {
     console.log(`${name} with ${site.files} files`)
-    rows.push(...(await job(site)))
+    const measured = await job(site)
+    for (const row of measured) console.log(`  ${row.name}: ${precise(row.ms)} ms`)
+    rows.push(...measured)
   }
   const peak = { 'the most during the jobs': node.process.residentPeakBytes() / 1e6 }
   const memory = { ...peak, ...(await idleMemoryOf(node, 'idle after the jobs')) }
