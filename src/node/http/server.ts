@@ -217,7 +217,7 @@ export class HttpServer {
   #receive(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): void {
     const exchange = new HttpExchange(request, response, awaitsContinue)
     this.#connections.began(exchange)
-    response.on('close', () => this.#record(exchange))
+    response.on('close', () => this.#onResponseClosed(exchange))
     if (this.#draining) response.shouldKeepAlive = false
     const { headers, method } = request
     // `*` means the server as a whole (RFC 9110 §9.3.7).
@@ -314,7 +314,7 @@ export class HttpServer {
     this.#parts.logger.warn('the disk is full: uploads are refused until there is space again')
   }
 
-  #record(exchange: HttpExchange): void {
+  #onResponseClosed(exchange: HttpExchange): void {
     const { request, response, durationMs } = exchange
     const status = response.writableFinished ? response.statusCode : 0
     const method = request.method ?? ''

@@ -5,12 +5,12 @@ import { METADATA_FILE } from '../../../maven/index.ts'
 import type { Server } from '../../client/server.ts'
 import { type Failure, fileFailure } from '../../output/failure.ts'
 import { Comparison } from './comparison.ts'
+import { concurrencyLimit } from './concurrency-limit.ts'
 import type { Copies } from './copies.ts'
 import type { ImportProgress } from './progress.ts'
 import type { ImportReport } from './report.ts'
 import type { Finding, LeftOut, Skipped, Source, SourceFile } from './source.ts'
 import type { Targets } from './target.ts'
-import { turnsOf } from './turns.ts'
 import { type ImportUpload, type Taken, UPLOADS_MAX } from './upload.ts'
 
 /** Files of a directory that are worked on at once: some batches, so that none waits for another. */
@@ -33,7 +33,7 @@ type RunParts = {
 export class ImportRun {
   readonly #parts: RunParts
   /** Telling copies from own files may ask the server, and its upstreams. */
-  readonly #asking = turnsOf(UPLOADS_MAX)
+  readonly #asking = concurrencyLimit(UPLOADS_MAX)
   #isCopying = false
 
   constructor(parts: RunParts) {

@@ -13,6 +13,7 @@ import {
 import type { Server } from '../../client/server.ts'
 import type { SmallUploads } from '../../client/small-uploads.ts'
 import type { Failure } from '../../output/failure.ts'
+import { concurrencyLimit } from './concurrency-limit.ts'
 import { reasonOf } from './directory.ts'
 import { FileBatches } from './file-batches.ts'
 import { historyHeaders } from './history.ts'
@@ -21,7 +22,6 @@ import type { KnownSum, Opened, SourceFile } from './source.ts'
 import type { StoredFiles } from './stored-files.ts'
 import { sha1Of } from './sum.ts'
 import type { Target, Targets } from './target.ts'
-import { turnsOf } from './turns.ts'
 
 /** Larger files are streamed, and sent only when the server lacks them. */
 const SMALL_BYTES_MAX = 256 * 1_024
@@ -53,8 +53,8 @@ export class ImportUpload {
   readonly #stored: StoredFiles | undefined
   readonly #batches: FileBatches | undefined
   /** For what holds a file or a connection of its own. */
-  readonly #single = turnsOf(UPLOADS_MAX)
-  readonly #large = turnsOf(LARGE_MAX)
+  readonly #single = concurrencyLimit(UPLOADS_MAX)
+  readonly #large = concurrencyLimit(LARGE_MAX)
   /** What has ended the import. */
   #failure: Failure | undefined
 
@@ -181,8 +181,8 @@ export class ImportUpload {
       isLarge
         ? this.#stream(url, path, opened, headers)
         : this.#small.put(url, bytes ?? (await wholeOf(opened)), headers)
-    const inTurn = isLarge ? this.#large : this.#single
-    const sent = await inTurn(() => this.#unlessFailed(put))
+    const limited = isLarge ? this.#large : this.#single
+    const sent = await limited(() => this.#unlessFailed(put))
     if (sent.ok) return ok({ repository, isNew: sent.value, sizeBytes })
     return isOfFile(sent.error) ? ok({ missing: reasonIn(sent.error) }) : sent
   }
