@@ -40,6 +40,13 @@ const TYPE_CHECKED = [
   'blob',
 ].map((name) => `src/cluster/${name}`)
 
+/** A mutant that removes a check may leave a name unused. */
+const TSCONFIG = {
+  extends: './tsconfig.json',
+  compilerOptions: { noUnusedLocals: false, noUnusedParameters: false },
+  include: TYPE_CHECKED,
+}
+
 /** The properties of consensus, of replicated partitions, and of their moves. */
 const CONSENSUS = 'test/mutants/properties.ts'
 const REPLICATION = 'test/mutants/replication-properties.ts'
@@ -148,8 +155,7 @@ async function tryAll(): Promise<void> {
   try {
     for (const name of COPIED) cpSync(join(ROOT, name), join(directory, name), { recursive: true })
     symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'))
-    const config = { extends: './tsconfig.json', include: TYPE_CHECKED }
-    writeFileSync(join(directory, 'tsconfig.mutants.json'), JSON.stringify(config))
+    writeFileSync(join(directory, 'tsconfig.mutants.json'), JSON.stringify(TSCONFIG))
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const [i, mutant] = next
       const begin = performance.now()
