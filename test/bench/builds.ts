@@ -3,7 +3,7 @@
  * through Nexus, and from nginx, which is also the upstream of the other two. All share the machine.
  * Takes a quarter of an hour.
  */
-import { globSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
+import { globSync, mkdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { startAether } from './aether.ts'
@@ -12,6 +12,7 @@ import { Project, TOOLS, type Tool } from './builds-project.ts'
 import { describeMachine } from './machine.ts'
 import { startNexusRepository } from './nexus.ts'
 import { nginxVersion, startNginx } from './nginx.ts'
+import { writeProxySettings } from './proxy-servers.ts'
 import { round, spreadOf, table } from './report.ts'
 import { type Contender, untilQuiet } from './server.ts'
 
@@ -59,16 +60,7 @@ async function startServers(
   for (const directory of [ours, theirs]) mkdirSync(directory)
   const nginx = await startNginx({ directory: theirs, repository, core: 'any' })
   const upstreamUrl = urlOf(nginx)
-  const settings = join(ours, 'aether.toml')
-  writeFileSync(
-    settings,
-    `[repositories.central]
-type = "proxy"
-url = "${upstreamUrl}"
-[repositories.public]
-type = "group"
-members = ["releases", "snapshots", "central"]`,
-  )
+  const settings = writeProxySettings(ours, upstreamUrl)
   const aether = await startAether({ directory: ours, core: 'any', flags: ['--config', settings] })
   const nexus = await startNexusRepository({ upstreamUrl })
   running.push({ close: nexus.stop })

@@ -36,23 +36,25 @@ export async function startProxy(
   nodeFlags: readonly string[],
 ): Promise<Source> {
   mkdirSync(directory)
-  const settings = join(directory, 'aether.toml')
+  const flags = ['--config', writeProxySettings(directory, upstream.url)]
+  const server = await startAether({ directory, nodeFlags, flags })
+  const url = `${server.origin}/repository/public`
+  return { url, process: server.process, close: () => server.stop() }
+}
+
+/** Returns the path of the file. */
+export function writeProxySettings(directory: string, upstreamUrl: string): string {
+  const path = join(directory, 'aether.toml')
   writeFileSync(
-    settings,
+    path,
     `[repositories.central]
 type = "proxy"
-url = "${upstream.url}"
+url = "${upstreamUrl}"
 [repositories.public]
 type = "group"
 members = ["releases", "snapshots", "central"]`,
   )
-  const server = await startAether({
-    directory,
-    nodeFlags,
-    flags: ['--config', settings],
-  })
-  const url = `${server.origin}/repository/public`
-  return { url, process: server.process, close: () => server.stop() }
+  return path
 }
 
 /** As Debian has it, with one worker. */
