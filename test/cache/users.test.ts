@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test } from 'vitest'
 import { Users } from '../../src/cache/users.ts'
 import { TokenCheck } from '../../src/slice/service/index.ts'
 import { ContextNode } from '../slice/context/fixture.ts'
@@ -22,7 +22,7 @@ let node: ContextNode
 let users: Users
 let place: Place
 
-beforeAll(async () => {
+beforeEach(async () => {
   node = await ContextNode.open()
   node.publish(VIEW)
   node.useTokens([tokenOf('fresh', { role: 'admin' })])
@@ -32,7 +32,7 @@ beforeAll(async () => {
   await feed.watch((view) => users.use(view))
   place = await new Place({ isOpen: false, userOf: users.find.bind(users) }).start()
 })
-afterAll(async () => {
+afterEach(async () => {
   await place.end()
   await node.close()
 })
@@ -72,6 +72,5 @@ test('a login waits for the node when the view lacks its token', async () => {
 test('a token that cannot be checked gets TRYAGAIN, and never WRONGPASS', async () => {
   await node.stop()
   const answer = await place.client().ask('auth', 'shop', 'of somebody')
-  await node.start()
   expect(answer).toMatch(/^-TRYAGAIN The node is away/)
 })
