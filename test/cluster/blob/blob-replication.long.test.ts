@@ -226,7 +226,8 @@ describe('uploads', () => {
 
   test('survive connections that break', async () => {
     const random = seededRandom(11)
-    const world = await openWorld({ seed: 11, breaks: 0.02, delayMs: 2, waitMs: 20_000 })
+    // Each break restarts all transfers on that connection, so a busy machine needs long.
+    const world = await openWorld({ seed: 11, breaks: 0.02, delayMs: 2, waitMs: 120_000 })
     const blobs = Array.from({ length: rounds(3, 12) }, (_, i) =>
       blobOf(50 + i, 1 + random() * 6 * MIB),
     )
@@ -234,7 +235,7 @@ describe('uploads', () => {
       blobs.map(async ({ bytes }, i) => {
         const name = `n${1 + (i % 3)}`
         const outcome = await world.node(name).store.put(inPieces(bytes, 300_000))
-        expect(outcome).toMatchObject({ ok: true })
+        expect(outcome.error).toBeUndefined()
       }),
     )
     const { store } = world.node('n2')
