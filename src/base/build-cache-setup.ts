@@ -30,9 +30,14 @@ export function buildCacheSnippets(url: string) {
         ]),
       ),
     ),
+    mavenCacheConfig: snippet(
+      '.mvn/maven-build-cache-config.xml',
+      'for Maven, so that a build without tests does not pass for one with them',
+      cacheConfigLines(),
+    ),
     mavenConfig: snippet(
       '.mvn/maven.config',
-      'for Maven, which writes with -Dmaven.build.cache.remote.save.enabled=true',
+      'for Maven, which writes where the command has -Dmaven.build.cache.remote.save.enabled=true',
       [
         '-Dmaven.build.cache.remote.enabled=true',
         `-Dmaven.build.cache.remote.url=${url}`,
@@ -45,6 +50,28 @@ export function buildCacheSnippets(url: string) {
       element('servers', serverLines('aether', `\${env.AETHER_TOKEN}`)),
     ),
   }
+}
+
+/** The extension ignores the command line, except for the parameters that it is told to compare. */
+function cacheConfigLines(): readonly string[] {
+  const plugins = [
+    ...testPluginLines('surefire', 'test', ['skip', 'skipTests']),
+    ...testPluginLines('failsafe', 'integration-test', ['skip', 'skipTests', 'skipITs']),
+  ]
+  const reconcile = element('reconcile', element('plugins', plugins))
+  return element('cache', element('executionControl', reconcile))
+}
+
+function testPluginLines(name: string, goal: string, skips: readonly string[]): readonly string[] {
+  const reconciles = element('reconciles', [
+    ...skips.map((skip) => `<reconcile propertyName="${skip}" skipValue="true"/>`),
+    '<reconcile propertyName="test"/>',
+  ])
+  return [
+    `<plugin artifactId="maven-${name}-plugin" goal="${goal}">`,
+    ...reconciles.map((line) => `  ${line}`),
+    '</plugin>',
+  ]
 }
 
 function snippet(file: string, purpose: string, lines: readonly string[]): SetupSnippet {

@@ -43,7 +43,7 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
     pasted = Object.fromEntries(
       snippets.map(([, file, text]) => [file, text.replace(/^ {2}/gm, '')]),
     )
-    ci = await admin.createToken('ci --role read')
+    ci = await admin.createToken(/^ {2}aether token create (.*)/m.exec(printed)[1])
     developer = await admin.createToken('developer --role read')
     for (const [, command] of printed.matchAll(/^ {2}aether (grant .*)/gm)) await admin.ok(command)
   }, BUILDS.timeout)
@@ -91,7 +91,7 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
     return { compiled: output.match(/:compileJava$/gm)?.length ?? 0, restored }
   }
 
-  async function mavenBuild(revision: string, who: Actor) {
+  async function mavenBuild(revision: string, who: Actor, ...options: string[]) {
     const pom = (artifactId: string, more) =>
       maven
         .pom({ artifactId, version: '1.0', url: admin.url, ...more })
@@ -105,8 +105,7 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
       ...sources(revision),
       ...Object.fromEntries(poms),
       'pom.xml': pom('parent', { packaging: 'pom', body: `<modules>${modules}</modules>` }),
-      '.mvn/extensions.xml': pasted['.mvn/extensions.xml'],
-      '.mvn/maven.config': pasted['.mvn/maven.config'],
+      ...Object.fromEntries(Object.entries(pasted).filter(([file]) => file.startsWith('.mvn/'))),
     })
     const home = join(project, 'home')
     mkdirSync(home)
@@ -118,6 +117,7 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
       ...['-B', '-s', join(home, 'settings.xml'), `-Dmaven.repo.local=${PLUGIN_CACHE}`],
       `-Dmaven.build.cache.location=${join(home, 'build-cache')}`,
       ...(who === ci ? ['-Dmaven.build.cache.remote.save.enabled=true'] : []),
+      ...options,
     ]
     const mvn = join(directory, `maven-${MAVEN}`, `apache-maven-${MAVEN}`, 'bin/mvn')
     const env = { MAVEN_OPTS: GRADLE_OPTS, AETHER_TOKEN: who.token }
@@ -138,6 +138,12 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
 
   const storedHere = async () =>
     /outcome="stored"\} (\d+)/.exec((await admin.get('/metrics')).text)?.[1]
+
+  it('does not let a Maven build without tests pass for one with them', BUILDS, async () => {
+    expect(await mavenBuild('untested', ci, '-DskipTests')).toEqual(ALL)
+    expect(await mavenBuild('untested', ci)).toEqual(ALL)
+    expect(await mavenBuild('untested', developer, '-DskipTests')).toEqual(NOTHING)
+  })
 
   describe.each([
     { tool: 'Gradle', build: gradleBuild, victim: 'n2' },

@@ -187,8 +187,9 @@ function textOfCache(name: string, url: string): string {
   )
   const rights = [
     'Whoever may write to it can put code into the builds of others. Let CI write, and others read:',
-    `  aether grant token:ci deploy --repository ${name}`,
+    `  aether token create cache-ci --role deploy --repository ${name}`,
     `  aether grant authenticated read --repository ${name}`,
+    'On loopback, requests without a token may write too, unless the setting hosts is set.',
   ]
   return [`Added the build cache ${name}.`, ...snippets, rights.join('\n')].join('\n\n')
 }
