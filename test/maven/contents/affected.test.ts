@@ -219,8 +219,11 @@ describe('with advisories', () => {
 })
 
 describe('the index', () => {
+  // The other tests count the versions in `releases`.
+  const repository = 'later'
+  beforeAll(() => admin.ok('repo add later --type hosted'))
+
   test('follows what is fetched, deployed later and deleted, and tells no upstream of own names', async () => {
-    await admin.ok('repo add later --type hosted')
     const late = await zipOf({ late: '' })
     const remote = { 'org.far:top:1': { needs: ['org.far:deep:1'] }, 'org.far:deep:1': {} }
     for (const [name, options] of Object.entries(remote)) {
@@ -230,7 +233,7 @@ describe('the index', () => {
     }
     const needs = ['org.far:top:1', 'com.acme.secret:base:1']
     const files = { '-all.jar': await zipOf({ 'lib/late-1.jar': late }) }
-    await publish(admin, 'com.acme:early:1', { repository: 'later', needs, files })
+    await publish(admin, 'com.acme:early:1', { repository, needs, files })
     const found = (target: string) => expect.poll(() => hostedWith(admin, target), WAITING)
     await found('org.far:deep').toEqual(['early 1: dependency org.far:top:1'])
     const gaps = async () => (await contentsOf(admin, 'com.acme:early', '1')).gaps
@@ -242,15 +245,12 @@ describe('the index', () => {
       ])
     expect(upstream.requests.filter(({ path }) => path.includes('secret'))).toEqual([])
 
-    await publish(admin, 'com.acme.secret:base:1', {
-      repository: 'later',
-      needs: ['com.acme:late:1'],
-    })
+    await publish(admin, 'com.acme.secret:base:1', { repository, needs: ['com.acme:late:1'] })
     await deployFiles(
       admin,
       'com.acme:late:1',
       { '.jar': late, '.pom': pomOf('com.acme:late:1') },
-      'later',
+      repository,
     )
     await found('com.acme:late').toContain('early 1: checksum early-all.jar > lib/late-1.jar')
     const incomplete = async () =>
@@ -266,11 +266,11 @@ describe('the index', () => {
     for (const name of [unknown, known]) {
       upstream.answer(`${stemOf(name)}.pom`, { body: pomOf(name) })
     }
-    await publish(admin, 'com.acme:invoices:1', { needs: [unknown, known] })
+    await publish(admin, 'com.acme:invoices:1', { repository, needs: [unknown, known] })
     const asked = () => upstream.requests.map(({ path }) => path).join()
     await expect.poll(asked, WAITING).toContain('org/web/extra')
     expect(asked()).not.toContain('sister')
-    await admin.ok('delete com.acme:invoices:1')
+    await admin.ok('delete com.acme:invoices:1 --repository later')
   })
 
   test('calls a version incomplete until the jars of its dependencies are here', async () => {
@@ -278,7 +278,7 @@ describe('the index', () => {
     upstream.answer(`${stemOf(sdk)}.pom`, { body: pomOf(sdk) })
     upstream.answer(`${stemOf(sdk)}.jar`, { body: await libraryOf('org.packed:flawed:1') })
     await admin.get(`public/${stemOf(sdk)}.pom`)
-    await publish(admin, 'com.acme:customer:1', { needs: [sdk] })
+    await publish(admin, 'com.acme:customer:1', { repository, needs: [sdk] })
     expect(await hostedWith(admin, 'org.packed:flawed')).toEqual([])
     expect((await contentsOf(admin, 'com.acme:customer', '1')).gaps).toEqual([
       `the jar of ${sdk} is not here, so what is packed into it is not known`,
@@ -292,8 +292,8 @@ describe('the index', () => {
   }, 60_000)
 
   test('does not tell through a range which versions a hidden artifact has', async () => {
-    await publish(admin, 'com.hidden:plan:7.3')
-    await publish(admin, 'org.open:curious:1', { needs: ['com.hidden:plan:[0,)'] })
+    await publish(admin, 'com.hidden:plan:7.3', { repository })
+    await publish(admin, 'org.open:curious:1', { repository, needs: ['com.hidden:plan:[0,)'] })
     expect(await hostedWith(admin, 'com.hidden:plan')).toContain('curious 1: dependency')
     const reader = await admin.createToken('open --role read --group org.open')
     expect(await hostedWith(reader, 'com.hidden:plan')).toEqual([])
