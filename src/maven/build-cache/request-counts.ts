@@ -24,6 +24,7 @@ export class RequestCounts {
   readonly #space: MapSpace
   readonly #countMetric: (labels: { repository: string; outcome: Outcome }) => void
   readonly #unwritten = new Map<string, Counts>()
+  #flushing: Promise<void> | undefined
 
   constructor(store: ArtifactStore, space: MapSpace, metrics: Metrics) {
     this.#store = store
@@ -50,17 +51,21 @@ export class RequestCounts {
   }
 
   async flush(): Promise<void> {
-    for (const [cache, counts] of [...this.#unwritten]) {
-      this.#unwritten.delete(cache)
-      const written = await this.#entry(cache).update((before = NONE) => sum(before, counts))
-      if (!written.ok && written.error.kind !== 'outcome-unknown') this.#add(cache, counts)
+    this.#flushing = this.#write()
+    try {
+      await this.#flushing
+    } finally {
+      this.#flushing = undefined
     }
   }
 
   /** Of all nodes. Those of other nodes are some seconds old. */
   async read(cache: string): Promise<Result<Counts, Refusal>> {
+    // Counts that are being written are neither in memory nor in the map.
+    if (this.#flushing !== undefined) await this.#flushing
+    const unwritten = this.#unwritten.get(cache) ?? NONE
     const written = await this.#entry(cache).read()
-    return written.ok ? ok(sum(written.value ?? NONE, this.#unwritten.get(cache) ?? NONE)) : written
+    return written.ok ? ok(sum(written.value ?? NONE, unwritten)) : written
   }
 
   /** All caches that may have entries, the removed ones too. */
@@ -71,6 +76,15 @@ export class RequestCounts {
 
   async forget(cache: string): Promise<void> {
     await this.#store.write(this.#space, COUNTS, [{ kind: 'delete', sortKey: cache }])
+  }
+
+  async #write(): Promise<void> {
+    for (const cache of [...this.#unwritten.keys()]) {
+      const counts = this.#unwritten.get(cache) ?? NONE
+      this.#unwritten.delete(cache)
+      const written = await this.#entry(cache).update((before = NONE) => sum(before, counts))
+      if (!written.ok && written.error.kind !== 'outcome-unknown') this.#add(cache, counts)
+    }
   }
 
   #add(cache: string, counts: Counts): void {

@@ -67,6 +67,27 @@ async function open() {
 
 const range = (from, to) => Array.from({ length: to - from + 1 }, (_, at) => from + at)
 
+test('hits are shown once, also while they are being written', async () => {
+  const { caches } = await open()
+  for (let hits = 1; hits <= 30; hits++) {
+    caches.counts.count('c', 'hit')
+    const before = caches.figures('c')
+    const flushed = caches.counts.flush()
+    for (let turn = 1; turn < hits; turn++) await Promise.resolve()
+    expect(await Promise.all([before, caches.figures('c')])).toMatchObject([{ hits }, { hits }])
+    await flushed
+  }
+})
+
+test('a hit of one cache is kept while the counts of another are being written', async () => {
+  const { caches } = await open()
+  for (const cache of ['other', 'c']) caches.counts.count(cache, 'hit')
+  const flushed = caches.counts.flush()
+  caches.counts.count('c', 'hit')
+  await flushed
+  expect(await caches.figures('c')).toMatchObject({ hits: 2 })
+})
+
 describe('entries', () => {
   test('a replaced entry is counted once, and its blob is released', async () => {
     const { put, get, caches, hasBlob } = await open()

@@ -12,27 +12,33 @@ const entry = (digit: string) => `outputs/${digit.repeat(32)}`
 const listed = async (name = 'outputs') =>
   (await admin.json('repo list')).repositories.find((each) => each.name === name)
 
+async function addCache(name: string) {
+  await admin.ok(`repo add ${name} --type cache --size 1MB`)
+  await admin.ok(`grant token:ci deploy --repository ${name}`)
+  await admin.ok(`grant authenticated read --repository ${name}`)
+}
+
 beforeAll(async () => {
   ;({ server, admin, anonymous } = await startCompany())
-  await admin.ok('repo add outputs --type cache --size 1MB')
   ci = await admin.createToken('ci --role read')
   developer = await admin.createToken('developer --role deploy --repository snapshots')
-  await admin.ok('grant token:ci deploy --repository outputs')
-  await admin.ok('grant authenticated read --repository outputs')
+  await addCache('outputs')
 })
 
 afterAll(() => server.stop())
 
 test('CI writes, developers read, and hits, misses and size are shown', async () => {
-  expect(await developer.status(entry('a'))).toBe(404)
-  expect((await developer.send('PUT', entry('a'), 'poison')).status).toBe(403)
-  expect((await anonymous.send('PUT', entry('a'), 'poison')).status).toBe(401)
-  expect((await ci.send('PUT', entry('a'), 'classes')).status).toBe(201)
-  expect(await developer.get(entry('a'))).toMatchObject({ status: 200, text: 'classes' })
-  expect(await anonymous.status(entry('a'))).toBe(401)
+  await addCache('counted')
+  const path = `counted/${'a'.repeat(32)}`
+  expect(await developer.status(path)).toBe(404)
+  expect((await developer.send('PUT', path, 'poison')).status).toBe(403)
+  expect((await anonymous.send('PUT', path, 'poison')).status).toBe(401)
+  expect((await ci.send('PUT', path, 'classes')).status).toBe(201)
+  expect(await developer.get(path)).toMatchObject({ status: 200, text: 'classes' })
+  expect(await anonymous.status(path)).toBe(401)
   expect(await admin.ok('repo list')).toMatch(/cache +size 1.0 MB \(7 B used\); hits 1; misses 1/)
   const { text } = await admin.get('/metrics')
-  expect(text).toContain('aether_build_cache_requests_total{repository="outputs",outcome="hit"} 1')
+  expect(text).toContain('aether_build_cache_requests_total{repository="counted",outcome="hit"} 1')
 })
 
 test('an upload that cannot be stored gets 202, and is counted', async () => {
@@ -64,9 +70,11 @@ test('a cache needs a size', async () => {
 
 test('aether config exports a cache, and adds and changes one', async () => {
   const exported = await admin.ok('config export')
-  expect(exported).toContain('[repositories.outputs]\ntype = "cache"\nsize = "1MB"')
+  const outputs = '[repositories.outputs]\ntype = "cache"\nsize = "1MB"'
+  expect(exported).toContain(outputs)
+  const changed = exported.replace(outputs, outputs.replace('1MB', '3MB'))
   const added = '[repositories.second]\ntype = "cache"\nsize = "2GB"'
-  writeFileSync(join(admin.home, 'c.toml'), `${exported.replace('"1MB"', '"3MB"')}\n${added}\n`)
+  writeFileSync(join(admin.home, 'c.toml'), `${changed}\n${added}\n`)
   await admin.ok('config apply c.toml')
   expect([(await listed()).size, (await listed('second')).size]).toEqual([3 * 2 ** 20, 2 ** 31])
   expect((await admin.run('config plan c.toml')).exitCode).toBe(0)
