@@ -112,6 +112,7 @@ export class LogScan {
           slotMin: this.#slotMin.get(segment) ?? Infinity,
           slotMax: this.#slotMax.get(segment) ?? -1,
         })),
+      torn: this.#segments.filter((segment) => segment > last),
       floor: this.#floor,
       sequence: Math.max(0, this.#sequence - 1),
       previous: this.#previous,
@@ -254,6 +255,8 @@ export type LogTail = {
    * again.
    */
   readonly segments: readonly SegmentSlots[]
+  /** The segments after those, ascending. None of them has an intact frame. */
+  readonly torn: readonly number[]
   readonly floor: number
   /** The last frame: its number, what it follows, its entries. Zeros and nothing for a new log. */
   readonly sequence: number

@@ -17,6 +17,8 @@
  * Rule 7  Files grow by whole extents of zeros, written with the frame that needs the room: the
  *         frames after it overwrite what is there, and their sync is one write of data instead of
  *         that and a commit of the file system's journal.
+ * Rule 8  A start first removes the torn segments after the last frame, newest first. The intact
+ *         header of a torn frame does not follow what is written now, and would count as damage.
  */
 import { assert } from '../base/assert.ts'
 import {
@@ -33,6 +35,7 @@ export class LogWriter {
   readonly #segmentBytes: number
   readonly #slotMax = new Map<number, number>()
   readonly #slotMin = new Map<number, number>()
+  readonly #torn: readonly number[]
   #place: FramePlace
   /** The next frame begins a new segment, even if the current one has room. */
   #endsSegment = false
@@ -53,6 +56,7 @@ export class LogWriter {
       this.#slotMin.set(segment, slotMin)
       this.#slotMax.set(segment, slotMax)
     }
+    this.#torn = tail.torn
     this.#last = tail.last
     this.#place = {
       identity: tail.identity ?? options.identity,
@@ -107,7 +111,11 @@ export class LogWriter {
     this.#last = []
     // The name of the segment before may not be durable either, and a gap is damage.
     const isNew = this.#place.segment < 0
-    const actions: LogAction[] = [...(isNew ? [] : [SYNC_DIRECTORY]), ...frame.actions]
+    const actions: LogAction[] = [
+      ...(isNew ? [] : [SYNC_DIRECTORY]),
+      ...this.#torn.toReversed().flatMap(removal),
+      ...frame.actions,
+    ]
     this.#flight = { ...frame, actions }
     return [{ kind: 'run', actions }]
   }

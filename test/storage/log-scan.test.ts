@@ -140,6 +140,18 @@ describe('a torn tail', () => {
       expect(scan(write(new Map([[0, junk]]), [1])).slots).toEqual([1])
     }
   })
+
+  test('may be a frame and its copies, when no start has made one of them durable', () => {
+    let files = log
+    for (let starts = 1; starts <= 3; starts++) {
+      files = write(files, [])
+      let torn = files
+      for (let segment = 2; segment <= 2 + starts; segment++)
+        torn = flipped(torn, segment, HEADER_BYTES)
+      expect(scan(torn).slots).toEqual([1, 2, 3, 4, 5])
+      expect(scan(write(torn, [7])).slots).toEqual([1, 2, 3, 4, 5, 7])
+    }
+  })
 })
 
 describe('damage before an intact frame', () => {
