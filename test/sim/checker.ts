@@ -18,7 +18,7 @@ import {
   type Snapshot,
 } from '../../src/cluster/rabia/index.ts'
 import type { Cluster, Observer } from './cluster.ts'
-import { firstSlotOf } from './hosted-log.ts'
+import { countLoggedSlots } from './hosted-log.ts'
 import type { Start } from './process.ts'
 import { fail } from './property.ts'
 import { Quorums } from './quorums.ts'
@@ -179,9 +179,9 @@ export class Checker implements Observer {
   /** What a node keeps on its disk does not grow with the history, once nothing has failed for a while. */
   checkDisk(nodes: readonly NodeId[]): void {
     for (const node of nodes) {
-      const slots = this.slots - firstSlotOf(this.#cluster.machine(node))
+      const slots = countLoggedSlots(this.#cluster.machine(node))
       if (slots > this.#limits.decisions * LOGGED_FACTOR)
-        fail('bounded-disk', `the log of ${node} goes back ${slots} slots`)
+        fail('bounded-disk', `the log of ${node} keeps ${slots} slots`)
     }
   }
 

@@ -62,13 +62,11 @@ export class HostedLog {
   }
 }
 
-/** The lowest slot that the log of a machine has something about. */
-export function firstSlotOf(machine: Computer): number {
-  let first = Number.POSITIVE_INFINITY
-  readLog(new HostedDisk(machine, () => logOf(machine)), ({ slot }) => {
-    first = Math.min(first, slot)
-  })
-  return first
+/** How many slots the log of a machine has entries for. It lacks those that a snapshot has skipped. */
+export function countLoggedSlots(machine: Computer): number {
+  const slots = new Set<number>()
+  readLog(new HostedDisk(machine, () => logOf(machine)), ({ slot }) => slots.add(slot))
+  return slots.size
 }
 
 function readLog(disk: HostedDisk, onEntry: (entry: LogEntry) => void): LogTail {
