@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import type { NodeId } from '../../src/base/ids.ts'
 import type { Ballot } from '../../src/cluster/rabia/index.ts'
-import { HEADER_BYTES, SECTOR_BYTES } from '../../src/storage/log-frame.ts'
+import { decodeHeader, HEADER_BYTES, SECTOR_BYTES } from '../../src/storage/log-frame.ts'
 import type { Observer } from './cluster.ts'
 import {
   appliedBy,
@@ -161,8 +161,13 @@ test('5: a bit flipped in the middle of the log keeps its node out for good; the
     play.run(3)
     play.cluster.machine(n2).kill()
     const [oldest] = [...logOf(play.cluster.machine(n2)).entries.keys()].map(Number)
-    const offset = random.int(0, 10) * SECTOR_BYTES + random.int(0, HEADER_BYTES + 20)
-    editDisk(play, n2, oldest!, (bytes) => bytes.with(offset, bytes[offset]! ^ 4))
+    editDisk(play, n2, oldest!, (bytes) => {
+      const frame = random.int(0, 10) * SECTOR_BYTES
+      // The padding after the payload is never read.
+      const { payloadBytes } = decodeHeader(bytes.subarray(frame))!
+      const offset = frame + random.int(0, HEADER_BYTES + payloadBytes - 1)
+      return bytes.with(offset, bytes[offset]! ^ 4)
+    })
     play.checker.expectRefusal(n2, 'data-damaged')
     const before = appliedBy(play, [n1, n3])
     for (let i = 0; i < 3; i++) {

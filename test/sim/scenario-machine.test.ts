@@ -265,7 +265,8 @@ test('45: ballots of strangers, of other epochs and of far slots change nothing'
 })
 
 test('47: event loops that stall for two seconds, one after the other, cost time and nothing else', () => {
-  onSeeds({ nodes: 3 }, (play) => {
+  // A client waits 0.7 s whenever it asks the stalled node, so it takes many to keep the others busy.
+  onSeeds({ nodes: 3, workload: { clients: 16 } }, (play) => {
     for (const node of [n1, n2, n3]) {
       play.run(0.5)
       const before = play.checker.slots

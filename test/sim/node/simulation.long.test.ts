@@ -22,7 +22,7 @@ test('seeds of whole nodes see primaries follow each other', async () => {
 
 test('partitions move among the faults, and every promise is kept', async () => {
   let removed = 0
-  for (const seed of [5, 10, 15]) {
+  for (const seed of [5, 10, 15, 20, 25]) {
     const history = await simulatePlatform({ seed })
     expect(history.violation, `npm run sim -- --nodes --seed ${seed}`).toBeUndefined()
     expect(history.promised).toBeGreaterThan(10)
