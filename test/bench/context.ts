@@ -67,6 +67,7 @@ async function openNodeParts(directory, running) {
     directory,
     peering: undefined,
     meter: consensusMeter(registry),
+    onSynced() {},
     report() {},
   })
   const authenticator = new Authenticator('none')
