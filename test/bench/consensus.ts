@@ -4,6 +4,7 @@
  * instead and plots it. Exit code 1 when a bar is missed, 2 when the machine lacks something.
  */
 import { writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { alternate, FLAGS, type Outcome, type Running, runBench } from './bench.ts'
@@ -32,8 +33,7 @@ const FULL = { pairs: 5, durationS: 5, gaps: 5, warmS: 20 }
 /** Shows that everything runs; too short to tell how fast. */
 const QUICK = { pairs: 1, durationS: 2, gaps: 1, warmS: 1 }
 
-/** Where the documentation shows the plot. */
-const PLOT = new URL('../../docs/consensus-memory.svg', import.meta.url)
+const PLOT = join(tmpdir(), 'consensus-memory.svg')
 
 const { values: flags } = parseArgs({
   options: {
@@ -135,6 +135,7 @@ async function watchMemory(scratch: string, running: Running, minutes: number): 
   const most = Math.max(...report.samples.flatMap((sample) => sample.residentBytes)) / 1e6
   const text =
     `${report.writes} writes, at most ${Math.round(most)} MB a node, ` +
-    `last fifth of the time ${report.growth.toFixed(2)}× the second: ${verdict(report.passed)}`
+    `last fifth of the time ${report.growth.toFixed(2)}× the second: ${verdict(report.passed)}\n` +
+    `The plot is in ${PLOT}.`
   return { passed: report.passed, text, report }
 }
