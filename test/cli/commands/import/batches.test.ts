@@ -49,7 +49,9 @@ test('small files need no request of their own, and each is in the audit log', a
   expect(server.output.stderr).not.toContain('/repository/releases/com/many')
   for (const [path, content] of files.slice(250)) expect(await got(path)).toBe(content)
   const audit = JSON.parse((await run('audit', '--count', '1000', '--json')).stdout)
-  const deploys = audit.entries.filter(({ action }) => action === 'deploy')
+  const deploys = audit.entries.filter(
+    ({ action, subject }) => action === 'deploy' && subject.includes('com/many/'),
+  )
   expect(deploys).toHaveLength(300)
   expect(deploys[0].from).toContain('127.0.0.1')
 })
