@@ -1,6 +1,6 @@
 import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { aether } from '../cli/fixture.ts'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
 import { Upstream } from '../fixture/upstream.ts'
@@ -12,16 +12,17 @@ const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 if (missing !== undefined) console.log(`skipped: ${missing}, so no build is carried anywhere`)
 
 describe.skipIf(missing !== undefined && !isRequired)('A build in a closed network', () => {
-  const directory = temporaryDirectory()
-  const media = join(directory, 'media')
+  let directory: string
   /** Another server, with what Maven has fetched by itself for such a build. */
   let upstream: Upstream
   let open: Server
   let closed: Server
   let project: string
 
-  beforeAll(async () => {
+  // Each build has servers of its own, or it could live on what the other one has carried over.
+  beforeEach(async () => {
     expect(missing).toBeUndefined()
+    directory = temporaryDirectory()
     upstream = await Upstream.start()
     upstream.serve(PLUGIN_CACHE)
     const key = await aether(['mirror', 'key', join(directory, 'mirror.key')])
@@ -46,7 +47,7 @@ describe.skipIf(missing !== undefined && !isRequired)('A build in a closed netwo
     expect(fetched.code, fetched.output).toBe(0)
   })
 
-  afterAll(async () => {
+  afterEach(async () => {
     await Promise.all([open.stop(), closed.stop()])
     await upstream.close()
   })
@@ -74,6 +75,7 @@ describe.skipIf(missing !== undefined && !isRequired)('A build in a closed netwo
   const build = ['record', 'site-a', '--', 'mvn', '-B', '-q', 'package']
 
   async function carry(): Promise<void> {
+    const media = join(directory, 'media')
     const exported = JSON.parse(await mirror(open, 'export', '--for', 'site-a', '-o', media))
     const parts = exported.parts.map((part: { path: string }) => part.path)
     await mirror(closed, 'verify', ...parts)
@@ -98,10 +100,8 @@ describe.skipIf(missing !== undefined && !isRequired)('A build in a closed netwo
   }, async () => {
     expect(JSON.parse(await mirror(open, ...build))).toMatchObject({ notes: [] })
     // What was fetched once is recorded without the upstream too.
-    const switchTo = (flag: string) =>
-      aether(['repo', 'set', '--all', flag, '--server', open.url, '--token', `${open.token}`])
-    onTestFinished(async () => void (await switchTo('--no-offline')))
-    expect((await switchTo('--offline')).exitCode).toBe(0)
+    const login = ['--server', open.url, '--token', `${open.token}`]
+    expect((await aether(['repo', 'set', '--all', '--offline', ...login])).exitCode).toBe(0)
     await mirror(open, ...build)
     await carry()
     // The closed side has never heard of any other server.
