@@ -188,7 +188,9 @@ async function isNoticed(lives: Lives, skipped: Skipped, step: number): Promise<
     const after = skipped.life === 1 ? killAt + SETUP_STEPS - step : crashAt - step
     return after > 0 && after <= 10
   })
-  for (const each of [soon, secondLife(lives), failedSyncs(lives)])
+  // What a power loss keeps is drawn, and a few draws may all be harmless.
+  const redrawn = seeds(40).flatMap((seed) => soon.map((plan) => ({ ...plan, seed })))
+  for (const each of [soon, secondLife(lives), failedSyncs(lives), redrawn])
     for (const plan of each) if (await fails({ ...plan, skipped })) return true
   return false
 }
