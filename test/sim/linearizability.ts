@@ -36,13 +36,17 @@ export type Verdict<Input, Output> =
 /** Configurations visited per partition before giving up; histories of the simulator need a few thousand. */
 const CONFIGURATIONS_MAX = 2_000_000
 
+/** Each unknown outcome can double the search, and few of them take effect: so many are tried first. */
+const FEW_UNKNOWN = [0, 1, 2, 3]
+
 export function checkLinearizability<State, Input, Output>(
   model: SequentialModel<State, Input, Output>,
   history: readonly Operation<Input, Output>[],
 ): Verdict<Input, Output> {
   const partitions = Map.groupBy(history, (operation) => model.partition(operation.input))
   for (const [partition, operations] of partitions) {
-    const found = search(model, operations)
+    if (FEW_UNKNOWN.some((count) => search(model, operations, count) === true)) continue
+    const found = search(model, operations, Number.POSITIVE_INFINITY)
     if (found === 'undecided') return { kind: 'undecided', partition }
     if (!found) return { kind: 'violation', partition, operations }
   }
@@ -62,18 +66,21 @@ type Entry = {
 function search<State, Input, Output>(
   model: SequentialModel<State, Input, Output>,
   operations: readonly Operation<Input, Output>[],
+  unknownMax: number,
 ): boolean | 'undecided' {
   const head = entries(operations)
   const done = new Uint16Array(Math.ceil(operations.length / 16))
   const visited = new Set<string>()
   const taken: { readonly entry: Entry; readonly state: State }[] = []
   let pending = operations.filter((operation) => operation.returned !== undefined).length
+  let unknown = 0
   let state = model.initial
   let entry = head.next
   while (pending > 0) {
     if (entry?.isCall) {
       const operation = operations[entry.operation]!
-      const next = model.step(state, operation.input, operation.output)
+      const isAllowed = entry.match !== undefined || unknown < unknownMax
+      const next = isAllowed ? model.step(state, operation.input, operation.output) : undefined
       if (next !== undefined) {
         flip(done, entry.operation)
         const configuration = `${String.fromCharCode(...done)}${model.digest(next)}`
@@ -83,7 +90,8 @@ function search<State, Input, Output>(
           taken.push({ entry, state })
           state = next
           lift(entry)
-          if (entry.match !== undefined) pending--
+          if (entry.match === undefined) unknown++
+          else pending--
           entry = head.next
           continue
         }
@@ -98,7 +106,8 @@ function search<State, Input, Output>(
     flip(done, last.entry.operation)
     state = last.state
     unlift(last.entry)
-    if (last.entry.match !== undefined) pending++
+    if (last.entry.match === undefined) unknown--
+    else pending++
     entry = last.entry.next
   }
   return true
