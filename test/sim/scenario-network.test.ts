@@ -204,8 +204,11 @@ test('16: requests that a dead proxy left with different nodes are decided altho
     })
     for (const machine of cluster.machines) machine.disk.slowness = 50
     const { slots, forfeited } = play.checker
+    // The proxy dies before it has written its own proposal, or it would go on with that one.
+    cluster.machine(n3).disk.slowness = 5_000
     leaveWith(n1, n2, 'left')
     bounce(play, n3, 'kill')
+    cluster.machine(n3).disk.slowness = 50
     play.run(1, () => cluster.process(n3)?.isOpen === true)
     leaveWith(n2, n1, 'right')
     cluster.machine(n3).kill()

@@ -38,7 +38,7 @@ test.each([3, 5])(
 )
 
 test('10: with one direction of any link lost nothing moves, and writes go on', () =>
-  onPlatforms({ nodes: 3 }, async (platform) => {
+  onPlatforms({ nodes: 3, clients: { clients: 10 } }, async (platform) => {
     const { network, roster } = platform.cluster
     for (const from of roster) {
       for (const to of othersThan(platform, from)) {
