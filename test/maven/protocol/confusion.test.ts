@@ -33,6 +33,7 @@ afterAll(async () => {
 })
 
 test('it gets into no build, and its server is not even asked', async () => {
+  const earlier = upstream.requests.length
   const listed = await client.get('public/com/acme/app/maven-metadata.xml')
   expect(listed.body.toString()).toContain('<release>1.0</release>')
   expect(listed.body.toString()).not.toContain('99.0')
@@ -41,7 +42,7 @@ test('it gets into no build, and its server is not even asked', async () => {
   expect((await client.get('central/com/acme/app/99.0/app-99.0.pom')).status).toBe(403)
   expect((await client.get('public/com/acme/next/99.0/next-99.0.pom')).status).toBe(404)
   expect((await client.get('public/com/acme/next/maven-metadata.xml')).status).toBe(404)
-  expect(upstream.requests).toEqual([])
+  expect(upstream.requests.slice(earlier)).toEqual([])
 })
 
 test('a group whose name only begins like ours is another one', async () => {
