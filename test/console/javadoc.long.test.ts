@@ -42,8 +42,10 @@ async function open(library: string) {
 test("Dokka's menu and search work", async () => {
   const { page, errors } = await open(DOKKA)
   await page.locator('#sideMenu a', { hasText: 'clikt.core' }).first().click()
+  await page.waitForURL(/clikt\.core\/index\.html/)
   await page.getByRole('link', { name: 'CliktCommand', exact: true }).first().waitFor()
-  expect(await page.locator('#sideMenu a').count()).toBeGreaterThan(150)
+  // Each page fetches the menu by script, after its own links are there.
+  await page.locator('#sideMenu a').nth(150).waitFor({ state: 'attached' })
   await page.locator('#pages-search').click()
   await page.keyboard.type('NoOpCliktCommand')
   await page.locator('.template-wrapper').first().click()
