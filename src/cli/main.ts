@@ -3,6 +3,9 @@ import { EXIT_RESTART } from '../base/exit-code.ts'
 import { runCli } from './program.ts'
 import { successor } from './successor.ts'
 
+/** The time for the last output of a node that is closed. */
+const EXIT_GRACE_MS = 1_000
+
 const { stdin, stdout, stderr, env } = process
 
 let isNode = false
@@ -38,6 +41,10 @@ const exitCode = await runCli(process.argv.slice(2), {
 })
 
 if (exitCode !== 0) process.exitCode = exitCode
+
+// Requests that finish during a stop may open connections, to an instance for example. Those must
+// not keep the process of a closed node alive.
+if (isNode) setTimeout(() => process.exit(), EXIT_GRACE_MS).unref()
 
 // Replaces the program in the same process, so that its supervisor notices nothing. That would cut
 // a channel to another command, and not every system supports it.

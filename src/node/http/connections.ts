@@ -95,6 +95,11 @@ export class Connections {
     for (const [socket, { unanswered }] of this.#all) if (unanswered === 0) socket.destroy()
   }
 
+  /** Node's own `closeAllConnections` leaves out upgraded ones, for which `close` still waits. */
+  closeAll(): void {
+    for (const socket of this.#all.keys()) socket.destroy()
+  }
+
   /** Ends the current requests for which `isUnwanted`, with their connections. */
   end(isUnwanted: (request: IncomingMessage) => boolean): void {
     for (const [socket, connection] of this.#all) {

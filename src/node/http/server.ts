@@ -177,7 +177,7 @@ export class HttpServer {
   async close(): Promise<void> {
     this.drain()
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()))
-    const limit = setTimeout(() => this.#server.closeAllConnections(), DRAIN_MS)
+    const limit = setTimeout(() => this.#connections.closeAll(), DRAIN_MS)
     await closed
     clearTimeout(limit)
     await this.#untilIdle()

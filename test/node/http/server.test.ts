@@ -2,12 +2,13 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { pino } from 'pino'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { Authenticator } from '../../../src/node/access/authenticator.ts'
 import { digestOf } from '../../../src/node/access/credential.ts'
 import { Guard } from '../../../src/node/access/guard.ts'
 import { HttpServer } from '../../../src/node/http/server.ts'
 import { NodeMetrics } from '../../../src/node/metrics/metrics.ts'
+import { FRAME_PROTOCOL } from '../../../src/slice/calls/index.ts'
 import type { Exchange } from '../../../src/slice/index.ts'
 
 /** More than the system takes for a client that reads nothing. */
@@ -87,6 +88,20 @@ test('does not stop before the work on a request has ended, though its client is
   await setTimeout(50)
   expect(isClosed).toBe(false)
   work.resolve()
+  await closed
+})
+
+test('closes an upgraded connection that is still open at the deadline of a stop', async () => {
+  const next = nextRequest()
+  const socket = connect(port, '127.0.0.1')
+  const upgrade = `Connection: Upgrade\r\nUpgrade: ${FRAME_PROTOCOL}`
+  socket.write(`GET /busy/ HTTP/1.1\r\nHost: localhost\r\n${upgrade}\r\n\r\n`)
+  await next
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => vi.useRealTimers())
+  const closed = http.close()
+  vi.advanceTimersByTime(30_000)
+  expect(await rest(socket)).toHaveLength(0)
   await closed
 })
 
