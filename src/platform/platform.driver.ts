@@ -125,8 +125,7 @@ export class Platform {
     this.credentials = new InstanceCredentials({
       state,
       isKnown: () => this.#isKnown,
-      hasSliceUsers: () =>
-        this.#connection.runner !== undefined && this.#withoutUsers === undefined,
+      hasSliceUsers: () => this.#connection.mayHaveInstances && this.#withoutUsers === undefined,
     })
     this.#agent = this.#createAgent(this.jars)
     const services = createServices(options, {

@@ -1,6 +1,8 @@
 import { chmodSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { reasonForNoUsers } from '../../src/platform/agent/host.process.ts'
+import { readRecord } from '../../src/platform/runner/record.disk.ts'
 import { aether, type Ran, writeJar } from '../cli/fixture.ts'
 import { freePort } from '../fixture/port.ts'
 import { type Server, startServer, temporaryDirectory } from '../fixture/server.ts'
@@ -10,6 +12,8 @@ const directory = temporaryDirectory()
 const data = join(directory, 'data')
 // Slices have users of their own where those can reach the data directory.
 chmodSync(directory, 0o755)
+/** Only its user tells a slice from the other programs of this machine. */
+const hasUsers = reasonForNoUsers([process.execPath, import.meta.filename, data]) === undefined
 let server: Server
 
 /** Only the first start prints it. */
@@ -125,8 +129,44 @@ test('one that crashes starts again, and its log tells of it', async () => {
 
 test('it has no rights in the repository, though the node is open on loopback', async () => {
   const ask = await runHello()
-  const isOpen = process.getuid?.() !== 0
-  expect(await ask('/deploy')).toBe(isOpen ? '201' : '401')
+  expect(await ask('/deploy')).toBe(hasUsers ? '401' : '201')
+})
+
+test.runIf(hasUsers)('it gets no rights by closing its connection before the answer', async () => {
+  const file = '/repository/releases/a/kept/1/kept-1.jar'
+  await fetch(server.url + file, { method: 'PUT', body: 'kept' })
+  const code = `
+    import { connect } from 'node:net'
+    const { port, host } = new URL(process.env.AETHER_URL)
+    for (const close of Array(20).fill(['destroy', 'resetAndDestroy']).flat()) {
+      await new Promise((resolve) => {
+        const socket = connect(port, '127.0.0.1').on('close', resolve)
+        const request = 'DELETE ${file} HTTP/1.1\\r\\nHost: ' + host + '\\r\\n\\r\\n'
+        socket.write(request, () => socket[close]())
+      })
+    }`
+  onTestFinished(deleteHello)
+  expect((await run('run', await slice('hasty', code), ...AT_ONCE)).exitCode).toBe(0)
+  expect((await fetch(server.url + file)).status).toBe(200)
+  expect((await fetch(server.url + file, { method: 'DELETE' })).status).toBe(204)
+})
+
+test.runIf(hasUsers)('it has no rights while the node starts again', async () => {
+  const file = '/repository/releases/a/early/1/early-1.jar'
+  const code = `
+    const deploy = () => fetch(process.env.AETHER_URL + '${file}', { method: 'PUT', body: 'mine' })
+    const again = () => setTimeout(() => deploy().then((it) => it.text()).then(again, again), 1)
+    again()`
+  onTestFinished(deleteHello)
+  expect((await run('run', await slice('eager', code), ...AT_ONCE)).exitCode).toBe(0)
+  await server.kill()
+  // The node waits two seconds for a runner that does not answer.
+  const { pid } = readRecord(data).runner
+  process.kill(pid, 'SIGSTOP')
+  server = await startServer({ data, port: server.port, cwd: directory }).finally(() =>
+    process.kill(pid, 'SIGCONT'),
+  )
+  expect((await fetch(server.url + file)).status).toBe(404)
 })
 
 test('it goes on while the node is killed and comes back', { tags: ['ci'] }, async () => {

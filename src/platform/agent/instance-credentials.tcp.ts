@@ -9,7 +9,7 @@ type InstanceCredentialsOptions = {
   readonly state: PlatformState
   /** As `Platform.isKnown`. */
   readonly isKnown: () => boolean
-  /** Whether instances run on this node, as users of their own. */
+  /** Whether instances may run on this node, as users of their own. */
   readonly hasSliceUsers: () => boolean
 }
 
@@ -54,6 +54,7 @@ export class InstanceCredentials {
   isInstance(socket: Socket): boolean {
     if (!this.#options.hasSliceUsers()) return false
     const owner = ownerOfSocket(socket)
-    return owner !== undefined && isSliceUser(owner)
+    // An instance could otherwise get the rights of local programs by not waiting for the answer.
+    return owner === 'closed' || (owner !== 'elsewhere' && isSliceUser(owner))
   }
 }

@@ -20,10 +20,17 @@ export class RunnerConnection {
   /** Undefined until it is connected. */
   runner: Runner | undefined
   readonly #options: RunnerConnectionOptions
+  readonly #hadRunnerAtStart: boolean
   #connecting: Promise<Runner> | undefined
 
   constructor(options: RunnerConnectionOptions) {
     this.#options = options
+    this.#hadRunnerAtStart = this.#hasRunner()
+  }
+
+  /** Also before `resume`: the repository serves by then, and instances outlive a restart. */
+  get mayHaveInstances(): boolean {
+    return this.#hadRunnerAtStart || this.runner !== undefined
   }
 
   /** Connects to the runner that an earlier process of this node has left, if there is one. */

@@ -1,0 +1,58 @@
+import { once } from 'node:events'
+import { connect, createServer, type Socket } from 'node:net'
+import { networkInterfaces } from 'node:os'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { ownerOfSocket } from '../../../src/platform/agent/socket-owner.disk.ts'
+
+const addresses = Object.values(networkInterfaces()).flat()
+const hasIpv6 = addresses.some(({ address }) => address === '::1')
+
+const LISTENERS_AND_TARGETS = [
+  ['127.0.0.1', '127.0.0.1'],
+  ['127.0.0.2', '127.0.0.2'],
+  ...(hasIpv6
+    ? [
+        ['::1', '::1'],
+        ['::ffff:127.0.0.1', '127.0.0.1'],
+        // As Java connects.
+        ['127.0.0.1', '::ffff:127.0.0.1'],
+      ]
+    : []),
+]
+
+async function connection(listener: string, target: string) {
+  const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }).listen(0, listener)
+  await once(server, 'listening')
+  const client = connect({ port: server.address().port, host: target, allowHalfOpen: true })
+  const [[accepted]] = await Promise.all([once(server, 'connection'), once(client, 'connect')])
+  onTestFinished(() => {
+    client.destroy()
+    accepted.destroy()
+    server.close()
+  })
+  return { client, accepted: accepted as Socket }
+}
+
+describe.runIf(process.platform === 'linux').each(LISTENERS_AND_TARGETS)(
+  'a connection to a listener on %s by way of %s',
+  (listener, target) => {
+    test('has the user of its client', async () => {
+      const { accepted } = await connection(listener, target)
+      expect(ownerOfSocket(accepted)).toBe(process.getuid())
+    })
+
+    test('keeps it when the client has finished sending, and waits for the answer', async () => {
+      const { client, accepted } = await connection(listener, target)
+      await once(client.end(), 'finish')
+      expect(ownerOfSocket(accepted)).toBe(process.getuid())
+    })
+
+    test.each(['destroy', 'resetAndDestroy'])('has no user after %s', async (close) => {
+      const { client, accepted } = await connection(listener, target)
+      // Node keeps the address once it was asked for.
+      expect(accepted.remotePort).toBe(client.localPort)
+      await once(client[close](), 'close')
+      expect(ownerOfSocket(accepted)).toBe('closed')
+    })
+  },
+)
