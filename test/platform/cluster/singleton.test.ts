@@ -61,5 +61,8 @@ test('a node that is back after the takeover ends what it still runs', async () 
   await site.movedFrom('n3', 'web', 3)
   await site.restore()
   await until(() => !isRunning(pid))
-  expect((await site.healthy('web')).map(({ node }) => node)).not.toContain('n3')
+  // The other nodes list the process until n3 has reported its end.
+  await expect
+    .poll(async () => (await site.healthy('web')).map(({ node }) => node))
+    .not.toContain('n3')
 })
