@@ -1,7 +1,14 @@
 import type { Socket } from 'node:net'
 import { certificateFault } from './certificate.ts'
 import type { DropReason } from './count.ts'
-import { FRAME_BYTES_MAX, FrameReader, FrameWriter, type Message } from './frame.ts'
+import {
+  FRAME_BYTES_MAX,
+  FRAME_START_BYTES,
+  FrameReader,
+  FrameWriter,
+  hasDamagedLength,
+  type Message,
+} from './frame.ts'
 import { HANDSHAKE_BYTES_MAX, type SessionKeys } from './handshake.ts'
 import { LENGTH_BYTES, Splitter } from './splitter.ts'
 import type { Channel } from './transport.ts'
@@ -107,6 +114,8 @@ export class Connection {
 
   /** With a damaged length, all later frames count as the rest of one that takes hours to end. */
   get #isStuck(): boolean {
+    const frame = this.#splitter.peek(FRAME_START_BYTES)
+    if (frame !== undefined && hasDamagedLength(frame.length, frame.start)) return true
     const ticks = this.#incompleteTicks
     return ticks >= INCOMPLETE_TICKS_MAX && this.#incompleteBytes < ticks * TICK_BYTES_MIN
   }

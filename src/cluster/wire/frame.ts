@@ -156,6 +156,19 @@ export class FrameReader {
   }
 }
 
+/** The bytes at the start of a frame that `hasDamagedLength` needs. */
+export const FRAME_START_BYTES = HEADER_BYTES + LABEL_BYTES
+
+/**
+ * Whether a frame that has not arrived whole cannot have the length that it announces. A long frame
+ * holds one message, whose label repeats the length.
+ */
+export function hasDamagedLength(length: number, start: Uint8Array): boolean {
+  if (length - HEADER_BYTES <= SHARED_BYTES_MAX) return false
+  const payloadBytes = new DataView(start.buffer, start.byteOffset).getUint32(HEADER_BYTES + 1)
+  return length !== FRAME_START_BYTES + payloadBytes
+}
+
 /**
  * Frees the memory of a received payload, or of a part of it, once nothing of it is used. Only long
  * payloads have memory of their own; others are left to the garbage collector.

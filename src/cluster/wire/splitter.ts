@@ -47,6 +47,19 @@ export class Splitter {
     return this.#moveTo(transientBytes(length))
   }
 
+  /** The length of the incomplete piece and its first `count` bytes, once they are here. */
+  peek(count: number): { readonly length: number; readonly start: Uint8Array } | undefined {
+    if (this.#length === undefined || this.#bytes < count) return undefined
+    const start = new Uint8Array(count)
+    for (let at = 0, filled = 0; filled < count; at++) {
+      const from = at === 0 ? this.#start : 0
+      const part = (this.#chunks[at] as Uint8Array).subarray(from, from + count - filled)
+      start.set(part, filled)
+      filled += part.length
+    }
+    return { length: this.#length, start }
+  }
+
   /** Fills `piece` with the next bytes, and frees the chunks. */
   #moveTo(piece: Uint8Array): Uint8Array {
     for (let filled = 0; filled < piece.length; ) {
