@@ -239,7 +239,8 @@ async function openOn(
       offloadStatus: () => blobs.maintenance.offload?.status,
       checkedOffloadStatus: async () => blobs.maintenance.offload?.checkedStatus(),
       missingStoreStatus: () => blobs.maintenance.missingStore?.status,
-      setVitals: (current) => vitals.set({ ...current, keys: keys.vitals() }),
+      setVitals: (current) =>
+        vitals.set({ ...current, keys: keys.vitals(), slot: member.appliedSlot }),
       unavailableReason: () => member.unavailableReason(),
       catchUpReason: () => member.roles.catchUpReason(),
       readiness: member.readiness,

@@ -102,6 +102,7 @@ export type MemberVitals = Omit<
   | 'isWithdrawn'
   | 'duplicates'
   | 'keys'
+  | 'slot'
   | 'lagging'
   | 'uploadsBegun'
   | 'oldestUpload'

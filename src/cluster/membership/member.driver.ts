@@ -265,18 +265,23 @@ export class ClusterMember implements ClusterAdmin {
     })
   }
 
+  /** The last slot of the control state that this node has applied. */
+  get appliedSlot(): number {
+    return Math.max(0, this.consensus.status().slot - 1)
+  }
+
   #find(id: NodeId) {
     return this.#members.find(id)
   }
 
   #observe(): Observations {
     const { self } = this.#options
-    const { applied, slot } = this.consensus.status()
+    const { applied } = this.consensus.status()
     const ids = this.#members.members.map(({ id }) => id)
     return {
       self,
       connected: new Set(ids.filter((id) => this.network.isConnected(id))),
-      applied: new Map([...applied, [self, Math.max(0, slot - 1)]]),
+      applied: new Map([...applied, [self, this.appliedSlot]]),
     }
   }
 

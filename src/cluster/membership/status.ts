@@ -60,7 +60,8 @@ export type Known = {
 
 function memberStatuses(known: Known): readonly MemberStatus[] {
   const { committed, observed, health, table, moves, remainsOn } = known
-  const { self, connected, applied } = observed
+  const { self, connected } = observed
+  const applied = appliedSlots(known)
   const latest = Math.max(0, ...applied.values())
   const isBehind = table === undefined ? () => false : reportedBehind(table, health)
   return committed.members.map(({ id, address, role }) => {
@@ -90,6 +91,16 @@ function memberStatuses(known: Known): readonly MemberStatus[] {
       vitals: member?.vitals === undefined ? undefined : shown(member.vitals),
     }
   })
+}
+
+/** Consensus messages tell a learner nothing of other learners, and little of idle voters. */
+function appliedSlots({ observed, health }: Known): ReadonlyMap<NodeId, number> {
+  const applied = new Map(observed.applied)
+  for (const { id, state, vitals } of health) {
+    if (state === 'down' || vitals?.slot === undefined) continue
+    applied.set(id, Math.max(applied.get(id) ?? 0, vitals.slot))
+  }
+  return applied
 }
 
 function isDiskStalled(vitals: Vitals | undefined): boolean {
@@ -137,6 +148,7 @@ function shown({
   isWithdrawn: _withdrawn,
   duplicates: _duplicates,
   keys: _keys,
+  slot: _slot,
   ...vitals
 }: Vitals): MemberVitals {
   const { lagging: _lagging, uploadsBegun: _begun, oldestUpload: _oldest, ...others } = vitals

@@ -59,6 +59,8 @@ export type Vitals = {
   readonly version?: string | undefined
   /** Absent from nodes up to 0.3.0. */
   readonly keys?: KeyVitals | undefined
+  /** The last slot of the control state that it has applied. Absent from nodes up to 0.3.0. */
+  readonly slot?: number | undefined
 }
 
 /** The keys in a node's settings, by their fingerprints. */
@@ -137,13 +139,14 @@ const known = record<Vitals>({
   duplicates: maybe(list(record<Duplicate>({ node, host: word(0, 255) })), undefined),
   version: maybe(word(1, 64), undefined),
   keys: maybe(keys, undefined),
+  slot: maybe(whole(0), undefined),
 })
 
 /** Nodes of the first release send this many values. */
 const FIRST_LENGTH = 12
 
 /** What stands for each later value when a node does not send it. */
-const LATER_DEFAULTS = [FIRST_LEVEL, null, null, null, null, null, null, null, null]
+const LATER_DEFAULTS = [FIRST_LEVEL, null, null, null, null, null, null, null, null, null]
 
 /**
  * Undefined when the sender does not know them yet, and for what cannot be read: whether a node is

@@ -111,3 +111,17 @@ test('a node that finds only itself down answers that it is up, and names who wa
   expect(status.members.map(({ state }) => state)).toEqual(['up', 'down', 'up'])
   expect(status.partitions?.removed).toEqual(['n4'])
 })
+
+test('the slot in the vitals of a member counts where consensus messages have told less', () => {
+  const known = knownWhen({ tableVersion: 7, behind: '' })
+  known.observed.applied = new Map([
+    ['n1', 500],
+    ['n2', 20],
+  ])
+  const slots = { n1: 499, n2: 500, n3: 300, n4: 500 }
+  for (const member of known.health) member.vitals = { slot: slots[member.id], lagging: [] }
+  known.health[3].state = 'down'
+  const { members } = clusterStatus(known)
+  expect(members.map(({ behindSlots }) => behindSlots)).toEqual([0, 0, 200, undefined])
+  expect(members[1].vitals).not.toHaveProperty('slot')
+})
