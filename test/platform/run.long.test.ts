@@ -47,6 +47,10 @@ function slice(word: string, code = ''): Promise<string> {
       async fetch(request) {
         const { pathname } = new URL(request.url)
         if (pathname === '/crash') process.exit(3)
+        if (pathname === '/slow') {
+          console.log('the slow request is here')
+          await new Promise((resolve) => setTimeout(resolve, 3_000))
+        }
         if (pathname === '/secret') return new Response(SECRET)
         if (pathname === '/pid') return new Response(String(process.pid))
         if (pathname === '/deploy') {
@@ -233,4 +237,15 @@ test('a blueprint that is deleted leaves nothing running', async () => {
       () => true,
     ),
   )
+})
+
+test('the last routed blueprint is gone as soon as it has answered its requests', async () => {
+  const ask = await runHello()
+  const answer = ask('/slow')
+  await expect.poll(async () => (await run('logs', 'hello')).stdout).toContain('slow request')
+  await run('blueprint', 'delete', 'hello')
+  expect(await answer).toBe('hello /slow /hello')
+  await expect
+    .poll(async () => (await run('blueprint', 'list')).stdout, { timeout: 15_000 })
+    .toContain('no blueprint')
 })

@@ -56,6 +56,11 @@ export class RouteTables {
     this.#options.statusReports.publish()
   }
 
+  /** A router that has ended has no requests, whatever it reported last. */
+  noteRouterGone(): void {
+    this.#busy = new Set()
+  }
+
   /** Whether the router has requests under way to the instance. */
   isBusy(instance: string): boolean {
     return this.#busy.has(instance)

@@ -86,7 +86,11 @@ export class ServiceFeed {
     const watcher: Watcher = { service, listener, view: undefined }
     this.#watchers.add(watcher)
     this.#update(watcher)
-    return () => void this.#watchers.delete(watcher)
+    return () => {
+      this.#watchers.delete(watcher)
+      const isLast = ![...this.#watchers].some((other) => other.service === service)
+      if (isLast && watcher.view?.routes !== undefined) this.#options.routes.noteRouterGone()
+    }
   }
 
   /** Takes what a process has sent. Returns false when that is no report. */
