@@ -202,7 +202,9 @@ test('runs everywhere, and goes back to jars that no repository has any more', {
   await expect
     .poll(() => answersOf('shop').catch(() => []))
     .toEqual(['hello shop1 greeter1 small1 own1-SNAPSHOT'])
-  expect(upstream.requests).toEqual([])
+  // The analysis of shop:2 may fetch the deleted POM again, in the background.
+  const isAnalysed = ({ path }) => path.startsWith('org/lib/greeter/1/greeter-1.pom')
+  expect(upstream.requests.filter((request) => !isAnalysed(request))).toEqual([])
 })
 
 test('the failure of a thin jar names the option, with which the file runs', async () => {
