@@ -48,8 +48,9 @@ test('a node with data takes in two empty ones, which serve its data when it is 
       partitions?.underReplicated === 0
     )
   }, 'has everything everywhere')
-  expect((await run('status')).stdout).toContain('\nstrength: full, ')
   await until(async () => (await status()).partitions?.led.length === 3, 'shares the roles')
+  // After each hand-over of roles, members count as behind until they report on the new table.
+  await expect.poll(async () => (await run('status')).stdout).toContain('\nstrength: full, ')
 
   await cluster.node('node-1').kill()
   for (const id of ['n2', 'n3']) {
