@@ -10,6 +10,9 @@ import { type Access, WireClient } from './wire-client.ts'
 /** Far enough ahead that no retention deletes the records, and Kafka is set to accept it. */
 const BASE_TIME_MS = Date.UTC(2100, 0, 1)
 
+/** After this time a fetch that was sent waits in the broker, also on a busy machine. */
+const FETCH_ARRIVAL_MS = 1_000
+
 const bytes = (text) => (text === null ? null : Buffer.from(text))
 
 export function batchOf(values, { key = 'k', atMs = 0, ...options } = {}) {
@@ -93,6 +96,8 @@ export const SCENARIOS = {
     await run.createTopic(1)
     const producer = await run.connect()
     const waiting = run.fetch({ 0: 0 }, { maxWaitMs: 20_000 })
+    // When a fetch and an append overlap, Kafka returns the record with the watermarks before it.
+    await sleep(FETCH_ARRIVAL_MS)
     producer.tell('Produce', produceOf(run.name, batchOf(['late']), { acks: 0 }))
     await waiting
     await run.note('ApiVersions', { clientSoftwareName: 'a', clientSoftwareVersion: '1' }, producer)
