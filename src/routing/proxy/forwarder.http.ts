@@ -1,3 +1,5 @@
+import { ChangeSignal } from '../../base/change-signal.ts'
+import { systemClock } from '../../base/system-clock.driver.ts'
 import { CALL_BYTES_MAX } from '../../slice/calls/index.ts'
 import type { Answered, RequestTarget } from '../../slice/route-table/index.ts'
 import {
@@ -20,10 +22,17 @@ import {
   upstreamRequestOfCall,
 } from './upstream-request.http.ts'
 
+/**
+ * Another router may learn of an instance on this node before this one does, usually by
+ * milliseconds. Its request waits this long for the routes, since it cannot repeat a POST.
+ */
+const LATE_ROUTES_MS = 1_000
+
 /** Brings requests to the programs of their routes. */
 export class Forwarder {
   readonly #balancer: Balancer
   readonly #random: () => number
+  readonly #routesChanged = new ChangeSignal(systemClock)
   #hop = ''
   #finder = new RouteFinder([])
 
@@ -51,6 +60,7 @@ export class Forwarder {
     this.#hop = hop
     this.#finder = finder
     this.#balancer.use(routes)
+    this.#routesChanged.notify()
   }
 
   close(): void {
@@ -86,6 +96,11 @@ export class Forwarder {
       return isGranted
     }
     let program = next()
+    if (program === undefined && way.isFromRouter) {
+      await this.#routesChanged.until(() => next() !== undefined, LATE_ROUTES_MS)
+      if (response.destroyed || response.headersSent) return
+      program = next()
+    }
     while (program !== undefined) {
       const { upstream, isRouter, isCanary } = program
       tried.push(upstream)
