@@ -9,6 +9,7 @@ import { Random } from './random.ts'
 
 const ROUNDS = rounds(8, 50)
 const DEPLOYERS = 16
+const ROUND_FILES_MIN = 4
 const LOAD_MS_MIN = 50
 const LOAD_MS_MAX = 400
 
@@ -37,6 +38,10 @@ describe('a node that is killed while many deploy to it', () => {
       const load = Array.from({ length: DEPLOYERS }, (_, number) =>
         deployUntilCut(client, ledger, { number, round, random: random.fork() }),
       )
+      // On a busy machine the first answers take longer than the time until the kill.
+      await expect
+        .poll(() => ledger.files.size - known.size, { interval: 5 })
+        .toBeGreaterThan(ROUND_FILES_MIN)
       await sleep(LOAD_MS_MIN + random.below(LOAD_MS_MAX - LOAD_MS_MIN))
       await server.kill()
       await Promise.all(load)
@@ -61,6 +66,6 @@ describe('a node that is killed while many deploy to it', () => {
     )
     // The test has tested something: the kills came in the middle of the work.
     expect(roundsCut).toBeGreaterThan(ROUNDS / 2)
-    expect(ledger.files.size).toBeGreaterThan(ROUNDS * 4)
+    expect(ledger.files.size).toBeGreaterThan(ROUNDS * ROUND_FILES_MIN)
   })
 })
