@@ -180,6 +180,7 @@ export class Calls {
   #disconnected(peer: NodeId): void {
     this.#flush(peer)
     this.#fail(peer, `the connection to ${peer} has ended`)
+    this.#options.disconnected?.(peer)
   }
 
   #fail(peer: NodeId, reason: string): void {
@@ -210,6 +211,8 @@ export type CallsOptions = {
   readonly network: PeerNetwork
   readonly channel: Channel
   readonly serve: CallServer
+  /** Called when the connection to a peer has ended. */
+  readonly disconnected?: (peer: NodeId) => void
   readonly limits?: Partial<CallLimits>
   readonly clock?: MonotonicClock | undefined
 }

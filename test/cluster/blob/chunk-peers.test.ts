@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream'
 import { afterEach, expect, test, vi } from 'vitest'
 import { hex } from '../../../src/base/bytes.ts'
 import { sha256 } from '../../../src/base/hash.ts'
@@ -73,6 +74,18 @@ test('a chunk waits no longer for others than its sender has patience', async ()
   expect(await peers.store(b, outgoing(peers).chunk, 20)).toBe('not-stored')
   network.resume(b)
   expect(new Set(await Promise.all(first))).toEqual(new Set(['stored']))
+})
+
+test('a sweep removes what a sender has left, even if that sender is back at once', async () => {
+  const network = new NetworkTwin()
+  const peers = await open(network, a)
+  await open(network, b)
+  const { chunks } = opened[1].storage
+  expect(await peers.store(b, outgoing(peers).chunk, 1_000)).toBe('stored')
+  network.kill(a)
+  network.join(a)
+  await expect.poll(() => chunks.needsSweep).toBe(true)
+  expect(await chunks.sweep(Readable.from([]))).toBe(1)
 })
 
 test('a peer is asked for so many segments at a time, however many are wanted', async () => {

@@ -49,6 +49,7 @@ export class ChunkPeers {
         const decoded = decodeRequest(request)
         return decoded && this.#serve(from, decoded)
       },
+      disconnected: (peer) => this.#receiver.disconnected(peer),
     })
   }
 

@@ -85,6 +85,19 @@ export class ChunkReceiver {
     return isHere
   }
 
+  /**
+   * Ends the transfers of a sender. The periodic check alone would miss a sender that restarts
+   * between two checks, and keep its chunks pinned for `STORED_MS`.
+   */
+  disconnected(peer: NodeId): void {
+    for (const [name, arrival] of [...this.#arrivals]) {
+      if (arrival.from === peer) this.#drop(name, arrival)
+    }
+    for (const [name, { from }] of [...this.#stored]) {
+      if (from === peer) this.#release(name, 'unknown')
+    }
+  }
+
   /** Drops incomplete chunks. No call may follow. */
   async close(): Promise<void> {
     this.#isClosed = true
