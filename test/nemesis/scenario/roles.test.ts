@@ -65,7 +65,7 @@ test('who was killed is replaced, and gets its roles back', async () => {
     await cluster.node(victim).ready()
     await until(other, (status) => leads(status, victim))
     await until('n2', ({ members }) => members.every(({ state }) => state === 'up'))
-    expect(await ledOf('n2')).toEqual(before)
+    await expect.poll(() => ledOf('n2')).toEqual(before)
   }
   expect(failovers()).toBe(failoversBefore + 2)
 })
