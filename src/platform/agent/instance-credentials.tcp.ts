@@ -54,7 +54,9 @@ export class InstanceCredentials {
   isInstance(socket: Socket): boolean {
     if (!this.#options.hasSliceUsers()) return false
     const owner = ownerOfSocket(socket)
-    // An instance could otherwise get the rights of local programs by not waiting for the answer.
-    return owner === 'closed' || (owner !== 'elsewhere' && isSliceUser(owner))
+    // Fail closed: an instance could get the rights of local programs by not waiting for the
+    // answer, or while the node is out of file descriptors.
+    if (owner === 'closed' || owner === 'unknown') return true
+    return owner !== 'elsewhere' && isSliceUser(owner)
   }
 }

@@ -5,13 +5,14 @@ import { endianness } from 'node:os'
 /**
  * The user whose process has the other end of a connection. `closed`: that end is closed, and Linux
  * no longer says whose it was. `elsewhere`: it is not on this machine, or the system does not tell.
+ * `unknown`: the list of sockets cannot be read now, for want of a file descriptor for example.
  */
-export type SocketOwner = number | 'closed' | 'elsewhere'
+export type SocketOwner = number | 'closed' | 'elsewhere' | 'unknown'
 
 /** Read once for each connection: the list has all connections of the machine. */
 export function ownerOfSocket(socket: Socket): SocketOwner {
   const owner = known.get(socket) ?? readOwner(socket)
-  known.set(socket, owner)
+  if (owner !== 'unknown') known.set(socket, owner)
   return owner
 }
 
@@ -24,14 +25,16 @@ function readOwner(socket: Socket): SocketOwner {
   if (localAddress === undefined || remoteAddress === undefined) return 'closed'
   const here = { address: plainAddress(localAddress), port: localPort }
   const there = { address: plainAddress(remoteAddress), port: remotePort }
-  const owner = ownerIn(readSockets(), here, there)
+  const owner = lookUpOwner(here, there)
   const isLoopback = /^(?:127\.|::1$)/.test(here.address)
   // Linux lists a page at a time, and may skip a socket when others close meanwhile.
   const isDoubtful = owner === 'closed' || (owner === 'elsewhere' && isLoopback)
-  return isDoubtful ? ownerIn(readSockets(), here, there) : owner
+  return isDoubtful ? lookUpOwner(here, there) : owner
 }
 
-function ownerIn(sockets: readonly string[], here: Endpoint, there: Endpoint): SocketOwner {
+function lookUpOwner(here: Endpoint, there: Endpoint): SocketOwner {
+  const sockets = readSockets()
+  if (sockets === undefined) return 'unknown'
   // The node's own listener is in every list that the system really keeps.
   if (sockets.length === 0) return 'elsewhere'
   let isConnected = false
@@ -46,14 +49,17 @@ function ownerIn(sockets: readonly string[], here: Endpoint, there: Endpoint): S
   return isConnected ? 'elsewhere' : 'closed'
 }
 
-function readSockets(): readonly string[] {
-  return ['/proc/net/tcp', '/proc/net/tcp6'].flatMap((file) => {
+/** Undefined if a list cannot be read. A system may lack one: macOS, or Linux without IPv6. */
+function readSockets(): readonly string[] | undefined {
+  const lists: string[] = []
+  for (const file of ['/proc/net/tcp', '/proc/net/tcp6']) {
     try {
-      return readFileSync(file, 'latin1').trimEnd().split('\n').slice(1)
-    } catch {
-      return []
+      lists.push(readFileSync(file, 'latin1'))
+    } catch (cause) {
+      if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') return undefined
     }
-  })
+  }
+  return lists.flatMap((list) => list.trimEnd().split('\n').slice(1))
 }
 
 /** `listed` is an address and a port in hex, the address in words of the machine's byte order. */

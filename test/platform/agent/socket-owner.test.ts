@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { networkInterfaces } from 'node:os'
@@ -54,5 +55,39 @@ describe.runIf(process.platform === 'linux').each(LISTENERS_AND_TARGETS)(
       await once(client[close](), 'close')
       expect(ownerOfSocket(accepted)).toBe('closed')
     })
+  },
+)
+
+const WITHOUT_FILE_DESCRIPTORS = `
+  import { once } from 'node:events'
+  import { closeSync, openSync } from 'node:fs'
+  import { connect, createServer } from 'node:net'
+  import { ownerOfSocket } from '../../../src/platform/agent/socket-owner.disk.ts'
+
+  const server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  connect(server.address().port, '127.0.0.1')
+  const [accepted] = await once(server, 'connection')
+  const files = []
+  try {
+    for (;;) files.push(openSync('/dev/null'))
+  } catch {
+    const during = ownerOfSocket(accepted)
+    for (const file of files) closeSync(file)
+    console.log(JSON.stringify({ during, after: ownerOfSocket(accepted) }))
+    process.exit()
+  }
+`
+
+test.runIf(process.platform === 'linux')(
+  'the user is unknown for as long as the node has no file descriptor left',
+  () => {
+    const command = 'ulimit -n 128 && exec "$0" --input-type=module'
+    const output = execFileSync('sh', ['-c', command, process.execPath], {
+      cwd: import.meta.dirname,
+      input: WITHOUT_FILE_DESCRIPTORS,
+      encoding: 'utf8',
+    })
+    expect(JSON.parse(output)).toEqual({ during: 'unknown', after: process.getuid() })
   },
 )
