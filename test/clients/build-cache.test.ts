@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ClusterFixture } from '../fixture/cluster.ts'
+import { withLock } from '../fixture/port.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
 import { hex, noise } from '../maven/protocol/client.ts'
 import { Actor } from '../node/access/fixture.ts'
@@ -121,7 +122,9 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
     ]
     const mvn = join(directory, `maven-${MAVEN}`, `apache-maven-${MAVEN}`, 'bin/mvn')
     const env = { MAVEN_OPTS: GRADLE_OPTS, AETHER_TOKEN: who.token }
-    const { code, output } = await run(mvn, [...flags, 'package'], { cwd: project, env })
+    const { code, output } = await withLock('maven-plugins', () =>
+      run(mvn, [...flags, 'package'], { cwd: project, env }),
+    )
     expect(code, output).toBe(0)
     expect(output).not.toMatch(/Unable to save|Cannot (restore|download).*\.jar|\[ERROR\]/)
     expect(readFileSync(join(project, 'app/target/app-1.0.jar')).length).toBeGreaterThan(65_536)

@@ -2,6 +2,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { withLock } from '../fixture/port.ts'
 
 /** Why Maven cannot be run here; undefined when it can. */
 export function missingMaven(): string | undefined {
@@ -43,8 +44,14 @@ export function run(
 export const GROUP = 'com.example.clients'
 export const GROUP_PATH = GROUP.replaceAll('.', '/')
 
-/** Plugins that Maven has fetched from its own upstream; kept from run to run. */
+/**
+ * Plugins that Maven has fetched from its own upstream; kept from run to run. A build in it needs
+ * the lock `maven-plugins`: two processes of Maven 3.8 download a file under the same name.
+ */
 export const PLUGIN_CACHE = join(tmpdir(), 'aether-test-maven-plugins')
+
+/** Files that come and go in a local repository while Maven downloads. */
+const TRANSIENT_FILE = /\.(?:part|lock|tmp|lastUpdated)$|-in-progress$/
 
 /** What the site plugin needs, which is as much again: apart, since the other one is copied for each build. */
 const SITE_CACHE = join(tmpdir(), 'aether-test-maven-site')
@@ -143,7 +150,8 @@ export class Maven {
     const repository = join(this.#directory, `local${this.#count}`)
     cpSync(PLUGIN_CACHE, repository, {
       recursive: true,
-      filter: (path) => !path.startsWith(join(PLUGIN_CACHE, GROUP_PATH)),
+      filter: (path) =>
+        !path.startsWith(join(PLUGIN_CACHE, GROUP_PATH)) && !TRANSIENT_FILE.test(path),
     })
     return repository
   }
@@ -190,7 +198,9 @@ export class Maven {
 
   #mvn(project: string, args: readonly string[], repository: string): Promise<Run> {
     const flags = ['-B', '-e', `-Dmaven.repo.local=${repository}`, '-Dmaven.test.skip=true']
-    return run(this.#program, [...flags, ...args], { cwd: project, env: { MAVEN_OPTS } })
+    const build = () =>
+      run(this.#program, [...flags, ...args], { cwd: project, env: { MAVEN_OPTS } })
+    return repository === PLUGIN_CACHE ? withLock('maven-plugins', build) : build()
   }
 }
 

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { delimiter, join, relative } from 'node:path'
 import { run } from '../../clients/maven.ts'
+import { withLock } from '../../fixture/port.ts'
 
 const BUILD_CLASSPATH = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath'
 
@@ -38,7 +39,9 @@ export async function classPathsOfMaven(poms: Record<string, string>) {
       '-Dmdep.outputFile=class-path.txt',
     ]
     const env = { MAVEN_OPTS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' }
-    const { output } = await run('mvn', [...flags, BUILD_CLASSPATH], { cwd: directory, env })
+    const { output } = await withLock('maven-class-paths', () =>
+      run('mvn', [...flags, BUILD_CLASSPATH], { cwd: directory, env }),
+    )
     const resolved = names.filter((name) => existsSync(join(directory, name, 'class-path.txt')))
     const jarsOf = (name: string) =>
       readFileSync(join(directory, name, 'class-path.txt'), 'utf8')
