@@ -148,7 +148,7 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
       'monitoring.dashboard=true',
     ]
     await helm('install', values.join(), '--wait')
-    expect(await status()).toContain('none under-replicated')
+    await expect.poll(() => status(), PATIENCE).toContain('none under-replicated')
     const before = Object.values(machine.ready())
     const host = machine.network.gateway
     const builds = new Builds({ host, token, tls: { ca: tls['ca.crt'], servername } })
@@ -162,7 +162,7 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
 
     await builds.during(helm('upgrade', 'existingSecret=new-keys,previousSecret=keys', '--wait'))
     await untilFull(3)
-    expect(await status()).toContain('the previous key is no longer needed')
+    await expect.poll(() => status(), PATIENCE).toContain('the previous key is no longer needed')
     await builds.during(helm('upgrade', 'previousSecret=', '--wait'))
     await untilFull(3)
 

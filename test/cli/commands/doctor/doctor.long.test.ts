@@ -75,9 +75,10 @@ test('a prepared node has no problem, and its bundle has no secret', async () =>
 
   const { token } = await node.json('token', 'create', 'reader', '--role', 'read')
   const reader = new Admin(node.url, token, cwd)
-  expect(await findingsOf(reader)).toEqual(
-    expect.arrayContaining(['tls: not-checked', 'encryption: ok']),
-  )
+  // Encryption is not checked until the node has rewritten its log.
+  await expect
+    .poll(() => findingsOf(reader), SLOW)
+    .toEqual(expect.arrayContaining(['tls: not-checked', 'encryption: ok']))
   expect((await reader.run('doctor')).exitCode).toBe(1)
 })
 
