@@ -194,9 +194,12 @@ test('a slice answers requests with the variables that the platform sets', async
 test('a backup has the segments, the tails, the offsets and the queues', async () => {
   const values = Array.from({ length: 12 }, (_, at) => `${at}`)
   const succeed = async (path: string, body: object) => {
-    const answer = await site.post('n1', path, body)
-    expect(answer).toMatchObject({ status: 200 })
-    return answer
+    // The topics may be returning to a node that another test has killed. A 503 has no effect.
+    await until(async () => {
+      const { status, detail } = await site.post('n1', path, body)
+      expect(status, detail).toBe(/topics are moving/.test(detail) ? 503 : 200)
+      return status === 200
+    })
   }
   for (const value of values) {
     await succeed('/streams/kept/append', { messages: [{ value: value.padEnd(900_000) }] })
