@@ -22,6 +22,9 @@ const CLUSTER = 'test/nemesis/scenario'
 const PLATFORM = 'test/platform/cluster'
 const CONTAINERS = 'test/containers'
 
+/** Runs alone: its nodes keep their instances only if they restart within `TAKEOVER_MS`. */
+const UPGRADE = `${PLATFORM}/upgrade.test.ts`
+
 const MINUTE = 60_000
 
 /** The suites of `npm test`. Many tests wait for a process or a disk, so workers exceed cores. */
@@ -55,7 +58,18 @@ export default defineConfig({
       project({ name: 'long', include: [LONG], testTimeout: 5 * MINUTE }),
       project({ name: 'clients', include: [testsIn(CLIENTS)], testTimeout: 10 * MINUTE }),
       project({ name: 'cluster', include: [testsIn(CLUSTER)], testTimeout: 5 * MINUTE }),
-      project({ name: 'platform', include: [testsIn(PLATFORM)], testTimeout: 10 * MINUTE }),
+      project({
+        name: 'platform',
+        include: [testsIn(PLATFORM)],
+        exclude: [UPGRADE],
+        testTimeout: 10 * MINUTE,
+      }),
+      project({
+        name: 'upgrade',
+        include: [UPGRADE],
+        testTimeout: 10 * MINUTE,
+        sequence: { groupOrder: 2 },
+      }),
       project({
         name: 'containers',
         include: [testsIn(CONTAINERS)],
