@@ -1,6 +1,6 @@
 /** Admin methods of the artifact repository for closed networks: recordings, parts and keys. */
 import * as z from 'zod/mini'
-import { SITE_NAME } from '../maven/bundle-format/index.ts'
+import { SITE_NAME } from '../bundle-format/index.ts'
 import { adminSpec } from '../slice/index.ts'
 import type { Infer } from './endpoint.ts'
 

@@ -15,35 +15,35 @@ import {
   type InlineContext,
   type Principal,
 } from '../slice/index.ts'
-import type { Blocks } from './blocks/blocks.ts'
-import { ContentsService } from './contents/contents-service.ts'
-import { inflate } from './contents/inflate.driver.ts'
-import { Inventories } from './contents/inventories.ts'
+import { ContentsService } from './advisories/contents/contents-service.ts'
+import { inflate } from './advisories/contents/inflate.driver.ts'
+import { Inventories } from './advisories/contents/inventories.ts'
+import { sendBadge } from './http/badge.http.ts'
+import type { NexusSearchParts } from './http/component-search.http.ts'
+import { JarContentsHttp } from './http/jar-contents.http.ts'
+import { refuse } from './http/problem.http.ts'
+import type { Refusal } from './model/refusal.ts'
+import { type Scope, scopeOf } from './policy/access/scope.ts'
+import type { Blocks } from './policy/blocks/blocks.ts'
+import { JarReader } from './read/jar/stored-jar.ts'
+import { Tickets } from './read/jar/tickets.ts'
+import type { Reader } from './read/reader.ts'
+import type { Repositories } from './repositories/repository.ts'
+import { Catalog } from './search/catalog.ts'
 import {
   type DetailsParts,
   describeArtifact,
   describeVersion,
   findVersion,
-} from './details/artifact-details.ts'
-import { browse } from './details/browse.ts'
-import { listDependents } from './details/dependents.ts'
-import { describePom } from './details/pom-details.ts'
-import { sendBadge } from './http/badge.http.ts'
-import type { NexusSearchParts } from './http/component-search.http.ts'
-import { JarContentsHttp } from './http/jar-contents.http.ts'
-import { refuse } from './http/problem.http.ts'
-import { JarReader } from './jar/stored-jar.ts'
-import { Tickets } from './jar/tickets.ts'
-import type { Refusal } from './model/refusal.ts'
-import type { Reader } from './read/reader.ts'
-import type { Repositories } from './repositories/repository.ts'
-import { Catalog } from './search/catalog.ts'
+} from './search/details/artifact-details.ts'
+import { browse } from './search/details/browse.ts'
+import { listDependents } from './search/details/dependents.ts'
+import { describePom } from './search/details/pom-details.ts'
 import { SEARCH_SPACE } from './search/index-store.ts'
 import { type SearchParts, search } from './search/search.ts'
 import { SearchIndex } from './search/search-index.ts'
 import type { ArtifactStore } from './store/store.ts'
 import type { Tree } from './store/tree.ts'
-import { type Scope, scopeOf } from './stored/scope.ts'
 
 export type CatalogParts = {
   readonly context: InlineContext

@@ -3,17 +3,13 @@
  * from its jar.
  */
 
-export { groupIdOfDirectory, groupIdOfFile } from './access/group-id.ts'
 export type { Backend } from './admin/backend.ts'
-export { blockReason, parseBlockTarget } from './blocks/blocks.ts'
-export { takeInventory } from './contents/inventory.ts'
+export { takeInventory } from './advisories/contents/inventory.ts'
 export { EffectivePoms } from './dependencies/effective-poms.ts'
 export { parseArtifactList } from './dependencies/lists/list.ts'
 export { ofType, type Project, type Wanted } from './dependencies/lists/wanted.ts'
 export { isUnknown } from './dependencies/needs.ts'
 export { isValidGav } from './dependencies/pom-source.ts'
-export { parseMetadataHint } from './metadata/metadata-hint.ts'
-export { renderMetadata } from './metadata/metadata-xml.ts'
 export {
   CHECKSUM_ALGORITHMS,
   type ChecksumAlgorithm,
@@ -30,12 +26,16 @@ export {
 } from './model/coordinates.ts'
 export { METADATA_FILE, parseLayout } from './model/layout.ts'
 export { isImmutable } from './model/media-type.ts'
+export { parseMetadataHint } from './model/metadata/metadata-hint.ts'
+export { renderMetadata } from './model/metadata/metadata-xml.ts'
 export { checkPath, encodePath } from './model/path.ts'
 export { escapeXml, POM_BYTES_MAX, type PomFacts, parsePom, synthesizePom } from './model/pom.ts'
 export { repositoryNameFor } from './model/repository-name.ts'
 export { baseVersionOf, isSnapshot, sortVersions } from './model/version.ts'
 export { parseVersionRange, type VersionRange } from './model/version-range.ts'
 export { childrenOf, decodeXml, parseXml, textOf, textsOf, type XmlElement } from './model/xml.ts'
+export { groupIdOfDirectory, groupIdOfFile } from './policy/access/group-id.ts'
+export { blockReason, parseBlockTarget } from './policy/blocks/blocks.ts'
 export { hasRules } from './repositories/cleanup-rules.ts'
 export { faultOfRepository, RepositorySchema } from './repositories/settings.ts'
 export { type CheckedFiles, checkSalvagedFiles, fileOfEntry } from './store/salvage.ts'

@@ -6,19 +6,19 @@ import {
   type Principal,
   type ResolvedClassPath,
 } from '../slice/index.ts'
-import { withoutHiddenBlock } from './access/hidden-blocks.ts'
-import { findReadable, redact } from './access/readable.ts'
-import type { Deployer } from './deploy/deployer.ts'
-import type { Stored } from './deploy/upload.ts'
 import { artifactPath, type Coordinates, parseCoordinates } from './model/coordinates.ts'
 import { type ArtifactPath, parseLayout } from './model/layout.ts'
 import { type Refusal, refusal } from './model/refusal.ts'
+import { withoutHiddenBlock } from './policy/access/hidden-blocks.ts'
+import { findReadable, redact } from './policy/access/readable.ts'
 import type { Reader } from './read/reader.ts'
 import type { Repositories } from './repositories/repository.ts'
 import { pieces } from './store/content.ts'
 import type { FoundFile } from './store/found-file.ts'
 import type { ArtifactStore } from './store/store.ts'
 import type { Tree } from './store/tree.ts'
+import type { Deployer } from './write/deploy/deployer.ts'
+import type { Stored } from './write/deploy/upload.ts'
 
 export type ServiceParts = {
   readonly repositories: Repositories

@@ -4,8 +4,8 @@
  * exceeds them. Exit code 1 when one is exceeded.
  */
 import { utf8 } from '../../src/base/bytes.ts'
-import { renderMetadata } from '../../src/maven/metadata/metadata-xml.ts'
 import { parseChecksumFile } from '../../src/maven/model/checksum.ts'
+import { renderMetadata } from '../../src/maven/model/metadata/metadata-xml.ts'
 import { parseRequestUrl } from '../../src/maven/model/path.ts'
 import { parsePom } from '../../src/maven/model/pom.ts'
 import { sortVersions } from '../../src/maven/model/version.ts'

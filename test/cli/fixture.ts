@@ -10,7 +10,7 @@ import { pipeline } from 'node:stream/promises'
 import { ZipFile } from 'yazl'
 import type { CliEnvironment } from '../../src/cli/client/session.ts'
 import { runCli } from '../../src/cli/program.ts'
-import { renderListing } from '../../src/maven/listing/listing.ts'
+import { renderListing } from '../../src/maven/read/listing.ts'
 import { afterEveryTest } from '../fixture/cleanup.ts'
 
 /** One request as it arrived. `bodyBytes` counts what came over the wire, refused or not. */

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { type Server, startServer } from '../fixture/server.ts'
-import { blueprintOf, clientOf, deploySlice, indexed } from '../maven/advisories/fixture.ts'
-import { affected, LOG4J, LOG4SHELL, record } from '../maven/advisories/osv.ts'
+import { blueprintOf, clientOf, deploySlice, indexed } from '../maven/advisories/osv/fixture.ts'
+import { affected, LOG4J, LOG4SHELL, record } from '../maven/advisories/osv/osv.ts'
 import { follow, rows, submit } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
 

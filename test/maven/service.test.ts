@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { utf8 } from '../../src/base/bytes.ts'
-import { SnapshotBuilds } from '../../src/maven/metadata/snapshot-builds.ts'
+import { SnapshotBuilds } from '../../src/maven/model/metadata/snapshot-builds.ts'
 import { Repositories } from '../../src/maven/repositories/repository.ts'
 import { ArtifactService } from '../../src/maven/service.ts'
 import { openRepository } from './fixture.ts'

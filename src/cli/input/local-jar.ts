@@ -2,7 +2,7 @@ import { open } from 'node:fs/promises'
 import { basename } from 'node:path'
 import type { Inventory } from '../../api-types/contents.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { inflate } from '../../maven/contents/inflate.driver.ts'
+import { inflate } from '../../maven/advisories/contents/inflate.driver.ts'
 import { takeInventory } from '../../maven/index.ts'
 import { type Failure, fileFailure, refused } from '../output/failure.ts'
 

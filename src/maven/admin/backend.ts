@@ -1,7 +1,7 @@
 import type { SearchResult } from '../../api-types/repositories.ts'
 import { ok, type Result } from '../../base/result.ts'
+import type { Frame, Manifest } from '../../bundle-format/index.ts'
 import type { Principal, Slice } from '../../slice/index.ts'
-import type { Frame, Manifest } from '../bundle-format/index.ts'
 import type { Mirror, Sending } from '../bundles/index.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { ArtifactSources, ProxyCache } from '../proxy/index.ts'

@@ -1,7 +1,7 @@
 import type { ControlOperation, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { readSigningKey, type SigningKey } from '../../bundle-format/index.ts'
 import type { AdminRefusal, InlineContext } from '../../slice/index.ts'
-import { readSigningKey, type SigningKey } from '../bundle-format/index.ts'
 
 export type BundleKeysParts = {
   readonly context: Pick<InlineContext, 'bundleKeys' | 'cluster' | 'control' | 'newRequestId'>

@@ -8,6 +8,7 @@ import {
 } from '../../api-types/import.ts'
 import { streamOf } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { Frame } from '../../bundle-format/index.ts'
 import {
   type AdminCall,
   type AdminMethod,
@@ -15,19 +16,18 @@ import {
   type AuditRecorder,
   defineAdminMethod,
 } from '../../slice/index.ts'
-import { checkDeploy, findWritable } from '../access/writable.ts'
-import { Frame } from '../bundle-format/index.ts'
-import { announcedSums, CheckedBody } from '../deploy/announced-sums.ts'
-import { Deployer } from '../deploy/deployer.ts'
-import { announcedHistory } from '../deploy/history-headers.ts'
-import { readBody } from '../deploy/request-body.ts'
-import type { DeployerParts, Stored } from '../deploy/upload.ts'
 import { CHECKSUM_ALGORITHMS } from '../model/checksum.ts'
 import { isStoredAsNamed, parseLayout } from '../model/layout.ts'
 import { checkPath } from '../model/path.ts'
 import { invalid, type Refusal, refusal } from '../model/refusal.ts'
+import { checkDeploy, findWritable } from '../policy/access/writable.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { CombinedWrites } from '../store/combined-writes.ts'
+import { announcedSums, CheckedBody } from '../write/deploy/announced-sums.ts'
+import { Deployer } from '../write/deploy/deployer.ts'
+import { announcedHistory } from '../write/deploy/history-headers.ts'
+import { readBody } from '../write/deploy/request-body.ts'
+import type { DeployerParts, Stored } from '../write/deploy/upload.ts'
 
 export type FileBatchParts = {
   readonly deploying: DeployerParts & { readonly audit: AuditRecorder }

@@ -1,7 +1,7 @@
 import * as api from '../../api-types/mirror.ts'
 import { err, ok } from '../../base/result.ts'
+import { readPublicKey } from '../../bundle-format/index.ts'
 import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
-import { readPublicKey } from '../bundle-format/index.ts'
 import { NO_CLUSTER_KEYS } from './bundle-keys.ts'
 import { type AdminParts, explained, MIXED_CLUSTER } from './parts.ts'
 

@@ -3,19 +3,19 @@ import * as api from '../../api-types/mirror.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import {
-  type AdminCall,
-  type AdminMethod,
-  type AdminRefusal,
-  defineAdminMethod,
-} from '../../slice/index.ts'
-import {
   Frame,
   frameHead,
   inBlocks,
   parseManifest,
   signersOf,
   signManifest,
-} from '../bundle-format/index.ts'
+} from '../../bundle-format/index.ts'
+import {
+  type AdminCall,
+  type AdminMethod,
+  type AdminRefusal,
+  defineAdminMethod,
+} from '../../slice/index.ts'
 import type { BundleKeys } from './bundle-keys.ts'
 import { type AdminParts, explained } from './parts.ts'
 

@@ -20,10 +20,10 @@ import {
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { scanPages } from '../../base/scan.ts'
-import type { Content } from '../deploy/request-body.ts'
 import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { Source } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import type { Content } from '../write/deploy/request-body.ts'
 import type { EntryPath } from './entry-path.ts'
 
 export type CachedFile = {

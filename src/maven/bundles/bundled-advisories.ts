@@ -1,13 +1,13 @@
 /** The advisories in a bundle: the export as it came, with the attribution that it asks for. */
 import { err, ok, type Result } from '../../base/result.ts'
-import type { AdvisoryStore } from '../advisories/advisory-store.ts'
-import type { SetUpdate } from '../advisories/set-update.ts'
 import {
   ADVISORIES,
   type Frame,
   type Manifest,
   type PartAdvisories,
-} from '../bundle-format/index.ts'
+} from '../../bundle-format/index.ts'
+import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
+import type { SetUpdate } from '../advisories/osv/set-update.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { pieces } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'

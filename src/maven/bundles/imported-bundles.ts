@@ -8,10 +8,10 @@ import {
   nameOf,
   parseSet,
   type Withdrawn,
-} from '../bundle-format/index.ts'
-import { receiveBody } from '../deploy/request-body.ts'
+} from '../../bundle-format/index.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { bytesOf } from '../store/content.ts'
+import { receiveBody } from '../write/deploy/request-body.ts'
 import { eachEntry } from './site-store.ts'
 
 type ImportedBundlesParts = {

@@ -1,16 +1,16 @@
 import { streamOf } from '../../base/bytes.ts'
 import { ok, type Result } from '../../base/result.ts'
-import type { Manifest, PluginName } from '../bundle-format/index.ts'
-import type { Deployer } from '../deploy/deployer.ts'
-import { type Metadata, mergeMetadata } from '../metadata/metadata.ts'
-import { parseMetadataHint } from '../metadata/metadata-hint.ts'
-import { renderMetadata } from '../metadata/metadata-xml.ts'
+import type { Manifest, PluginName } from '../../bundle-format/index.ts'
 import { METADATA_FILE } from '../model/layout.ts'
+import { type Metadata, mergeMetadata } from '../model/metadata/metadata.ts'
+import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
+import { renderMetadata } from '../model/metadata/metadata-xml.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { CacheImport } from '../proxy/index.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { bytesOf } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import type { Deployer } from '../write/deploy/deployer.ts'
 
 type MetadataImportParts = {
   readonly repositories: Repositories

@@ -1,4 +1,4 @@
-import type { PartFile } from '../bundle-format/index.ts'
+import type { PartFile } from '../../bundle-format/index.ts'
 import { parseLayout } from '../model/layout.ts'
 import { isSnapshot } from '../model/version.ts'
 import type { Repositories } from '../repositories/repository.ts'

@@ -2,7 +2,6 @@ import { utf8 } from '../../base/bytes.ts'
 import { sha256Hex } from '../../base/hash.ts'
 import type { Digest } from '../../base/ids.ts'
 import { ok, type Result } from '../../base/result.ts'
-import type { Block, Blocks } from '../blocks/blocks.ts'
 import {
   type Component,
   FORMAT_WITH_ADVISORIES,
@@ -14,18 +13,19 @@ import {
   renderSbom,
   renderSet,
   type Withdrawn,
-} from '../bundle-format/index.ts'
-import { parseMetadataHint } from '../metadata/metadata-hint.ts'
+} from '../../bundle-format/index.ts'
+import { PomAbout } from '../dependencies/pom-about.ts'
 import { artifactPath } from '../model/coordinates.ts'
 import { isMainFile } from '../model/file-fact.ts'
 import { type ArtifactPath, type MetadataPath, parseLayout } from '../model/layout.ts'
+import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
 import type { Refusal } from '../model/refusal.ts'
+import type { Block, Blocks } from '../policy/blocks/blocks.ts'
 import type { Reader } from '../read/reader.ts'
 import type { Repositories, Repository } from '../repositories/repository.ts'
 import { bytesOf, pieces } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import { PomAbout } from '../stored/pom-about.ts'
 import type { BundledAdvisories } from './bundled-advisories.ts'
 import type { Answers, SiteAnswers } from './site-answers.ts'
 import type { Sent, Site, SiteStore } from './site-store.ts'

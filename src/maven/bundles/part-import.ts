@@ -1,23 +1,23 @@
 import { streamOf } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Blocks } from '../blocks/blocks.ts'
 import {
   type Frame,
   type Manifest,
   nameOf,
   type PartFile,
   type Withdrawn,
-} from '../bundle-format/index.ts'
-import type { Deployer } from '../deploy/deployer.ts'
-import { interrupted } from '../deploy/request-body.ts'
+} from '../../bundle-format/index.ts'
 import { parseLayout } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { checkPath } from '../model/path.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import type { Blocks } from '../policy/blocks/blocks.ts'
 import { type CacheImport, declareAbsent } from '../proxy/index.ts'
 import { checkVersionPolicy, type Repositories } from '../repositories/repository.ts'
 import { INLINE_BODY_BYTES_MAX } from '../store/record.ts'
 import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
+import type { Deployer } from '../write/deploy/deployer.ts'
+import { interrupted } from '../write/deploy/request-body.ts'
 import type { AdvisoriesState, BundledAdvisories } from './bundled-advisories.ts'
 import type { ImportedBundles } from './imported-bundles.ts'
 import type { MetadataImport } from './metadata-import.ts'

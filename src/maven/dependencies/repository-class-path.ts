@@ -1,8 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import { Semaphore } from '../../base/semaphore.ts'
 import type { ClassPathQuery, ResolvedClassPath, Target } from '../../slice/index.ts'
-import { withoutHiddenBlock } from '../access/hidden-blocks.ts'
-import { parseMetadataHint } from '../metadata/metadata-hint.ts'
 import {
   artifactPath,
   type Coordinates,
@@ -12,8 +10,10 @@ import {
   parseCoordinates,
 } from '../model/coordinates.ts'
 import { METADATA_FILE, parseLayout } from '../model/layout.ts'
+import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
 import { POM_BYTES_MAX } from '../model/pom.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
+import { withoutHiddenBlock } from '../policy/access/hidden-blocks.ts'
 import type { Reader } from '../read/reader.ts'
 import { membersOf, type Repositories, type Repository } from '../repositories/repository.ts'
 import { bytesOf, pieces } from '../store/content.ts'

@@ -1,12 +1,12 @@
 /** `/badge/<groupId>/<artifactId>.svg`: the latest version of a hosted artifact. */
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
-import { renderBadge } from '../details/badge.ts'
-import { badgeVersion } from '../details/badge-version.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
+import { scopeOf } from '../policy/access/scope.ts'
 import type { Reader } from '../read/reader.ts'
 import type { Repositories } from '../repositories/repository.ts'
-import { scopeOf } from '../stored/scope.ts'
+import { renderBadge } from '../search/details/badge.ts'
+import { badgeVersion } from '../search/details/badge-version.ts'
 import { generatedHead } from './head.http.ts'
 import { sendBytes } from './response.http.ts'
 

@@ -1,9 +1,9 @@
 import type { AuditRecorder, Exchange } from '../../slice/index.ts'
-import { announcedSums } from '../deploy/announced-sums.ts'
-import { announcedHistory } from '../deploy/history-headers.ts'
 import type { RequestPath } from '../model/path.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import type { CacheImport } from '../proxy/cache-import.ts'
+import { announcedSums } from '../write/deploy/announced-sums.ts'
+import { announcedHistory } from '../write/deploy/history-headers.ts'
 import { bodyOf } from './body.http.ts'
 
 /**

@@ -1,18 +1,18 @@
 /** `GET /service/rest/v1/components` and `/assets` of Nexus: all of a repository, page by page. */
 import { ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
-import { findBrowsable } from '../access/readable.ts'
 import { checkPath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { repositoryNameFor } from '../model/repository-name.ts'
-import { membersOf, type Repositories } from '../repositories/repository.ts'
-import type { Stream } from '../store/walk.ts'
+import { findBrowsable } from '../policy/access/readable.ts'
+import { Scope } from '../policy/access/scope.ts'
 import {
   type RepositoryFile,
   type RepositoryFilesParts,
   repositoryFiles,
-} from '../stored/repository-files.ts'
-import { Scope } from '../stored/scope.ts'
+} from '../read/repository-files.ts'
+import { membersOf, type Repositories } from '../repositories/repository.ts'
+import type { Stream } from '../store/walk.ts'
 import {
   decodeId,
   encodeId,

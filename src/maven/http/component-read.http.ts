@@ -1,6 +1,6 @@
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
-import { visibleRepositories } from '../access/readable.ts'
 import { forbidden, type Refusal } from '../model/refusal.ts'
+import { visibleRepositories } from '../policy/access/readable.ts'
 import { answerItem, type ComponentItemParts } from './component-item.http.ts'
 import { listAsNexus } from './component-list.http.ts'
 import { type NexusSearchParts, searchAsNexus } from './component-search.http.ts'

@@ -1,16 +1,16 @@
 import type { AuditRecorder, Exchange } from '../../slice/index.ts'
-import { checkDelete } from '../access/writable.ts'
 import type { RequestPath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
+import { checkDelete } from '../policy/access/writable.ts'
 import type { Member, Repositories } from '../repositories/repository.ts'
 import { artifactChange } from '../store/artifact-change.ts'
 import { type Amount, addAmounts, NOTHING } from '../store/entry-move.ts'
 import { preconditionOf } from '../store/precondition.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { describeAmount } from '../store/version-audit.ts'
-import { findDeletable } from '../trash/delete-target.ts'
-import type { RemoveOptions, Remover } from '../trash/remover.ts'
-import { newDeletion } from '../trash/trash-index.ts'
+import { findDeletable } from '../write/trash/delete-target.ts'
+import type { RemoveOptions, Remover } from '../write/trash/remover.ts'
+import { newDeletion } from '../write/trash/trash-index.ts'
 
 export type DeleteRequestParts = {
   readonly repositories: Repositories

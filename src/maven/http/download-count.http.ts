@@ -1,6 +1,6 @@
 import type { Exchange } from '../../slice/index.ts'
 import type { LayoutPath } from '../model/layout.ts'
-import type { DownloadCounter } from '../usage/download-counter.ts'
+import type { DownloadCounter } from '../policy/usage/download-counter.ts'
 import { isConditional } from './response.http.ts'
 
 /** Counts a request that gets a file of the artifact with this partition key. */

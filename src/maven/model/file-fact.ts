@@ -57,3 +57,12 @@ export function isMainFile({
 }: Pick<FileFact, 'classifier' | 'extension'>): boolean {
   return classifier === undefined && !ACCOMPANYING.test(extension)
 }
+
+/**
+ * Everything needed to derive an artifact's metadata. Never modified, so the object identifies the
+ * state.
+ */
+export type ArtifactFacts = {
+  readonly files: readonly FileFact[]
+  readonly marks: readonly VersionMark[]
+}

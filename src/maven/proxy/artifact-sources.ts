@@ -1,20 +1,21 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Principal } from '../../slice/index.ts'
-import { mayUseFile } from '../access/group-id.ts'
-import { maySeeBlockOn } from '../access/hidden-blocks.ts'
-import { findReadable } from '../access/readable.ts'
-import type { Refusals } from '../advisories/refusals.ts'
-import type { Block, Blocks } from '../blocks/blocks.ts'
-import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
 import { artifactPath, parseCoordinates } from '../model/coordinates.ts'
+import type { ArtifactFacts } from '../model/file-fact.ts'
 import { type ArtifactPath, METADATA_FILE, parseLayout } from '../model/layout.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
+import { mayUseFile } from '../policy/access/group-id.ts'
+import { maySeeBlockOn } from '../policy/access/hidden-blocks.ts'
+import { findReadable } from '../policy/access/readable.ts'
+import type { AdvisoryRule } from '../policy/advisory-rule.ts'
+import type { Block, Blocks } from '../policy/blocks/blocks.ts'
 import {
   membersOf,
   proxiesOf,
   type Repositories,
   type Repository,
 } from '../repositories/repository.ts'
+import type { FactSource } from '../store/facts.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { directoriesIn } from '../store/walk.ts'
@@ -27,7 +28,7 @@ type ArtifactSourcesParts = {
   readonly tree: Tree
   readonly facts: FactSource
   readonly blocks: Blocks
-  readonly refusals?: Refusals
+  readonly refusals?: AdvisoryRule
 }
 
 /** Where a version comes from. Nobody is asked to find out. */

@@ -4,10 +4,10 @@
  * that the uploader gave. The checksum decides, and without one the file's name.
  */
 import { err, ok, type Result } from '../../base/result.ts'
-import { type Content, receiveBody } from '../deploy/request-body.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { bytesOf, pieces } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import { type Content, receiveBody } from '../write/deploy/request-body.ts'
 import { algorithmsOf, checksumMismatch, type ExpectedSums } from './download-validation.ts'
 import { isErrorPage, START_BYTES } from './error-page.ts'
 import { startOf } from './upstream-probe.ts'

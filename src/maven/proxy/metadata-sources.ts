@@ -1,6 +1,6 @@
 /** Collects the `maven-metadata.xml` of several upstreams, of which some may fail. */
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Metadata } from '../metadata/metadata.ts'
+import type { Metadata } from '../model/metadata/metadata.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import type { Verdict } from './ownership.ts'

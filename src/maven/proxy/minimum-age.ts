@@ -1,9 +1,9 @@
 /** Keeps versions out that an upstream has only just published, as most malicious ones are. */
 import { concurrently } from '../../base/concurrently.ts'
 import { parseDuration } from '../../base/quantity.ts'
-import { type Metadata, parseTime, withoutVersions } from '../metadata/metadata.ts'
 import { matchesArtifact } from '../model/artifact-pattern.ts'
 import { type ArtifactPath, type MetadataPath, parseLayout } from '../model/layout.ts'
+import { type Metadata, parseTime, withoutVersions } from '../model/metadata/metadata.ts'
 import { checkPath } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'

@@ -1,10 +1,10 @@
 /** The guard against dependency confusion: our own groups are never fetched from an upstream. */
 import { boundedMap } from '../../base/bounded-map.ts'
 import { ok, type Result } from '../../base/result.ts'
-import type { FactSource } from '../metadata/facts.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
+import type { FactSource } from '../store/facts.ts'
 import type { Tree } from '../store/tree.ts'
 import { isBelow, reasonNotToAsk } from './remote-policy.ts'
 

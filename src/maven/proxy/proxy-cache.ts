@@ -2,14 +2,14 @@ import { boundedMap } from '../../base/bounded-map.ts'
 import { concat } from '../../base/bytes.ts'
 import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { isDirectory } from '../listing/listing.ts'
-import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
-import type { Metadata } from '../metadata/metadata.ts'
-import { parseMetadataHint } from '../metadata/metadata-hint.ts'
-import type { SnapshotDirectory } from '../metadata/snapshot-builds.ts'
+import type { ArtifactFacts } from '../model/file-fact.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { isImmutable, isPage, mediaTypeOf } from '../model/media-type.ts'
+import type { Metadata } from '../model/metadata/metadata.ts'
+import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
+import type { SnapshotDirectory } from '../model/metadata/snapshot-builds.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
+import { isDirectory } from '../repositories/directories.ts'
 import {
   type ProxyRepository,
   proxiesOf,
@@ -17,6 +17,7 @@ import {
   type Repository,
 } from '../repositories/repository.ts'
 import { bytesOf } from '../store/content.ts'
+import type { FactSource } from '../store/facts.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import type { FileTimes } from '../store/published.ts'
 import type { Sums } from '../store/record.ts'

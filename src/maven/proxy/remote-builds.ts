@@ -1,11 +1,10 @@
 /** What remote repositories list, in the terms of our own records, so that both can be joined. */
 
-import type { ArtifactFacts } from '../metadata/facts.ts'
-import { type Metadata, parseTime } from '../metadata/metadata.ts'
-import { type SnapshotDirectory, timestampedVersion } from '../metadata/snapshot-builds.ts'
 import { artifactPath, type FileKind } from '../model/coordinates.ts'
-import type { FileFact } from '../model/file-fact.ts'
+import type { ArtifactFacts, FileFact } from '../model/file-fact.ts'
 import { parseLayout } from '../model/layout.ts'
+import { type Metadata, parseTime } from '../model/metadata/metadata.ts'
+import { type SnapshotDirectory, timestampedVersion } from '../model/metadata/snapshot-builds.ts'
 
 /**
  * The files of a `-SNAPSHOT` version that a remote's metadata name. All its builds count as

@@ -2,13 +2,13 @@
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { RemoteAnswer } from '../../slice/index.ts'
-import type { Content } from '../deploy/request-body.ts'
-import { parseMetadataHint } from '../metadata/metadata-hint.ts'
 import { CHECKSUM_FILE_BYTES_MAX } from '../model/checksum.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
+import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { bytesOf } from '../store/content.ts'
+import type { Content } from '../write/deploy/request-body.ts'
 import {
   algorithmsOf,
   announcedSums,

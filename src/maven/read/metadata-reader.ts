@@ -1,9 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Refusals } from '../advisories/refusals.ts'
-import type { Blocks } from '../blocks/blocks.ts'
-import type { BundledLibrary } from '../deploy/bundled-library.ts'
-import { Derived } from '../metadata/derived.ts'
-import type { ArtifactFacts, FactSource } from '../metadata/facts.ts'
+import type { ArtifactFacts } from '../model/file-fact.ts'
+import { type LayoutPath, METADATA_FILE, type MetadataPath } from '../model/layout.ts'
 import {
   artifactMetadata,
   groupMetadata,
@@ -11,15 +8,19 @@ import {
   mergeMetadata,
   parseTime,
   storedMetadata,
-} from '../metadata/metadata.ts'
-import { renderMetadata } from '../metadata/metadata-xml.ts'
-import { SnapshotBuilds, type SnapshotDirectory } from '../metadata/snapshot-builds.ts'
-import { type LayoutPath, METADATA_FILE, type MetadataPath } from '../model/layout.ts'
+} from '../model/metadata/metadata.ts'
+import { renderMetadata } from '../model/metadata/metadata-xml.ts'
+import { SnapshotBuilds, type SnapshotDirectory } from '../model/metadata/snapshot-builds.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
+import type { AdvisoryRule } from '../policy/advisory-rule.ts'
+import type { Blocks } from '../policy/blocks/blocks.ts'
 import type { ProxyCache } from '../proxy/index.ts'
 import { hostedOf, membersOf, type Repository } from '../repositories/repository.ts'
+import { Derived } from '../store/derived.ts'
+import type { FactSource } from '../store/facts.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
+import type { BundledLibrary } from '../write/deploy/bundled-library.ts'
 
 export type ReaderParts = {
   readonly store: ArtifactStore
@@ -28,7 +29,7 @@ export type ReaderParts = {
   readonly blocks: Blocks
   /** These two are absent where there are no `proxy` repositories. */
   readonly proxies?: ProxyCache
-  readonly refusals?: Refusals
+  readonly refusals?: AdvisoryRule
   /** Absent on nodes that bring no Java library. */
   readonly bundled?: BundledLibrary | undefined
 }

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto'
 import { err, ok, type Result } from '../../base/result.ts'
-import { isFinal } from '../deploy/replacement.ts'
 import type { ChecksumAlgorithm } from '../model/checksum.ts'
 import {
   type ArtifactPath,
@@ -18,6 +17,7 @@ import { checksumOf, type Source } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import { isQuarantined } from '../store/record.ts'
 import type { RecordKey, StoredFile } from '../store/store.ts'
+import { isFinal } from '../write/deploy/replacement.ts'
 import { type Generated, MetadataReader, notFound, type ReaderParts } from './metadata-reader.ts'
 
 /**

@@ -5,8 +5,8 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 import { isSameVersion } from '../../base/write-version.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import type { ArtifactKey } from '../policy/access/scope.ts'
 import { pagesIn } from '../store/walk.ts'
-import type { ArtifactKey } from '../stored/scope.ts'
 import { BUCKETS, CATALOG } from './index-store.ts'
 
 /** An artifact in one repository. Without `versions`: a directory's files outside the layout. */

@@ -1,12 +1,12 @@
 /** Keeps the classes of a hosted artifact up to date while its versions come and go. */
 import type { MapOperation, MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { JarReader } from '../jar/stored-jar.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { sortVersions } from '../model/version.ts'
+import type { ArtifactKey } from '../policy/access/scope.ts'
+import type { JarReader } from '../read/jar/stored-jar.ts'
+import { newestBuild, readVersion, type VersionFile } from '../read/stored-versions.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import type { ArtifactKey } from '../stored/scope.ts'
-import { newestBuild, readVersion, type VersionFile } from '../stored/stored-versions.ts'
 import {
   addClasses,
   type ClassList,

@@ -22,7 +22,7 @@ import type { Stream } from '../store/walk.ts'
 
 export const SEARCH_SPACE = 'search'
 
-import type { ArtifactKey } from '../stored/scope.ts'
+import type { ArtifactKey } from '../policy/access/scope.ts'
 
 /** Enough to spread the index over the nodes of a cluster, and few to read for a lookup. */
 export const BUCKETS = Array.from({ length: 16 }, (_, bucket) => String(bucket))

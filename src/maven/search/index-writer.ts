@@ -11,8 +11,8 @@ import {
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import type { ArtifactKey } from '../policy/access/scope.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import type { ArtifactKey } from '../stored/scope.ts'
 import { type CatalogEntry, withLines } from './catalog.ts'
 import { bucketOf, entryKey, type HeadKind, shardKey, type Term } from './index-store.ts'
 

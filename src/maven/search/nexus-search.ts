@@ -4,15 +4,14 @@ import { compareText } from '../../base/text.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { baseVersionOf, sortVersions } from '../model/version.ts'
-import type { ArtifactKey } from '../stored/scope.ts'
-import { artifactDirectoryOf, idsOf, type Scope } from '../stored/scope.ts'
+import { type ArtifactKey, artifactDirectoryOf, idsOf, type Scope } from '../policy/access/scope.ts'
 import {
   blockOnFile,
   blockOnVersion,
   newestFirst,
   readVersions,
   type VersionFile,
-} from '../stored/stored-versions.ts'
+} from '../read/stored-versions.ts'
 import { fits, type NexusQuery } from './nexus-query.ts'
 import { rankByWords, withChecksum } from './ranking.ts'
 import { hasChecksum, type SearchParts } from './search.ts'

@@ -1,7 +1,7 @@
 /** The artifacts that this node has changed and not yet indexed. Pure. */
 import type { MapOperation } from '../../base/port.ts'
+import { UNINDEXED } from '../policy/access/scope.ts'
 import { isFileKey } from '../store/record.ts'
-import { UNINDEXED } from '../stored/scope.ts'
 import type { UpdateRequest } from './artifact-update.ts'
 
 /** Some 300 bytes each. Beyond that a sweep finds what was changed. */

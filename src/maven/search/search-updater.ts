@@ -1,9 +1,9 @@
 /** Updates the search index, with the POMs that several artifacts share. */
 import type { Result } from '../../base/result.ts'
-import type { JarReader } from '../jar/stored-jar.ts'
+import { StoredPoms } from '../dependencies/stored-poms.ts'
 import type { Refusal } from '../model/refusal.ts'
+import type { JarReader } from '../read/jar/stored-jar.ts'
 import type { Repositories } from '../repositories/repository.ts'
-import { StoredPoms } from '../stored/stored-poms.ts'
 import { type UpdateParts, type UpdateRequest, updateArtifact } from './artifact-update.ts'
 import type { WriterParts } from './index-writer.ts'
 import type { Updater } from './indexer.ts'

@@ -3,13 +3,11 @@ import type { SearchAnswer, SearchHit } from '../../api-types/catalog.ts'
 import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { compareText } from '../../base/text.ts'
-import type { Blocks } from '../blocks/blocks.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { compareVersions } from '../model/version.ts'
-import type { ArtifactStore } from '../store/store.ts'
-import { pagesIn } from '../store/walk.ts'
-import { artifactDirectoryOf, idsOf, type Scope } from '../stored/scope.ts'
+import { artifactDirectoryOf, idsOf, type Scope } from '../policy/access/scope.ts'
+import type { Blocks } from '../policy/blocks/blocks.ts'
 import {
   blockOnFile,
   blockOnVersion,
@@ -17,7 +15,9 @@ import {
   latestUsable,
   readVersions,
   type VersionFile,
-} from '../stored/stored-versions.ts'
+} from '../read/stored-versions.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { pagesIn } from '../store/walk.ts'
 import type { Catalog, StoredCatalogEntry } from './catalog.ts'
 import { versionOfClass } from './class-list.ts'
 import { bucketOf, entryKey, versionKey } from './index-store.ts'

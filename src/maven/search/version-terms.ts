@@ -3,10 +3,10 @@ import { hash } from 'node:crypto'
 import { utf8 } from '../../base/bytes.ts'
 import type { MapOperation } from '../../base/port.ts'
 import type { EffectivePom } from '../dependencies/effective-poms.ts'
+import type { PlacedPom } from '../dependencies/stored-poms.ts'
 import type { Gav } from '../model/coordinates.ts'
+import { type ArtifactKey, idsOf } from '../policy/access/scope.ts'
 import type { FileRecord } from '../store/record.ts'
-import { type ArtifactKey, idsOf } from '../stored/scope.ts'
-import type { PlacedPom } from '../stored/stored-poms.ts'
 import { checksumTerm, dependencyTerm, postingKey, type Term } from './index-store.ts'
 
 /** With these limits the terms of a version fit into one value. A SNAPSHOT's newest files count. */

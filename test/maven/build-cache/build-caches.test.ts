@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { BuildCaches } from '../../../src/maven/build-cache/build-caches.ts'
 import { NamedFiles, parseEntryPath } from '../../../src/maven/build-cache/entry-path.ts'
 import { bytesOf } from '../../../src/maven/store/content.ts'
-import { TrashExpiry } from '../../../src/maven/trash/trash-expiry.ts'
+import { TrashExpiry } from '../../../src/maven/write/trash/trash-expiry.ts'
 import { large, openLifecycle } from '../lifecycle-fixture.ts'
 
 const [KiB, MiB, GiB] = [2 ** 10, 2 ** 20, 2 ** 30]

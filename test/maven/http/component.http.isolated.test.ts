@@ -4,9 +4,9 @@ import { type AddressInfo, connect } from 'node:net'
 import { Readable } from 'node:stream'
 import { queryObjects } from 'node:v8'
 import { expect, test } from 'vitest'
-import { Deployer } from '../../../src/maven/deploy/deployer.ts'
 import { ComponentHttp } from '../../../src/maven/http/component.http.ts'
 import { Repositories } from '../../../src/maven/repositories/repository.ts'
+import { Deployer } from '../../../src/maven/write/deploy/deployer.ts'
 import { openRepository } from '../fixture.ts'
 
 const HEAD = [

@@ -1,11 +1,11 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import type { FileFact, VersionMark } from '../../../src/maven/model/file-fact.ts'
 import {
   nextSnapshotBuild,
   SnapshotBuilds,
   timestampedVersion,
-} from '../../../src/maven/metadata/snapshot-builds.ts'
-import type { FileFact, VersionMark } from '../../../src/maven/model/file-fact.ts'
+} from '../../../src/maven/model/metadata/snapshot-builds.ts'
 import { baseVersionOf } from '../../../src/maven/model/version.ts'
 import { APP, anyFacts, fact, T0 } from '../fact-fixture.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { SCAN_LIMIT_MAX } from '../../../src/base/port.ts'
-import { listDirectory } from '../../../src/maven/listing/listing.ts'
+import { listDirectory } from '../../../src/maven/read/listing.ts'
 import { openRepository } from '../fixture.ts'
 
 const READER = { name: 'ci', isAnonymous: false, may: () => true }

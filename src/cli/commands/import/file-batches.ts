@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { BATCH_FILES_MAX, type BatchedFile, importFiles } from '../../../api-types/import.ts'
 import { Batcher } from '../../../base/batcher.ts'
-import { frameHead } from '../../../maven/bundle-format/index.ts'
+import { frameHead } from '../../../bundle-format/index.ts'
 import { callRepository } from '../../client/api.ts'
 import type { Server } from '../../client/server.ts'
 

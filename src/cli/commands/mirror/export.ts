@@ -21,7 +21,7 @@ import {
   SBOM,
   SET,
   SIGNATURE,
-} from '../../../maven/bundle-format/index.ts'
+} from '../../../bundle-format/index.ts'
 import { callRepository, repositoryUrl } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, fileFailure, refused } from '../../output/failure.ts'

@@ -6,7 +6,7 @@ import {
 } from '../../../api-types/mirror.ts'
 import { addRepository, changeRepository } from '../../../api-types/repositories.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { ADVISORIES, frameHead, inBlocks, nameOf, SET } from '../../../maven/bundle-format/index.ts'
+import { ADVISORIES, frameHead, inBlocks, nameOf, SET } from '../../../bundle-format/index.ts'
 import { callRepository, repositoryUrl } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'

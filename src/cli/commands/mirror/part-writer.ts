@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { type FileHandle, open, rename, rm } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
-import { centralDirectory, localHeader, type ZipEntry } from '../../../maven/bundle-format/index.ts'
+import { centralDirectory, localHeader, type ZipEntry } from '../../../bundle-format/index.ts'
 
 /** Small writes are joined: a medium takes few large ones much faster. */
 const BLOCK_BYTES = 1_024 * 1_024

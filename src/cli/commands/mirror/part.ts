@@ -14,7 +14,7 @@ import {
   SET,
   SIGNATURE,
   signersOf,
-} from '../../../maven/bundle-format/index.ts'
+} from '../../../bundle-format/index.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import { damaged, StoredZip } from './zip.ts'
 

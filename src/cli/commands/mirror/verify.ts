@@ -11,7 +11,7 @@ import {
   SIGNATURE,
   type SigningKey,
   signManifest,
-} from '../../../maven/bundle-format/index.ts'
+} from '../../../bundle-format/index.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, fileFailure, refused } from '../../output/failure.ts'
 import { Progress } from '../../output/progress.ts'

@@ -2,7 +2,7 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { type Entry, openPromise } from 'yauzl'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { errorMessage } from '../../../base/text.ts'
-import type { ZipEntry } from '../../../maven/bundle-format/index.ts'
+import type { ZipEntry } from '../../../bundle-format/index.ts'
 import { type Failure, fileFailure, refused } from '../../output/failure.ts'
 
 /** Read ahead, so that small files cost no access each. */

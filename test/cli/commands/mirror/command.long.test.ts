@@ -10,7 +10,7 @@ import {
   frameHead,
   localHeader,
   type Manifest,
-} from '../../../../src/maven/bundle-format/index.ts'
+} from '../../../../src/bundle-format/index.ts'
 import { type Server, startServer, temporaryDirectory } from '../../../fixture/server.ts'
 import { Upstream } from '../../../fixture/upstream.ts'
 import { Client } from '../../../maven/protocol/client.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { renderListing } from '../../../../src/maven/listing/listing.ts'
+import { renderListing } from '../../../../src/maven/read/listing.ts'
 import { metadataNaming } from '../../../maven/protocol/client.ts'
 import { aether, problem, startServer } from '../../fixture.ts'
 

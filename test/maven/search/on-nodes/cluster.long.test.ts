@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { ClusterFixture } from '../../../fixture/cluster.ts'
 import { temporaryDirectory } from '../../../fixture/server.ts'
 import { Actor, startCompany } from '../../../node/access/fixture.ts'
-import { hostedWith } from '../../contents/fixture.ts'
+import { hostedWith } from '../../advisories/contents/fixture.ts'
 import { hex } from '../../protocol/client.ts'
 import { found, publish, read, zipOf } from './fixture.ts'
 

@@ -1,0 +1,87 @@
+/** Where contents meet advisories: the libraries of an advisory, and the findings of an SBOM. */
+import type { Dismissal, Finding, Severity } from '../../../api-types/advisories.ts'
+import { NO_ADVISORIES, staleness } from '../../../api-types/advisories-text.ts'
+import type { Contents } from '../../../api-types/contents.ts'
+import { type Advisory, affects } from '../osv/advisory.ts'
+import { attributionOf } from '../osv/attribution.ts'
+import type { Matcher } from '../osv/matcher.ts'
+import type { Wanted } from './affected.ts'
+import { referenceOf, type SbomOptions } from './cyclonedx.ts'
+import { parseGav } from './names.ts'
+
+/** Each library once, with the versions that any of the advisories affects. */
+export function librariesOf(advisories: readonly Advisory[]): Wanted[] {
+  const packages = advisories.flatMap((advisory) => advisory.packages)
+  return Array.from(
+    Map.groupBy(packages, ({ name }) => name),
+    ([name, all]) => {
+      const { groupId, artifactId } = parseGav(name)
+      return { groupId, artifactId, includes: (version) => all.some((it) => affects(it, version)) }
+    },
+  )
+}
+
+/** The `vulnerabilities` of CycloneDX, and the properties that say what they rest on. */
+export function findingsForSbom(
+  matcher: Matcher,
+  { components }: Contents,
+  timeMs: number,
+): SbomOptions {
+  const { status } = matcher
+  if (status === undefined) return { timeMs, notes: [['warning', NO_ADVISORIES]] }
+  const own = components.find(({ evidence }) => evidence === 'itself')
+  const findings = matcher.findings(components, own)
+  const stale = staleness(status, timeMs)
+  const credits = new Set(findings.map(({ advisory }) => attributionOf(advisory.id)))
+  return {
+    timeMs,
+    vulnerabilities: findings.map(vulnerabilityOf),
+    notes: [
+      ['advisories-checked', new Date(status.checkedMs).toISOString()],
+      ['advisories-newest', new Date(status.newestMs).toISOString()],
+      ...(stale === undefined ? [] : [['warning', `The advisories are old. ${stale}`] as const]),
+      ...Array.from(credits, (credit) => ['attribution', credit] as const),
+    ],
+  }
+}
+
+const RATINGS: Readonly<Record<Severity, string>> = {
+  malicious: 'critical',
+  critical: 'critical',
+  high: 'high',
+  unrated: 'unknown',
+  moderate: 'medium',
+  low: 'low',
+}
+
+/** One for each component, since the fix and the dismissal may differ between two. */
+function vulnerabilityOf({ advisory, component, fixedIn, dismissal }: Finding): object {
+  const gav = parseGav(component)
+  return {
+    id: advisory.id,
+    source: { name: 'OSV' },
+    references: advisory.aliases.map((id) => ({ id, source: { name: id.split('-', 1)[0] } })),
+    ratings: [{ severity: RATINGS[advisory.severity] }],
+    description: advisory.summary,
+    recommendation: fixedIn && `Upgrade ${gav.groupId}:${gav.artifactId} to ${fixedIn}.`,
+    analysis: dismissal && analysisOf(dismissal),
+    affects: [{ ref: referenceOf(gav) }],
+  }
+}
+
+/** From the justifications of OpenVEX to those of CycloneDX. */
+const JUSTIFICATIONS: Readonly<Record<NonNullable<Dismissal['justification']>, string>> = {
+  component_not_present: 'code_not_present',
+  vulnerable_code_not_present: 'code_not_present',
+  vulnerable_code_not_in_execute_path: 'code_not_reachable',
+  vulnerable_code_cannot_be_controlled_by_adversary: 'requires_environment',
+  inline_mitigations_already_exist: 'protected_by_mitigating_control',
+}
+
+/** Without a justification the flaw is there, and its risk is accepted. */
+function analysisOf({ justification, reason, untilMs }: Dismissal): object {
+  const detail = `${reason} (dismissed until ${new Date(untilMs).toISOString().slice(0, 10)})`
+  return justification === undefined
+    ? { state: 'exploitable', detail }
+    : { state: 'not_affected', justification: JUSTIFICATIONS[justification], detail }
+}

@@ -1,0 +1,243 @@
+/**
+ * The index of contents. It lies beside the search index, in its space and its buckets.
+ *
+ *     contents-head:<artifact>                    who writes
+ *     contents-summary:<artifact>                 how much of the artifact is indexed
+ *     contents-version:<artifact>:<version>       the digests of the version's lists
+ *     contents-list:<artifact>:<digest>           a part of an analysis
+ *     contents-files:<artifact>:<version>         the inventories of its fat files
+ *     holds:<g>:<a>:<v>:<artifact>:<digest>       a posting: how the list has the library
+ *     awaits:<a>:<v>:<artifact>:<digest>          a posting: the list may change with that version
+ *
+ * `<artifact>` is `<directory>:<repository>`. A version has two lists: one with what is named
+ * after its own version, such as the other modules of its build, and one with all the rest. That
+ * one is long, and the same until a dependency changes, so it is stored once for many versions.
+ * An unidentified jar has a `holds` posting with an empty group.
+ */
+import { hash } from 'node:crypto'
+import { gunzipSync, gzipSync } from 'node:zlib'
+import type { Component, Inventory } from '../../../api-types/contents.ts'
+import { decodeJson, encodeJson } from '../../../base/json.ts'
+import { type MapOperation, type MapSpace, VALUE_BYTES_MAX } from '../../../base/port.ts'
+import { formatGav } from '../../model/coordinates.ts'
+import { storeRefusal } from '../../model/refusal.ts'
+import type { ArtifactKey } from '../../policy/access/scope.ts'
+import { BUCKETS, bucketOf, postingKey } from '../../search/index-store.ts'
+import { orThrow, ReadFailure } from '../../store/read-failure.ts'
+import { pagesIn } from '../../store/walk.ts'
+import type { Analysis, Placed } from './analysis.ts'
+
+/** `versions`, `files` and `updatedMs` equal those in the catalog when all is indexed. */
+export type Summary = {
+  readonly versions: number
+  readonly files: number
+  readonly updatedMs: number
+  readonly incomplete: number
+  readonly open: number
+}
+
+export type VersionEntry = {
+  readonly fingerprint: string
+  readonly files: number
+  readonly updatedMs: number
+  readonly lists: readonly string[]
+  readonly isIncomplete?: true
+  /** Its analysis may change although its files do not. */
+  readonly isOpen?: true
+  readonly hasInventories?: true
+}
+
+export const SUMMARY = 'contents-summary:'
+export const HOLDS = 'holds:'
+export const AWAITS = 'awaits:'
+
+export function summaryKey({ artifactDirectory, repository }: ArtifactKey): string {
+  return `${SUMMARY}${artifactDirectory}:${repository}`
+}
+
+export function contentsKey(kind: 'version' | 'list' | 'files', key: ArtifactKey, detail: string) {
+  return postingKey(`contents-${kind}`, key, detail)
+}
+
+/** Each is at most `VALUE_BYTES_MAX` when packed; longer ones are cut in halves. By digest. */
+export function listsOf(analysis: Analysis, version: string): Map<string, Analysis> {
+  const isOwn = (it: { readonly version?: string | undefined; chain: readonly string[] }) =>
+    it.version === version || it.chain.some((step) => step.includes(`-${version}.`))
+  const components = analysis.components.map((it) => mapChain(it, `:${version}`, ':'))
+  const unidentified = analysis.unidentified.map((it) => mapChain(it, `:${version}`, ':'))
+  const shared = {
+    ...analysis,
+    components: components.filter((it) => !isOwn(it)),
+    unidentified: unidentified.filter((it) => !isOwn(it)),
+  }
+  const own = {
+    ...EMPTY,
+    components: components.filter(isOwn),
+    unidentified: unidentified.filter(isOwn),
+  }
+  const lists = [shared, own].flatMap(fitting)
+  return new Map(lists.map((list) => [hash('sha1', encodeJson(list), 'hex').slice(0, 16), list]))
+}
+
+const EMPTY: Analysis = { components: [], unidentified: [], gaps: [], awaited: [] }
+
+/** Text of this length fits even if nothing is gained by packing it. */
+const LIST_BYTES_MAX = VALUE_BYTES_MAX - 1_024
+
+function fitting(list: Analysis): Analysis[] {
+  if (encodeJson(list).length <= LIST_BYTES_MAX) return [list]
+  const half = <T>(all: readonly T[], side: number) => all.filter((_, at) => at % 2 === side)
+  const { components, unidentified, gaps, awaited } = list
+  const libraries = [...Map.groupBy(components, formatGav).values()]
+  if (Math.max(libraries.length, unidentified.length, gaps.length, awaited.length) <= 1) {
+    return [{ ...EMPTY, gaps: [{ text: 'the chain to one of its libraries is too long' }] }]
+  }
+  return [0, 1].flatMap((side) =>
+    fitting({
+      components: half(libraries, side).flat(),
+      unidentified: half(unidentified, side),
+      gaps: half(gaps, side),
+      awaited: half(awaited, side),
+    }),
+  )
+}
+
+/** The analysis of a version from its lists. */
+export function joinLists(lists: readonly Analysis[], version: string): Analysis {
+  return {
+    components: lists.flatMap((it) => it.components).map((it) => withVersion(it, version)),
+    unidentified: lists.flatMap((it) => it.unidentified).map((it) => withVersion(it, version)),
+    gaps: lists.flatMap((it) => it.gaps),
+    awaited: lists.flatMap((it) => it.awaited),
+  }
+}
+
+/** In a stored chain, a dependency with the version of its holder is written `g:a:`. */
+export function withVersion<T extends { chain: readonly string[] }>(item: T, version: string): T {
+  return mapChain(item, ':', `:${version}`)
+}
+
+function mapChain<T extends { chain: readonly string[] }>(item: T, from: string, to: string): T {
+  const mapped = (step: string) => (step.endsWith(from) ? step.slice(0, -from.length) + to : step)
+  return { ...item, chain: item.chain.map(mapped) }
+}
+
+/** How a list has one library: the value of a `holds` posting. */
+export type Way = Placed<Pick<Component, 'evidence' | 'chain'>>
+
+export function postingsOfList(key: ArtifactKey, digest: string, list: Analysis): MapOperation[] {
+  const named = list.unidentified.flatMap(({ artifactId, version, chain, places }) =>
+    artifactId && version
+      ? { groupId: '', artifactId, version, evidence: 'file-name' as const, chain, places }
+      : [],
+  )
+  const holds = Array.from(
+    Map.groupBy([...list.components, ...named], formatGav),
+    ([name, all]) => {
+      const ways = all.map(({ evidence, chain, places }): Way => ({ evidence, chain, places }))
+      return { term: `${HOLDS}${name}`, value: encodeJson(ways) }
+    },
+  )
+  const awaits = list.awaited.map((name) => ({ term: `${AWAITS}${name}`, value: new Uint8Array() }))
+  return [...holds, ...awaits].map(({ term, value }) => {
+    return { kind: 'put', sortKey: postingKey(term, key, digest), value }
+  })
+}
+
+export function pack(value: object): Uint8Array {
+  return gzipSync(encodeJson(value))
+}
+
+/** No packed value was longer. */
+export const UNPACKED_BYTES_MAX = 16 * VALUE_BYTES_MAX
+
+/** Reads the index. Rejects with `ReadFailure`. */
+export class ContentsStore {
+  readonly #space: MapSpace
+
+  constructor(space: MapSpace) {
+    this.#space = space
+  }
+
+  async version(key: ArtifactKey, version: string): Promise<VersionEntry | undefined> {
+    const value = await this.#get(key, contentsKey('version', key, version))
+    return value && decodeJson<VersionEntry>(value)
+  }
+
+  async versions(key: ArtifactKey): Promise<Map<string, VersionEntry>> {
+    const entries = await this.below(key, 'version')
+    return new Map(entries.map(({ rest, value }) => [rest, decodeJson<VersionEntry>(value)]))
+  }
+
+  list(key: ArtifactKey, digest: string): Promise<Analysis | undefined> {
+    return this.#unpacked('list', key, digest)
+  }
+
+  /** By the SHA-256 of their files. */
+  async inventories(key: ArtifactKey, version: string): Promise<readonly [string, Inventory][]> {
+    return (await this.#unpacked<[string, Inventory][]>('files', key, version)) ?? []
+  }
+
+  async #unpacked<T>(
+    kind: 'list' | 'files',
+    key: ArtifactKey,
+    name: string,
+  ): Promise<T | undefined> {
+    const value = await this.#get(key, contentsKey(kind, key, name))
+    return value && decodeJson<T>(gunzipSync(value, { maxOutputLength: UNPACKED_BYTES_MAX }))
+  }
+
+  /** The artifact's entries of one kind. `rest` is the version or the digest. */
+  below(key: ArtifactKey, kind: 'version' | 'list') {
+    return this.#scan(bucketOf(key.artifactDirectory), contentsKey(kind, key, ''))
+  }
+
+  /** The entries of all buckets whose key begins with `prefix`, with the rest of that key. */
+  async everywhere(prefix: string) {
+    return (await Promise.all(BUCKETS.map((bucket) => this.#scan(bucket, prefix)))).flat()
+  }
+
+  /**
+   * Those of the names that have a posting of this kind: `g:a` for `HOLDS`, an artifactId for
+   * `AWAITS`. It skips over the names that lie between two keys.
+   */
+  async withPostings(
+    kind: typeof HOLDS | typeof AWAITS,
+    names: Iterable<string>,
+  ): Promise<string[]> {
+    const prefixes = Array.from(names, (name) => `${kind}${name}:`).sort()
+    const found = new Set<string>()
+    const search = async (bucket: string) => {
+      let next = ''
+      for (const prefix of prefixes) {
+        if (found.has(prefix)) continue
+        if (next < prefix) {
+          const page = await this.#space.scan(bucket, kind, { after: prefix, limit: 1 })
+          if (!page.ok) throw new ReadFailure(storeRefusal(page.error))
+          const [entry] = page.value.entries
+          if (entry === undefined) return
+          next = entry.sortKey
+        }
+        if (next.startsWith(prefix)) found.add(prefix)
+      }
+    }
+    await Promise.all(BUCKETS.map(search))
+    return prefixes.filter((it) => found.has(it)).map((it) => it.slice(kind.length, -1))
+  }
+
+  async #scan(bucket: string, prefix: string): Promise<{ rest: string; value: Uint8Array }[]> {
+    const found = []
+    for await (const page of pagesIn(this.#space, bucket, prefix)) {
+      for (const { sortKey, value } of orThrow(page)) {
+        found.push({ rest: sortKey.slice(prefix.length), value })
+      }
+    }
+    return found
+  }
+
+  async #get({ artifactDirectory }: ArtifactKey, sortKey: string): Promise<Uint8Array | undefined> {
+    const found = await this.#space.get(bucketOf(artifactDirectory), sortKey)
+    if (!found.ok) throw new ReadFailure(storeRefusal(found.error))
+    return found.value?.value
+  }
+}

@@ -1,0 +1,250 @@
+/** Makes the indexed contents of one hosted artifact agree with its records. */
+import type { Inventory } from '../../../api-types/contents.ts'
+import { encodeJson } from '../../../base/json.ts'
+import { type MapOperation, VALUE_BYTES_MAX } from '../../../base/port.ts'
+import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { type ArtifactKey, idsOf } from '../../policy/access/scope.ts'
+import { filesOf } from '../../read/stored-versions.ts'
+import type { UpdateRequest } from '../../search/artifact-update.ts'
+import { IndexWriter, type WriterParts } from '../../search/index-writer.ts'
+import { fingerprintOf } from '../../search/version-terms.ts'
+import { orThrow } from '../../store/read-failure.ts'
+import { type FileRecord, isQuarantined } from '../../store/record.ts'
+import type { Entry } from '../../store/store.ts'
+import { versionsIn } from '../../store/walk.ts'
+import { analyse } from './analyser.ts'
+import { type Analysis, isComplete } from './analysis.ts'
+import {
+  type ContentsStore,
+  contentsKey,
+  listsOf,
+  pack,
+  postingsOfList,
+  type Summary,
+  summaryKey,
+  UNPACKED_BYTES_MAX,
+  type VersionEntry,
+} from './contents-store.ts'
+import type { Inventories } from './inventories.ts'
+import type { StoredLibraries } from './stored-libraries.ts'
+import { subjectOf } from './version-subject.ts'
+
+export type ContentsUpdateParts = WriterParts & {
+  readonly index: ContentsStore
+  readonly inventories: Inventories
+  /** Called for each version. */
+  readonly libraries: () => StoredLibraries
+  /** Gives way to builds after work that began at `startMs`. Rejects when the node stops. */
+  readonly pause: (startMs: number) => Promise<void>
+  /** Called with the POMs that were missing, once the index says who waits for them. */
+  readonly onMissing: (poms: readonly Gav[], holder: ArtifactKey) => void
+}
+
+/**
+ * Analyses the versions whose files have changed, and the open ones among those asked for. Writes
+ * nothing if nothing has changed. Rejects with `ReadFailure`.
+ */
+export async function updateContents(
+  parts: ContentsUpdateParts,
+  request: UpdateRequest,
+): Promise<boolean> {
+  const writer = orThrow(await IndexWriter.open(parts, request, 'contents-head'))
+  const entries = writer.isNew ? new Map() : await parts.index.versions(request)
+  return new ContentsUpdate(parts, request, writer, entries).run()
+}
+
+/** An artifact with many versions takes long, so builds get their turn after this time. */
+const TURN_MS = 200
+
+class ContentsUpdate {
+  readonly #parts: ContentsUpdateParts
+  readonly #request: UpdateRequest
+  readonly #key: ArtifactKey
+  readonly #writer: IndexWriter
+  readonly #entries: Map<string, VersionEntry>
+  /** The lists that are stored with all their postings. */
+  readonly #lists: Set<string>
+  /** The first lists of open versions that were analysed again with the same result. */
+  readonly #unchanged = new Set<string | undefined>()
+  readonly #missing = new Map<string, Gav>()
+  #hasChanged: boolean
+  #workingSinceMs: number
+
+  constructor(
+    parts: ContentsUpdateParts,
+    request: UpdateRequest,
+    writer: IndexWriter,
+    entries: Map<string, VersionEntry>,
+  ) {
+    this.#parts = parts
+    this.#request = request
+    this.#key = { repository: request.repository, artifactDirectory: request.artifactDirectory }
+    this.#writer = writer
+    this.#entries = entries
+    this.#lists = request.isRebuilt ? new Set() : this.#listsInUse()
+    this.#hasChanged = writer.wasInterrupted
+    this.#workingSinceMs = parts.store.nowMs()
+  }
+
+  async run(): Promise<boolean> {
+    const { repository, artifactDirectory, versions, isRebuilt } = this.#request
+    const isWhole = isRebuilt || this.#writer.isNew || this.#writer.wasInterrupted
+    const only = isWhole ? undefined : versions
+    const gone = new Set(only ?? this.#entries.keys())
+    for (const each of only ?? [undefined]) {
+      for await (const found of versionsIn(
+        this.#parts.store,
+        repository,
+        artifactDirectory,
+        each,
+      )) {
+        const { version, files } = orThrow(found)
+        if (version !== undefined && (await this.#compare(version, files))) gone.delete(version)
+      }
+    }
+    for (const version of gone) await this.#remove(version)
+    if (this.#hasChanged) await this.#finish()
+    this.#parts.onMissing([...this.#missing.values()], this.#key)
+    return this.#entries.size > 0
+  }
+
+  /** Resolves with whether the version has files. */
+  async #compare(version: string, entries: readonly Entry[]): Promise<boolean> {
+    const records = entries
+      .map((entry) => this.#parts.store.decode(entry).record)
+      .filter((it) => !isQuarantined(it))
+    if (records.length === 0) return false
+    const known = this.#entries.get(version)
+    const isSame = !this.#request.isRebuilt && known?.fingerprint === fingerprintOf(records)
+    if (isSame && (!known.isOpen || this.#unchanged.has(known.lists[0]))) return true
+    await this.#giveWay()
+    const { analysis, fat } = await this.#analyse(version, entries, known)
+    const lists = listsOf(analysis, version)
+    if (isSame && known.lists.join() === [...lists.keys()].join()) {
+      this.#unchanged.add(known.lists[0])
+    } else await this.#put(version, entryOf(records, analysis, lists, fat), lists, fat)
+    return true
+  }
+
+  async #giveWay(): Promise<void> {
+    const { store, pause } = this.#parts
+    if (store.nowMs() - this.#workingSinceMs < TURN_MS) return
+    await pause(this.#workingSinceMs)
+    this.#workingSinceMs = store.nowMs()
+  }
+
+  async #analyse(version: string, entries: readonly Entry[], known: VersionEntry | undefined) {
+    const { store, index, inventories, libraries } = this.#parts
+    if (known?.hasInventories && !this.#request.isRebuilt) {
+      inventories.remember(await index.inventories(this.#key, version))
+    }
+    const own = { ...idsOf(this.#key.artifactDirectory), version }
+    const { subject, scanned } = await subjectOf(
+      this.#parts,
+      own,
+      filesOf(store, this.#key, entries),
+    )
+    const { analysis, missing } = await analyse({ libraries: libraries(), inventories }, subject)
+    for (const gav of missing) this.#missing.set(formatGav(gav), gav)
+    return { analysis, fat: packFat(scanned) }
+  }
+
+  /** A list precedes its postings, and they precede the version, so that an interruption shows. */
+  async #put(
+    version: string,
+    entry: VersionEntry,
+    lists: ReadonlyMap<string, Analysis>,
+    fat: Uint8Array | undefined,
+  ): Promise<void> {
+    const key = this.#key
+    for (const [digest, list] of lists) {
+      if (this.#lists.has(digest)) continue
+      await this.#write([
+        { kind: 'put', sortKey: contentsKey('list', key, digest), value: pack(list) },
+        ...postingsOfList(key, digest, list),
+      ])
+      this.#lists.add(digest)
+    }
+    const sortKey = contentsKey('files', key, version)
+    if (fat !== undefined) await this.#write([{ kind: 'put', sortKey, value: fat }])
+    else if (this.#entries.get(version)?.hasInventories)
+      await this.#write([{ kind: 'delete', sortKey }])
+    const value = encodeJson(entry)
+    await this.#write([{ kind: 'put', sortKey: contentsKey('version', key, version), value }])
+    this.#entries.set(version, entry)
+  }
+
+  async #remove(version: string): Promise<void> {
+    if (!this.#entries.delete(version)) return
+    const keys = (['files', 'version'] as const).map((kind) =>
+      contentsKey(kind, this.#key, version),
+    )
+    await this.#write(keys.map((sortKey) => ({ kind: 'delete', sortKey })))
+  }
+
+  async #finish(): Promise<void> {
+    const { index } = this.#parts
+    const isUnsure = this.#request.isRebuilt || this.#writer.wasInterrupted
+    const stored = isUnsure ? (await index.below(this.#key, 'list')).map(({ rest }) => rest) : []
+    const inUse = this.#listsInUse()
+    for (const digest of new Set([...this.#lists, ...stored])) {
+      const list = inUse.has(digest) ? undefined : await index.list(this.#key, digest)
+      if (list === undefined) continue
+      const postings = postingsOfList(this.#key, digest, list).map(({ sortKey }) => sortKey)
+      const keys = [...postings, contentsKey('list', this.#key, digest)]
+      await this.#write(keys.map((sortKey) => ({ kind: 'delete', sortKey })))
+    }
+    const sortKey = summaryKey(this.#key)
+    const value = encodeJson(summaryOf([...this.#entries.values()]))
+    const isGone = this.#entries.size === 0
+    const last: MapOperation = isGone
+      ? { kind: 'delete', sortKey }
+      : { kind: 'put', sortKey, value }
+    orThrow(await this.#writer.finishWith(last))
+  }
+
+  #listsInUse(): Set<string> {
+    return new Set([...this.#entries.values()].flatMap(({ lists }) => lists))
+  }
+
+  async #write(operations: readonly MapOperation[]): Promise<void> {
+    this.#hasChanged = true
+    orThrow(await this.#writer.add(operations))
+  }
+}
+
+function entryOf(
+  records: readonly FileRecord[],
+  analysis: Analysis,
+  lists: ReadonlyMap<string, Analysis>,
+  fat: Uint8Array | undefined,
+): VersionEntry {
+  const isIncomplete = !isComplete(analysis)
+  return {
+    fingerprint: fingerprintOf(records),
+    files: records.length,
+    updatedMs: records.reduce((latest, { timeMs }) => Math.max(latest, timeMs), 0),
+    lists: [...lists.keys()],
+    ...(isIncomplete && { isIncomplete }),
+    ...((isIncomplete || analysis.awaited.length > 0) && { isOpen: true }),
+    ...(fat !== undefined && { hasInventories: true }),
+  }
+}
+
+function summaryOf(entries: readonly VersionEntry[]): Summary {
+  return {
+    versions: entries.length,
+    files: entries.reduce((sum, { files }) => sum + files, 0),
+    updatedMs: entries.reduce((latest, { updatedMs }) => Math.max(latest, updatedMs), 0),
+    incomplete: entries.filter(({ isIncomplete }) => isIncomplete).length,
+    open: entries.filter(({ isOpen }) => isOpen).length,
+  }
+}
+
+/** The inventories for which a whole file had to be read, if there are any and they fit. */
+function packFat(scanned: ReadonlyMap<string, Inventory>): Uint8Array | undefined {
+  const fat = [...scanned].filter(([, { archives }]) => archives.length > 1)
+  if (fat.length === 0 || encodeJson(fat).length > UNPACKED_BYTES_MAX) return undefined
+  const packed = pack(fat)
+  return packed.length <= VALUE_BYTES_MAX ? packed : undefined
+}

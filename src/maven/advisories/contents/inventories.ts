@@ -1,0 +1,81 @@
+/** The inventories of stored files. A file is read once, and only a few at a time. */
+import { LRUCache } from 'lru-cache'
+import type { Inventory } from '../../../api-types/contents.ts'
+import type { Digest } from '../../../base/ids.ts'
+import { Semaphore } from '../../../base/semaphore.ts'
+import { endingOf } from '../../model/coordinates.ts'
+import { refusal } from '../../model/refusal.ts'
+import type { VersionFile } from '../../read/stored-versions.ts'
+import { pieces, type Source } from '../../store/content.ts'
+import { orThrow, ReadFailure } from '../../store/read-failure.ts'
+import type { ArtifactStore } from '../../store/store.ts'
+import { type InventoryParts, takeInventory } from './inventory.ts'
+
+/** A file in a repository, or a jar that the platform keeps. */
+export type StoredArchive = {
+  /** Without its version, so that the chains of an artifact's versions are equal: `shop-all.jar`. */
+  readonly name: string
+  readonly digest: Digest
+  readonly sizeBytes: number
+  readonly source: () => Promise<Source>
+}
+
+/** Each may hold 60 MB: a directory, and a nested jar of each level. */
+const SCANS_AT_ONCE = 2
+const SCANS_WAITING_MAX = 256
+
+/** Those of some thousand libraries. */
+const REMEMBERED_BYTES_MAX = 4 * 1_024 * 1_024
+
+export class Inventories {
+  readonly #store: ArtifactStore
+  readonly #parts: InventoryParts
+  readonly #scans = new Semaphore(SCANS_AT_ONCE, SCANS_WAITING_MAX)
+  readonly #known = new LRUCache<string, Inventory>({
+    maxSize: REMEMBERED_BYTES_MAX,
+    sizeCalculation: (inventory) => JSON.stringify(inventory).length,
+  })
+
+  constructor(store: ArtifactStore, parts: InventoryParts) {
+    this.#store = store
+    this.#parts = parts
+  }
+
+  archiveOf({ place, stored, layout: { coordinates } }: VersionFile): StoredArchive {
+    return {
+      name: `${coordinates.artifactId}${endingOf(coordinates)}`,
+      digest: stored.record.sums.sha256,
+      sizeBytes: stored.record.sizeBytes,
+      source: async () => orThrow(await this.#store.sourceOf(place, stored)),
+    }
+  }
+
+  /** Takes inventories by the SHA-256 of their files, which then need not be read. */
+  remember(inventories: Iterable<readonly [string, Inventory]>): void {
+    for (const [digest, each] of inventories) this.#known.set(`${digest}:${each.name}`, each)
+  }
+
+  /** Rejects with `ReadFailure` while the store is unavailable. Lost bytes are a gap. */
+  async of(archive: StoredArchive): Promise<Inventory> {
+    const known = () => this.#known.get(`${archive.digest}:${archive.name}`)
+    const inventory =
+      known() ?? (await this.#scans.take(async () => known() ?? this.#scan(archive)))
+    if (inventory !== undefined) return inventory
+    throw new ReadFailure(refusal('unavailable', 'Many jars are being read. Try again.'))
+  }
+
+  async #scan({ name, digest, sizeBytes, source }: StoredArchive): Promise<Inventory> {
+    try {
+      const from = await source()
+      const inventory = await takeInventory(this.#parts, name, {
+        sizeBytes,
+        read: (range) => pieces(this.#store.blobs, from, range),
+      })
+      this.remember([[digest, inventory]])
+      return inventory
+    } catch (cause) {
+      if (!(cause instanceof ReadFailure) || cause.refusal.kind !== 'corrupt') throw cause
+      return { name, archives: [], packages: [], gaps: [`the bytes of ${name} are damaged`] }
+    }
+  }
+}

@@ -1,0 +1,46 @@
+/** The licences of components, from the stored POMs that the reader may read. */
+import type { Contents, Licence, LicensedContents } from '../../../api-types/contents.ts'
+import { concurrently } from '../../../base/concurrently.ts'
+import { ok, type Result } from '../../../base/result.ts'
+import { PomAbout } from '../../dependencies/pom-about.ts'
+import { isValidGav } from '../../dependencies/pom-source.ts'
+import { readDescriptor } from '../../dependencies/stored-poms.ts'
+import type { Refusal } from '../../model/refusal.ts'
+import { spdxOf } from '../../model/spdx.ts'
+import { baseVersionOf } from '../../model/version.ts'
+import { artifactDirectoryOf, type Scope } from '../../policy/access/scope.ts'
+import { fileOfKind, readVersions } from '../../read/stored-versions.ts'
+import { orRefusal, orThrow } from '../../store/read-failure.ts'
+import type { ArtifactStore } from '../../store/store.ts'
+
+/** Builds wait behind no more lookups than these. */
+const LOOKUPS_AT_ONCE = 8
+
+/** The POMs of bundles that list those of all their parts have a few dozen. */
+const LICENCES_MAX = 100
+
+/** A component whose POM is not here has no licences. */
+export async function withLicences(
+  store: ArtifactStore,
+  scope: Scope,
+  { components, unidentified, gaps }: Contents,
+): Promise<Result<LicensedContents, Refusal>> {
+  const about = new PomAbout(async (gav) => {
+    if (!isValidGav(gav)) return undefined
+    const places = scope.placesOf(artifactDirectoryOf(gav))
+    const version = baseVersionOf(gav.version)
+    const files = orThrow(await readVersions(store, places, version)).get(version)
+    const pom = fileOfKind(files ?? [], 'pom')
+    return pom && orThrow(await readDescriptor(store, pom))
+  })
+  const licensed = components.map((it) => ({ ...it, licenses: [] as Licence[] }))
+  const read = await orRefusal(
+    concurrently(licensed, LOOKUPS_AT_ONCE, async (component) => {
+      const { licences } = await about.of(component)
+      for (const { name, url } of licences.slice(0, LICENCES_MAX)) {
+        component.licenses.push({ name: name || url || 'unnamed', spdx: spdxOf(name, url) })
+      }
+    }),
+  )
+  return read.ok ? ok({ components: licensed, unidentified, gaps }) : read
+}

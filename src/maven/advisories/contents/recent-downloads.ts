@@ -1,0 +1,46 @@
+import type { RecentDownload } from '../../../api-types/contents.ts'
+import { RECENT_DAYS } from '../../../api-types/contents-text.ts'
+import { ok, type Result } from '../../../base/result.ts'
+import type { Principal } from '../../../slice/index.ts'
+import type { Refusal } from '../../model/refusal.ts'
+import { artifactDirectoryOf, type Ids } from '../../policy/access/scope.ts'
+import type { DownloadStore } from '../../policy/usage/download-store.ts'
+import { dayOf } from '../../policy/usage/downloads.ts'
+
+export type DownloadParts = { readonly downloads: DownloadStore; readonly nowMs: number }
+
+const DAY_MS = 24 * 60 * 60_000
+
+/**
+ * The versions of a library whose jars were downloaded lately, the latest first. The rights are
+ * those of `aether usage`. A build also reads the POM of a version that it does not use.
+ */
+export async function recentDownloads(
+  { downloads: store, nowMs }: DownloadParts,
+  principal: Principal,
+  { groupId, artifactId }: Ids,
+  includes: (version: string) => boolean,
+): Promise<Result<RecentDownload[], Refusal>> {
+  const sinceMs = nowMs - RECENT_DAYS * DAY_MS
+  const found: RecentDownload[] = []
+  for await (const each of store.ofArtifact(artifactDirectoryOf({ groupId, artifactId }))) {
+    if (!each.ok) return each
+    const { repository, version, counts } = each.value
+    const target = { repository, groupId, artifactId }
+    if (!principal.may('read', target) || !includes(version)) continue
+    const days = Object.entries(counts.days).filter(([day]) => day >= dayOf(sinceMs))
+    const downloads = days.reduce((sum, [, [files]]) => sum + files, 0)
+    if (downloads === 0) continue
+    const users = counts.users
+      .filter(({ lastMs }) => lastMs >= sinceMs)
+      .map(({ name, lastMs }) => ({ name, lastUsedMs: lastMs }))
+    found.push({
+      library: `${groupId}:${artifactId}:${version}`,
+      repository,
+      downloads,
+      lastUsedMs: counts.lastMs,
+      users: principal.may('deploy', target) ? users : undefined,
+    })
+  }
+  return ok(found.sort((a, b) => b.lastUsedMs - a.lastUsedMs))
+}

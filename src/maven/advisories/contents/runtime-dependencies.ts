@@ -1,0 +1,69 @@
+/** The transitive runtime dependencies of a POM, as far as the stored POMs tell. */
+import { assert } from '../../../base/assert.ts'
+import { faultIn, needsPom } from '../../dependencies/class-path.ts'
+import { fileOf } from '../../dependencies/dependency.ts'
+import { pathTo, resolveTree, type TreeNode } from '../../dependencies/dependency-tree.ts'
+import { scopesOf } from '../../dependencies/scopes.ts'
+import { type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
+import { baseVersionOf, isSnapshot } from '../../model/version.ts'
+import { joinPlaces, type Placed } from './analysis.ts'
+import { isIndexable } from './names.ts'
+import type { StoredLibraries } from './stored-libraries.ts'
+
+export type RuntimeDependency = Placed<{
+  readonly file: Coordinates
+  /** `g:a:v` of those above it, from the direct dependency down. */
+  readonly chain: readonly string[]
+}>
+
+export type RuntimeDependencies = {
+  readonly dependencies: readonly RuntimeDependency[]
+  readonly gaps: readonly Placed<{ readonly text: string }>[]
+  /** `artifactId:version` of SNAPSHOTs, and `artifactId:*` of ranges. */
+  readonly changing: readonly string[]
+}
+
+/** Unlike a class path, it goes on past whatever is missing. `pom` is that of `project` itself. */
+export async function runtimeDependenciesOf(
+  libraries: StoredLibraries,
+  project: Gav,
+  pom: Uint8Array,
+): Promise<RuntimeDependencies> {
+  const own = formatGav(project)
+  const effective = await libraries.poms.of(project, pom)
+  assert(effective !== undefined, 'a POM that is given is not missing')
+  const ownPlaces = libraries.placesOf([...effective.sources].filter((name) => name !== own))
+  const gaps = effective.faults.map((text) => ({ text, places: ownPlaces }))
+  const tree = await resolveTree(effective, libraries.descriptors)
+  if (!tree.ok) return { dependencies: [], gaps: [...gaps, { text: tree.error }], changing: [] }
+
+  const below = new Map<TreeNode | undefined, string | undefined>([[undefined, ownPlaces]])
+  const placesBelow = (node: TreeNode | undefined): string | undefined => {
+    if (node !== undefined && !below.has(node)) {
+      const sources = libraries.poms.sources.get(formatGav(node.dependency)) ?? []
+      below.set(node, joinPlaces(placesBelow(node.parent), libraries.placesOf(sources)))
+    }
+    return below.get(node)
+  }
+  const scopes = scopesOf(tree.value)
+  const dependencies: RuntimeDependency[] = []
+  const changing: string[] = []
+  for (const conflict of tree.value) {
+    if (!['compile', 'runtime'].includes(scopes.get(conflict) ?? '')) continue
+    const { winner, nodes } = conflict
+    const node = winner ?? nodes[0]
+    if (node === undefined) continue
+    const { dependency, descriptor, parent, range } = node
+    const warning = descriptor.warning?.replace(/^(.*) has no POM$/, 'the POM of $1 is not here')
+    const text = faultIn(conflict) ?? (needsPom(node) ? warning : undefined)
+    if (text !== undefined) gaps.push({ text, places: placesBelow(node) })
+    if (range !== undefined) changing.push(`${dependency.artifactId}:*`)
+    if (winner === undefined || !isIndexable(dependency)) continue
+    const file = { ...fileOf(dependency), version: baseVersionOf(dependency.version) }
+    if (isSnapshot(file.version)) changing.push(`${file.artifactId}:${file.version}`)
+    const chain = parent ? pathTo(parent).map((it) => formatGav(it.dependency)) : []
+    // What a range resolves to is not in the POM that declares it.
+    dependencies.push({ file, chain, places: placesBelow(range === undefined ? parent : node) })
+  }
+  return { dependencies, gaps, changing }
+}

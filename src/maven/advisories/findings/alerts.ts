@@ -1,0 +1,163 @@
+/** Announces new advisories that hit something, and counts the findings in what runs. */
+import { commonName, firstOf, SEVERITIES } from '../../../api-types/advisories-text.ts'
+import type { Job, Jobs } from '../../../base/jobs.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { type AuditRecorder, createPrincipal, type Metrics } from '../../../slice/index.ts'
+import { type Refusal, refusal } from '../../model/refusal.ts'
+import { type Scope, scopeOf } from '../../policy/access/scope.ts'
+import type { Repositories } from '../../repositories/repository.ts'
+import { orRefusal, orThrow } from '../../store/read-failure.ts'
+import type { ArtifactStore } from '../../store/store.ts'
+import type { ContentsService } from '../contents/contents-service.ts'
+import type { AdvisoryStore } from '../osv/advisory-store.ts'
+import type { Matcher } from '../osv/matcher.ts'
+import type { SetRecord } from '../osv/records.ts'
+import { loadIndex } from '../osv/set-index.ts'
+import type { SetUpdate } from '../osv/set-update.ts'
+import { findAll } from './finding-list.ts'
+import { type Alert, findNews } from './new-findings.ts'
+
+export type AlertsOptions = {
+  readonly advisories: AdvisoryStore
+  readonly update: SetUpdate
+  readonly contents: ContentsService
+  readonly repositories: Repositories
+  readonly store: ArtifactStore
+  readonly audit: AuditRecorder
+  readonly metrics: Metrics
+  readonly jobs: Jobs
+  readonly sleep: (ms: number) => Promise<void>
+}
+
+/** How far the gauge may be behind a change of what runs. */
+const INTERVAL_MS = 2 * 60_000
+
+/** A release of this age is probably being rolled out somewhere. */
+const LATELY_MS = 30 * 86_400_000
+
+/** After this long without a result, the node that began an announcement is taken for dead. */
+const CLAIM_MS = 10 * 60_000
+
+const SERVER = createPrincipal({
+  name: 'aether',
+  isAnonymous: false,
+  permissions: [{ action: 'administer' }],
+})
+
+const NOT_MINE = refusal('precondition', 'Another node announces the new advisories.')
+
+/** An alert is sent at least once. The first set announces nothing, since all of it is new. */
+export class Alerts {
+  readonly #options: AlertsOptions
+  readonly #job: Job
+  readonly #countAlert: (labels: { severity: string }, by?: number) => void
+  #runningFindings: readonly { labels: { severity: string }; value: number }[] = []
+  /** The `announcingMs` that this node has written. */
+  #claimMs: number | undefined
+
+  constructor(options: AlertsOptions) {
+    const { jobs, metrics } = options
+    this.#options = options
+    this.#job = jobs.add({
+      name: 'advisories-alerts',
+      intervalMs: INTERVAL_MS,
+      run: (signal) => orRefusal(this.#run(signal)),
+      failure: 'the advisories could not be held against what runs and what was released',
+    })
+    this.#countAlert = metrics.counter(
+      'aether_advisory_alerts_total',
+      'New advisories that hit something running or released within 30 days. One node counts each.',
+      ['severity'],
+    )
+    metrics.gauge?.(
+      'aether_advisory_running_findings',
+      'Findings in running applications that are not dismissed. Absent without advisories.',
+      ['severity'],
+      async () => this.#runningFindings,
+    )
+  }
+
+  /** The job starts with the first set. */
+  open(): void {
+    const { advisories } = this.#options
+    const wake = () => {
+      if (advisories.records.set !== undefined) this.#job.start(0)
+    }
+    advisories.onChange(wake)
+    wake()
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    const { advisories, repositories, contents } = this.#options
+    // A counter that begins at 0 lets Prometheus see its first increase.
+    for (const severity of SEVERITIES) this.#countAlert({ severity }, 0)
+    const matcher = orThrow(await advisories.current())
+    const set = advisories.records.set?.value
+    const scope = orThrow(scopeOf(repositories, SERVER, undefined))
+    // An update that came meanwhile has woken the job again.
+    if (set?.baseline !== undefined && matcher.status?.updatedMs === set.updatedMs) {
+      orThrow(await this.#announce(set, matcher, scope, signal))
+    }
+    const { findings } = await findAll(contents, matcher, { scope, parts: ['running'], signal })
+    this.#runningFindings = SEVERITIES.map((severity) => ({
+      labels: { severity },
+      value: findings.filter(({ advisory }) => advisory.severity === severity).length,
+    }))
+  }
+
+  async #announce(
+    { index, updatedMs }: SetRecord,
+    matcher: Matcher,
+    scope: Scope,
+    signal: AbortSignal,
+  ): Promise<Result<unknown, Refusal>> {
+    const { update, store, contents, sleep } = this.#options
+    const isSame = (set: SetRecord | undefined): set is SetRecord =>
+      set?.index.digest === index.digest
+    const claimed = await update.change((set) => {
+      if (!isSame(set) || set.baseline === undefined) return err(NOT_MINE)
+      const { announcingMs } = set
+      if (announcingMs !== undefined && announcingMs === this.#claimMs) return ok(set)
+      const isTaken = Math.abs(store.nowMs() - (announcingMs ?? 0)) < CLAIM_MS
+      return isTaken ? err(NOT_MINE) : ok({ ...set, announcingMs: store.nowMs() })
+    })
+    if (!claimed.ok) return claimed.error === NOT_MINE ? ok(undefined) : claimed
+    const { baseline, announcingMs } = claimed.value.after
+    this.#claimMs = announcingMs
+
+    const before = baseline && (await loadIndex(store.blobs, baseline.digest, sleep))
+    // Without the earlier set nothing tells what is new.
+    if (before?.ok === false && before.error.kind !== 'corrupt') return before
+    if (before?.ok) {
+      const query = {
+        scope,
+        baseline: before.value,
+        releasedSinceMs: updatedMs - LATELY_MS,
+        signal,
+      }
+      const alerts = await findNews(contents, matcher, query)
+      if (signal.aborted) return ok(undefined)
+      await Promise.all(alerts.map((alert) => this.#send(alert)))
+    }
+    const done = await update.change((set) =>
+      isSame(set) ? ok({ ...set, baseline: undefined, announcingMs: undefined }) : err(NOT_MINE),
+    )
+    return done.ok || done.error === NOT_MINE ? ok(undefined) : done
+  }
+
+  #send(alert: Alert): Promise<void> {
+    const { advisory, running, released } = alert
+    const hits = [
+      ...running.map(({ blueprint, slice }) => `${blueprint}.${slice} (running)`),
+      ...released.map(({ artifact }) => artifact),
+    ]
+    this.#countAlert({ severity: advisory.severity })
+    return this.#options.audit.record({
+      by: SERVER.name,
+      action: 'alert',
+      subject: `advisory ${commonName(advisory)}`,
+      detail: `${advisory.severity}, in ${firstOf([...new Set(hits)], 10)}`,
+      alert,
+    })
+  }
+}

@@ -1,0 +1,136 @@
+/** The admin methods behind `aether advisories list` and `check`. */
+
+import type { SetStatus } from '../../../api-types/advisories.ts'
+import { type Contents, Inventory } from '../../../api-types/contents.ts'
+import type { Infer } from '../../../api-types/endpoint.ts'
+import * as api from '../../../api-types/findings.ts'
+import { concat, text } from '../../../base/bytes.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { Semaphore } from '../../../base/semaphore.ts'
+import {
+  type AdminCall,
+  type AdminMethod,
+  defineAdminMethod,
+  type Principal,
+} from '../../../slice/index.ts'
+import { type Refusal, refusal } from '../../model/refusal.ts'
+import { type Scope, scopeOf } from '../../policy/access/scope.ts'
+import type { Repositories } from '../../repositories/repository.ts'
+import { orRefusal } from '../../store/read-failure.ts'
+import type { ContentsService } from '../contents/contents-service.ts'
+import type { AdvisoryStore } from '../osv/advisory-store.ts'
+import type { Matcher } from '../osv/matcher.ts'
+import { check } from './checked.ts'
+import { findAll } from './finding-list.ts'
+
+export type FindingsOptions = {
+  readonly advisories: AdvisoryStore
+  readonly contents: ContentsService
+  readonly repositories: Repositories
+}
+
+type Answer<T> = Promise<Result<T, Refusal>>
+
+/** The inventory of a war with a thousand jars has a megabyte. */
+const INVENTORY_BYTES_MAX = 8 * 1_024 * 1_024
+
+/** Each reads every hosted artifact with a finding, and any reader may ask. */
+const LISTINGS_AT_ONCE = 1
+const LISTINGS_WAITING_MAX = 16
+
+const BUSY = refusal('unavailable', 'Many are listing the findings. Try again.')
+
+const NOT_CHECKED = { findings: [], components: 0, doubts: [] }
+
+/** The getter is called for each request, since the service may be started again. */
+export function findingMethods(options: () => FindingsOptions): AdminMethod[] {
+  const listings = new Semaphore(LISTINGS_AT_ONCE, LISTINGS_WAITING_MAX)
+
+  /** Does no work while there are no advisories. */
+  async function within<T extends object>(
+    { principal, repository }: { principal: Principal; repository?: string | undefined },
+    unchecked: T,
+    work: (matcher: Matcher, scope: Scope) => Answer<T>,
+  ): Answer<T & { advisories?: SetStatus | undefined }> {
+    const scope = scopeOf(options().repositories, principal, repository)
+    if (!scope.ok) return scope
+    const matcher = await options().advisories.current()
+    if (!matcher.ok) return matcher
+    const { status } = matcher.value
+    const answer = status === undefined ? ok(unchecked) : await work(matcher.value, scope.value)
+    return answer.ok ? ok({ ...answer.value, advisories: status }) : answer
+  }
+
+  return [
+    defineAdminMethod(api.listFindings, ({ running, repository, limit }, { principal, signal }) => {
+      const nothing: Listing = { findings: [], total: 0, dismissed: 0, doubts: [] }
+      return within<Listing>({ principal, repository }, nothing, async (matcher, scope) => {
+        if (running && repository !== undefined) return err(RUNS_IN_NO_REPOSITORY)
+        const parts = running ? RUNNING : repository === undefined ? BOTH : HOSTED
+        const find = () => orRefusal(findAll(options().contents, matcher, { scope, parts, signal }))
+        const found = (await (running ? find() : listings.take(find))) ?? err(BUSY)
+        if (signal.aborted) return err(refusal('unavailable', 'The node is stopping. Try again.'))
+        if (!found.ok) return found
+        const { findings } = found.value
+        return ok({ ...found.value, findings: findings.slice(0, limit), total: findings.length })
+      })
+    }),
+
+    defineAdminMethod(api.checkVersion, ({ repository, ...version }, { principal }) =>
+      within<api.Checked>({ principal, repository }, NOT_CHECKED, async (matcher, scope) =>
+        checked(matcher, await options().contents.ofVersion(scope, version)),
+      ),
+    ),
+
+    defineAdminMethod(api.checkJar, async (_, call) => {
+      const inventory = await inventoryIn(call)
+      if (!inventory.ok) return inventory
+      return within<api.Checked>(call, NOT_CHECKED, async (matcher, scope) =>
+        checked(matcher, await options().contents.ofInventory(scope, inventory.value)),
+      )
+    }),
+
+    defineAdminMethod(api.checkApplication, ({ blueprint }, call) =>
+      within<Application>(call, { slices: [] }, async (matcher, scope) => {
+        const running = await options().contents.running(scope, blueprint)
+        if (!running.ok) return running
+        const slices = running.value.slices.map(({ contents, ...slice }) => {
+          return { ...slice, ...check(matcher, contents) }
+        })
+        return ok({ slices })
+      }),
+    ),
+  ]
+}
+
+type Listing = Infer<typeof api.listFindings.output>
+type Application = Infer<typeof api.checkApplication.output>
+
+const RUNNING = ['running'] as const
+const HOSTED = ['hosted'] as const
+const BOTH = ['running', 'hosted'] as const
+
+const RUNS_IN_NO_REPOSITORY = refusal('invalid', 'Ask for what runs or for a repository, not both.')
+
+function checked(matcher: Matcher, contents: Result<Contents, Refusal>) {
+  return contents.ok ? ok(check(matcher, contents.value)) : contents
+}
+
+async function inventoryIn({ body }: AdminCall): Answer<Inventory> {
+  const pieces: Uint8Array[] = []
+  let sizeBytes = 0
+  try {
+    for await (const piece of body?.() ?? []) {
+      sizeBytes += piece.length
+      if (sizeBytes > INVENTORY_BYTES_MAX) {
+        return err(refusal('too-large', 'The jar has too many others in it to be checked.'))
+      }
+      pieces.push(new Uint8Array(piece))
+    }
+    return ok(Inventory.parse(JSON.parse(text(concat(pieces)))))
+  } catch {
+    return err(
+      refusal('invalid', 'The body is the inventory of a jar: aether advisories check <jar>'),
+    )
+  }
+}

@@ -1,0 +1,161 @@
+/** All findings in what runs and what is hosted, one for each advisory and version of a library. */
+import type { Finding } from '../../../api-types/advisories.ts'
+import { compareSeverities } from '../../../api-types/advisories-text.ts'
+import type { Coverage } from '../../../api-types/contents.ts'
+import { describeCoverage } from '../../../api-types/contents-text.ts'
+import type { ListedFinding } from '../../../api-types/findings.ts'
+import type { Gav } from '../../model/coordinates.ts'
+import type { Scope } from '../../policy/access/scope.ts'
+import { orThrow } from '../../store/read-failure.ts'
+import type { ContentsService } from '../contents/contents-service.ts'
+import type { HolderGroup } from '../contents/holdings.ts'
+import { compareAdvisories } from '../osv/advisory-set.ts'
+import type { Matcher } from '../osv/matcher.ts'
+import { check, isOpen } from './checked.ts'
+import { hostedHolders } from './hosted-holders.ts'
+
+/** Named for each finding. `aether affected` has all. */
+const ARTIFACTS_SHOWN = 10
+
+export type FindingQuery = {
+  readonly scope: Scope
+  readonly parts: readonly ('running' | 'hosted')[]
+  readonly signal: AbortSignal
+}
+
+export type FindingList = {
+  /** Worst first; of equal ones, those that run. */
+  readonly findings: readonly ListedFinding[]
+  readonly dismissed: number
+  readonly doubts: readonly string[]
+  readonly coverage: Coverage | undefined
+}
+
+/** Rejects with `ReadFailure`. */
+export async function findAll(
+  contents: ContentsService,
+  matcher: Matcher,
+  { scope, parts, signal }: FindingQuery,
+): Promise<FindingList> {
+  const tally = new Tally()
+  const runningIncomplete = new Set<string>()
+  const running = parts.includes('running') ? orThrow(await contents.running(scope)) : undefined
+  for (const slice of running?.slices ?? []) {
+    const name = `${slice.blueprint}.${slice.slice}`
+    const checked = check(matcher, slice.contents)
+    for (const { where: _, ...finding } of checked.findings) tally.addRunning(finding, name)
+    if (checked.doubts.length > 0) runningIncomplete.add(name)
+  }
+
+  const hosted = parts.includes('hosted') ? orThrow(await contents.catchUp(scope)) : undefined
+  if (hosted !== undefined) {
+    const isWanted = (library: Gav) => matcher.findings([library]).length > 0
+    const query = { scope, set: matcher.set, isWanted, signal }
+    for await (const groups of hostedHolders(contents, query)) addHolders(tally, matcher, groups)
+  }
+  const doubts = describeCoverage({
+    coverage: hosted?.coverage ?? NO_VERSIONS,
+    isIndexing: hosted?.isIndexing === true,
+    runningIncomplete: [...runningIncomplete],
+    isLimited: running?.isHidden === true || !scope.principal.may('read'),
+  })
+  const { coverage } = hosted ?? {}
+  return { findings: tally.findings(), dismissed: tally.dismissed(), doubts, coverage }
+}
+
+const NO_VERSIONS = { versions: 0, notIndexed: 0, incomplete: 0, incompleteArtifacts: [] }
+
+function addHolders(tally: Tally, matcher: Matcher, groups: readonly HolderGroup[]): void {
+  const known = new Map<HolderGroup['versions'], readonly Product[]>()
+  for (const [artifact, ofArtifact] of Map.groupBy(groups, nameOf)) {
+    const counted = new Set<string>()
+    for (const group of ofArtifact) {
+      const products = known.get(group.versions) ?? productsOf(matcher, group)
+      known.set(group.versions, products)
+      for (const { gav, versions } of products) {
+        for (const finding of matcher.findings([group.holding], gav)) {
+          const key = keyOf(finding)
+          const isNew = isOpen(finding) && !counted.has(key)
+          if (isNew) counted.add(key)
+          tally.addHosted(finding, isNew ? artifact : undefined, versions)
+        }
+      }
+    }
+  }
+}
+
+/** One version that stands for several with the same findings. */
+type Product = { readonly gav: Gav; readonly versions: number }
+
+/** The versions of a group have the same findings, except those with their own dismissals. */
+function productsOf(
+  { dismissals }: Matcher,
+  { groupId, artifactId, versions }: HolderGroup,
+): Product[] {
+  const gavs = versions.map(({ version }) => ({ groupId, artifactId, version }))
+  const alike = Map.groupBy(gavs, (gav) => dismissals.concerns(gav) && gav.version)
+  return [...alike.values()].flatMap((all) => (all[0] ? { gav: all[0], versions: all.length } : []))
+}
+
+function keyOf({ advisory, component }: Finding): string {
+  return `${advisory.id} ${component}`
+}
+
+function nameOf({ groupId, artifactId }: HolderGroup): string {
+  return `${groupId}:${artifactId}`
+}
+
+type Row = {
+  readonly finding: Finding
+  readonly running: Set<string>
+  readonly artifacts: string[]
+  totalArtifacts: number
+  totalVersions: number
+}
+
+class Tally {
+  readonly #open = new Map<string, Row>()
+  readonly #dismissed = new Set<string>()
+
+  addRunning(finding: Finding, slice: string): void {
+    this.#rowOf(finding)?.running.add(slice)
+  }
+
+  /** `artifact` is undefined when it was counted for this finding before. */
+  addHosted(finding: Finding, artifact: string | undefined, versions: number): void {
+    const row = this.#rowOf(finding)
+    if (row === undefined) return
+    row.totalVersions += versions
+    if (artifact === undefined) return
+    if (row.totalArtifacts++ < ARTIFACTS_SHOWN) row.artifacts.push(artifact)
+  }
+
+  findings(): ListedFinding[] {
+    const listed = Array.from(this.#open.values(), ({ finding, running, artifacts, ...totals }) => {
+      return { ...finding, running: [...running].sort(), artifacts: artifacts.sort(), ...totals }
+    })
+    return listed.sort(
+      (a, b) =>
+        compareSeverities(a.advisory.severity, b.advisory.severity) ||
+        Math.sign(b.running.length) - Math.sign(a.running.length) ||
+        a.component.localeCompare(b.component, 'en') ||
+        compareAdvisories(a.advisory, b.advisory),
+    )
+  }
+
+  dismissed(): number {
+    return [...this.#dismissed].filter((key) => !this.#open.has(key)).length
+  }
+
+  /** Undefined for a dismissed finding. */
+  #rowOf(finding: Finding): Row | undefined {
+    const key = keyOf(finding)
+    if (!isOpen(finding)) return void this.#dismissed.add(key)
+    let row = this.#open.get(key)
+    if (row === undefined) {
+      row = { finding, running: new Set(), artifacts: [], totalArtifacts: 0, totalVersions: 0 }
+      this.#open.set(key, row)
+    }
+    return row
+  }
+}

@@ -1,0 +1,112 @@
+/** The admin methods behind `aether advisories` and `aether repo set --refuse … --dry-run`. */
+import type { AdvisoryDetails, Updated } from '../../../api-types/advisory-methods.ts'
+import * as api from '../../../api-types/advisory-methods.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import {
+  type AdminCall,
+  type AdminMethod,
+  type AdminRefusal,
+  defineAdminMethod,
+} from '../../../slice/index.ts'
+import { type Refusal, refusal } from '../../model/refusal.ts'
+import type { DownloadStore } from '../../policy/usage/download-store.ts'
+import { detailsOf } from './advisory-details.ts'
+import { type AdvisoryUpdates, AUDITED, auditDetailOf } from './advisory-updates.ts'
+import { type DismissalOptions, dismissalMethods } from './dismissal-admin.ts'
+import { OsvExport } from './osv-export.ts'
+import { previewRefusals } from './refusal-preview.ts'
+import { thresholdOf } from './refusals.ts'
+import { shownUrl } from './set-download.ts'
+
+type Options = DismissalOptions & {
+  readonly downloads: DownloadStore
+  readonly flushDownloads: () => Promise<boolean>
+}
+
+/** More records of one flaw than this would not be read. */
+const RECORDS_SHOWN = 20
+
+/** The getters are called for each request, since the service may be started again. */
+export function advisoryMethods(
+  options: () => Options,
+  updates: () => AdvisoryUpdates,
+): AdminMethod[] {
+  return [
+    ...updateMethods(options, updates),
+    ...dismissalMethods(options),
+
+    defineAdminMethod(api.getAdvisory, async ({ name }) => {
+      const { advisories, store } = options()
+      const matcher = await advisories.current()
+      if (!matcher.ok) return matcher
+      const found = matcher.value.find(name)
+      if (!found.ok) return found
+      const archive = advisories.records.set?.value.archive
+      const records: AdvisoryDetails[] = []
+      for (const advisory of found.value.slice(0, RECORDS_SHOWN)) {
+        if (archive === undefined) break
+        const details = await detailsOf(advisory, new OsvExport(store.blobs, archive, false))
+        if (!details.ok) return details
+        records.push(details.value)
+      }
+      return ok({ records, advisories: matcher.value.status })
+    }),
+
+    defineAdminMethod(api.previewRefusal, async ({ repository, refuse }) => {
+      const { advisories, repositories, store, downloads, flushDownloads } = options()
+      const found = repositories.find(repository)
+      if (!found.ok) return found
+      if (found.value.type !== 'proxy') {
+        const detail = `'${repository}' is no proxy repository. Only those refuse by advisory.`
+        return err(refusal('invalid', detail))
+      }
+      const matcher = await advisories.current()
+      if (!matcher.ok) return matcher
+      await flushDownloads()
+      const query = { repository, threshold: thresholdOf(refuse), nowMs: store.nowMs() }
+      return previewRefusals(matcher.value, downloads, query)
+    }),
+  ]
+}
+
+function updateMethods(options: () => Options, updates: () => AdvisoryUpdates): AdminMethod[] {
+  /** Audits an update, or says what is in force after its failure. */
+  const finish = async (updated: Result<Updated, Refusal>, source: string, call: AdminCall) => {
+    if (!updated.ok) {
+      const hasSet = options().advisories.records.set !== undefined
+      return err(failedUpdate(updated.error, source, hasSet))
+    }
+    await call.audit(AUDITED, { detail: auditDetailOf(updated.value) })
+    return updated
+  }
+  return [
+    defineAdminMethod(api.downloadAdvisories, async (request, call) =>
+      finish(await updates().download.download(request, call), shownUrl(request.url), call),
+    ),
+
+    defineAdminMethod(api.uploadAdvisories, async ({ name, force }, call) => {
+      if (call.body === undefined) return err(refusal('invalid', 'The body is a zip file.'))
+      const given = { bytes: call.body(), source: name, force }
+      return finish(await updates().update.replace(given, call), name, call)
+    }),
+
+    defineAdminMethod(api.stopDailyAdvisories, async () => {
+      const stopped = await updates().download.stopDaily()
+      return stopped.ok ? ok({ wasDaily: stopped.value }) : stopped
+    }),
+
+    defineAdminMethod(api.getAdvisoryStatus, async (_, { principal }) => {
+      const { advisories } = options()
+      const matcher = await advisories.current()
+      if (!matcher.ok) return matcher
+      const url = principal.may('administer') ? advisories.records.download?.value.url : undefined
+      return ok({ advisories: matcher.value.status, url })
+    }),
+  ]
+}
+
+function failedUpdate({ kind, detail }: Refusal, source: string, hasSet: boolean): AdminRefusal {
+  if (kind === 'outcome-unknown') return { kind, detail }
+  const next = hasSet ? 'The previous advisories stay in force.' : 'No advisories are loaded.'
+  return { kind, detail: `${source} was not taken. ${detail}`, next }
+}

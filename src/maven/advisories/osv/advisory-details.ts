@@ -1,0 +1,40 @@
+/** The whole text of advisories, which stays in the export until somebody reads it. */
+import type { AdvisoryDetails } from '../../../api-types/advisory-methods.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { type Refusal, refusal } from '../../model/refusal.ts'
+import { sortVersions } from '../../model/version.ts'
+import { describeInterval, summaryOf } from './advisory.ts'
+import type { IndexedAdvisory } from './advisory-set.ts'
+import { attributionOf } from './attribution.ts'
+import type { OsvExport } from './osv-export.ts'
+import { parseOsvRecord } from './osv-record.ts'
+
+const REPLACED = refusal('unavailable', 'The advisories have just been replaced. Try again.')
+
+export async function detailsOf(
+  advisory: IndexedAdvisory,
+  archive: OsvExport,
+): Promise<Result<AdvisoryDetails, Refusal>> {
+  const json = await archive.json(advisory.entry)
+  if (!json.ok && json.error.kind !== 'invalid') return json
+  const record = json.ok ? parseOsvRecord(json.value) : undefined
+  if (record?.id !== advisory.id) return err(REPLACED)
+  return ok({
+    ...summaryOf(advisory),
+    details: record.details ?? '',
+    publishedMs: Date.parse(record.published ?? '') || undefined,
+    modifiedMs: Date.parse(record.modified) || undefined,
+    scores: (record.severity ?? []).map(({ score }) => score),
+    references: (record.references ?? []).map(({ url }) => url).filter(isWebAddress),
+    packages: advisory.packages.map(({ name, intervals, versions }) => ({
+      name,
+      affected: [...intervals.map(describeInterval), ...sortVersions(versions)],
+      fixedIn: sortVersions(intervals.flatMap(({ fixed }) => fixed ?? [])),
+    })),
+    attribution: attributionOf(advisory.id),
+  })
+}
+
+function isWebAddress(url: string): boolean {
+  return /^https?:\/\/\S+$/i.test(url)
+}

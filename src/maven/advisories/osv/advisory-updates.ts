@@ -1,0 +1,82 @@
+/** Connects the ways in which advisories arrive, and runs the daily download. */
+import type { Updated } from '../../../api-types/advisory-methods.ts'
+import type { Job, Jobs } from '../../../base/jobs.ts'
+import { showCount } from '../../../base/text.ts'
+import type { AuditRecorder, InlineContext } from '../../../slice/index.ts'
+import type { ArtifactStore } from '../../store/store.ts'
+import type { AdvisoryStore } from './advisory-store.ts'
+import { SetDownload } from './set-download.ts'
+import { SetUpdate } from './set-update.ts'
+
+export type AdvisoryUpdatesOptions = {
+  readonly context: Pick<InlineContext, 'remotes' | 'metrics'>
+  readonly advisories: AdvisoryStore
+  readonly store: ArtifactStore
+  readonly audit: AuditRecorder
+  readonly jobs: Jobs
+  readonly sleep: (ms: number) => Promise<void>
+}
+
+/** How often each node looks whether the daily download is due. */
+const DUE_INTERVAL_MS = 10 * 60_000
+
+export class AdvisoryUpdates {
+  readonly update: SetUpdate
+  readonly download: SetDownload
+  readonly #options: AdvisoryUpdatesOptions
+  readonly #daily: Job
+
+  constructor(options: AdvisoryUpdatesOptions) {
+    const { context, advisories, store, jobs, sleep } = options
+    this.#options = options
+    this.update = new SetUpdate({ advisories, store, sleep })
+    this.download = new SetDownload({
+      advisories,
+      update: this.update,
+      remotes: context.remotes,
+      nowMs: () => store.nowMs(),
+    })
+    this.#daily = jobs.add({
+      name: 'advisories-download',
+      intervalMs: DUE_INTERVAL_MS,
+      run: (signal) => this.#downloadIfDue(signal),
+      failure: 'the daily download of the advisories has failed',
+    })
+  }
+
+  /** No job runs until the daily download is switched on. */
+  open(): void {
+    const { advisories, store } = this.#options
+    const startDaily = () => {
+      if (advisories.records.download?.value.isDaily) this.#daily.start(0)
+    }
+    advisories.onChange(startDaily)
+    startDaily()
+    this.#options.context.metrics.gauge?.(
+      'aether_advisories_age_seconds',
+      'Time since the advisories were last known to be current. Absent while there are none.',
+      [],
+      async () => {
+        const set = advisories.records.set?.value
+        const ageS = set && Math.round((store.nowMs() - set.checkedMs) / 1_000)
+        return ageS === undefined ? [] : [{ labels: {}, value: Math.max(0, ageS) }]
+      },
+    )
+  }
+
+  async #downloadIfDue(signal: AbortSignal) {
+    const updated = await this.download.downloadIfDue(signal)
+    if (updated.ok && updated.value?.isChanged) {
+      const detail = auditDetailOf(updated.value)
+      await this.#options.audit.record({ by: 'aether', action: 'update', subject: AUDITED, detail })
+    }
+    return updated
+  }
+}
+
+/** The subject of an update in the audit log. */
+export const AUDITED = 'advisories'
+
+export function auditDetailOf({ advisories: { records, source, isDaily } }: Updated): string {
+  return `${showCount(records, 'record')} from ${source}${isDaily ? '; updated daily' : ''}`
+}

@@ -1,0 +1,203 @@
+/** The admin methods behind `aether advisories dismiss`, `undismiss`, `dismissals` and `vex`. */
+import type * as z from 'zod/mini'
+import type { Dismissal } from '../../../api-types/advisories.ts'
+import * as api from '../../../api-types/advisory-methods.ts'
+import { parseDuration } from '../../../base/quantity.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import {
+  type AdminCall,
+  type AdminMethod,
+  defineAdminMethod,
+  type Principal,
+} from '../../../slice/index.ts'
+import { type Refusal, refusal } from '../../model/refusal.ts'
+import { type ArtifactSelector, parseArtifactSelector } from '../../model/selector.ts'
+import { maySeeBlockOn } from '../../policy/access/hidden-blocks.ts'
+import type { Repositories } from '../../repositories/repository.ts'
+import type { ArtifactStore } from '../../store/store.ts'
+import type { Tree } from '../../store/tree.ts'
+import { type AffectedPackage, affects, namesOf } from './advisory.ts'
+import type { AdvisoryStore } from './advisory-store.ts'
+import { dismissalKey } from './records.ts'
+import { renderVex } from './vex.ts'
+
+export type DismissalOptions = {
+  readonly advisories: AdvisoryStore
+  readonly store: ArtifactStore
+  readonly repositories: Repositories
+  readonly tree: Tree
+}
+
+/** The control state is in every node's memory: these take about two megabytes. */
+const DISMISSALS_MAX = 5_000
+
+const DAY_MS = 86_400_000
+
+/** A dismissal is looked at again some day. */
+const TERM_MS_MAX = 5 * 365 * DAY_MS
+
+export function dismissalMethods(options: () => DismissalOptions): AdminMethod[] {
+  return [
+    defineAdminMethod(api.dismissFinding, (input, call) => dismiss(options(), input, call)),
+    defineAdminMethod(api.undismissFinding, (input, call) => undismiss(options(), input, call)),
+    defineAdminMethod(api.listDismissals, async (_, { principal }) => {
+      const visible = await visibleDismissals(options(), principal)
+      if (!visible.ok) return visible
+      const nowMs = options().store.wallMs()
+      return ok({
+        dismissals: visible.value.map((it) => ({ ...it, hasEnded: it.untilMs <= nowMs })),
+      })
+    }),
+    defineAdminMethod(api.getVex, async ({ author }, { principal }) => {
+      const matcher = await options().advisories.current()
+      if (!matcher.ok) return matcher
+      const visible = await visibleDismissals(options(), principal)
+      if (!visible.ok) return visible
+      const nowMs = options().store.wallMs()
+      const inForce = visible.value.filter(({ untilMs }) => nowMs < untilMs)
+      // OpenVEX asks for at least one statement.
+      if (inForce.length === 0) return err(refusal('not-found', 'No dismissal is in force.'))
+      return ok(renderVex(inForce, matcher.value.set, { author: author ?? principal.name, nowMs }))
+    }),
+  ]
+}
+
+async function dismiss(
+  options: DismissalOptions,
+  input: z.output<typeof api.dismissFinding.input>,
+  { principal, audit }: AdminCall,
+) {
+  const { advisories, store } = options
+  if (/[[\](),*]/.test(input.artifact)) return err(NO_RANGES)
+  const artifact = parseArtifactSelector(input.artifact)
+  if (!artifact.ok) return artifact
+  const timeMs = store.wallMs()
+  const untilMs = endOf(input.until, timeMs)
+  if (!untilMs.ok) return untilMs
+  const matcher = await advisories.current()
+  if (!matcher.ok) return matcher
+  const found = matcher.value.find(input.advisory)
+  if (!found.ok) return found
+
+  const wanted = input.advisory.toUpperCase()
+  const spelled = found.value.flatMap(({ id, aliases }) => [id, ...aliases])
+  const dismissal: Dismissal = {
+    advisory: spelled.find((name) => name.toUpperCase() === wanted) ?? input.advisory,
+    artifact: input.artifact,
+    reason: input.reason.replace(/[\s\p{Cc}]+/gu, ' '),
+    justification: input.justification,
+    by: principal.name,
+    timeMs,
+    untilMs: untilMs.value,
+  }
+  const key = dismissalKey(dismissal)
+  const { all } = matcher.value.dismissals
+  if (all.length >= DISMISSALS_MAX && !all.some((other) => dismissalKey(other) === key)) {
+    const detail =
+      `There are ${DISMISSALS_MAX} dismissals already. ` +
+      `Take back some that have ended: aether advisories dismissals`
+    return err(refusal('policy', detail))
+  }
+  const { groupId, artifactId } = artifact.value
+  const affected = found.value
+    .flatMap(({ packages }) => packages)
+    .filter(({ name }) => name === `${groupId}:${artifactId}`)
+  const warnings = await warningsOn(options, artifact.value, affected)
+  if (!warnings.ok) return warnings
+  const written = await advisories.write([{ kind: 'put', key, value: JSON.stringify(dismissal) }])
+  if (!written.ok) return written
+  const terms = [`until ${new Date(untilMs.value).toISOString()}`, input.justification ?? []].flat()
+  await audit(subjectOf(dismissal), { detail: `${dismissal.reason} (${terms.join(', ')})` })
+  return ok({ dismissal, isLibrary: affected.length > 0, warnings: warnings.value })
+}
+
+async function undismiss(
+  { advisories }: DismissalOptions,
+  { advisory, artifact }: z.output<typeof api.undismissFinding.input>,
+  { audit }: AdminCall,
+) {
+  const matcher = await advisories.current()
+  if (!matcher.ok) return matcher
+  const { set, dismissals } = matcher.value
+  const wanted = advisory.toUpperCase()
+  const aliases = set
+    .find(wanted)
+    .map(namesOf)
+    .filter((names) => names.includes(wanted))
+  const names = new Set([wanted, ...aliases.flat()])
+  const taken = dismissals.all.filter(
+    (it) => it.artifact === artifact && names.has(it.advisory.toUpperCase()),
+  )
+  if (taken.length === 0) {
+    const detail =
+      `${advisory} is not dismissed for exactly ${artifact}. ` +
+      `See what is: aether advisories dismissals`
+    return err(refusal('not-found', detail))
+  }
+  const written = await advisories.write(
+    taken.map((dismissal) => ({ kind: 'delete', key: dismissalKey(dismissal) })),
+  )
+  if (!written.ok) return written
+  for (const dismissal of taken) await audit(subjectOf(dismissal))
+  return ok({ dismissals: taken })
+}
+
+function subjectOf({ advisory, artifact }: Dismissal): string {
+  return `${advisory} for ${artifact}`
+}
+
+const NO_RANGES = refusal(
+  'invalid',
+  'A dismissal is for one version, group:artifact:1.0, or for all of them, group:artifact.',
+)
+
+/** A day is included. */
+function endOf(until: string, nowMs: number): Result<number, Refusal> {
+  const dayMs = /^\d{4}-\d\d-\d\d$/.test(until) ? Date.parse(until) : Number.NaN
+  const isDay = !Number.isNaN(dayMs) && new Date(dayMs).toISOString().startsWith(until)
+  const endMs = isDay ? dayMs + DAY_MS : nowMs + (parseDuration(until) ?? Number.NaN)
+  if (endMs > nowMs && endMs - nowMs <= TERM_MS_MAX) return ok(endMs)
+  const example = new Date(nowMs + 90 * DAY_MS).toISOString().slice(0, 10)
+  const detail =
+    `"${until}" is no end within the next five years. ` +
+    `Write a time such as 90d, or a last day such as ${example}.`
+  return err(refusal('invalid', detail))
+}
+
+/** Says so when a dismissal has no effect today, as after a typing error. */
+async function warningsOn(
+  { repositories, tree }: DismissalOptions,
+  { groupId, artifactId, artifactDirectory, version }: ArtifactSelector,
+  affected: readonly AffectedPackage[],
+): Promise<Result<string[], Refusal>> {
+  const name = `${groupId}:${artifactId}`
+  if (affected.length > 0) {
+    const isHit = version === undefined || affected.some((each) => affects(each, version))
+    return ok(isHit ? [] : [`The advisory does not affect ${name}:${version}.`])
+  }
+  for (const member of [...repositories.hosted(), ...repositories.proxies()]) {
+    const has = await tree.has(member.name, artifactDirectory)
+    if (!has.ok || has.value) return has.ok ? ok([]) : has
+  }
+  return ok([`The advisory does not name ${name}, and no repository has that artifact.`])
+}
+
+/** A dismissal names an artifact and gives a reason, as a block does. */
+async function visibleDismissals(
+  options: DismissalOptions,
+  principal: Principal,
+): Promise<Result<readonly Dismissal[], Refusal>> {
+  const records = await options.advisories.read()
+  if (!records.ok) return records
+  const all = records.value.dismissals.toSorted((a, b) => a.timeMs - b.timeMs)
+  if (principal.may('read')) return ok(all)
+  const visible: Dismissal[] = []
+  for (const dismissal of all) {
+    const artifact = parseArtifactSelector(dismissal.artifact)
+    if (!artifact.ok) continue
+    const isVisible = await maySeeBlockOn(options, principal, artifact.value.artifactDirectory)
+    if (!isVisible.ok) return isVisible
+    if (isVisible.value) visible.push(dismissal)
+  }
+  return ok(visible)
+}

@@ -1,0 +1,157 @@
+/** Reads one record in the format of OSV (ossf.github.io/osv-schema), as far as it is of Maven. */
+import * as z from 'zod/mini'
+import type { Severity } from '../../../api-types/advisories.ts'
+import { compareSeverities } from '../../../api-types/advisories-text.ts'
+import { ownValue } from '../../../base/own-value.ts'
+import {
+  type Advisory,
+  type AffectedPackage,
+  type Interval,
+  isWithin,
+  orderOf,
+} from './advisory.ts'
+import { cvssScore } from './cvss.ts'
+
+/** The schema allows null for every list. */
+const listOf = <Item extends z.ZodMiniType>(item: Item) => z.nullish(z.array(item))
+
+const Text = z.nullish(z.string())
+
+/** Ids go into status lines and URLs. */
+const ID = /^[A-Za-z0-9][\w.:-]{0,99}$/
+
+/** Far more than a real one has. A longer one would make each comparison slow. */
+const Version = z.string().check(z.maxLength(256))
+
+const Event = z.object({
+  introduced: z.optional(Version),
+  fixed: z.optional(Version),
+  last_affected: z.optional(Version),
+  limit: z.optional(Version),
+})
+type Event = z.output<typeof Event>
+
+const Scores = listOf(z.object({ score: z.string() }))
+
+const Affected = z.object({
+  package: z.nullish(z.object({ ecosystem: z.string(), name: z.string() })),
+  ranges: listOf(z.object({ type: z.string(), events: z.array(Event) })),
+  versions: listOf(Version),
+  severity: Scores,
+})
+type Affected = z.output<typeof Affected>
+
+const OsvRecord = z.object({
+  id: z.string().check(z.regex(ID)),
+  modified: z.string(),
+  published: Text,
+  withdrawn: Text,
+  aliases: listOf(z.string()),
+  summary: Text,
+  details: Text,
+  severity: Scores,
+  affected: listOf(Affected),
+  references: listOf(z.object({ url: z.string() })),
+  database_specific: z.nullish(z.object({ severity: z.optional(z.unknown()) })),
+})
+export type OsvRecord = z.output<typeof OsvRecord>
+
+/** Undefined for JSON that does not follow the schema. */
+export function parseOsvRecord(json: unknown): OsvRecord | undefined {
+  return OsvRecord.safeParse(json).data
+}
+
+/** The schema recommends at most 120 characters. */
+const SUMMARY_LENGTH_MAX = 200
+
+/** Undefined for a record that names no Maven package. */
+export function advisoryOf(record: OsvRecord): Advisory | undefined {
+  const entries = (record.affected ?? []).filter((it) =>
+    /^Maven(?::|$)/.test(it.package?.ecosystem ?? ''),
+  )
+  if (entries.length === 0) return undefined
+  const { id } = record
+  const aliases = (record.aliases ?? []).filter((alias) => ID.test(alias))
+  const summary = (record.summary || record.details || '')
+    .slice(0, SUMMARY_LENGTH_MAX)
+    .replace(/[\s\p{Cc}\p{Cf}]+/gu, ' ')
+    .trim()
+  const isMalicious = [id, ...aliases].some((name) => name.startsWith('MAL-'))
+  const severity = isMalicious ? 'malicious' : severityOf(record, entries)
+  if (record.withdrawn) return { id, aliases, summary, severity, packages: [], isWithdrawn: true }
+  const byName = Map.groupBy(entries, (entry) => entry.package?.name ?? '')
+  const packages = [...byName].map(([name, ofName]) => packageOf(name, ofName))
+  return { id, aliases, summary, severity, packages }
+}
+
+const RATINGS: Readonly<Record<string, Severity>> = {
+  CRITICAL: 'critical',
+  HIGH: 'high',
+  MODERATE: 'moderate',
+  MEDIUM: 'moderate',
+  LOW: 'low',
+}
+
+/** The database's own rating, or else the worst of the CVSS 3 vectors. */
+function severityOf(record: OsvRecord, entries: readonly Affected[]): Severity {
+  const rating = record.database_specific?.severity
+  const rated = typeof rating === 'string' ? ownValue(RATINGS, rating.toUpperCase()) : undefined
+  if (rated !== undefined) return rated
+  const [worst = 'unrated'] = [record, ...entries]
+    .flatMap(({ severity }) => severity ?? [])
+    .flatMap(({ score }) => cvssScore(score) ?? [])
+    .map(ratingOfScore)
+    .sort(compareSeverities)
+  return worst
+}
+
+function ratingOfScore(score: number): Severity {
+  if (score >= 9) return 'critical'
+  if (score >= 7) return 'high'
+  return score >= 4 ? 'moderate' : 'low'
+}
+
+function packageOf(name: string, entries: readonly Affected[]): AffectedPackage {
+  const intervals = entries
+    .flatMap(({ ranges }) => ranges ?? [])
+    .filter(({ type }) => type === 'ECOSYSTEM' || type === 'SEMVER')
+    .flatMap(({ type, events }) => intervalsOf(events, type === 'SEMVER' || undefined))
+  // OSV lists every version of a range too, which would be most of the index.
+  const versions = [...new Set(entries.flatMap((entry) => entry.versions ?? []))].filter(
+    (version) => !intervals.some((interval) => isWithin(interval, version)),
+  )
+  return { name, intervals, versions }
+}
+
+/** Of events at one version, a fix ends the interval before, and `last_affected` the new one. */
+const KINDS = ['fixed', 'introduced', 'last_affected'] as const
+
+/** The events of a range may come in any order. */
+function intervalsOf(events: readonly Event[], isSemver: true | undefined): Interval[] {
+  const compare = orderOf(isSemver)
+  const limits = events.flatMap((event) => event.limit ?? [])
+  const limit = limits.includes('*') ? undefined : limits.sort(compare).at(-1)
+  const steps = KINDS.flatMap((kind) =>
+    events.flatMap((event) => event[kind] ?? []).map((version) => ({ kind, version })),
+  )
+  // `introduced: 0` is below every version, even those that Maven sorts below 0.
+  const isStart = (step: (typeof steps)[number]) =>
+    step.kind === 'introduced' && step.version === '0'
+  const sorted = steps.filter((it) => !isStart(it)).sort((a, b) => compare(a.version, b.version))
+
+  const intervals: Interval[] = []
+  let open: Interval | undefined = steps.some(isStart) ? { limit, isSemver } : undefined
+  let unusedFix: string | undefined
+  for (const { kind, version } of sorted) {
+    if (kind === 'introduced') {
+      const isEmpty = unusedFix !== undefined && compare(unusedFix, version) === 0
+      if (!isEmpty) open ??= { introduced: version, limit, isSemver }
+    } else if (open !== undefined) {
+      intervals.push({ ...open, [kind === 'fixed' ? 'fixed' : 'lastAffected']: version })
+      open = undefined
+    } else if (kind === 'fixed') {
+      unusedFix = version
+    }
+  }
+  return open === undefined ? intervals : [...intervals, open]
+}

@@ -1,0 +1,92 @@
+/** Whose builds a refusal by advisory would break, by the downloads of a proxy repository. */
+import type { Severity } from '../../../api-types/advisories.ts'
+import { NO_ADVISORIES } from '../../../api-types/advisories-text.ts'
+import type { RefusedVersion } from '../../../api-types/advisory-methods.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { formatGav } from '../../model/coordinates.ts'
+import { type Refusal, refusal } from '../../model/refusal.ts'
+import { parseArtifactSelector } from '../../model/selector.ts'
+import type { DownloadStore } from '../../policy/usage/download-store.ts'
+import { dayOf } from '../../policy/usage/downloads.ts'
+import { forEachOf, type Stream } from '../../store/walk.ts'
+import type { Matcher } from './matcher.ts'
+import { nextServed, refusedFor } from './refusals.ts'
+
+/** Machines keep their copies, so that even a daily build may download a jar only now and then. */
+const PREVIEW_DAYS = 90
+
+const DAY_MS = 86_400_000
+
+/** In one answer. */
+const VERSIONS_MAX = 1_000
+
+export type PreviewQuery = {
+  readonly repository: string
+  /** Undefined refuses nothing. */
+  readonly threshold: Severity | undefined
+  readonly nowMs: number
+}
+
+export async function previewRefusals(
+  matcher: Matcher,
+  downloads: DownloadStore,
+  query: PreviewQuery,
+) {
+  const { status } = matcher
+  if (status === undefined) return err(refusal('not-found', NO_ADVISORIES))
+  const { threshold } = query
+  const found: RefusedVersion[] = []
+  if (threshold !== undefined) {
+    const read = await forEachOf(streamOf(matcher.set.packages(threshold)), async (name) => {
+      const refused = await refusedOf(name, matcher, downloads, { ...query, threshold })
+      if (refused.ok) found.push(...refused.value)
+      return refused
+    })
+    if (!read.ok) return read
+  }
+  return ok({
+    days: PREVIEW_DAYS,
+    versions: found.sort((a, b) => b.lastUsedMs - a.lastUsedMs).slice(0, VERSIONS_MAX),
+    totalVersions: found.length,
+    users: [...new Set(found.flatMap(({ users }) => users))].sort(),
+    advisories: status,
+  })
+}
+
+/** The versions of the artifact `g:a` that would be refused, if their jars were downloaded. */
+async function refusedOf(
+  name: string,
+  matcher: Matcher,
+  downloads: DownloadStore,
+  { repository, threshold, nowMs }: PreviewQuery & { readonly threshold: Severity },
+): Promise<Result<RefusedVersion[], Refusal>> {
+  const artifact = parseArtifactSelector(name)
+  if (!artifact.ok) return ok([])
+  const { groupId, artifactId, artifactDirectory } = artifact.value
+  const sinceMs = nowMs - PREVIEW_DAYS * DAY_MS
+  const refused: RefusedVersion[] = []
+  for await (const counted of downloads.ofArtifact(artifactDirectory)) {
+    if (!counted.ok) return counted
+    const { version, counts } = counted.value
+    const jarDownloads = Object.entries(counts.days)
+      .filter(([day]) => day >= dayOf(sinceMs))
+      .reduce((sum, [, [ofJars]]) => sum + ofJars, 0)
+    if (counted.value.repository !== repository || jarDownloads === 0) continue
+    const library = { groupId, artifactId, version }
+    const [worst] = refusedFor(matcher, library, threshold)
+    if (worst === undefined) continue
+    refused.push({
+      component: formatGav(library),
+      advisory: worst.advisory,
+      fixedIn: nextServed(matcher, library, threshold),
+      downloads: jarDownloads,
+      lastUsedMs: counts.lastMs,
+      users: counts.users.filter(({ lastMs }) => lastMs >= sinceMs).map((user) => user.name),
+    })
+  }
+  return ok(refused)
+}
+
+async function* streamOf<T>(values: Iterable<T>): Stream<T> {
+  for (const value of values) yield ok(value)
+}

@@ -1,0 +1,114 @@
+/** Keeps jars with advisories from builds, in the proxy repositories that have `refuse`. */
+import type { Finding, Severity } from '../../../api-types/advisories.ts'
+import { commonName, isAtLeast, SEVERITIES } from '../../../api-types/advisories-text.ts'
+import { formatGav, type Gav } from '../../model/coordinates.ts'
+import type { ArtifactPath, LayoutPath } from '../../model/layout.ts'
+import type { Refusal } from '../../model/refusal.ts'
+import { compareVersions } from '../../model/version.ts'
+import { proxiesOf, type Repositories, type Repository } from '../../repositories/repository.ts'
+import type { AdvisoryStore } from './advisory-store.ts'
+import type { Matcher } from './matcher.ts'
+
+/** Builds also read these of a version that loses a conflict, and whose code never runs. */
+const DESCRIPTIONS: ReadonlySet<string> = new Set(['pom', 'module', 'json', 'xml'])
+const DOCUMENTATION: ReadonlySet<string | undefined> = new Set(['sources', 'javadoc'])
+
+/** Named in one refusal. */
+const ADVISORIES_SHOWN = 5
+
+/** Each step passes at least one advisory. No library has had this many in a row. */
+const FIX_STEPS_MAX = 100
+
+const LOADING: Refusal = {
+  kind: 'unavailable',
+  detail:
+    'This repository refuses by advisory, and this node has not loaded the advisories yet. ' +
+    'Try again. If it lasts: aether advisories status',
+}
+
+export class Refusals {
+  readonly #repositories: Repositories
+  readonly #advisories: Pick<AdvisoryStore, 'matcher'>
+
+  constructor(repositories: Repositories, advisories: Pick<AdvisoryStore, 'matcher'>) {
+    this.#repositories = repositories
+    this.#advisories = advisories
+  }
+
+  /** Why the repository with this name does not serve a file. It asks nobody. */
+  check(repository: string, layout: LayoutPath): Refusal | undefined {
+    const settings = this.#repositories.settings[repository]
+    const threshold = settings?.type === 'proxy' ? thresholdOf(settings.refuse) : undefined
+    if (threshold === undefined || layout.kind !== 'artifact' || !isCode(layout)) return undefined
+    const { matcher } = this.#advisories
+    if (matcher === undefined) return LOADING
+    const library = { ...layout.coordinates, version: layout.baseVersion }
+    const findings = refusedFor(matcher, library, threshold)
+    if (findings.length === 0) return undefined
+    return refusalOf(repository, library, findings, nextServed(matcher, library, threshold))
+  }
+
+  /** A file that all proxies of a repository refuse is not even fetched. */
+  checkBeforeFetch(repository: Repository, layout: LayoutPath): Refusal | undefined {
+    const refusals = proxiesOf(repository).map(({ name }) => this.check(name, layout))
+    return refusals.includes(undefined) ? undefined : refusals[0]
+  }
+}
+
+/** The mildest severity of the setting: each stands for all worse ones too. */
+export function thresholdOf(refuse: readonly string[] | undefined): Severity | undefined {
+  return refuse && SEVERITIES.findLast((severity) => refuse.includes(severity))
+}
+
+/** The findings for which a version is refused, worst first. */
+export function refusedFor(matcher: Matcher, library: Gav, threshold: Severity): Finding[] {
+  return matcher
+    .findings([library])
+    .filter(({ advisory, dismissal }) => !dismissal && isAtLeast(advisory.severity, threshold))
+}
+
+/** The first fix that is not refused itself. Undefined when an advisory names none. */
+export function nextServed(
+  matcher: Matcher,
+  library: Gav,
+  threshold: Severity,
+): string | undefined {
+  let { version } = library
+  for (let step = 0; step < FIX_STEPS_MAX; step++) {
+    const findings = refusedFor(matcher, { ...library, version }, threshold)
+    if (findings.length === 0) return version
+    const fixes = findings.flatMap(({ fixedIn }) => fixedIn ?? [])
+    const highest = fixes.sort(compareVersions).at(-1)
+    if (highest === undefined || fixes.length < findings.length) return undefined
+    version = highest
+  }
+  return undefined
+}
+
+function isCode({ coordinates, signatureOf }: ArtifactPath): boolean {
+  if (signatureOf !== undefined) return false
+  return !DESCRIPTIONS.has(coordinates.extension) && !DOCUMENTATION.has(coordinates.classifier)
+}
+
+function refusalOf(
+  repository: string,
+  library: Gav,
+  findings: readonly Finding[],
+  fixedIn: string | undefined,
+): Refusal {
+  const names = findings.map(({ advisory }) => `${commonName(advisory)} (${advisory.severity})`)
+  const shown = names.slice(0, ADVISORIES_SHOWN)
+  if (names.length > shown.length) shown.push(`${names.length - shown.length} more`)
+  const fix = fixedIn === undefined ? 'no fixed version is known' : `fixed in ${fixedIn}`
+  const others = names.length > 1 ? ` and ${names.length - 1} more` : ''
+  const name = formatGav(library)
+  const worst = findings[0] && commonName(findings[0].advisory)
+  const exception = `aether advisories dismiss ${worst} --for ${name} --reason <why> --until 30d`
+  return {
+    kind: 'blocked',
+    detail:
+      `'${repository}' refuses ${name} for ${shown.join(', ')}; ${fix}. ` +
+      `An administrator can make an exception: ${exception}`,
+    summary: `${names[0]}${others}, ${fix}`,
+  }
+}

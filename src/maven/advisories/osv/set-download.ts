@@ -1,0 +1,153 @@
+/** Downloads the advisories when an administrator asks, and every day once one has said so. */
+import type { Updated } from '../../../api-types/advisory-methods.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { retryOnConflict } from '../../../base/retry-on-conflict.ts'
+import type { Remotes } from '../../../slice/index.ts'
+import { type Refusal, refusal } from '../../model/refusal.ts'
+import type { AdvisoryStore } from './advisory-store.ts'
+import { DOWNLOAD_KEY, type DownloadRecord } from './records.ts'
+import type { SetUpdate, UpdateRun } from './set-update.ts'
+
+const DAY_MS = 86_400_000
+
+/** After a failed download, or the death of the node that made it. */
+const RETRY_MS = 3_600_000
+
+/** A source that sends a byte now and then must not keep other updates waiting for ever. */
+const DOWNLOAD_MS_MAX = 30 * 60_000
+
+export type DownloadRequest = {
+  readonly url: string
+  readonly daily?: boolean | undefined
+  readonly force?: boolean | undefined
+}
+
+export type SetDownloadOptions = {
+  readonly advisories: AdvisoryStore
+  readonly update: SetUpdate
+  readonly remotes: Remotes
+  readonly nowMs: () => number
+}
+
+/** Without the query, which may be a secret. */
+export function shownUrl(url: string): string {
+  const { origin, pathname } = new URL(url)
+  return origin + pathname
+}
+
+export class SetDownload {
+  readonly #options: SetDownloadOptions
+
+  constructor(options: SetDownloadOptions) {
+    this.#options = options
+  }
+
+  /** A URL is kept for later downloads only once it has worked. */
+  async download(request: DownloadRequest, run: UpdateRun): Promise<Result<Updated, Refusal>> {
+    const { url, daily } = request
+    const { username, password } = new URL(url)
+    if (username !== '' || password !== '') return err(WITH_CREDENTIALS)
+    const updated = await this.#fetch(request, run)
+    const attemptMs = this.#options.nowMs()
+    if (!updated.ok) {
+      const failure = updated.error.detail
+      await this.#change((it) => (it?.url === url ? { ...it, attemptMs, failure } : undefined))
+      return updated
+    }
+    const noted = await this.#change((before) => {
+      return { url, isDaily: daily ?? before?.isDaily ?? false, attemptMs }
+    })
+    if (!noted.ok) return noted
+    const { failure: _, ...status } = updated.value.advisories
+    return ok({
+      ...updated.value,
+      advisories: { ...status, isDaily: noted.value?.isDaily === true },
+    })
+  }
+
+  /** Resolves with whether it was on. */
+  async stopDaily(): Promise<Result<boolean, Refusal>> {
+    const written = await this.#change((it) =>
+      it?.isDaily ? { ...it, isDaily: false } : undefined,
+    )
+    return written.ok ? ok(written.value !== undefined) : written
+  }
+
+  /** The daily download, on the node that first notices that it is due. Undefined if it is not. */
+  async downloadIfDue(signal: AbortSignal): Promise<Result<Updated | undefined, Refusal>> {
+    const { advisories, nowMs } = this.#options
+    const claimed = await this.#change((download) => {
+      // The distance, since a time may be that of a clock that was ahead.
+      const since = (timeMs: number) => Math.abs(nowMs() - timeMs)
+      const isDue =
+        download?.isDaily &&
+        since(download.attemptMs) >= RETRY_MS &&
+        since(advisories.records.set?.value.checkedMs ?? 0) >= DAY_MS
+      return isDue ? { ...download, attemptMs: nowMs() } : undefined
+    })
+    if (!claimed.ok) return claimed
+    if (claimed.value === undefined) return ok(undefined)
+    return this.download({ url: claimed.value.url }, { signal })
+  }
+
+  async #fetch({ url, force }: DownloadRequest, run: UpdateRun): Promise<Result<Updated, Refusal>> {
+    const { advisories, update, remotes } = this.#options
+    // A set that cannot be loaded is downloaded again, although it has not changed.
+    const isIntact = (await advisories.current()).ok
+    const set = advisories.records.set?.value
+    const known = isIntact && !force && set?.origin?.url === url ? set : undefined
+    const headers = known?.origin ? { 'if-none-match': known.origin.etag } : {}
+    const { origin, pathname, search } = new URL(url)
+    run.progress?.({ message: 'downloading advisories' })
+    const answer = await remotes.get({ url: origin }, pathname.slice(1) + search, headers)
+    if (!answer.ok) return err(refusal('unavailable', `It gave no answer: ${answer.error.reason}.`))
+    const { status, body, discard } = answer.value
+    try {
+      if (status === 304 && known !== undefined) return await update.confirm(known.archive.digest)
+      if (status !== 200) return err(refusal('invalid', `It answered with status ${status}.`))
+      const { etag } = answer.value.headers
+      const bytes = this.#untilDeadline(body, run)
+      const from = etag === undefined ? undefined : { url, etag }
+      return await update.replace({ bytes, source: shownUrl(url), origin: from, force }, run)
+    } finally {
+      discard()
+    }
+  }
+
+  async *#untilDeadline(body: AsyncIterable<Uint8Array>, { signal }: UpdateRun) {
+    const { nowMs } = this.#options
+    const deadlineMs = nowMs() + DOWNLOAD_MS_MAX
+    for await (const piece of body) {
+      if (signal?.aborted) throw new Error('the update was interrupted')
+      if (nowMs() > deadlineMs) throw new Error('the download takes more than 30 minutes')
+      yield piece
+    }
+  }
+
+  /** Writes what `change` returns, and resolves with that. Undefined writes nothing. */
+  #change(
+    change: (download: DownloadRecord | undefined) => DownloadRecord | undefined,
+  ): Promise<Result<DownloadRecord | undefined, Refusal>> {
+    const { advisories } = this.#options
+    return retryOnConflict(err(BUSY), async () => {
+      const records = await advisories.read()
+      if (!records.ok) return records
+      const { value, revision = 'absent' as const } = records.value.download ?? {}
+      const after = change(value)
+      if (after === undefined) return ok(undefined)
+      const written = await advisories.write(
+        [{ kind: 'put', key: DOWNLOAD_KEY, value: JSON.stringify(after) }],
+        [{ key: DOWNLOAD_KEY, revision }],
+      )
+      if (!written.ok) return written
+      return written.value ? ok(after) : 'conflict'
+    })
+  }
+}
+
+const BUSY = refusal('unavailable', 'Others are changing where advisories come from. Try again.')
+
+const WITH_CREDENTIALS = refusal(
+  'invalid',
+  'Its URL has a user or a password. Download the file yourself, and name that.',
+)

@@ -1,0 +1,120 @@
+import { ok, type Result } from '../../base/result.ts'
+import { isComplete } from '../model/metadata/metadata.ts'
+import { checkPath } from '../model/path.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { versionName } from '../model/selector.ts'
+import type { ArtifactKey } from '../policy/access/scope.ts'
+import type { Blocks } from '../policy/blocks/blocks.ts'
+import { fileOfKind, readVersion, type VersionFile } from '../read/stored-versions.ts'
+import type { Repositories } from '../repositories/repository.ts'
+import { factsIn } from '../store/facts.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { firstOf, versionsIn } from '../store/walk.ts'
+import { needsOfModule } from './gradle-module.ts'
+import { type Need, needsOf } from './needs.ts'
+import { readDescriptor, StoredPoms } from './stored-poms.ts'
+
+type StoredNeedsParts = {
+  readonly store: ArtifactStore
+  readonly repositories: Repositories
+  readonly blocks: Blocks
+}
+
+export type StoredVersion = ArtifactKey & { readonly version: string }
+
+/** With `fault`, a clause, some POM could not be read, and needs may be missing. */
+export type Needs = { readonly needs: readonly Need[]; readonly fault: string | undefined }
+
+/** A version that another needs. `reason` is such as `parent of g:a:1.0`. */
+export type Needed = { readonly artifact: string; readonly reason: string }
+
+export function reasonOf({ role }: Need, { artifactDirectory, version }: StoredVersion): string {
+  return `${role} of ${versionName(artifactDirectory, version)}`
+}
+
+/** Versions whose POMs stay in memory with their parents and BOMs: some megabytes. */
+const REMEMBERED_MAX = 500
+
+const UNREADABLE = 'its POM or .module file is damaged or too large'
+
+/** What stored versions need, by the POMs that are here. Serves one request or one clean-up. */
+export class StoredNeeds {
+  readonly #parts: StoredNeedsParts
+  /** By the repository in which POMs are looked for first. */
+  readonly #poms = new Map<string, StoredPoms>()
+  #reads = 0
+
+  constructor(parts: StoredNeedsParts) {
+    this.#parts = parts
+  }
+
+  async of(stored: StoredVersion, files?: readonly VersionFile[]): Promise<Result<Needs, Refusal>> {
+    const known = files && (await this.#of(stored, files))
+    // The given files may have been replaced or deleted since they were read.
+    if (known?.ok) return known
+    const current = await readVersion(this.#parts.store, stored, stored.version)
+    return current.ok ? this.#of(stored, current.value) : current
+  }
+
+  async #of(stored: StoredVersion, files: readonly VersionFile[]): Promise<Result<Needs, Refusal>> {
+    const { repository, artifactDirectory, version } = stored
+    if (++this.#reads % REMEMBERED_MAX === 0) this.#poms.clear()
+    const { store } = this.#parts
+    const variants = await this.#pomsOf(repository).variants(artifactDirectory, version, files)
+    if (!variants.ok) return variants
+    const module = fileOfKind(files, 'module')
+    const bytes = module ? await readDescriptor(store, module) : ok(undefined)
+    if (!bytes.ok) return bytes
+    const ofModule = bytes.value && needsOfModule(bytes.value)
+    const needs = [...variants.value.flatMap((pom) => [...needsOf(pom)]), ...(ofModule ?? [])]
+    const [pom] = variants.value
+    const isUnread = (fileOfKind(files, 'pom') && !pom) || (module && !ofModule)
+    return ok({ needs, fault: isUnread ? UNREADABLE : pom?.faults[0] })
+  }
+
+  /** Whether the repository has the version with its POM. */
+  async has({
+    repository,
+    artifactDirectory,
+    version,
+  }: StoredVersion): Promise<Result<boolean, Refusal>> {
+    if (!checkPath(`${artifactDirectory}/${version}`).ok) return ok(false)
+    const found = await firstOf(
+      versionsIn(this.#parts.store, repository, artifactDirectory, version),
+    )
+    if (!found.ok) return found
+    const facts = factsIn(found.value?.files ?? [])
+    return ok(facts.some(({ extension, quarantined }) => extension === 'pom' && !quarantined))
+  }
+
+  /** The versions of an artifact among which a range chooses. */
+  async usable({
+    repository,
+    artifactDirectory,
+  }: ArtifactKey): Promise<Result<readonly string[], Refusal>> {
+    const { store, blocks } = this.#parts
+    const versions: string[] = []
+    for await (const found of checkPath(artifactDirectory).ok
+      ? versionsIn(store, repository, artifactDirectory)
+      : []) {
+      if (!found.ok) return found
+      const { version, files } = found.value
+      if (version === undefined || blocks.onVersion(artifactDirectory, version) !== undefined)
+        continue
+      const facts = factsIn(files).filter(({ quarantined }) => !quarantined)
+      if (isComplete(facts) && !facts.some((it) => blocks.onChecksum(it))) versions.push(version)
+    }
+    return ok(versions)
+  }
+
+  #pomsOf(repository: string): StoredPoms {
+    const known = this.#poms.get(repository)
+    if (known !== undefined) return known
+    const { store, repositories } = this.#parts
+    const others = [...repositories.hosted(), ...repositories.proxies()].map(({ name }) => name)
+    const order = [...new Set([repository, ...others])]
+    const poms = new StoredPoms(store, () => order)
+    this.#poms.set(repository, poms)
+    return poms
+  }
+}

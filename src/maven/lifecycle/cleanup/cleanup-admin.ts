@@ -1,0 +1,40 @@
+/** The admin method behind `aether repo cleanup` and `aether repo set --dry-run`. */
+import { cleanUp } from '../../../api-types/lifecycle.ts'
+import { err, ok } from '../../../base/result.ts'
+import { type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
+import { refusal } from '../../model/refusal.ts'
+import { hasRules } from '../../repositories/cleanup-rules.ts'
+import type { RepositoryRegistry } from '../../repositories/repository-registry.ts'
+import { newDeletion } from '../../write/trash/trash-index.ts'
+import { Cleanup, type CleanupParts } from './cleanup.ts'
+
+export function cleanupMethod(
+  parts: () => CleanupParts,
+  registry: () => RepositoryRegistry,
+): AdminMethod {
+  return defineAdminMethod(cleanUp, async (input, { principal, signal, progress, audit }) => {
+    const { repository: name, dryRun = false, settings } = input
+    if (settings !== undefined && !dryRun) {
+      return err(refusal('invalid', 'Settings are only tried in a dry run: aether repo set them.'))
+    }
+    const repository = await registry().preview(name, settings ?? {})
+    if (!repository.ok) return repository
+    if (!hasRules(repository.value)) {
+      const next = `aether repo set ${name} --keep-versions 5 --keep-used 90d --dry-run`
+      return err(refusal('invalid', `'${name}' has no clean-up rules. Try some: ${next}`))
+    }
+    const deletion = dryRun ? undefined : newDeletion(parts().store, principal.name, 'clean-up')
+    const cleanup = new Cleanup(parts(), {
+      repository: repository.value,
+      deletion,
+      audit,
+      isScheduled: false,
+      isCancelled: () => signal.aborted,
+      onProgress: progress,
+    })
+    const done = await cleanup.run()
+    if (!done.ok) return done
+    const id = done.value.versions > 0 ? deletion?.id : undefined
+    return ok({ repository: name, dryRun, ...done.value, deletion: id })
+  })
+}

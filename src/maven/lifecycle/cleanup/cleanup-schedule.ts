@@ -1,0 +1,80 @@
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { Refusal } from '../../model/refusal.ts'
+import { hasRules } from '../../repositories/cleanup-rules.ts'
+import type { HostedRepository, Repositories } from '../../repositories/repository.ts'
+import { JsonEntry } from '../../store/json-entry.ts'
+import type { ArtifactStore } from '../../store/store.ts'
+
+type CleanupScheduleParts = {
+  readonly store: ArtifactStore
+  readonly repositories: Repositories
+  /** Applies the repository's rules, until `isCancelled`. */
+  readonly run: (
+    repository: HostedRepository,
+    isCancelled: () => boolean,
+  ) => Promise<Result<unknown, Refusal>>
+}
+
+/** The last scheduled run. */
+type LastRun = { readonly startedMs: number; readonly isFinished: boolean }
+
+const INTERVAL_MS = 24 * 60 * 60_000
+
+/** After this a run that has not finished counts as dead. Two at a time would only waste work. */
+const RETRY_MS = 60 * 60_000
+
+/** Runs each repository's clean-up once a day, on the node that first finds it due. */
+export class CleanupSchedule {
+  readonly #parts: CleanupScheduleParts
+  /** By repository, this node's last run if it has failed. */
+  readonly #failed = new Map<string, { readonly startedMs: number; readonly detail: string }>()
+
+  constructor(parts: CleanupScheduleParts) {
+    this.#parts = parts
+  }
+
+  /** Call it every few minutes. Reads nothing while no repository has rules. */
+  async poll(isStopping: () => boolean): Promise<Result<void, { readonly reason: string }>> {
+    const { store, repositories } = this.#parts
+    const failures: string[] = []
+    for (const repository of repositories.hosted().filter(hasRules)) {
+      const { name } = repository
+      const lastRun = new JsonEntry<LastRun>(store, store.tree, `${name}/`, 'clean-up:')
+      const mine = { startedMs: store.nowMs(), isFinished: false }
+      if (isStopping()) break
+      const claimed = await lastRun.update((last) =>
+        isDue(last, mine.startedMs) ? mine : undefined,
+      )
+      if (!claimed.ok) {
+        failures.push(`${name}: ${claimed.error.detail}`)
+        continue
+      }
+      if (claimed.value === mine) await this.#run(repository, lastRun, mine, isStopping)
+      // A failure counts until some node has begun the next run.
+      const failed = this.#failed.get(name)
+      if (failed && failed.startedMs === claimed.value?.startedMs)
+        failures.push(`${name}: ${failed.detail}`)
+    }
+    return failures.length === 0 ? ok(undefined) : err({ reason: failures.join('; ') })
+  }
+
+  async #run(
+    repository: HostedRepository,
+    lastRun: JsonEntry<LastRun>,
+    { startedMs }: LastRun,
+    isStopping: () => boolean,
+  ): Promise<void> {
+    const { repositories, run } = this.#parts
+    const { name } = repository
+    const settings = JSON.stringify(repositories.settings[name])
+    const hasChanged = () => JSON.stringify(repositories.settings[name]) !== settings
+    const done = await run(repository, () => isStopping() || hasChanged())
+    if (done.ok) await lastRun.update(() => ({ startedMs, isFinished: true }))
+    else this.#failed.set(name, { startedMs, detail: done.error.detail })
+  }
+}
+
+function isDue(last: LastRun | undefined, nowMs: number): boolean {
+  if (last === undefined) return true
+  return Math.abs(nowMs - last.startedMs) >= (last.isFinished ? INTERVAL_MS : RETRY_MS)
+}

@@ -1,0 +1,124 @@
+/** The admin method behind `aether promote`. */
+
+import type * as z from 'zod/mini'
+import { promote } from '../../../api-types/lifecycle.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import {
+  type AdminCall,
+  type AdminMethod,
+  defineAdminMethod,
+  type Permission,
+  type Principal,
+} from '../../../slice/index.ts'
+import { StoredNeeds } from '../../dependencies/stored-needs.ts'
+import { forbidden, type Refusal, refusal } from '../../model/refusal.ts'
+import { versionName } from '../../model/selector.ts'
+import { artifactAt } from '../../policy/access/group-id.ts'
+import type { HostedRepository, Repositories } from '../../repositories/repository.ts'
+import { auditFiles } from '../../store/version-audit.ts'
+import { leftBehind } from './left-behind.ts'
+import { type Build, findBuild } from './modules.ts'
+import { Promotion, type PromotionParts } from './promotion.ts'
+
+type Parts = PromotionParts & { readonly repositories: Repositories }
+
+/** Sentences on the advisories for versions `g:a:v` of a repository. */
+export type WarnOfFindings = (
+  versions: readonly string[],
+  reader: { readonly principal: Principal; readonly repository: string },
+) => Promise<readonly string[]>
+
+export function promotionMethod(parts: () => Parts, warnOfFindings: WarnOfFindings): AdminMethod {
+  return defineAdminMethod(promote, async (input, call) => {
+    const promoted = await run(parts(), input, call)
+    if (promoted.ok) {
+      const { artifacts, warnings } = promoted.value
+      const versions = artifacts.map(({ artifact }) => artifact)
+      const reader = { principal: call.principal, repository: input.from }
+      const findings = await warnOfFindings(versions, reader)
+      return ok({ ...promoted.value, warnings: [...warnings, ...findings] })
+    }
+    // The node has a status for neither kind.
+    const isPolicy = ['blocked', 'quota'].includes(promoted.error.kind)
+    return isPolicy ? err(refusal('policy', promoted.error.detail)) : promoted
+  })
+}
+
+async function run(
+  parts: Parts,
+  input: z.output<typeof promote.input>,
+  { principal, progress, audit }: AdminCall,
+) {
+  const { artifact, modules = false, dryRun = false } = input
+  // Modules lie in or below this group, and a permission covers the groups below its own.
+  const [groupId, named] = artifact.split(':')
+  const artifactId = modules ? undefined : named
+  const needed: readonly Permission[] = [
+    { action: 'read', repository: input.from, groupId },
+    { action: 'deploy', repository: input.to, groupId },
+  ]
+  const lacking = needed.find((each) => !principal.may(each.action, { ...each, artifactId }))
+  if (lacking !== undefined) return err(forbidden(lacking))
+  const from = hosted(parts.repositories, input.from)
+  if (!from.ok) return from
+  const to = hosted(parts.repositories, input.to)
+  if (!to.ok) return to
+  if (to.value.adminOnly && !principal.may('administer')) return err(forbidden())
+  if (input.from === input.to) return err(refusal('invalid', '--from and --to are the same.'))
+  const build = await findBuild(parts, input.from, artifact, modules)
+  if (!build.ok) return build
+  const total = build.value.artifactDirectories.length
+  if (total === 0) return err(refusal('not-found', `'${input.from}' has no ${artifact}.`))
+  const left = await leftBehind(new StoredNeeds(parts), {
+    ...build.value,
+    from: input.from,
+    to: input.to,
+    isVisible: (artifactDirectory) =>
+      principal.may('read', { repository: input.from, ...artifactAt(artifactDirectory) }),
+  })
+  if (!left.ok) return left
+  let done = 0
+  const promoted = await new Promotion(parts).promote({
+    ...build.value,
+    from: from.value,
+    to: to.value,
+    isDryRun: dryRun,
+    onPromoted: async ({ files, bytes, isNew }, artifactDirectory) => {
+      progress({ message: 'promoting', done: ++done, total })
+      const { version } = build.value
+      const added = {
+        repository: input.to,
+        artifactDirectory,
+        version,
+        path: `${artifactDirectory}/${version}`,
+        files,
+        bytes,
+      }
+      if (isNew) await auditFiles(audit, added, { change: 'deployed', note: `from ${input.from}` })
+    },
+  })
+  if (!promoted.ok) return promoted
+  return ok({
+    from: input.from,
+    to: input.to,
+    dryRun,
+    artifacts: promoted.value,
+    leftBehind: left.value.needed,
+    warnings: [...warningsOn(build.value, input.from), ...left.value.warnings],
+  })
+}
+
+function warningsOn({ version, unknownModules = [] }: Build, from: string): readonly string[] {
+  return unknownModules.map(({ artifactDirectory, modules }) => {
+    const which = `Not all modules of ${versionName(artifactDirectory, version)} were found in '${from}'`
+    return `${which}: ${modules.join(', ')}. Promote those of another name, group or version by their coordinates.`
+  })
+}
+
+function hosted(repositories: Repositories, name: string): Result<HostedRepository, Refusal> {
+  const found = repositories.find(name)
+  if (!found.ok) return found
+  if (found.value.type === 'hosted') return ok(found.value)
+  const detail = `'${name}' is a ${found.value.type} repository. Promote between hosted ones.`
+  return err(refusal('invalid', detail))
+}

@@ -1,0 +1,53 @@
+/** The admin methods behind `aether block` and `aether unblock`. */
+import { addBlock, listBlocks, removeBlock } from '../../../api-types/lifecycle.ts'
+import { ok } from '../../../base/result.ts'
+import { type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
+import type { Repositories } from '../../repositories/repository.ts'
+import { type VersionGuard, WITH_BLOCKS } from '../../repositories/version-guard.ts'
+import type { ArtifactStore } from '../../store/store.ts'
+import type { Tree } from '../../store/tree.ts'
+import { maySeeBlockOn } from '../access/hidden-blocks.ts'
+import type { BlockStore } from './block-store.ts'
+import { type Block, blockReason, parseBlockTarget } from './blocks.ts'
+
+type Parts = {
+  readonly blockStore: BlockStore
+  readonly guard: VersionGuard
+  readonly store: ArtifactStore
+  readonly repositories: Repositories
+  readonly tree: Tree
+}
+
+export function blockMethods(parts: () => Parts): readonly AdminMethod[] {
+  return [
+    defineAdminMethod(addBlock, ({ target, reason }, { principal }) => {
+      const { blockStore, guard, store } = parts()
+      const block = {
+        target,
+        reason: blockReason(reason),
+        by: principal.name,
+        timeMs: store.nowMs(),
+      }
+      return guard.change(WITH_BLOCKS, () => blockStore.add(block))
+    }),
+    defineAdminMethod(removeBlock, ({ target }) => {
+      const { blockStore, guard } = parts()
+      return guard.change(undefined, () => blockStore.remove(target))
+    }),
+    defineAdminMethod(listBlocks, async (_, { principal }) => {
+      const all = await parts().blockStore.list()
+      if (!all.ok) return all
+      if (principal.may('read')) return ok({ blocks: all.value })
+      const blocks: Block[] = []
+      for (const block of all.value) {
+        const target = parseBlockTarget(block.target)
+        // Nothing tells which artifact a checksum belongs to, so it may be a hidden one.
+        if (!target.ok || target.value.kind === 'checksum') continue
+        const isVisible = await maySeeBlockOn(parts(), principal, target.value.artifactDirectory)
+        if (!isVisible.ok) return isVisible
+        if (isVisible.value) blocks.push(block)
+      }
+      return ok({ blocks })
+    }),
+  ]
+}

@@ -1,0 +1,123 @@
+import type { Clock } from '../../../base/clock.ts'
+import { Mutex } from '../../../base/mutex.ts'
+import type { ArtifactPath } from '../../model/layout.ts'
+import type { CountGaps } from './count-gaps.ts'
+import { type Counted, type DownloadStore, sortKeyOf } from './download-store.ts'
+import { type Downloads, dayOf, mergeDownloads, NO_DOWNLOADS, USERS_MAX } from './downloads.ts'
+
+/** The requests for one version since the last flush. */
+type Tally = {
+  downloads: number
+  pomDownloads: number
+  lastMs: number
+  readonly users: Map<string, number>
+}
+
+/** Versions in memory, of some 500 bytes each. More mean that the store is down, or a crawler. */
+const PENDING_MAX = 50_000
+
+/** The platform's own services. A new server that has served only them still counts as empty. */
+const UNCOUNTED = 'infra/'
+
+/** Counts downloads in memory, and writes them in batches. A crash loses those not yet written. */
+export class DownloadCounter {
+  readonly #store: DownloadStore
+  readonly #clock: Clock
+  readonly #gaps: CountGaps
+  readonly #startedMs: number
+  /** Keyed by partition key and version. */
+  #pending = new Map<string, Map<string, Tally>>()
+  #pendingCount = 0
+  /** What the store has not taken at the last flush. */
+  #unwritten: readonly Counted[] = []
+  #since: 'unused' | 'due' | 'written' = 'unused'
+  /** When a download last went uncounted, for want of room. */
+  #droppedMs: number | undefined
+  readonly #flushes = new Mutex()
+
+  constructor(store: DownloadStore, clock: Clock, gaps: CountGaps) {
+    this.#gaps = gaps
+    this.#store = store
+    this.#clock = clock
+    this.#startedMs = clock.nowMs()
+  }
+
+  /**
+   * A client has asked for a file. Without `isDownload`, as for a HEAD, it counts only as a use.
+   */
+  count(partitionKey: string, layout: ArtifactPath, user: string, isDownload: boolean): void {
+    const tally =
+      this.#pending.get(partitionKey)?.get(layout.baseVersion) ??
+      this.#newTally(partitionKey, layout.baseVersion)
+    if (tally === undefined) return
+    tally.lastMs = this.#clock.nowMs()
+    if (tally.users.size < USERS_MAX) tally.users.set(user, tally.lastMs)
+    if (!isDownload || layout.signatureOf !== undefined) return
+    const { extension } = layout.coordinates
+    if (extension === 'pom') tally.pomDownloads += 1
+    else if (extension !== 'module') tally.downloads += 1
+  }
+
+  /** Something was stored: from now on, no downloads means that nobody uses it. */
+  noteUse(partitionKey: string): void {
+    if (this.#since === 'unused' && !partitionKey.startsWith(UNCOUNTED)) this.#since = 'due'
+  }
+
+  /**
+   * Writes what was counted before this call, and resolves with whether that has worked. What
+   * fails is written with the next one.
+   */
+  flush(): Promise<boolean> {
+    return this.#flushes.run(() => this.#write())
+  }
+
+  #newTally(partitionKey: string, version: string): Tally | undefined {
+    if (partitionKey.startsWith(UNCOUNTED)) return undefined
+    if (this.#pendingCount + this.#unwritten.length >= PENDING_MAX) {
+      this.#droppedMs = this.#clock.nowMs()
+      return undefined
+    }
+    const tally = { downloads: 0, pomDownloads: 0, lastMs: 0, users: new Map() }
+    const versions = this.#pending.get(partitionKey) ?? new Map<string, Tally>()
+    this.#pending.set(partitionKey, versions.set(version, tally))
+    this.#pendingCount += 1
+    this.noteUse(partitionKey)
+    return tally
+  }
+
+  async #write(): Promise<boolean> {
+    if (this.#since === 'due' && (await this.#store.begin(this.#startedMs)).ok) {
+      this.#since = 'written'
+    }
+    const merged = new Map(this.#unwritten.map((each) => [sortKeyOf(each), each]))
+    const add = (added: Counted) => {
+      const before = merged.get(sortKeyOf(added))?.counts ?? NO_DOWNLOADS
+      merged.set(sortKeyOf(added), { ...added, counts: mergeDownloads(before, added.counts) })
+    }
+    for (const [partitionKey, versions] of this.#pending) {
+      const slash = partitionKey.indexOf('/')
+      const repository = partitionKey.slice(0, slash)
+      for (const [version, tally] of versions) {
+        const counts = countsIn(tally)
+        add({ repository, artifactDirectory: partitionKey.slice(slash + 1), version, counts })
+        add({ repository, artifactDirectory: '', version: '', counts: { ...counts, users: [] } })
+      }
+    }
+    this.#pending = new Map()
+    this.#pendingCount = 0
+    this.#unwritten = await this.#store.add([...merged.values()])
+    const isWritten = this.#unwritten.length === 0
+    await this.#gaps.report(isWritten, this.#droppedMs)
+    return isWritten
+  }
+}
+
+function countsIn({ downloads, pomDownloads, lastMs, users }: Tally): Downloads {
+  return {
+    downloads,
+    pomDownloads,
+    lastMs,
+    days: downloads + pomDownloads === 0 ? {} : { [dayOf(lastMs)]: [downloads, pomDownloads] },
+    users: Array.from(users, ([name, lastMs]) => ({ name, lastMs })),
+  }
+}

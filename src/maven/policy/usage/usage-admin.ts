@@ -1,0 +1,78 @@
+/** The admin method behind `aether usage`. */
+import type * as z from 'zod/mini'
+import { getUsage } from '../../../api-types/lifecycle.ts'
+import { ok } from '../../../base/result.ts'
+import { type AdminMethod, defineAdminMethod, type Principal } from '../../../slice/index.ts'
+import { parseArtifactSelector } from '../../model/selector.ts'
+import { compareVersions } from '../../model/version.ts'
+import { membersOf, type Repositories } from '../../repositories/repository.ts'
+import { findBrowsable } from '../access/readable.ts'
+import type { Counted, DownloadStore } from './download-store.ts'
+import { mergeDownloads, NO_DOWNLOADS } from './downloads.ts'
+
+type Parts = {
+  readonly downloads: DownloadStore
+  readonly flushDownloads: () => Promise<boolean>
+  readonly repositories: Repositories
+}
+
+/** Versions in one answer. */
+const ENTRIES_MAX = 1_000
+
+export function usageMethod(parts: () => Parts): AdminMethod {
+  return defineAdminMethod(getUsage, (input, { principal }) => usage(parts(), input, principal))
+}
+
+async function usage(
+  { downloads, flushDownloads, repositories }: Parts,
+  { artifact, repository }: z.output<typeof getUsage.input>,
+  principal: Principal,
+) {
+  const selector = artifact === undefined ? ok(undefined) : parseArtifactSelector(artifact)
+  if (!selector.ok) return selector
+  const named =
+    repository === undefined
+      ? ok(undefined)
+      : findBrowsable(repositories, principal, repository, '')
+  if (!named.ok) return named
+  const members = named.value && membersOf(named.value).map(({ name }) => name)
+  const { artifactDirectory = '', version, groupId, artifactId } = selector.value ?? {}
+  await flushDownloads()
+  const since = await downloads.sinceMs()
+  if (!since.ok) return since
+  let found: Counted[] = []
+  let total = NO_DOWNLOADS
+  for await (const each of downloads.ofArtifact(artifactDirectory, version)) {
+    if (!each.ok) return each
+    const { repository, counts } = each.value
+    if (members?.includes(repository) === false) continue
+    if (!principal.may('read', { repository, groupId, artifactId })) continue
+    total = mergeDownloads(total, { ...counts, users: [] })
+    found.push({ ...each.value, counts: { ...counts, days: {} } })
+    if (found.length >= 2 * ENTRIES_MAX) found = mostRecent(found)
+  }
+  const entries = mostRecent(found)
+    .sort((a, b) => compareVersions(b.version, a.version))
+    .map(({ repository, version, counts: { downloads, pomDownloads, lastMs, users } }) => {
+      const showsUsers =
+        version !== '' && principal.may('deploy', { repository, groupId, artifactId })
+      return {
+        repository,
+        version: version || undefined,
+        downloads,
+        pomDownloads,
+        lastUsedMs: lastMs,
+        users: showsUsers
+          ? users.map((it) => ({ name: it.name, lastUsedMs: it.lastMs }))
+          : undefined,
+      }
+    })
+  const days = Object.entries(total.days).map(([day, [downloads, pomDownloads]]) => {
+    return { day, downloads, pomDownloads }
+  })
+  return ok({ sinceMs: since.value, entries, days })
+}
+
+function mostRecent(found: Counted[]): Counted[] {
+  return found.sort((a, b) => b.counts.lastMs - a.counts.lastMs).slice(0, ENTRIES_MAX)
+}

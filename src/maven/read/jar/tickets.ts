@@ -1,0 +1,88 @@
+/**
+ * A sandboxed page sends no credentials when it loads its styles and scripts. So the URL of a jar's
+ * contents carries a ticket: a signed permission to read that one jar for a while.
+ */
+import { createHmac, timingSafeEqual } from 'node:crypto'
+import { utf8 } from '../../../base/bytes.ts'
+import type { RequestId } from '../../../base/ids.ts'
+import type { ControlStore } from '../../../base/port.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { type Refusal, storeRefusal } from '../../model/refusal.ts'
+
+export type JarName = {
+  readonly classifier: 'javadoc' | 'sources'
+  readonly groupId: string
+  readonly artifactId: string
+  readonly version: string
+}
+
+export type TicketParts = {
+  readonly control: ControlStore
+  readonly newRequestId: () => RequestId
+  readonly newKey: () => string
+  readonly nowMs: () => number
+}
+
+/** In the control state, which is encrypted at rest. */
+const TICKET_KEY = 'tickets/key'
+
+/** A revoked token opens the jar for at most this long. */
+const LIFETIME_MS = 60 * 60_000
+
+/** `~<expiry>.<signature>.<repository>` */
+export const TICKET = /^~([0-9a-z]{1,11})\.([0-9a-f]{32})\.([\w.-]+)$/
+
+/** Relative to the root of the server. */
+export function contentsPath(jar: JarName, ticket?: string): string {
+  const names = [jar.classifier, jar.groupId, jar.artifactId, jar.version].map(encodeURIComponent)
+  return `${names.join('/')}/${ticket === undefined ? '' : `${ticket}/`}`
+}
+
+export class Tickets {
+  readonly #parts: TicketParts
+  #key: string | undefined
+
+  constructor(parts: TicketParts) {
+    this.#parts = parts
+  }
+
+  /** For a caller who may read the jar in this repository. */
+  async issue(jar: JarName, repository: string): Promise<Result<string, Refusal>> {
+    const expiry = (this.#parts.nowMs() + LIFETIME_MS).toString(36)
+    const signature = await this.#sign(jar, repository, expiry)
+    return signature.ok ? ok(`~${expiry}.${signature.value}.${repository}`) : signature
+  }
+
+  /** The repository in which the ticket opens the jar; undefined if it is expired or wrong. */
+  async verify(jar: JarName, ticket: string): Promise<Result<string | undefined, Refusal>> {
+    const [, expiry = '0', given = '', repository = ''] = TICKET.exec(ticket) ?? []
+    if (Number.parseInt(expiry, 36) <= this.#parts.nowMs()) return ok(undefined)
+    const signature = await this.#sign(jar, repository, expiry)
+    if (!signature.ok) return signature
+    return ok(timingSafeEqual(utf8(signature.value), utf8(given)) ? repository : undefined)
+  }
+
+  async #sign(jar: JarName, repository: string, expiry: string): Promise<Result<string, Refusal>> {
+    if (this.#key === undefined) {
+      const key = await this.#readKey()
+      if (!key.ok) return key
+      this.#key = key.value
+    }
+    const signed = `${contentsPath(jar)}${repository}/${expiry}`
+    return ok(createHmac('sha256', utf8(this.#key)).update(signed).digest('hex').slice(0, 32))
+  }
+
+  /** Makes it if there is none. If several nodes do so at once, all read the key of the first. */
+  async #readKey(): Promise<Result<string, Refusal>> {
+    const { control, newKey, newRequestId } = this.#parts
+    const found = await control.get(TICKET_KEY)
+    if (!found.ok) return err(storeRefusal(found.error))
+    if (found.value !== undefined) return ok(found.value.value)
+    const written = await control.write([{ kind: 'put', key: TICKET_KEY, value: newKey() }], {
+      preconditions: [{ key: TICKET_KEY, revision: 'absent' }],
+      requestId: newRequestId(),
+    })
+    const exists = written.ok || written.error.kind === 'conflict'
+    return exists ? this.#readKey() : err(storeRefusal(written.error))
+  }
+}

@@ -1,0 +1,190 @@
+import { ok, type Result } from '../../base/result.ts'
+import type { Principal } from '../../slice/index.ts'
+import { checksumExtension } from '../model/checksum.ts'
+import { METADATA_FILE, type MetadataPath, parseLayout } from '../model/layout.ts'
+import { encodePath } from '../model/path.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { parentOf } from '../model/selector.ts'
+import { sortVersions } from '../model/version.ts'
+import { maySeeDirectory, maySeeFile, withoutHiddenMetadata } from '../policy/access/readable.ts'
+import type { Blocks } from '../policy/blocks/blocks.ts'
+import {
+  type FileBelow,
+  isDirectory,
+  leadsSomewhere,
+  storedBelow,
+  under,
+} from '../repositories/directories.ts'
+import { hostedOf, type Member, membersOf, type Repository } from '../repositories/repository.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+
+export type Child = { readonly name: string; readonly isDirectory: boolean }
+
+export type ListingParts = {
+  readonly store: ArtifactStore
+  readonly tree: Tree
+  readonly blocks: Blocks
+  readonly reader: {
+    metadata(repository: Repository, layout: MetadataPath): Promise<Result<unknown, Refusal>>
+  }
+}
+
+/**
+ * The most directories of a listing that are searched, which takes some tenths of a second. The
+ * others are listed unseen.
+ */
+const DIRECTORY_READS_MAX = 1_000
+
+/** In a cluster most searches ask another node. Other clients wait behind no more than these. */
+const DIRECTORY_READS_AT_ONCE = 16
+
+/**
+ * The readable children of a directory over all members, directories first; undefined when the
+ * directory is empty or unknown. Children that lead to no readable file are left out. Metadata and
+ * one checksum of each file are named too, so that a copy made by following the links is a
+ * repository. Versions follow other directories, in Maven's order. What is blocked is left out.
+ */
+export async function listDirectory(
+  parts: ListingParts,
+  repository: Repository,
+  directory: string,
+  principal: Principal,
+): Promise<Result<readonly Child[] | undefined, Refusal>> {
+  const files = new Set<string>()
+  const directories = new Set<string>()
+  const versions = new Set<string>()
+  for (const member of membersOf(repository)) {
+    // A version's files are kept with the artifact above it, all others with their own directory.
+    for (const artifactDirectory of new Set([directory, parentOf(directory)])) {
+      const stored = await storedBelow(parts.store, member, artifactDirectory, directory)
+      if (!stored.ok) return stored
+      for (const path of unblocked(parts.blocks, directory, stored.value)) {
+        if (!maySeeFile(principal, member, under(directory, path))) continue
+        const slash = path.indexOf('/')
+        if (slash < 0) files.add(path)
+        else versions.add(path.slice(0, slash))
+      }
+    }
+    const below = await parts.tree.directories(member.name, directory)
+    if (!below.ok) return below
+    const unknown = below.value.filter(
+      (name) =>
+        !directories.has(name) &&
+        !versions.has(name) &&
+        maySeeDirectory(principal, member, under(directory, name)),
+    )
+    const leading = await thoseThatLead(parts, member, directory, unknown)
+    if (!leading.ok) return leading
+    for (const name of leading.value) directories.add(name)
+  }
+  const layout = parseLayout(under(directory, METADATA_FILE))
+  if (layout.kind === 'metadata') {
+    // Browsing shows what is stored here and causes no requests to other servers.
+    const { name } = repository
+    const members = hostedOf(repository).filter((it) => maySeeFile(principal, it, layout.path))
+    const hosted = { type: 'group', name, members } as const
+    const own = await withoutHiddenMetadata(parts.store, principal, hosted, layout)
+    const metadata = own.ok ? await parts.reader.metadata(own.value, layout) : own
+    if (metadata.ok) files.add(METADATA_FILE)
+    else if (metadata.error.kind !== 'not-found') return metadata
+  }
+  if (files.size + directories.size + versions.size === 0) return ok(undefined)
+  const others = [...directories].filter((name) => !versions.has(name)).sort()
+  return ok([
+    ...[...others, ...sortVersions(versions)].map((name) => ({ name, isDirectory: true })),
+    ...[...files]
+      .sort()
+      .flatMap((name) => (checksumExtension(name) ? [name] : [name, `${name}.sha1`]))
+      .map((name) => ({ name, isDirectory: false })),
+  ])
+}
+
+/** As `isDirectory`, but without the files that are hidden from the principal. */
+export async function isVisibleDirectory(
+  parts: ListingParts,
+  repository: Repository,
+  path: string,
+  principal: Principal,
+): Promise<Result<boolean, Refusal>> {
+  const found = await isDirectory(parts, repository, path)
+  if (!found.ok || !found.value || principal.may('read')) return found
+  const children = await listDirectory(parts, repository, path, principal)
+  return children.ok ? ok(children.value !== undefined) : children
+}
+
+/**
+ * The page of the directory at `path`: relative links and no script, since names come from whoever
+ * deploys.
+ */
+export function renderListing(
+  path: readonly string[],
+  children: readonly Child[],
+  hasParent = path.length > 0,
+): string {
+  const title = escapeHtml(`/${path.map((name) => `${name}/`).join('')}`)
+  const links = children.map((child) => {
+    const suffix = child.isDirectory ? '/' : ''
+    const href = escapeHtml(encodePath(child.name))
+    return `<li><a href="${href}${suffix}">${escapeHtml(child.name)}${suffix}</a></li>`
+  })
+  const parent = hasParent ? ['<li><a href="../">../</a></li>'] : []
+  return [
+    '<!doctype html>',
+    `<html lang="en"><head><meta charset="utf-8"><title>${title}</title></head>`,
+    `<body><h1>${title}</h1><ul>`,
+    ...parent,
+    ...links,
+    '</ul></body></html>',
+    '',
+  ].join('\n')
+}
+
+/** As in `maven-metadata.xml`, a release is left out of its artifact if one file is blocked. */
+function unblocked(blocks: Blocks, directory: string, files: readonly FileBelow[]): string[] {
+  if (blocks.all.length === 0) return files.map(({ path }) => path)
+  const judged = files.map(({ path, sums }) => {
+    const layout = parseLayout(under(directory, path))
+    const isRelease = layout.kind === 'artifact' && layout.snapshot === undefined
+    const unit = isRelease ? path.replace(/\/.*/, '/') : path
+    return { path, unit, isBlocked: blocks.check(layout, sums) !== undefined }
+  })
+  const blocked = new Set(judged.filter(({ isBlocked }) => isBlocked).map(({ unit }) => unit))
+  return judged.filter(({ unit }) => !blocked.has(unit)).map(({ path }) => path)
+}
+
+/**
+ * The directories of `names`, all below `directory`, that contain a file at any depth or were not
+ * searched.
+ */
+async function thoseThatLead(
+  parts: ListingParts,
+  member: Member,
+  directory: string,
+  names: readonly string[],
+): Promise<Result<readonly string[], Refusal>> {
+  const leading = names.slice(DIRECTORY_READS_MAX)
+  const searched = names.slice(0, DIRECTORY_READS_MAX)
+  for (let at = 0; at < searched.length; at += DIRECTORY_READS_AT_ONCE) {
+    const lookups = searched.slice(at, at + DIRECTORY_READS_AT_ONCE).map(async (name) => {
+      return { name, leads: await leadsSomewhere(parts, member, under(directory, name)) }
+    })
+    for (const { name, leads } of await Promise.all(lookups)) {
+      if (!leads.ok) return leads
+      if (leads.value) leading.push(name)
+    }
+  }
+  return ok(leading)
+}
+
+const ENTITIES: Readonly<Record<string, string>> = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+  "'": '&#39;',
+}
+
+function escapeHtml(text: string): string {
+  return text.replace(/[&<>"']/g, (character) => ENTITIES[character] ?? character)
+}

@@ -1,0 +1,89 @@
+/** All files of a repository in a fixed order, from any place on and in bounded memory. */
+import { err, ok } from '../../base/result.ts'
+import { scanPages } from '../../base/scan.ts'
+import { type LayoutPath, parseLayout } from '../model/layout.ts'
+import { storeRefusal } from '../model/refusal.ts'
+import type { ArtifactKey, Scope } from '../policy/access/scope.ts'
+import type { Blocks } from '../policy/blocks/blocks.ts'
+import { isFileKey, isQuarantined } from '../store/record.ts'
+import type { ArtifactStore, StoredFile } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+import type { Stream } from '../store/walk.ts'
+
+export type RepositoryFile = {
+  readonly repository: string
+  readonly layout: LayoutPath
+  readonly stored: StoredFile
+}
+
+export type RepositoryFilesParts = {
+  readonly store: ArtifactStore
+  readonly tree: Tree
+  readonly blocks: Blocks
+}
+
+/** Readers stop after a page of a hundred files. */
+const SCAN_ENTRIES = 128
+
+/**
+ * The files that the scope sees and that are not blocked, beginning behind the path `after`. That
+ * file may be gone by now, so a client can delete what it has listed without missing the rest.
+ */
+export async function* repositoryFiles(
+  parts: RepositoryFilesParts,
+  scope: Scope,
+  repository: string,
+  after?: string,
+): Stream<RepositoryFile> {
+  const first = after === undefined ? '' : parseLayout(after).artifactDirectory
+  const way = first === '' ? [] : first.split('/')
+  for await (const found of directoriesFrom(parts.tree, repository, '', way)) {
+    if (!found.ok) return yield found
+    const key = { repository, artifactDirectory: found.value }
+    yield* filesWith(parts, scope, key, found.value === first ? after : undefined)
+  }
+}
+
+/** The files that are stored with one directory; with `version`, only those of that version. */
+export async function* filesWith(
+  { store, blocks }: RepositoryFilesParts,
+  scope: Scope,
+  key: ArtifactKey & { readonly version?: string },
+  after?: string,
+): Stream<RepositoryFile> {
+  const { repository, artifactDirectory, version } = key
+  const [seesArtifact, seesOthers] = [scope.sees(key), scope.seesLooseFiles(key)]
+  if (!seesArtifact && !seesOthers) return
+  const prefix = [artifactDirectory, version].map((name) => (name ? `${name}/` : '')).join('')
+  const partitionKey = `${repository}/${artifactDirectory}`
+  const options = { limit: SCAN_ENTRIES, ...(after !== undefined && { after }) }
+  for await (const page of scanPages(store.artifacts, partitionKey, prefix, options)) {
+    if (!page.ok) return yield err(storeRefusal(page.error))
+    for (const entry of page.value.filter(({ sortKey }) => isFileKey(sortKey))) {
+      const layout = parseLayout(entry.sortKey)
+      const stored = store.decode(entry)
+      const isSeen = layout.kind === 'artifact' ? seesArtifact : seesOthers
+      const isBlocked = blocks.check(layout, stored.record.sums) !== undefined
+      if (!isSeen || isBlocked || isQuarantined(stored.record)) continue
+      yield ok({ repository, layout, stored })
+    }
+  }
+}
+
+/** Each directory before those below it. `way` leads from `directory` to the first one wanted. */
+async function* directoriesFrom(
+  tree: Tree,
+  repository: string,
+  directory: string,
+  way: readonly string[],
+): Stream<string> {
+  const [next, ...further] = way
+  if (next === undefined) yield ok(directory)
+  const below = (name: string, rest: readonly string[]) =>
+    directoriesFrom(tree, repository, directory === '' ? name : `${directory}/${name}`, rest)
+  if (next !== undefined) yield* below(next, further)
+  for await (const name of tree.directoriesAfter(repository, directory, next)) {
+    if (!name.ok) return yield name
+    yield* below(name.value, [])
+  }
+}

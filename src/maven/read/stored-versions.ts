@@ -1,0 +1,148 @@
+/** The versions of an artifact as its records have them now. */
+import { ok, type Result } from '../../base/result.ts'
+import { type ArtifactPath, parseLayout } from '../model/layout.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { isSnapshot, sortVersions } from '../model/version.ts'
+import type { ArtifactKey } from '../policy/access/scope.ts'
+import type { Block, Blocks } from '../policy/blocks/blocks.ts'
+import { isQuarantined } from '../store/record.ts'
+import type { ArtifactStore, Entry, RecordKey, StoredFile } from '../store/store.ts'
+import { firstOf, versionsIn } from '../store/walk.ts'
+
+/** A readable file in Maven's layout. */
+export type VersionFile = {
+  readonly repository: string
+  readonly place: RecordKey
+  readonly stored: StoredFile
+  readonly layout: ArtifactPath
+}
+
+export function filesOf(
+  store: ArtifactStore,
+  { repository, artifactDirectory }: ArtifactKey,
+  entries: readonly Entry[],
+): VersionFile[] {
+  const partitionKey = `${repository}/${artifactDirectory}`
+  return entries.flatMap((entry) => {
+    const layout = parseLayout(entry.sortKey)
+    const stored = store.decode(entry)
+    if (layout.kind !== 'artifact' || isQuarantined(stored.record)) return []
+    return { repository, place: { partitionKey, path: layout.path }, stored, layout }
+  })
+}
+
+/** No files if the repository lacks the version. */
+export async function readVersion(
+  store: ArtifactStore,
+  key: ArtifactKey,
+  version: string,
+): Promise<Result<VersionFile[], Refusal>> {
+  const found = await firstOf(versionsIn(store, key.repository, key.artifactDirectory, version))
+  return found.ok ? ok(filesOf(store, key, found.value?.files ?? [])) : found
+}
+
+/** The files of the artifact by version, in the order of `repositories`; or of `only` version. */
+export async function readVersions(
+  store: ArtifactStore,
+  {
+    repositories,
+    artifactDirectory,
+  }: { readonly repositories: readonly string[]; readonly artifactDirectory: string },
+  only?: string,
+): Promise<Result<Map<string, VersionFile[]>, Refusal>> {
+  const reads = repositories.map(async (repository): Promise<Result<VersionFile[], Refusal>> => {
+    const files: VersionFile[][] = []
+    for await (const found of versionsIn(store, repository, artifactDirectory, only)) {
+      if (!found.ok) return found
+      files.push(filesOf(store, { repository, artifactDirectory }, found.value.files))
+    }
+    return ok(files.flat())
+  })
+  const all: VersionFile[][] = []
+  for (const files of await Promise.all(reads)) {
+    if (!files.ok) return files
+    all.push(files.value)
+  }
+  return ok(Map.groupBy(all.flat(), ({ layout }) => layout.baseVersion))
+}
+
+/** The highest release, or else the highest version. */
+export function latestOf(versions: Iterable<string>): string | undefined {
+  const sorted = sortVersions(versions)
+  return sorted.findLast((version) => !isSnapshot(version)) ?? sorted.at(-1)
+}
+
+/** As `latestOf`, but a blocked version only if all are. */
+export function latestUsable(
+  blocks: Blocks,
+  versions: ReadonlyMap<string, readonly VersionFile[]>,
+): string | undefined {
+  const usable = [...versions].filter(([, files]) => blockOnVersion(blocks, files) === undefined)
+  return latestOf(usable.map(([version]) => version)) ?? latestOf(versions.keys())
+}
+
+/** As in `maven-metadata.xml`, a release is also blocked by the checksum of one of its files. */
+export function blockOnVersion(blocks: Blocks, files: readonly VersionFile[]): Blocked {
+  const [first] = files
+  if (first === undefined || blocks.all.length === 0) return undefined
+  const { artifactDirectory, baseVersion, snapshot } = first.layout
+  const bySum = snapshot
+    ? []
+    : files.flatMap((it) => blocks.onChecksum(it.stored.record.sums) ?? [])
+  return shown(blocks.onVersion(artifactDirectory, baseVersion) ?? bySum[0])
+}
+
+export function blockOnFile(blocks: Blocks, { layout, stored }: VersionFile): Blocked {
+  const { artifactDirectory, baseVersion, fileVersion } = layout
+  const onPath =
+    blocks.onVersion(artifactDirectory, baseVersion) ??
+    blocks.onVersion(artifactDirectory, fileVersion)
+  return shown(onPath ?? blocks.onChecksum(stored.record.sums))
+}
+
+export type Blocked = Pick<Block, 'target' | 'reason'> | undefined
+
+function shown(block: Block | undefined): Blocked {
+  return block && { target: block.target, reason: block.reason }
+}
+
+/** The newest build of a SNAPSHOT first. Within a build the order stays. */
+export function newestFirst(files: readonly VersionFile[]): VersionFile[] {
+  const orderOf = ({ layout: { snapshot } }: VersionFile) =>
+    snapshot?.kind === 'timestamped'
+      ? `${snapshot.timestamp}${String(snapshot.buildNumber).padStart(15, '0')}`
+      : ''
+  return files
+    .map((file) => ({ file, order: orderOf(file) }))
+    .sort((a, b) => Number(a.order < b.order) - Number(a.order > b.order))
+    .map(({ file }) => file)
+}
+
+/** The newest file of each classifier and extension. */
+export function newestBuild(files: readonly VersionFile[]): VersionFile[] {
+  const byKind = Map.groupBy(newestFirst(files), ({ layout: { coordinates } }) => {
+    return `${coordinates.classifier}:${coordinates.extension}`
+  })
+  return [...byKind.values()].flatMap((builds) => builds.slice(0, 1))
+}
+
+/** The newest file of this kind. */
+export function fileOfKind(
+  files: readonly VersionFile[],
+  extension: string,
+  classifier?: string,
+): VersionFile | undefined {
+  const isOfKind = ({ layout: { coordinates } }: VersionFile) =>
+    coordinates.extension === extension && coordinates.classifier === classifier
+  return newestFirst(files.filter(isOfKind))[0]
+}
+
+/** Where the files are, and how much they are. */
+export function summaryOf(files: readonly VersionFile[]) {
+  return {
+    repositories: [...new Set(files.map(({ repository }) => repository))],
+    files: files.length,
+    bytes: files.reduce((sum, { stored }) => sum + stored.record.sizeBytes, 0),
+    updatedMs: files.reduce((latest, { stored }) => Math.max(latest, stored.record.timeMs), 0),
+  }
+}

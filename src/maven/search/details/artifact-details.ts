@@ -1,0 +1,198 @@
+/** What the pages of an artifact and of a version show, from the records. */
+import type { ArtifactDetails, Deployment, VersionDetails } from '../../../api-types/catalog.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { Hosting } from '../../../slice/index.ts'
+import { isMainFile } from '../../model/file-fact.ts'
+import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
+import { type ArtifactSelector, parseArtifactSelector } from '../../model/selector.ts'
+import { baseVersionOf, sortVersions } from '../../model/version.ts'
+import type { Scope } from '../../policy/access/scope.ts'
+import type { Blocks } from '../../policy/blocks/blocks.ts'
+import { contentsPath, type JarName, type Tickets } from '../../read/jar/tickets.ts'
+import type { Reader } from '../../read/reader.ts'
+import {
+  blockOnFile,
+  blockOnVersion,
+  fileOfKind,
+  latestUsable,
+  newestFirst,
+  readVersions,
+  summaryOf,
+  type VersionFile,
+} from '../../read/stored-versions.ts'
+import type { ArtifactStore } from '../../store/store.ts'
+import { badgeVersion } from './badge-version.ts'
+import { type Paging, pageOf } from './paging.ts'
+
+export type DetailsParts = {
+  readonly store: ArtifactStore
+  readonly reader: Reader
+  readonly blocks: Blocks
+  readonly tickets: Tickets
+  readonly hosting: Hosting | undefined
+}
+
+/** A version with its files, of which there is at least one. */
+export type FoundVersion = ArtifactSelector & {
+  readonly version: string
+  readonly files: readonly VersionFile[]
+}
+
+/** A SNAPSHOT of which all builds are kept may have tens of thousands. */
+const FILES_MAX = 1_000
+
+export function parseArtifact(text: string): Result<ArtifactSelector, Refusal> {
+  const parsed = parseArtifactSelector(text)
+  if (!parsed.ok || parsed.value.version === undefined) return parsed
+  return err(refusal('invalid', `"${text}" has a version. Write group:artifact.`))
+}
+
+export async function describeArtifact(
+  parts: DetailsParts,
+  scope: Scope,
+  request: Paging & { readonly artifact: string },
+): Promise<Result<ArtifactDetails, Refusal>> {
+  const { store, blocks } = parts
+  const artifact = parseArtifact(request.artifact)
+  if (!artifact.ok) return artifact
+  const { groupId, artifactId, artifactDirectory } = artifact.value
+  const found = await readVersions(store, scope.placesOf(artifactDirectory))
+  if (!found.ok) return found
+  const latest = latestUsable(blocks, found.value)
+  if (latest === undefined) return err(notHere(request.artifact))
+  const page = pageOf(sortVersions(found.value.keys()).reverse(), request)
+  if (!page.ok) return page
+  const versions = page.value.items.map((version) => {
+    const all = found.value.get(version) ?? []
+    const { repositories, files, bytes } = summaryOf(all)
+    const blocked = blockOnVersion(blocks, all)
+    return { version, repositories, files, bytes, ...provenanceOf(mainFileOf(all)), blocked }
+  })
+  const { repositories } = summaryOf([...found.value.values()].flat())
+  const deployments = await deploymentsOf(parts, scope, artifact.value, repositories)
+  if (!deployments.ok) return deployments
+  const badge = await badgeVersion(parts.reader, scope, artifact.value)
+  if (!badge.ok) return badge
+  return ok({
+    groupId,
+    artifactId,
+    latest,
+    repositories,
+    versions,
+    total: page.value.total,
+    next: page.value.next,
+    deployments: deployments.value,
+    badgePath: `badge/${groupId}/${artifactId}.svg`,
+    hasBadge: badge.value !== undefined,
+  })
+}
+
+export async function findVersion(
+  store: ArtifactStore,
+  scope: Scope,
+  request: { readonly artifact: string; readonly version: string },
+): Promise<Result<FoundVersion, Refusal>> {
+  const version = baseVersionOf(request.version)
+  const name = `${request.artifact}:${version}`
+  const selector = parseArtifactSelector(name)
+  if (!selector.ok) return selector
+  const found = await readVersions(store, scope.placesOf(selector.value.artifactDirectory), version)
+  if (!found.ok) return found
+  const files = found.value.get(version)
+  return files === undefined ? err(notHere(name)) : ok({ ...selector.value, version, files })
+}
+
+export async function describeVersion(
+  parts: DetailsParts,
+  scope: Scope,
+  found: FoundVersion,
+): Promise<Result<VersionDetails, Refusal>> {
+  const { groupId, artifactId, version, files } = found
+  const { repositories } = summaryOf(files)
+  const deployments = await deploymentsOf(parts, scope, found, repositories)
+  if (!deployments.ok) return deployments
+  const javadoc = await pathOfContents(parts, scope, found, 'javadoc')
+  if (!javadoc.ok) return javadoc
+  const sources = await pathOfContents(parts, scope, found, 'sources')
+  if (!sources.ok) return sources
+  return ok({
+    groupId,
+    artifactId,
+    version,
+    repositories,
+    ...provenanceOf(mainFileOf(files)),
+    blocked: blockOnVersion(parts.blocks, files),
+    packaging: fileOfKind(files, 'pom')?.stored.record.packaging,
+    files: newestFirst(files)
+      .slice(0, FILES_MAX)
+      .map((file) => describeFile(parts.blocks, file)),
+    totalFiles: files.length,
+    deployments: deployments.value.filter((it) => baseVersionOf(it.version) === version),
+    javadocPath: javadoc.value,
+    sourcesPath: sources.value,
+  })
+}
+
+function describeFile(blocks: Blocks, file: VersionFile): VersionDetails['files'][number] {
+  const { path, directory, coordinates } = file.layout
+  const { sizeBytes, sums } = file.stored.record
+  return {
+    name: path.slice(directory.length + 1),
+    repository: file.repository,
+    path,
+    classifier: coordinates.classifier,
+    extension: coordinates.extension,
+    bytes: sizeBytes,
+    sha1: sums.sha1,
+    sha256: sums.sha256,
+    ...provenanceOf(file),
+    blocked: blockOnFile(blocks, file),
+  }
+}
+
+/** The file that stands for its version. */
+function mainFileOf(files: readonly VersionFile[]): VersionFile | undefined {
+  const sorted = newestFirst(files)
+  return sorted.find(({ layout }) => isMainFile(layout.coordinates)) ?? sorted[0]
+}
+
+function provenanceOf(file: VersionFile | undefined) {
+  const { timeMs = 0, publisher, origin } = file?.stored.record ?? {}
+  return origin === undefined ? { timeMs, publisher } : { timeMs, upstream: origin.url }
+}
+
+async function pathOfContents(
+  { tickets, blocks }: DetailsParts,
+  { principal }: Scope,
+  { groupId, artifactId, version, files }: FoundVersion,
+  classifier: JarName['classifier'],
+): Promise<Result<string | undefined, Refusal>> {
+  const file = fileOfKind(files, 'jar', classifier)
+  if (file === undefined || blockOnFile(blocks, file) !== undefined) return ok(undefined)
+  const jar = { classifier, groupId, artifactId, version }
+  const ticket = principal.isAnonymous ? ok(undefined) : await tickets.issue(jar, file.repository)
+  return ticket.ok ? ok(contentsPath(jar, ticket.value)) : ticket
+}
+
+/** Like the users of an artifact, these are shown to those who may deploy it. */
+async function deploymentsOf(
+  { hosting }: DetailsParts,
+  { principal }: Scope,
+  { groupId, artifactId }: ArtifactSelector,
+  repositories: readonly string[],
+): Promise<Result<Deployment[], Refusal>> {
+  const maySee = repositories.some((repository) =>
+    principal.may('deploy', { repository, groupId, artifactId }),
+  )
+  const running = maySee ? await hosting?.runningJars() : undefined
+  if (running === undefined) return ok([])
+  if (!running.ok) return err(storeRefusal(running.error))
+  const own = running.value.filter((it) => it.artifact.startsWith(`${groupId}:${artifactId}:`))
+  return ok(
+    own.map(({ artifact, ...user }) => ({ ...user, version: artifact.replace(/^.*:/, '') })),
+  )
+}
+
+function notHere(name: string): Refusal {
+  return refusal('not-found', `${name} is not here. To look for it: aether search ${name}`)
+}

@@ -1,0 +1,21 @@
+import { ok, type Result } from '../../../base/result.ts'
+import type { Refusal } from '../../model/refusal.ts'
+import type { ArtifactSelector } from '../../model/selector.ts'
+import type { Scope } from '../../policy/access/scope.ts'
+import type { Reader } from '../../read/reader.ts'
+import { latestOf } from '../../read/stored-versions.ts'
+
+/**
+ * The latest version that builds can resolve from a hosted repository. Blocked ones do not count.
+ */
+export async function badgeVersion(
+  reader: Reader,
+  scope: Scope,
+  artifact: ArtifactSelector,
+): Promise<Result<string | undefined, Refusal>> {
+  const members = scope
+    .membersFor(artifact.artifactDirectory)
+    .filter(({ type }) => type === 'hosted')
+  const versions = await reader.versions({ type: 'group', name: 'hosted', members }, artifact)
+  return versions.ok ? ok(latestOf(versions.value)) : versions
+}

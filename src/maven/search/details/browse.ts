@@ -1,0 +1,162 @@
+/** A directory of all visible repositories, with the sizes and dates of what lies below. */
+import type { BrowseEntry, BrowsePage } from '../../../api-types/catalog.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { compareText } from '../../../base/text.ts'
+import { parseLayout } from '../../model/layout.ts'
+import { checkPath } from '../../model/path.ts'
+import { type Refusal, refusal } from '../../model/refusal.ts'
+import { parentOf } from '../../model/selector.ts'
+import { sortVersions } from '../../model/version.ts'
+import { idsOf, type Scope } from '../../policy/access/scope.ts'
+import {
+  blockOnFile,
+  blockOnVersion,
+  latestOf,
+  readVersions,
+  summaryOf,
+} from '../../read/stored-versions.ts'
+import { decodeRecord, type FileRecord, isQuarantined } from '../../store/record.ts'
+import { versionsIn } from '../../store/walk.ts'
+import type { StoredCatalogEntry } from '../catalog.ts'
+import type { SearchParts } from '../search.ts'
+import { type Paging, pageOf } from './paging.ts'
+
+/** Directories come from the catalog, versions and files from the records. */
+export async function browse(
+  parts: SearchParts,
+  scope: Scope,
+  request: Paging & { readonly path: string },
+): Promise<Result<BrowsePage, Refusal>> {
+  const path = request.path.replace(/^\/|\/$/g, '')
+  const checked = path === '' ? ok([]) : checkPath(path)
+  if (!checked.ok) return err(refusal('invalid', checked.error.detail))
+  const isIndexing = await parts.refresh()
+  const base = path === '' ? '' : `${path}/`
+  const lines = await parts.catalog.select(
+    (line) =>
+      (line.artifactDirectory.startsWith(base) || line.artifactDirectory === path) &&
+      (line.versions > 0 ? scope.sees(line) : scope.seesLooseFiles(line)),
+  )
+  if (!lines.ok) return lines
+  const withLooseFiles = lines.value.filter(
+    (it) => it.artifactDirectory === path && it.versions === 0,
+  )
+  const read = await Promise.all([
+    versionsOf(parts, scope, path),
+    filesOfVersion(parts, scope, path),
+    ...withLooseFiles.map((line) => looseFilesOf(parts, line)),
+  ])
+  const below = lines.value.filter(({ artifactDirectory }) => artifactDirectory !== path)
+  const groups = [directoriesOf(below, base)]
+  for (const entries of read) {
+    if (!entries.ok) return entries
+    groups.push(entries.value)
+  }
+  const all = groups.flat()
+  if (all.length === 0 && path !== '' && !isIndexing) {
+    return err(refusal('not-found', `There is nothing in ${path}/.`))
+  }
+  const page = pageOf(all, request)
+  if (!page.ok) return page
+  const { items: entries, total, next } = page.value
+  return ok({ path, entries, total, next, isIndexing })
+}
+
+function directoriesOf(lines: readonly StoredCatalogEntry[], base: string): BrowseEntry[] {
+  const byName = Map.groupBy(lines, ({ artifactDirectory }) => {
+    const slash = artifactDirectory.indexOf('/', base.length)
+    return artifactDirectory.slice(base.length, slash < 0 ? undefined : slash)
+  })
+  const entries = Array.from(byName, ([name, below]): BrowseEntry => {
+    const path = base + name
+    const artifacts = below.filter(({ versions }) => versions > 0)
+    const own = artifacts.filter(({ artifactDirectory }) => artifactDirectory === path)
+    const amounts = {
+      name,
+      path,
+      files: below.reduce((sum, { files }) => sum + files, 0),
+      bytes: below.reduce((sum, { bytes }) => sum + bytes, 0),
+      updatedMs: below.reduce((latest, { updatedMs }) => Math.max(latest, updatedMs), 0),
+      repositories: [...new Set(below.map(({ repository }) => repository))].sort(),
+    }
+    // A directory that is both, as com/acme/shop with com.acme.shop:cart, must be entered.
+    if (own.length < below.length) {
+      const count = new Set(artifacts.map(({ artifactDirectory }) => artifactDirectory)).size
+      return { ...amounts, kind: 'directory', artifacts: count }
+    }
+    const version = own.length === 1 ? own[0]?.latest : latestOf(own.map(({ latest }) => latest))
+    return { ...amounts, kind: 'artifact', artifact: nameOf(path), version }
+  })
+  return entries.sort((a, b) => compareText(a.name, b.name))
+}
+
+async function versionsOf(
+  { store, blocks }: SearchParts,
+  scope: Scope,
+  artifactDirectory: string,
+): Promise<Result<BrowseEntry[], Refusal>> {
+  const versions = await readVersions(store, scope.placesOf(artifactDirectory))
+  if (!versions.ok) return versions
+  const entries = sortVersions(versions.value.keys()).map((name): BrowseEntry => {
+    const files = versions.value.get(name) ?? []
+    return {
+      name,
+      kind: 'version',
+      path: `${artifactDirectory}/${name}`,
+      ...summaryOf(files),
+      artifact: nameOf(artifactDirectory),
+      blocked: blockOnVersion(blocks, files),
+    }
+  })
+  return ok(entries.reverse())
+}
+
+async function filesOfVersion(
+  { store, blocks }: SearchParts,
+  scope: Scope,
+  directory: string,
+): Promise<Result<BrowseEntry[], Refusal>> {
+  const artifactDirectory = parentOf(directory)
+  if (artifactDirectory === '') return ok([])
+  const version = directory.slice(artifactDirectory.length + 1)
+  const versions = await readVersions(store, scope.placesOf(artifactDirectory), version)
+  if (!versions.ok) return versions
+  const entries = (versions.value.get(version) ?? []).map((file) => ({
+    ...fileEntry(file.repository, file.place.path, file.stored.record),
+    blocked: blockOnFile(blocks, file),
+  }))
+  return ok(entries.sort((a, b) => compareText(a.name, b.name)))
+}
+
+async function looseFilesOf(
+  { store, blocks }: SearchParts,
+  { repository, artifactDirectory }: StoredCatalogEntry,
+): Promise<Result<BrowseEntry[], Refusal>> {
+  const entries: BrowseEntry[] = []
+  for await (const found of versionsIn(store, repository, artifactDirectory)) {
+    if (!found.ok) return found
+    for (const { sortKey, value } of found.value.version === undefined ? found.value.files : []) {
+      const record = decodeRecord(value)
+      const isBlocked = blocks.check(parseLayout(sortKey), record.sums) !== undefined
+      if (!isBlocked && !isQuarantined(record)) entries.push(fileEntry(repository, sortKey, record))
+    }
+  }
+  return ok(entries)
+}
+
+function fileEntry(repository: string, path: string, record: FileRecord): BrowseEntry {
+  return {
+    name: path.slice(path.lastIndexOf('/') + 1),
+    kind: 'file',
+    path,
+    files: 1,
+    bytes: record.sizeBytes,
+    updatedMs: record.timeMs,
+    repositories: [repository],
+  }
+}
+
+function nameOf(artifactDirectory: string): string {
+  const { groupId, artifactId } = idsOf(artifactDirectory)
+  return `${groupId}:${artifactId}`
+}

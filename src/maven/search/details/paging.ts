@@ -1,0 +1,17 @@
+import { err, ok, type Result } from '../../../base/result.ts'
+import { type Refusal, refusal } from '../../model/refusal.ts'
+
+export type Paging = { readonly after?: string | undefined; readonly limit: number }
+
+/** One page of a list that is made anew for each request. `next` counts the items up to it. */
+export function pageOf<T>(
+  all: readonly T[],
+  { after = '0', limit }: Paging,
+): Result<{ items: T[]; total: number; next: string | undefined }, Refusal> {
+  if (!/^\d{1,9}$/.test(after)) return err(FOREIGN_CURSOR)
+  const end = Number(after) + limit
+  const next = end < all.length ? String(end) : undefined
+  return ok({ items: all.slice(Number(after), end), total: all.length, next })
+}
+
+export const FOREIGN_CURSOR = refusal('invalid', "'after' takes the 'next' of the page before.")

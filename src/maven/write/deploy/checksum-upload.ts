@@ -1,0 +1,233 @@
+import { text } from '../../../base/bytes.ts'
+import type { Condition, MapOperation } from '../../../base/port.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { retryOnConflict } from '../../../base/retry-on-conflict.ts'
+import { CHECKSUM_FILE_BYTES_MAX, parseChecksumFile } from '../../model/checksum.ts'
+import type { ArtifactPath, ChecksumPath, OtherPath } from '../../model/layout.ts'
+import { isImmutable } from '../../model/media-type.ts'
+import { isNamed } from '../../model/metadata/metadata.ts'
+import { literalUploads } from '../../model/metadata/snapshot-builds.ts'
+import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
+import { checksumOf } from '../../store/content.ts'
+import { claimsKey, encodeClaims, encodeRecord, type FileRecord } from '../../store/record.ts'
+import type { RecordKey, StoredFile } from '../../store/store.ts'
+import { isRecent } from './replacement.ts'
+import { readBody } from './request-body.ts'
+import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
+
+/**
+ * The most uploads of one literal SNAPSHOT name that are compared; each may need a checksum to be
+ * computed.
+ */
+const BUILDS_MAX = 8
+
+/**
+ * The upload of a checksum file. It is never stored as a file: checksums are served from what was
+ * computed. An uploaded checksum is compared, and a mismatch hides the artifact from readers,
+ * because Maven ignores a refused checksum.
+ */
+export class ChecksumUpload implements Upload {
+  readonly #parts: DeployerParts
+  readonly #request: UploadOf<ChecksumPath>
+
+  constructor(parts: DeployerParts, request: UploadOf<ChecksumPath>) {
+    this.#parts = parts
+    this.#request = request
+  }
+
+  async receive(body: AsyncIterable<Uint8Array>): Promise<Result<Stored, Refusal>> {
+    const { target, algorithm } = this.#request.layout
+    const bytes = await readBody(body, CHECKSUM_FILE_BYTES_MAX)
+    if (!bytes.ok) return bytes
+    // Metadata is the server's own, so its checksums are too.
+    if (target.kind === 'metadata') return ok({ outcome: 'unchanged', path: target.path })
+    const claimed = parseChecksumFile(textOf(bytes.value), algorithm)
+    if (!claimed.ok) return err(refusal('invalid', claimed.error.detail))
+    return retryOnConflict(FILE_CONTENDED, async () => {
+      const done = await this.#apply(target, claimed.value)
+      if (!done.ok) return done
+      return done.value === 'changed' ? 'conflict' : ok(done.value)
+    })
+  }
+
+  async #apply(
+    target: ArtifactPath | OtherPath,
+    claimed: string,
+  ): Promise<Result<Stored | 'changed', Refusal>> {
+    const places = await this.#placesOf(target)
+    if (!places.ok) return places
+    const [place, ...earlier] = places.value
+    const found = await this.#parts.store.file(place)
+    if (!found.ok) return found
+    if (found.value === undefined) return this.#hold(place, claimed)
+    const actual = await this.#actual(place, found.value)
+    if (!actual.ok) return actual
+    if (actual.value === claimed) return this.#vouch(place, found.value, claimed)
+    const meant = await this.#awaiting(earlier, claimed)
+    if (!meant.ok) return meant
+    if (meant.value !== undefined) return this.#vouch(...meant.value, claimed)
+    const mismatch = `The ${this.#request.layout.algorithm} of ${place.path} is ${actual.value}, not ${claimed}.`
+    return this.#refuse(target, place, found.value, mismatch)
+  }
+
+  /**
+   * The file has not arrived yet, since parallel clients and proxies reorder. It is checked against
+   * this when it does.
+   */
+  async #hold(place: RecordKey, claimed: string): Promise<Result<Stored | 'changed', Refusal>> {
+    const held = await this.#parts.store.claims(place)
+    if (!held.ok) return held
+    const { claims, condition } = held.value
+    const value = encodeClaims({ ...claims, [this.#request.layout.algorithm]: claimed })
+    return this.#write(place, 'created', [
+      { kind: 'check', sortKey: place.path, condition: 'absent' },
+      { kind: 'put', sortKey: claimsKey(place.path), value, condition },
+    ])
+  }
+
+  /** Records that a checksum has matched. */
+  async #vouch(
+    place: RecordKey,
+    { record, version }: StoredFile,
+    sum: string,
+  ): Promise<Result<Stored | 'changed', Refusal>> {
+    const { algorithm } = this.#request.layout
+    // If a match is recorded and the sum is known, there is nothing to write.
+    const isKnown = record.verified.length > 0 && record.sums[algorithm] !== undefined
+    if (isKnown && !record.mismatched.includes(algorithm)) {
+      const outcome = record.verified.includes(algorithm) ? 'unchanged' : 'created'
+      return ok({ outcome, path: place.path })
+    }
+    const sums = { ...record.sums, [algorithm]: sum }
+    const verified = [...record.verified.filter((one) => one !== algorithm), algorithm]
+    const mismatched = record.mismatched.filter((one) => one !== algorithm)
+    return this.#write(place, 'created', [
+      putRecord(place, { ...record, sums, verified, mismatched }, version),
+    ])
+  }
+
+  async #refuse(
+    target: ArtifactPath | OtherPath,
+    place: RecordKey,
+    { record, version }: StoredFile,
+    mismatch: string,
+  ): Promise<Result<Stored | 'changed', Refusal>> {
+    const { algorithm } = this.#request.layout
+    const settled = await this.#isSettled(target, record)
+    if (!settled.ok) return settled
+    if (settled.value) return err(refusal('mismatch', `${mismatch} Nothing was changed.`))
+    const quarantined = { ...record, mismatched: [...new Set([...record.mismatched, algorithm])] }
+    const written = await this.#write(place, 'created', [putRecord(place, quarantined, version)])
+    if (!written.ok || written.value === 'changed') return written
+    return err(
+      refusal(
+        'mismatch',
+        `${mismatch} The file is hidden until it is uploaded again or its checksum is corrected.`,
+      ),
+    )
+  }
+
+  /**
+   * Once a checksum has matched, or the release is complete, a wrong checksum fails its own request
+   * and hides nothing.
+   */
+  async #isSettled(
+    target: ArtifactPath | OtherPath,
+    record: FileRecord,
+  ): Promise<Result<boolean, Refusal>> {
+    if (record.verified.length > 0 || record.publisher !== this.#request.publisher) return ok(true)
+    const nowMs = this.#parts.store.nowMs()
+    if (target.kind !== 'artifact') return ok(isImmutable(target) && !isRecent(record, [], nowMs))
+    if (target.snapshot !== undefined) return ok(false)
+    const facts = await this.#parts.facts.of(
+      this.#request.repository.name,
+      target.artifactDirectory,
+    )
+    if (!facts.ok) return facts
+    const mark = facts.value.marks.find(({ version }) => version === target.baseVersion)
+    const files = facts.value.files.filter((file) => file.baseVersion === target.baseVersion)
+    return ok(isNamed([record], mark) || !isRecent(record, files, nowMs))
+  }
+
+  async #actual(place: RecordKey, stored: StoredFile): Promise<Result<string, Refusal>> {
+    const { algorithm } = this.#request.layout
+    const { record } = stored
+    const known = record.sums[algorithm]
+    if (known !== undefined) return ok(known)
+    const { store } = this.#parts
+    const source = await store.sourceOf(place, stored)
+    if (!source.ok) return source
+    return checksumOf(store.blobs, source.value, record.sums, algorithm)
+  }
+
+  /**
+   * The earlier build that the checksum belongs to, when another upload of the same literal name
+   * came between the two. Builds that have their checksum do not count: then this one belongs to
+   * the next upload of the same bytes, which were damaged on the way.
+   */
+  async #awaiting(
+    earlier: readonly RecordKey[],
+    claimed: string,
+  ): Promise<Result<readonly [RecordKey, StoredFile] | undefined, Refusal>> {
+    const { publisher, layout } = this.#request
+    for (const place of earlier) {
+      const found = await this.#parts.store.file(place)
+      if (!found.ok) return found
+      const record = found.value?.record
+      if (found.value === undefined || record?.publisher !== publisher) continue
+      if (record.verified.includes(layout.algorithm)) continue
+      const actual = await this.#actual(place, found.value)
+      if (!actual.ok) return actual
+      if (actual.value === claimed) return ok([place, found.value])
+    }
+    return ok(undefined)
+  }
+
+  /**
+   * The places where the file can be: a literal SNAPSHOT upload was stored under its build, mostly
+   * the newest, which comes first.
+   */
+  async #placesOf(
+    target: ArtifactPath | OtherPath,
+  ): Promise<Result<readonly [RecordKey, ...RecordKey[]], Refusal>> {
+    const { name } = this.#request.repository
+    const placeOf = (path: string): RecordKey => ({
+      partitionKey: `${name}/${target.artifactDirectory}`,
+      path,
+    })
+    if (target.kind !== 'artifact' || target.snapshot?.kind !== 'literal') {
+      return ok([placeOf(target.path)])
+    }
+    const facts = await this.#parts.facts.of(name, target.artifactDirectory)
+    if (!facts.ok) return facts
+    const [newest, ...earlier] = literalUploads(facts.value.files, target).slice(0, BUILDS_MAX)
+    return ok([
+      placeOf(newest?.path ?? target.path),
+      ...earlier.map((build) => placeOf(build.path)),
+    ])
+  }
+
+  async #write(
+    place: RecordKey,
+    outcome: Stored['outcome'],
+    operations: readonly MapOperation[],
+  ): Promise<Result<Stored | 'changed', Refusal>> {
+    const { store } = this.#parts
+    const written = await store.write(store.artifacts, place.partitionKey, operations)
+    if (written.ok) return ok({ outcome, path: place.path })
+    return written.error.kind === 'conflict' ? ok('changed') : err(storeRefusal(written.error))
+  }
+}
+
+function putRecord(place: RecordKey, record: FileRecord, condition: Condition): MapOperation {
+  return { kind: 'put', sortKey: place.path, value: encodeRecord(record), condition }
+}
+
+/** A checksum file is ASCII; anything else is refused by its parser, not by the decoder. */
+function textOf(bytes: Uint8Array): string {
+  try {
+    return text(bytes)
+  } catch {
+    return ''
+  }
+}

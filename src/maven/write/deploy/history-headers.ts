@@ -1,0 +1,59 @@
+import {
+  DEPLOYED_BY_LENGTH_MAX,
+  type FileHistory,
+  HISTORY_HEADERS,
+} from '../../../api-types/import.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { Principal } from '../../../slice/index.ts'
+import { forbidden, type Refusal, refusal } from '../../model/refusal.ts'
+
+type Headers = Readonly<Record<string, string | readonly string[] | undefined>>
+
+const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/
+
+const USAGE =
+  'Aether-Deployed takes a time such as 2019-03-01T12:00:00Z. With it, Aether-Last-Download takes ' +
+  'such a time or "never", and Aether-Deployed-By a percent-encoded name.'
+
+/**
+ * The history that an upload announces; undefined for an ordinary deploy. Only administrators may
+ * set one, since dates decide what clean-up rules delete.
+ */
+export function announcedHistory(
+  headers: Headers,
+  principal: Principal,
+): Result<FileHistory | undefined, Refusal> {
+  const deployed = headers[HISTORY_HEADERS.deployedMs]
+  const by = headers[HISTORY_HEADERS.deployedBy]
+  const downloaded = headers[HISTORY_HEADERS.downloadedMs]
+  if ((deployed ?? by ?? downloaded) === undefined) return NO_HISTORY
+  if (!principal.may('administer')) return err(forbidden({ action: 'administer' }))
+  const deployedMs = timeIn(String(deployed))
+  const downloadedMs = downloaded === undefined ? undefined : lastDownloadIn(String(downloaded))
+  const deployedBy = by === undefined ? undefined : nameIn(String(by))
+  if (Number.isNaN(deployedMs) || Number.isNaN(downloadedMs) || deployedBy === '') {
+    return err(refusal('invalid', USAGE))
+  }
+  return ok({ deployedMs, deployedBy, downloadedMs })
+}
+
+const NO_HISTORY = ok(undefined)
+
+function timeIn(text: string): number {
+  const timeMs = TIME.test(text) ? Date.parse(text) : Number.NaN
+  return timeMs > 0 ? timeMs : Number.NaN
+}
+
+function lastDownloadIn(text: string): number {
+  return text === 'never' ? 0 : timeIn(text)
+}
+
+/** Empty for a text that is no printable name. */
+function nameIn(text: string): string {
+  try {
+    const name = decodeURIComponent(text)
+    return name.length > DEPLOYED_BY_LENGTH_MAX || /\p{C}/u.test(name) ? '' : name
+  } catch {
+    return ''
+  }
+}

@@ -1,0 +1,107 @@
+/**
+ * Which stored files may be replaced. A release never changes once its version is complete: when a
+ * client's metadata has named it, or, since some clients send none, when nothing has come for an
+ * hour. Until then its publisher may send rebuilt files, for instance after an interrupted deploy.
+ */
+import type { MapOperation } from '../../../base/port.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { FileFact, VersionMark } from '../../model/file-fact.ts'
+import type { ArtifactPath, OtherPath } from '../../model/layout.ts'
+import { isImmutable } from '../../model/media-type.ts'
+import { isNamed, newestTimeMs } from '../../model/metadata/metadata.ts'
+import { type Refusal, refusal } from '../../model/refusal.ts'
+import { completeKey, type FileRecord, isQuarantined } from '../../store/record.ts'
+import type { DeployerParts, UploadOf } from './upload.ts'
+
+/** No deploy pauses this long between two files of one version. */
+const PAUSE_MS_MAX = 60 * 60_000
+
+/**
+ * After this, a file can no longer change even if its version still grows: no build runs longer.
+ */
+const DEPLOY_MS_MAX = 6 * 60 * 60_000
+
+/** Readers wait a little longer, since the clocks of nodes differ. */
+const FINAL_AFTER_MS = DEPLOY_MS_MAX + PAUSE_MS_MAX
+
+/**
+ * Whether a release's file can no longer be replaced, judged by its record and the versions that
+ * clients named.
+ */
+export function isFinal(
+  { timeMs, origin }: Pick<FileRecord, 'timeMs' | 'origin'>,
+  mark: VersionMark | undefined,
+  nowMs: number,
+): boolean {
+  // What was fetched was complete where it came from.
+  if (origin !== undefined) return true
+  return nowMs - timeMs > FINAL_AFTER_MS || isNamed([{ timeMs }], mark)
+}
+
+/**
+ * Whether the upload may replace the existing file: the conditions for it, or a refusal of the kind
+ * `exists` that says what to do.
+ */
+export async function checkReplacement(
+  { store, facts }: Pick<DeployerParts, 'store' | 'facts'>,
+  request: UploadOf<ArtifactPath | OtherPath>,
+  existing: FileRecord,
+): Promise<Result<readonly MapOperation[], Refusal>> {
+  const { layout, publisher, repository } = request
+  const isOwn = existing.publisher === publisher
+  if (isQuarantined(existing)) return isOwn ? ok([]) : refuse(request, OF_ANOTHER)
+  if (!isImmutable(layout)) return ok([])
+  if (layout.kind === 'other') {
+    if (!isRecent(existing, [], store.nowMs())) return refuse(request, COMPLETE)
+    return isOwn ? ok([]) : refuse(request, OF_ANOTHER)
+  }
+  if (layout.snapshot !== undefined) return refuse(request, BUILD)
+  const { artifactDirectory, baseVersion, path } = layout
+  const marked = await store.mark(
+    { partitionKey: `${repository.name}/${artifactDirectory}`, path },
+    baseVersion,
+  )
+  if (!marked.ok) return marked
+  const known = await facts.of(repository.name, artifactDirectory)
+  if (!known.ok) return known
+  const files = known.value.files.filter((file) => file.baseVersion === baseVersion)
+  const { mark, condition } = marked.value
+  const isUnderWay = isRecent(existing, files, store.nowMs()) && !isNamed(files, mark)
+  if (!isUnderWay) return refuse(request, COMPLETE)
+  if (!isOwn) return refuse(request, OF_ANOTHER)
+  return ok([{ kind: 'check', sortKey: completeKey(artifactDirectory, baseVersion), condition }])
+}
+
+/** Whether the file's deploy may still be under way. `files` are all files of its version. */
+export function isRecent(
+  file: Pick<FileRecord, 'timeMs'>,
+  files: readonly FileFact[],
+  nowMs: number,
+): boolean {
+  const lastMs = newestTimeMs([file, ...files])
+  return nowMs - lastMs < PAUSE_MS_MAX && nowMs - file.timeMs < DEPLOY_MS_MAX
+}
+
+const BUILD = 'builds of a SNAPSHOT never change'
+const COMPLETE = 'releases never change once they are complete'
+const OF_ANOTHER = 'only its publisher may replace it'
+
+function refuse(
+  request: UploadOf<ArtifactPath | OtherPath>,
+  why: string,
+): { readonly ok: false; readonly error: Refusal } {
+  return err(existsRefusal(request, why))
+}
+
+/** `why` says why the file cannot be replaced; the refusal adds what to do. */
+export function existsRefusal(
+  { repository: { name }, layout }: UploadOf<ArtifactPath | OtherPath>,
+  why: string,
+): Refusal {
+  const directory = layout.path.slice(0, layout.path.lastIndexOf('/'))
+  const advice =
+    why === BUILD
+      ? 'Deploy it again, which makes a new one.'
+      : `Deploy a new version. If nobody uses this one, an administrator can delete it: aether delete ${directory} --repository ${name}`
+  return refusal('exists', `'${name}' has ${layout.path} with other bytes, and ${why}. ${advice}`)
+}

@@ -1,0 +1,153 @@
+import { assert } from '../../../base/assert.ts'
+import { concat } from '../../../base/bytes.ts'
+import type { BlobReference } from '../../../base/ids.ts'
+import type { BlobStore, PartialBlob } from '../../../base/port.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { errorMessage } from '../../../base/text.ts'
+import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
+import { type Source, sumsOf } from '../../store/content.ts'
+import { INLINE_BODY_BYTES_MAX, type Sums } from '../../store/record.ts'
+
+/**
+ * A body that has arrived whole. Small ones come as bytes; large ones are in the blob store,
+ * durable.
+ */
+export type Content = {
+  readonly sizeBytes: number
+  readonly sums: Sums
+  readonly source: Source
+  /** The blob of a large body. Release it if it is not recorded. */
+  readonly reference?: BlobReference
+}
+
+export type BodyLimits = {
+  /** As announced; the body must have exactly this size. */
+  readonly sizeBytes?: number
+  readonly maxBytes: number
+  /** Called when a large body begins to be stored. */
+  readonly begun?: ((stored: PartialBlob) => void) | undefined
+}
+
+/**
+ * Takes a body in and hashes it while it arrives. Nothing remains of one that is refused or
+ * interrupted. The iterator is closed even if the body was not read to its end, so that the rest
+ * can be drained.
+ */
+export async function receiveBody(
+  body: AsyncIterable<Uint8Array>,
+  blobs: Pick<BlobStore, 'put'>,
+  limits: BodyLimits,
+): Promise<Result<Content, Refusal>> {
+  const iterator = body[Symbol.asyncIterator]()
+  try {
+    return await takeFrom(iterator, blobs, limits)
+  } finally {
+    await iterator.return?.()
+  }
+}
+
+/** A whole body of at most `maxBytes`, in memory. */
+export async function readBody(
+  body: AsyncIterable<Uint8Array>,
+  maxBytes: number,
+): Promise<Result<Uint8Array, Refusal>> {
+  const parts: Uint8Array[] = []
+  let size = 0
+  try {
+    for await (const part of body) {
+      size += part.length
+      if (size > maxBytes) return err(tooLarge(maxBytes))
+      parts.push(new Uint8Array(part))
+    }
+  } catch (cause) {
+    return err(interrupted(cause))
+  }
+  return ok(joined(parts))
+}
+
+export function tooLarge(maxBytes: number): Refusal {
+  return refusal('too-large', `At most ${maxBytes} bytes are accepted here.`)
+}
+
+async function takeFrom(
+  iterator: AsyncIterator<Uint8Array>,
+  blobs: Pick<BlobStore, 'put'>,
+  limits: BodyLimits,
+): Promise<Result<Content, Refusal>> {
+  if ((limits.sizeBytes ?? 0) > INLINE_BODY_BYTES_MAX) {
+    return storeBlob({ [Symbol.asyncIterator]: () => iterator }, blobs, limits)
+  }
+  const head: Uint8Array[] = []
+  let headBytes = 0
+  try {
+    while (headBytes <= INLINE_BODY_BYTES_MAX) {
+      const next = await iterator.next()
+      if (next.done) return inlineContent(joined(head), limits)
+      head.push(new Uint8Array(next.value))
+      headBytes += next.value.length
+      if (headBytes > limits.maxBytes) return err(tooLarge(limits.maxBytes))
+    }
+  } catch (cause) {
+    return err(interrupted(cause))
+  }
+  return storeBlob(rejoin(head, iterator), blobs, limits)
+}
+
+/** Most small bodies come in one piece. */
+function joined(pieces: readonly Uint8Array[]): Uint8Array {
+  const [only] = pieces
+  return pieces.length === 1 && only !== undefined ? only : concat(pieces)
+}
+
+function inlineContent(bytes: Uint8Array, limits: BodyLimits): Result<Content, Refusal> {
+  if (limits.sizeBytes !== undefined && bytes.length !== limits.sizeBytes) {
+    return err(sizeMismatch(bytes.length))
+  }
+  const sums = sumsOf(bytes)
+  return ok({ sizeBytes: bytes.length, sums, source: { kind: 'inline', bytes } })
+}
+
+async function storeBlob(
+  body: AsyncIterable<Uint8Array>,
+  blobs: Pick<BlobStore, 'put'>,
+  limits: BodyLimits,
+): Promise<Result<Content, Refusal>> {
+  const { maxBytes, sizeBytes, begun } = limits
+  const expected = { maxBytes, ...(sizeBytes === undefined ? {} : { sizeBytes }) }
+  const put = await blobs.put(body, expected, begun)
+  if (put.ok) {
+    const { digest, sha1, sizeBytes, reference } = put.value
+    const source = { kind: 'blob', digest } as const
+    return ok({ sizeBytes, sums: { sha256: digest, sha1 }, source, reference })
+  }
+  const { error } = put
+  assert(error.kind !== 'digest-mismatch', 'the blob store was given no digest')
+  switch (error.kind) {
+    case 'size-mismatch':
+      return err(sizeMismatch(error.actual))
+    case 'too-large':
+      return err(tooLarge(error.limitBytes))
+    case 'interrupted':
+      return err(interrupted(error.reason))
+    default:
+      return err(storeRefusal(error))
+  }
+}
+
+async function* rejoin(
+  head: readonly Uint8Array[],
+  rest: AsyncIterator<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  yield* head
+  for (let next = await rest.next(); !next.done; next = await rest.next()) yield next.value
+}
+
+/** The client has disconnected, or its body ended too early. */
+export function interrupted(cause: unknown): Refusal {
+  const reason = errorMessage(cause)
+  return refusal('interrupted', `The upload ended early (${reason}); nothing was stored.`)
+}
+
+function sizeMismatch(actual: number): Refusal {
+  return refusal('invalid', `The body has ${actual} bytes, not as many as announced.`)
+}

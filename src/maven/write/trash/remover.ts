@@ -1,0 +1,328 @@
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { AuditEvent } from '../../../slice/index.ts'
+import { type ArtifactFacts, isMainFile } from '../../model/file-fact.ts'
+import { isStoredAsNamed, parseLayout } from '../../model/layout.ts'
+import { SnapshotBuilds, type SnapshotDirectory } from '../../model/metadata/snapshot-builds.ts'
+import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
+import { type ArtifactSelector, parentOf } from '../../model/selector.ts'
+import type { HostedRepository, Member } from '../../repositories/repository.ts'
+import { artifactChange } from '../../store/artifact-change.ts'
+import { addAmounts, NOTHING } from '../../store/entry-move.ts'
+import type { FactSource } from '../../store/facts.ts'
+import { checkPrecondition, notConditional, type Precondition } from '../../store/precondition.ts'
+import { completeKey, decodeRecord } from '../../store/record.ts'
+import type { Entry } from '../../store/store.ts'
+import type { Tree } from '../../store/tree.ts'
+import type { ChangedFiles } from '../../store/version-audit.ts'
+import {
+  directoriesIn,
+  firstOf,
+  forEachOf,
+  type Stream,
+  type VersionFiles,
+  versionsIn,
+} from '../../store/walk.ts'
+import { type DiscardParts, discard, type Removed, readEntries } from './discard.ts'
+import type { Deletion } from './trash-index.ts'
+
+export type RemoverParts = DiscardParts & {
+  readonly facts: FactSource
+  /** Called for files that were deleted for good, since the disks had no room for the trash. */
+  readonly onTrashSkipped: (files: ChangedFiles) => void
+  readonly tree: Tree
+  /** Gets the files of surplus builds. A deploy is under way, so it must not wait for a write. */
+  readonly onPruned: (event: Pick<AuditEvent, 'subject' | 'artifact'>) => void
+}
+
+export type RemoveOptions = {
+  /** Under which the files go to the trash. Without one they are deleted for good. */
+  readonly deletion?: Deletion | undefined
+  /** Only a single file can have one. */
+  readonly precondition?: Precondition | undefined
+  /** Called after each version. */
+  readonly onRemoved?: ((removed: ChangedFiles) => Promise<void>) | undefined
+}
+
+/** Removes files from repositories, into the trash or for good. */
+export class Remover {
+  readonly #parts: RemoverParts
+
+  constructor(parts: RemoverParts) {
+    this.#parts = parts
+  }
+
+  /** Removes a file, or a directory with everything below it, version by version. */
+  async remove(
+    repository: Member,
+    path: string,
+    options: RemoveOptions,
+  ): Promise<Result<Removed, Refusal>> {
+    const layout = parseLayout(path)
+    if (layout.kind === 'metadata' || layout.kind === 'checksum') {
+      const made = 'The server makes this file from the artifacts; delete those.'
+      return err(refusal('read-only', made))
+    }
+    const { store } = this.#parts
+    const found = await readEntries(store, `${repository.name}/${layout.artifactDirectory}`, [path])
+    if (!found.ok) return found
+    const [file] = found.value
+    if (file !== undefined) {
+      const { precondition } = options
+      const allowed = precondition && checkPrecondition(precondition, decodeRecord(file.value))
+      if (allowed?.ok === false) return allowed
+      const version = layout.kind === 'artifact' ? layout.baseVersion : undefined
+      return this.#removeSome(
+        repository,
+        layout.artifactDirectory,
+        { version, files: [file] },
+        options,
+      )
+    }
+    if (!isStoredAsNamed(layout)) {
+      const detail = `${path} stands for the newest build. Delete that by its own name, or the directory with all builds.`
+      return err(refusal('read-only', detail))
+    }
+    return orNotFound(await this.#removeDirectory(repository, path, options), repository, path)
+  }
+
+  /** Removes one or all versions of an artifact, but no group whose directory lies below it. */
+  async removeArtifact(
+    repository: Member,
+    { artifactDirectory, version, path }: ArtifactSelector,
+    options: RemoveOptions,
+  ): Promise<Result<Removed, Refusal>> {
+    const versions = versionsIn(this.#parts.store, repository.name, artifactDirectory, version)
+    const removed = await this.removeVersions(repository, artifactDirectory, versions, options)
+    return orNotFound(removed, repository, path)
+  }
+
+  /**
+   * Removes these versions of the artifact in `artifactDirectory`, with other files in their
+   * directories.
+   */
+  async removeVersions(
+    repository: Member,
+    artifactDirectory: string,
+    versions: Stream<VersionFiles>,
+    options: RemoveOptions,
+  ): Promise<Result<Removed, Refusal>> {
+    const { store, tree } = this.#parts
+    const below = await tree.directories(repository.name, artifactDirectory)
+    if (!below.ok) return below
+    const unvisited = new Set(below.value)
+    const withOtherFiles: string[] = []
+    let total = await this.#removeFrom(
+      repository,
+      artifactDirectory,
+      versions,
+      options,
+      (version) => {
+        if (unvisited.delete(version)) withOtherFiles.push(`${artifactDirectory}/${version}`)
+      },
+    )
+    for (const directory of withOtherFiles) {
+      if (!total.ok) break
+      const others = looseFilesOf(versionsIn(store, repository.name, directory))
+      const removed = await this.#removeFrom(repository, directory, others, options)
+      total = removed.ok ? ok(addRemoved(total.value, removed.value)) : removed
+    }
+    return total
+  }
+
+  /**
+   * Deletes builds of a `-SNAPSHOT` version beyond those that its repository keeps, for good.
+   * Failures are tried again after the next build.
+   */
+  async prune(
+    repository: HostedRepository,
+    artifactDirectory: string,
+    of: SnapshotDirectory,
+  ): Promise<void> {
+    const { name, snapshotBuildsMax } = repository
+    if (snapshotBuildsMax === undefined) return
+    const { facts, store } = this.#parts
+    const known = await facts.of(name, artifactDirectory)
+    if (!known.ok) return
+    const surplus = new SnapshotBuilds(known.value, of).surplus(snapshotBuildsMax)
+    const paths = surplus.map(({ path }) => path)
+    const files = await readEntries(store, `${name}/${artifactDirectory}`, paths)
+    if (!files.ok || files.value.length === 0) return
+    const onRemoved = async () => {
+      for (const { sortKey: path } of files.value) {
+        this.#parts.onPruned(artifactChange({ change: 'deleted', repository: name, path }))
+      }
+    }
+    const builds = { version: of.baseVersion, files: files.value }
+    await this.#removeSome(repository, artifactDirectory, builds, { onRemoved })
+  }
+
+  async #removeDirectory(
+    repository: Member,
+    path: string,
+    options: RemoveOptions,
+  ): Promise<Result<Removed, Refusal>> {
+    const { store, tree } = this.#parts
+    // A version's files are stored with the artifact above it.
+    const artifact = parentOf(path)
+    const name = path.slice(path.lastIndexOf('/') + 1)
+    const version = versionsIn(store, repository.name, artifact, name)
+    const first = await this.#removeFrom(repository, artifact, version, options)
+    if (!first.ok) return first
+    let total = first.value
+    for await (const artifactDirectory of directoriesIn(tree, repository.name, path)) {
+      if (!artifactDirectory.ok) return artifactDirectory
+      const versions = versionsIn(store, repository.name, artifactDirectory.value)
+      const removed = await this.#removeFrom(repository, artifactDirectory.value, versions, options)
+      if (!removed.ok) return removed
+      total = addRemoved(total, removed.value)
+    }
+    return ok(total)
+  }
+
+  /** Removes whole versions, each with its marks. */
+  async #removeFrom(
+    repository: Member,
+    artifactDirectory: string,
+    versions: Stream<VersionFiles>,
+    options: RemoveOptions,
+    onVersion?: (version: string) => void,
+  ): Promise<Result<Removed, Refusal>> {
+    let total = NOTHING_REMOVED
+    const done = await forEachOf(versions, async ({ version, files }) => {
+      if (options.precondition !== undefined) return err(notConditional())
+      if (version !== undefined) onVersion?.(version)
+      const path = version === undefined ? artifactDirectory : `${artifactDirectory}/${version}`
+      const marked = version === undefined ? [] : [version, ...fileVersionsOf(files)]
+      const removed = await this.#discard(
+        repository,
+        { artifactDirectory, version, path, files, marked },
+        options,
+      )
+      if (removed.ok) total = addRemoved(total, removed.value)
+      return removed
+    })
+    if (!done.ok || total.files === 0) return done.ok ? ok(total) : done
+    const forgotten = await this.#forgetIfEmpty(repository, artifactDirectory)
+    return forgotten.ok ? ok(total) : forgotten
+  }
+
+  /** Removes some files of a version, with the marks that cease to be true without them. */
+  async #removeSome(
+    repository: Member,
+    artifactDirectory: string,
+    { version, files }: VersionFiles,
+    options: RemoveOptions,
+  ): Promise<Result<Removed, Refusal>> {
+    const facts = await this.#parts.facts.of(repository.name, artifactDirectory)
+    if (!facts.ok) return facts
+    const gone = new Set(files.map(({ sortKey }) => sortKey))
+    const named = version === undefined ? [] : [version, ...fileVersionsOf(files)]
+    const marked = named.filter((each) => becomesIncomplete(each, gone, facts.value))
+    const [path = artifactDirectory] = gone
+    const removed = await this.#discard(
+      repository,
+      { artifactDirectory, version, path, files, marked },
+      options,
+    )
+    if (!removed.ok) return removed
+    const forgotten = await this.#forgetIfEmpty(repository, artifactDirectory)
+    return forgotten.ok ? removed : forgotten
+  }
+
+  async #discard(
+    repository: Member,
+    { artifactDirectory, version, path, files, marked }: Removal,
+    { deletion, precondition, onRemoved }: RemoveOptions,
+  ): Promise<Result<Removed, Refusal>> {
+    const { store, tree } = this.#parts
+    const keys = [...new Set(marked)].map((each) => completeKey(artifactDirectory, each))
+    const marks = await readEntries(store, `${repository.name}/${artifactDirectory}`, keys)
+    if (!marks.ok) return marks
+    const plugin = deletion ? await tree.plugin(repository.name, artifactDirectory) : ok(undefined)
+    if (!plugin.ok) return plugin
+    const removed = await discard(this.#parts, {
+      repository,
+      artifactDirectory,
+      entries: [...files, ...marks.value],
+      trashAs: deletion && { deletion, version, path, plugin: plugin.value },
+      precondition,
+    })
+    if (removed.ok && removed.value.files > 0) {
+      const changed = {
+        ...removed.value,
+        repository: repository.name,
+        artifactDirectory,
+        version,
+        path,
+      }
+      await onRemoved?.(changed)
+      if (deletion !== undefined && changed.purgedFiles > 0) this.#parts.onTrashSkipped(changed)
+    }
+    return removed
+  }
+
+  /** Without files an artifact is no plugin, and marks that raced with a delete mean nothing. */
+  async #forgetIfEmpty(
+    repository: Member,
+    artifactDirectory: string,
+  ): Promise<Result<void, Refusal>> {
+    const { store, tree } = this.#parts
+    const partitionKey = `${repository.name}/${artifactDirectory}`
+    const marks = await store.artifacts.scan(partitionKey, completeKey(artifactDirectory, ''))
+    if (!marks.ok) return err(storeRefusal(marks.error))
+    const left = await firstOf(versionsIn(store, repository.name, artifactDirectory))
+    if (!left.ok || left.value !== undefined) return left.ok ? ok(undefined) : left
+    const removed = await discard(this.#parts, {
+      repository,
+      artifactDirectory,
+      entries: marks.value.entries,
+    })
+    return removed.ok ? tree.removePlugin(repository.name, artifactDirectory) : removed
+  }
+}
+
+/** `marked`: the versions and builds whose marks go with the files. */
+type Removal = VersionFiles & {
+  readonly artifactDirectory: string
+  readonly path: string
+  readonly marked: readonly string[]
+}
+
+export const NOTHING_REMOVED: Removed = { ...NOTHING, purgedFiles: 0 }
+
+export function addRemoved(a: Removed, b: Removed): Removed {
+  return { ...addAmounts(a, b), purgedFiles: a.purgedFiles + b.purgedFiles }
+}
+
+function orNotFound(
+  removed: Result<Removed, Refusal>,
+  { name }: Member,
+  path: string,
+): Result<Removed, Refusal> {
+  if (!removed.ok || removed.value.files > 0) return removed
+  return err(refusal('not-found', `'${name}' has nothing at ${path}.`))
+}
+
+async function* looseFilesOf(versions: Stream<VersionFiles>): Stream<VersionFiles> {
+  for await (const each of versions) if (!each.ok || each.value.version === undefined) yield each
+}
+
+/** The versions in the names of the files, each once: those of a SNAPSHOT are its builds. */
+function fileVersionsOf(files: readonly Entry[]): ReadonlySet<string> {
+  const layouts = files.map(({ sortKey }) => parseLayout(sortKey))
+  return new Set(layouts.flatMap((it) => (it.kind === 'artifact' ? it.fileVersion : [])))
+}
+
+/** Whether a version, or a build of a SNAPSHOT, loses all its files or its last main file. */
+function becomesIncomplete(
+  version: string,
+  gone: ReadonlySet<string>,
+  { files }: ArtifactFacts,
+): boolean {
+  const own = files.filter((it) => it.baseVersion === version || it.fileVersion === version)
+  const left = own.filter(({ path }) => !gone.has(path))
+  const losesMain = own.some(
+    (file) => gone.has(file.path) && file.fileVersion === version && isMainFile(file),
+  )
+  return left.length === 0 || (losesMain && !left.some(isMainFile))
+}

@@ -1,0 +1,160 @@
+/** The admin methods behind `aether delete` and `aether trash`. */
+
+import type * as z from 'zod/mini'
+import {
+  deleteArtifacts,
+  listTrash,
+  purgeTrash,
+  restoreFromTrash,
+} from '../../../api-types/lifecycle.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import {
+  type Action,
+  type AdminCall,
+  type AdminMethod,
+  defineAdminMethod,
+  type Principal,
+  type Target,
+} from '../../../slice/index.ts'
+import { forbidden, type Refusal, refusal } from '../../model/refusal.ts'
+import { parseSelector } from '../../model/selector.ts'
+import { artifactAt, groupIdOfDirectory } from '../../policy/access/group-id.ts'
+import { auditFiles, type ChangedFiles, describeAmount } from '../../store/version-audit.ts'
+import { type DeleteParts, findRepositoryOf } from './delete-target.ts'
+import type { Remover } from './remover.ts'
+import { type ItemFilter, isSelected, type Trash } from './trash.ts'
+import { RETENTION_MS } from './trash-expiry.ts'
+import { itemName, newDeletion, type TrashItem } from './trash-index.ts'
+
+type Parts = DeleteParts & { readonly remover: Remover; readonly trash: Trash }
+
+type Filter = z.output<typeof restoreFromTrash.input>
+
+export function trashMethods(parts: () => Parts): readonly AdminMethod[] {
+  return [
+    defineAdminMethod(deleteArtifacts, (input, call) => remove(parts(), input, call)),
+    defineAdminMethod(listTrash, (input, call) => list(parts(), input, call)),
+    defineAdminMethod(restoreFromTrash, (input, call) => restore(parts(), input, call)),
+    defineAdminMethod(purgeTrash, (input, call) => purge(parts(), input, call)),
+  ]
+}
+
+async function remove(
+  parts: Parts,
+  { target, repository: name, purge }: z.output<typeof deleteArtifacts.input>,
+  { principal, progress, audit }: AdminCall,
+) {
+  const selector = parseSelector(target)
+  if (!selector.ok) return selector
+  const found = await findRepositoryOf(parts, principal, selector.value, name)
+  if (!found.ok) return found
+  const repository = found.value
+  const deletion = purge ? undefined : newDeletion(parts.store, principal.name, 'delete')
+  let done = 0
+  const onRemoved = (files: ChangedFiles) => {
+    progress({ message: 'deleting versions', done: ++done })
+    const note = deletion ? `deletion ${deletion.id}` : 'purged'
+    return auditFiles(audit, files, { change: 'deleted', note })
+  }
+  const removed = await (selector.value.kind === 'artifact'
+    ? parts.remover.removeArtifact(repository, selector.value, { deletion, onRemoved })
+    : parts.remover.remove(repository, selector.value.path, { deletion, onRemoved }))
+  if (!removed.ok) return removed
+  const isInTrash = removed.value.purgedFiles < removed.value.files
+  const id = isInTrash ? deletion?.id : undefined
+  return ok({ repository: repository.name, ...removed.value, deletion: id })
+}
+
+async function list(parts: Parts, input: z.output<typeof listTrash.input>, call: AdminCall) {
+  const matches = filterOf(parts, input, call.principal, 'read')
+  const listed = matches.ok ? await parts.trash.list(matches.value, input.limit) : matches
+  if (!listed.ok) return listed
+  const items = listed.value.latest.map((item) => {
+    const { repository, files, bytes } = item
+    const { id, cause, by, timeMs } = item.deletion
+    const times = { deletedMs: timeMs, expiresMs: timeMs + RETENTION_MS }
+    return { name: itemName(item), repository, files, bytes, deletion: id, cause, by, ...times }
+  })
+  return ok({ items, total: listed.value.total })
+}
+
+async function restore(parts: Parts, input: Filter, { principal, progress, audit }: AdminCall) {
+  if ((input.target ?? input.deletion) === undefined) {
+    return err(refusal('invalid', 'Name what to restore, or a deletion: see aether trash.'))
+  }
+  const matches = filterOf(parts, input, principal, 'delete')
+  if (!matches.ok) return matches
+  let done = 0
+  const restored = await parts.trash.restore(matches.value, (item) => {
+    progress({ message: 'restoring', done: ++done })
+    return auditFiles(audit, item, { change: 'deployed', note: `deletion ${item.deletion.id}` })
+  })
+  if (!restored.ok) return restored
+  if (restored.value === undefined) return err(notInTrash(input))
+  const { deletionId, skipped, ...rest } = restored.value
+  const [first] = skipped
+  if (rest.items === 0) return err(first ? refusal('exists', first.reason) : notInTrash(input))
+  const listed = skipped.map(({ item, reason }) => {
+    return { name: itemName(item), repository: item.repository, reason }
+  })
+  return ok({ deletion: deletionId, ...rest, skipped: listed })
+}
+
+async function purge(
+  parts: Parts,
+  input: z.output<typeof purgeTrash.input>,
+  { principal, progress, audit }: AdminCall,
+) {
+  const isNamed = (input.target ?? input.deletion) !== undefined
+  if (isNamed === (input.all === true)) {
+    return err(refusal('invalid', 'Name either what to purge, or all of the trash (--all).'))
+  }
+  const matches = filterOf(parts, input, principal, 'delete')
+  if (!matches.ok) return matches
+  const done = { files: 0, bytes: 0 }
+  const purged = await parts.trash.purge(matches.value, ({ files, bytes }) => {
+    done.files += files
+    done.bytes += bytes
+    progress({ message: 'purging files', done: done.files })
+  })
+  if (done.files > 0) await audit(`trash: ${subjectOf(input)}`, { detail: describeAmount(done) })
+  return purged.ok && done.files === 0 && isNamed ? err(notInTrash(input)) : purged
+}
+
+/** Selects only the items on which the principal may do `action`. */
+function filterOf(
+  { repositories }: Parts,
+  { target, repository, deletion }: Filter,
+  principal: Principal,
+  action: Action,
+): Result<ItemFilter, Refusal> {
+  const selector = target === undefined ? ok(undefined) : parseSelector(target)
+  if (!selector.ok) return selector
+  const mayInfra = action === 'read' || principal.may('administer')
+  const adminOnly = new Set(repositories.hosted().flatMap((it) => (it.adminOnly ? it.name : [])))
+  if (repository !== undefined && adminOnly.has(repository) && !mayInfra) return err(forbidden())
+  return ok(
+    (item) =>
+      (repository ?? item.repository) === item.repository &&
+      (deletion ?? item.deletion.id) === item.deletion.id &&
+      (selector.value === undefined || isSelected(item, selector.value)) &&
+      (mayInfra || !adminOnly.has(item.repository)) &&
+      principal.may(action, { repository: item.repository, ...targetOf(item) }),
+  )
+}
+
+function targetOf({ artifactDirectory, version }: TrashItem): Target {
+  return version === undefined
+    ? { groupId: groupIdOfDirectory(artifactDirectory) }
+    : artifactAt(artifactDirectory)
+}
+
+function subjectOf({ target, repository, deletion }: Filter): string {
+  const parts = [target, deletion && `deletion ${deletion}`].filter(Boolean)
+  return `${parts.join(' of ') || 'everything'}${repository ? ` in ${repository}` : ''}`
+}
+
+function notInTrash(input: Filter): Refusal {
+  const detail = `The trash has no ${subjectOf(input)} that you may change. See aether trash.`
+  return refusal('not-found', detail)
+}

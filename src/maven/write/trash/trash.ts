@@ -1,0 +1,287 @@
+import type { Digest } from '../../../base/ids.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
+import { parentOf, type Selector } from '../../model/selector.ts'
+import type { Member, Repositories } from '../../repositories/repository.ts'
+import {
+  type Amount,
+  addAmounts,
+  amountIn,
+  essentialsFirst,
+  MOVES_PER_WRITE,
+  type Move,
+  moveEntries,
+  NOTHING,
+  recordIn,
+} from '../../store/entry-move.ts'
+import type { Entry } from '../../store/store.ts'
+import type { Tree } from '../../store/tree.ts'
+import { forEachOf, type Stream } from '../../store/walk.ts'
+import type { DiscardParts } from './discard.ts'
+import { dropItem, type IndexedItem, itemsIn, type TrashItem, trashPrefix } from './trash-index.ts'
+
+export type TrashParts = Pick<DiscardParts, 'store' | 'account'> & {
+  readonly tree: Tree
+  readonly repositories: Repositories
+}
+
+/** Selects items. */
+export type ItemFilter = (item: TrashItem) => boolean
+
+export type TrashTotal = Amount & { readonly items: number }
+
+export type Restored = TrashTotal & {
+  readonly deletionId: string
+  /** Items that stay in the trash, and why. At most `SKIPPED_MAX` of `skippedItems`. */
+  readonly skipped: readonly { readonly item: TrashItem; readonly reason: string }[]
+  readonly skippedItems: number
+  /** Earlier deletions have items that the filter selects too. */
+  readonly hasEarlier: boolean
+}
+
+/** Smaller items stay when a disk is short: a release would be lost for next to no space. */
+const FREED_BYTES_MIN = 64 * 1_024
+
+/** More than anyone reads. */
+const SKIPPED_MAX = 100
+
+/** Refusals of one item, after which the others are still restored. */
+const OF_ONE_ITEM: ReadonlySet<Refusal['kind']> = new Set(['exists', 'quota', 'not-found'])
+
+/** Deleted files, until they are restored or purged. */
+export class Trash {
+  readonly #parts: TrashParts
+
+  constructor(parts: TrashParts) {
+    this.#parts = parts
+  }
+
+  /** The latest `limit` items that match, newest first, and the total of all that match. */
+  async list(
+    matches: ItemFilter,
+    limit: number,
+  ): Promise<Result<{ latest: readonly TrashItem[]; total: TrashTotal }, Refusal>> {
+    let latest: TrashItem[] = []
+    let total = NO_ITEMS
+    for await (const found of this.#items(matches)) {
+      if (!found.ok) return found
+      total = withItem(total, found.value.item)
+      latest.push(found.value.item)
+      if (latest.length >= 2 * limit) latest = latest.slice(-limit)
+    }
+    return ok({ latest: latest.slice(-limit).reverse(), total })
+  }
+
+  /**
+   * Undoes the latest deletion among the items that match, as far as it matches. Earlier ones may
+   * have been meant. Undefined when nothing matches.
+   */
+  async restore(
+    matches: ItemFilter,
+    onRestored: (item: TrashItem) => Promise<void>,
+  ): Promise<Result<Restored | undefined, Refusal>> {
+    let deletionId: string | undefined
+    let hasEarlier = false
+    for await (const found of this.#items(matches)) {
+      if (!found.ok) return found
+      const { id } = found.value.item.deletion
+      hasEarlier ||= deletionId !== undefined && deletionId !== id
+      deletionId = id
+    }
+    if (deletionId === undefined) return ok(undefined)
+    let total = NO_ITEMS
+    let skippedItems = 0
+    const skipped: { item: TrashItem; reason: string }[] = []
+    const done = await forEachOf(this.#items(matches, deletionId), async (indexed) => {
+      const { item } = indexed
+      const restored = await this.#restoreItem(indexed)
+      if (restored.ok && restored.value.files > 0) {
+        total = withItem(total, restored.value)
+        await onRestored({ ...item, ...restored.value })
+      }
+      if (restored.ok || !OF_ONE_ITEM.has(restored.error.kind)) return restored
+      if (++skippedItems <= SKIPPED_MAX) skipped.push({ item, reason: restored.error.detail })
+      return ok(undefined)
+    })
+    return done.ok ? ok({ ...total, deletionId, skipped, skippedItems, hasEarlier }) : done
+  }
+
+  /** Deletes the items that match for good. */
+  purge(
+    matches: ItemFilter,
+    onPurged?: (item: TrashItem) => void,
+  ): Promise<Result<TrashTotal, Refusal>> {
+    return this.#purgeAll(this.#items(matches), onPurged)
+  }
+
+  /** Deletes items for good, oldest first, up to the first that is not `isDue`. */
+  purgeOldest(
+    isDue: ItemFilter,
+    onPurged: (item: TrashItem) => void,
+  ): Promise<Result<TrashTotal, Refusal>> {
+    const { store } = this.#parts
+    async function* due(): Stream<IndexedItem> {
+      for await (const found of itemsIn(store)) {
+        if (found.ok && !isDue(found.value.item)) return
+        yield found
+      }
+    }
+    return this.#purgeAll(due(), onPurged)
+  }
+
+  /**
+   * The oldest items that free `wantedBytes` of the disks together, or all that free any, and the
+   * bytes that they free.
+   */
+  async oldestToFree(
+    wantedBytes: number,
+    freesDisk: (digest: Digest) => Promise<boolean>,
+    isCancelled: () => boolean,
+  ): Promise<Result<{ items: readonly IndexedItem[]; bytes: number }, Refusal>> {
+    const items: IndexedItem[] = []
+    let bytes = 0
+    for await (const found of this.#items((item) => item.bytes >= FREED_BYTES_MIN)) {
+      if (!found.ok) return found
+      if (bytes >= wantedBytes || isCancelled()) break
+      const entries = await this.#entriesOf(found.value.item)
+      if (!entries.ok) return entries
+      let freedBytes = 0
+      for (const { inline, sums, sizeBytes } of entries.value.flatMap((it) => recordIn(it) ?? [])) {
+        if (inline || (await freesDisk(sums.sha256))) freedBytes += sizeBytes
+      }
+      if (freedBytes < FREED_BYTES_MIN) continue
+      items.push(found.value)
+      bytes += freedBytes
+    }
+    return ok({ items, bytes })
+  }
+
+  /** Deletes these items for good, until `isCancelled`. */
+  purgeItems(
+    items: readonly IndexedItem[],
+    isCancelled: () => boolean,
+    onPurged: (item: TrashItem) => void,
+  ): Promise<Result<TrashTotal, Refusal>> {
+    async function* each(): Stream<IndexedItem> {
+      for (const item of items) if (!isCancelled()) yield ok(item)
+    }
+    return this.#purgeAll(each(), onPurged)
+  }
+
+  async *#items(matches: ItemFilter, deletionId?: string): Stream<IndexedItem> {
+    for await (const found of itemsIn(this.#parts.store, deletionId)) {
+      if (!found.ok || matches(found.value.item)) yield found
+    }
+  }
+
+  async #purgeAll(
+    items: Stream<IndexedItem>,
+    onPurged?: (item: TrashItem) => void,
+  ): Promise<Result<TrashTotal, Refusal>> {
+    let total = NO_ITEMS
+    const done = await forEachOf(items, async (indexed) => {
+      const entries = await this.#entriesOf(indexed.item)
+      if (!entries.ok) return entries
+      const moves = entries.value.map((entry) => ({ entry, to: undefined }))
+      const moved = await this.#move(indexed.item, moves)
+      if (!moved.ok) return moved
+      if (moves.length > 0) {
+        total = withItem(total, amountIn(entries.value))
+        onPurged?.(indexed.item)
+      }
+      return dropItem(this.#parts.store, indexed)
+    })
+    return done.ok ? ok(total) : done
+  }
+
+  async #restoreItem(indexed: IndexedItem): Promise<Result<Amount, Refusal>> {
+    const { store, tree, account } = this.#parts
+    const { item } = indexed
+    const repository = this.#repositoryOf(item)
+    if (!repository.ok) return repository
+    const entries = await this.#entriesOf(item)
+    if (!entries.ok) return entries
+    const moves = await this.#movesBack(item, entries.value)
+    if (!moves.ok) return moves
+    const added = amountIn(moves.value.flatMap(({ entry, to }) => (to === undefined ? [] : entry)))
+    const accounted = await account(repository.value, added)
+    if (!accounted.ok) return accounted
+    const moved = await this.#move(item, moves.value)
+    if (!moved.ok) {
+      await account(repository.value, { files: -added.files, bytes: -added.bytes })
+      return moved
+    }
+    if (item.plugin !== undefined && added.files > 0) {
+      const listed = await tree.addPlugin(
+        item.repository,
+        parentOf(item.artifactDirectory),
+        item.plugin,
+      )
+      if (!listed.ok) return listed
+    }
+    const dropped = await dropItem(store, indexed)
+    return dropped.ok ? ok(amountIn(entries.value)) : dropped
+  }
+
+  #repositoryOf({ repository }: TrashItem): Result<Member, Refusal> {
+    const found = this.#parts.repositories.find(repository)
+    if (found.ok && found.value.type !== 'group') return ok(found.value)
+    return err(refusal('not-found', `The repository '${repository}' was removed: add it again.`))
+  }
+
+  /** A file that was deployed again with the same bytes stays; other bytes refuse the item. */
+  async #movesBack(
+    item: TrashItem,
+    entries: readonly Entry[],
+  ): Promise<Result<readonly Move[], Refusal>> {
+    const { store } = this.#parts
+    const moves: Move[] = []
+    for (const entry of entries) {
+      const sortKey = entry.sortKey.slice(trashPrefix(item).length)
+      const found = await store.artifacts.get(partitionKeyOf(item), sortKey)
+      if (!found.ok) return err(storeRefusal(found.error))
+      const present = found.value && recordIn({ ...found.value, sortKey })
+      if (present !== undefined && present.sums.sha256 !== recordIn(entry)?.sums.sha256) {
+        const detail = `'${item.repository}' has ${sortKey} again, with other bytes: delete that first.`
+        return err(refusal('exists', detail))
+      }
+      moves.push({ entry, to: found.value === undefined ? sortKey : undefined })
+    }
+    return ok(moves)
+  }
+
+  async #move(item: TrashItem, moves: readonly Move[]): Promise<Result<void, Refusal>> {
+    const originalKey = ({ entry }: Move) => entry.sortKey.slice(trashPrefix(item).length)
+    for (const batch of essentialsFirst(moves, originalKey, MOVES_PER_WRITE).reverse()) {
+      const moved = await moveEntries(this.#parts.store, partitionKeyOf(item), batch)
+      if (!moved.ok) return err(storeRefusal(moved.error))
+    }
+    return ok(undefined)
+  }
+
+  async #entriesOf(item: TrashItem): Promise<Result<readonly Entry[], Refusal>> {
+    const { store } = this.#parts
+    const scanned = await store.scan(partitionKeyOf(item), trashPrefix(item), (entry) => entry)
+    return scanned.ok ? ok(scanned.value.entries) : scanned
+  }
+}
+
+/** Whether the item lies in what the selector names. */
+export function isSelected(item: TrashItem, selector: Selector): boolean {
+  if (!`${item.path}/`.startsWith(`${selector.path}/`)) return false
+  if (selector.kind === 'path' || item.artifactDirectory === selector.artifactDirectory) return true
+  // Other files in a version's directory belong to the artifact, the groups below it do not.
+  return (
+    item.version === undefined && parentOf(item.artifactDirectory) === selector.artifactDirectory
+  )
+}
+
+const NO_ITEMS: TrashTotal = { ...NOTHING, items: 0 }
+
+function withItem(total: TrashTotal, amount: Amount): TrashTotal {
+  return { ...addAmounts(total, amount), items: total.items + 1 }
+}
+
+function partitionKeyOf({ repository, artifactDirectory }: TrashItem): string {
+  return `${repository}/${artifactDirectory}`
+}

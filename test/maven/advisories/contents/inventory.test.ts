@@ -1,0 +1,101 @@
+import { hash } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { readLocalJar } from '../../../../src/cli/input/local-jar.ts'
+import { inMemory } from '../../../../src/maven/advisories/contents/archive.ts'
+import { inflate } from '../../../../src/maven/advisories/contents/inflate.driver.ts'
+import { takeInventory } from '../../../../src/maven/advisories/contents/inventory.ts'
+import { jarOf } from '../../../fixture/jar.ts'
+import { rounds } from '../../../fixture/seed.ts'
+import { temporaryDirectory } from '../../../fixture/server.ts'
+import { pomOf, zipOf } from '../../search/on-nodes/fixture.ts'
+import { libraryOf, propertiesOf } from './fixture.ts'
+
+const inventoryOf = (bytes: Buffer, name = 'app.jar') =>
+  takeInventory({ inflate, pause: async () => {} }, name, inMemory(bytes))
+
+test('finds a jar in a war in an ear, with its checksum and what is shaded into it', async () => {
+  const jar = await libraryOf('org.sdk:sdk:1', propertiesOf('org.log:core:2.14'))
+  const war = await jarOf(undefined, [['WEB-INF/lib/sdk-1.jar', jar]])
+  const { archives, gaps } = await inventoryOf(await zipOf({ 'web.war': war }), 'app.ear')
+  expect(archives.at(-1)).toEqual({
+    path: ['web.war', 'WEB-INF/lib/sdk-1.jar'],
+    sha1: hash('sha1', jar),
+    declared: ['org.sdk:sdk:1', 'org.log:core:2.14'],
+  })
+  expect(gaps).toEqual([])
+})
+
+test('reads a nested jar that is too large to be held in memory', async () => {
+  const files = Object.entries({ large: Buffer.alloc(9_000_000), ...propertiesOf('a:large:1') })
+  const large = await jarOf(undefined, files)
+  const { archives } = await inventoryOf(await zipOf({ 'large.jar': large }))
+  expect(archives[1]).toMatchObject({ sha1: hash('sha1', large), declared: ['a:large:1'] })
+})
+
+test("takes the jar's own POM, the packages of its classes and its SBOM", async () => {
+  const jar = await libraryOf('com.acme:app:1', {
+    ...propertiesOf('org.log:core:2'),
+    'META-INF/maven/org.log/core/pom.xml': pomOf('org.log:core:2'),
+    'META-INF/maven/com.acme/app/pom.xml': Buffer.from(
+      `\ufeff${pomOf('com.acme:app:1')}`,
+      'utf16le',
+    ),
+    'META-INF/sbom/application.cdx.json': '{"components":[{"purl":"pkg:maven/org.x/y@3"}]}',
+    'BOOT-INF/classes/my/own/App.class': '',
+    'META-INF/versions/17/com/acme/App.class': '',
+    'org/springframework/boot/loader/JarLauncher.class': '',
+    'com/acme/shaded/okio/Buffer.class': '',
+    'module-info.class': '',
+  })
+  expect(await inventoryOf(jar)).toMatchObject({
+    pom: { artifact: 'com.acme:app:1', text: pomOf('com.acme:app:1') },
+    packages: ['com.acme', 'okio'],
+    archives: [{ listed: ['org.x:y:3'] }],
+  })
+})
+
+test('names what it cannot read, and reads the rest', async () => {
+  let deep = await libraryOf('a:deepest:1')
+  for (let level = 0; level < 5; level++) deep = await zipOf({ 'a.jar': deep })
+  const jar = await zipOf({
+    'deep.jar': deep,
+    'text.jar': 'no jar',
+    'empty.jar': '',
+    'META-INF/maven/a/b/pom.properties': 'groupId=a\nartifactId=b\nversion=',
+    'good.jar': await libraryOf('a:good:1'),
+  })
+  const { archives, gaps } = await inventoryOf(jar)
+  expect(gaps).toEqual([
+    'app.jar → deep.jar → a.jar → a.jar → a.jar → a.jar is nested too deeply',
+    'app.jar → text.jar is no zip file',
+    'app.jar → empty.jar is no zip file',
+    'app.jar → META-INF/maven/a/b/pom.properties names no version of a library',
+  ])
+  expect(archives.flatMap(({ declared }) => declared)).toEqual(['a:good:1'])
+})
+
+test('does not fail on a jar with any bytes changed', async () => {
+  const jar = await libraryOf('a:b:1', { 'lib/c.jar': await libraryOf('a:c:1') })
+  const changes = fc.array(fc.tuple(fc.nat(jar.length - 1), fc.nat(255)), { maxLength: 6 })
+  const check = async (changed) => {
+    const bytes = Buffer.from(jar)
+    for (const [at, byte] of changed) bytes[at] = byte
+    expect((await inventoryOf(bytes)).archives[0].path).toEqual([])
+  }
+  await fc.assert(fc.asyncProperty(changes, check), { numRuns: rounds(100, 5_000) })
+})
+
+test('reads a local file behind a launch script, and refuses one that is no jar', async () => {
+  const [jar, text, missing] = ['a.jar', 'b.jar', 'c.jar'].map((it) =>
+    join(temporaryDirectory(), it),
+  )
+  const bytes = await zipOf({ 'lib/c.jar': await libraryOf('a:c:1') })
+  writeFileSync(jar, Buffer.concat([Buffer.from('#!/bin/sh\nexec java -jar "$0"\n'), bytes]))
+  writeFileSync(text, 'text')
+  expect((await readLocalJar(jar)).value.archives[1].declared).toEqual(['a:c:1'])
+  expect((await readLocalJar(text)).error.message).toMatch(/is no jar, war, ear or zip/)
+  expect((await readLocalJar(missing)).error.message).toMatch(/no such file/)
+})

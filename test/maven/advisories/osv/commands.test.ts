@@ -1,0 +1,207 @@
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { Publisher } from '../../../cli/commands/mirror/sides.ts'
+import { fileOf, openTestNode } from './fixture.ts'
+import { affected, exportOf, LOG4J, LOG4SHELL, record } from './osv.ts'
+
+let node: Awaited<ReturnType<typeof openTestNode>>
+let central: Publisher
+let added: object
+
+beforeAll(async () => {
+  node = await openTestNode()
+  central = await Publisher.start()
+  added = await node.json(
+    'repo',
+    'add',
+    'central',
+    '--url',
+    central.upstream.url,
+    '--refuse',
+    'low',
+  )
+  await node.json('repo', 'set', 'central', '--refuse', '')
+})
+
+afterAll(() => Promise.all([node.close(), central.upstream.close()]))
+
+const others = (count) =>
+  Array.from({ length: count }, (_, at) => record(`X-${at}`, 'LOW', [affected(`g:a${at}`)]))
+
+const status = async () => (await node.json('advisories', 'status')).advisories
+
+describe('an update', () => {
+  test('replaces the whole set, and says how old it is and whose data it has', async () => {
+    await node.load(...others(3))
+    const withoutMaven = record('N-1', 'LOW', [{ package: { ecosystem: 'npm', name: 'a' } }])
+    const file = await exportOf([
+      `\ufeff${JSON.stringify(LOG4SHELL)}`,
+      ...others(1),
+      withoutMaven,
+      '{',
+    ])
+    const updated = await node.run('advisories', 'update', node.write('osv.zip', file))
+    expect(updated.stdout).toMatch(/there were 3\.\n2 advisories from osv.zip, as of \d+ s ago/)
+    expect(updated.stderr).toMatch(/not in the format of OSV: 1 file/)
+    expect((await node.run('advisories', 'status')).stdout).toMatch(/GitHub Advisory.*CC BY 4.0/)
+    const shown = await node.send('GET', '/api/v1/services/artifact-repo/advisory?name=X-2')
+    expect(shown.status).toBe(404)
+    const { entries } = await node.json('audit', '--subject', 'osv.zip')
+    expect(entries).toMatchObject([{ by: 'admin', action: 'update', subject: 'advisories' }])
+    expect((await node.send('GET', '/metrics')).text).toMatch(/^aether_advisories_age_seconds \d/m)
+  })
+
+  test.each([
+    ['cut off', async (zip) => zip.subarray(0, zip.length - 30), /cut off, or no zip/],
+    ['a page of HTML', async () => Buffer.from('<html>Sign in</html>'), /no zip file/],
+    ['empty', () => exportOf([]), /no advisory for Maven/],
+    ['of other files', () => exportOf(['{"a":1}']), /1 file of another format/],
+    ['much smaller', () => exportOf(others(1)), /only 1 advisory.*--force/],
+    [
+      'changed in one byte',
+      async (zip) => zip.fill('9', zip.indexOf('2.15.0'), zip.indexOf('2.15.0') + 1),
+      /damaged/,
+    ],
+    [
+      'damaged in its directory',
+      async (zip) => zip.fill(0, zip.lastIndexOf('PK\x01\x02'), zip.lastIndexOf('PK\x01\x02') + 1),
+      /list of files is damaged/,
+    ],
+  ])('keeps the previous set when the file is %s', async (_, spoil, why) => {
+    const { advisories: before } = await node.load(...others(4))
+    const file = await spoil(await exportOf([LOG4SHELL, ...others(5)], false))
+    const { exitCode, stderr } = await node.run('advisories', 'update', node.write('bad.zip', file))
+    expect(stderr).toMatch(why)
+    expect(stderr).toMatch(/The previous advisories stay in force/)
+    expect([exitCode, await status()]).toEqual([1, before])
+  })
+
+  test('from a URL asks only for news, and shows a failure until it is mended', async () => {
+    const { upstream } = central
+    const path = 'all.zip?key=secret'
+    const url = `${upstream.url}/${path}`
+    const body = await exportOf([LOG4SHELL, ...others(9)])
+    const update = (...flags) => node.run('advisories', 'update', url, ...flags)
+    onTestFinished(() => node.run('advisories', 'update', '--no-daily'))
+    upstream.answer(path, { body, headers: { ETag: '"1"' } })
+    expect((await update('--daily')).stdout).toMatch(/10 advisories from \S+all.zip,.*every day/s)
+
+    upstream.answer(path, { status: 304 })
+    expect((await update()).stdout).toMatch(/have not changed/)
+    expect(upstream.requests.at(-1).headers['if-none-match']).toBe('"1"')
+
+    upstream.answer(path, { body, fault: 'cut' })
+    expect((await update()).stderr).toMatch(/It is cut off/)
+    upstream.answer(path, { status: 404 })
+    expect((await update()).stderr).toMatch(/status 404/)
+    expect(await status()).toMatchObject({ records: 10, isDaily: true, failure: {} })
+    expect(JSON.stringify([await status(), await node.json('audit')])).not.toMatch(/secret/)
+
+    upstream.answer(path, { body })
+    await update()
+    expect((await status()).failure).toBeUndefined()
+    const asked = upstream.requests.length
+    await node.json('advisories', 'update', '--no-daily')
+    expect([(await status()).isDaily, upstream.requests.length]).toEqual([false, asked])
+  })
+})
+
+describe('a repository that refuses', () => {
+  const OLD = `${LOG4J}:2.14.1`
+  const get = (name, ending?, as?) =>
+    node.send('GET', fileOf('public', name, ending), undefined, as)
+  async function refuse(severities) {
+    onTestFinished(() => node.json('repo', 'set', 'central', '--refuse', ''))
+    await node.json('repo', 'set', 'central', '--refuse', severities)
+  }
+
+  beforeAll(() => {
+    for (const name of [OLD, `${LOG4J}:2.15.0`, `${LOG4J}:2.13.0`, 'evil:lib:1', 'g:low:1']) {
+      central.artifact(name)
+    }
+  })
+
+  test('warns while there are no advisories', () => {
+    expect(added).toMatchObject({ warnings: [expect.stringMatching(/no effect until advisories/)] })
+  })
+
+  test('keeps back jars but not POMs, and names the advisory and the fix', async () => {
+    const low = record('X-1', 'HIGH', [affected('g:low', 'introduced 0')])
+    await node.load(
+      LOG4SHELL,
+      low,
+      record('MAL-1', undefined, [affected('evil:lib', 'introduced 0')]),
+    )
+    expect((await get(OLD)).status).toBe(200)
+    await refuse('critical')
+    const refused = await get(OLD)
+    expect(refused).toMatchObject({
+      status: 403,
+      statusText: 'Blocked: CVE-2021-44228 (critical), fixed in 2.15.0',
+    })
+    expect((await node.send('GET', fileOf('central', OLD))).status).toBe(403)
+    expect((await node.run('why', OLD)).stdout).toMatch(/'central' refuses .* for CVE-2021-44228/)
+    expect((await get('evil:lib:1')).statusText).toMatch(/MAL-1 \(malicious\), no fixed version/)
+    expect(central.upstream.requests.filter(({ path }) => path.startsWith('evil'))).toEqual([])
+    const served = [await get(OLD, '.pom'), await get(`${LOG4J}:2.15.0`), await get('g:low:1')]
+    expect(served.map((it) => it.status)).toEqual([200, 200, 200])
+
+    await node.restart()
+    await status()
+    expect((await get(OLD)).status).toBe(403)
+    await node.load({ ...LOG4SHELL, withdrawn: LOG4SHELL.modified }, low)
+    expect((await get(OLD)).status).toBe(200)
+  })
+
+  test('has a preview of whose builds it would break', async () => {
+    await node.load(LOG4SHELL)
+    const { token } = await node.json('token', 'create', 'team-a', '--role', 'read')
+    await get(OLD, '.jar', token)
+    await get(`${LOG4J}:2.13.0`, '.pom', token)
+    const { stdout } = await node.run('repo', 'set', 'central', '--refuse', 'critical', '--dry-run')
+    expect(stdout).toMatch(/log4j-core:2.14.1 +CVE-2021-44228 \(critical\) +2.15.0 .*team-a/)
+    expect(stdout).toMatch(/would refuse 1 version /)
+    expect((await get(OLD)).status).toBe(200)
+    const misspelt = await node.run('repo', 'set', 'central', '--refuse', 'critcal')
+    expect(misspelt.stderr).toMatch(/must be some of malicious, critical/)
+  })
+
+  test('serves a library again while it is dismissed, which is audited and exported', async () => {
+    await node.load(LOG4SHELL)
+    await refuse('high')
+    const dismiss = (artifact, ...more) =>
+      node.run(
+        'advisories',
+        'dismiss',
+        'cve-2021-44228',
+        '--for',
+        artifact,
+        '--reason',
+        'no JNDI',
+        ...more,
+      )
+    expect((await dismiss(OLD, '--until', '2001-01-01')).stderr).toMatch(/no end within/)
+    expect((await dismiss(`${LOG4J}:[2,3)`, '--until', '1d')).stderr).toMatch(/one version/)
+    expect((await dismiss('com.acme:shopp', '--until', '1d')).stderr).toMatch(/no repository has/)
+    expect((await get(OLD)).status).toBe(403)
+    await dismiss(OLD, '--until', '30d', '--justification', 'inline_mitigations_already_exist')
+    expect([(await get(OLD)).status, (await get(`${LOG4J}:2.13.0`)).status]).toEqual([200, 403])
+
+    expect((await node.json('advisories', 'vex')).statements).toMatchObject([
+      { products: [{ '@id': 'pkg:maven/com.acme/shopp' }], status: 'affected' },
+      {
+        vulnerability: { name: 'CVE-2021-44228', aliases: ['GHSA-jfh8-c2jp-5v3q'] },
+        products: [{ '@id': 'pkg:maven/org.apache.logging.log4j/log4j-core@2.14.1' }],
+        status: 'not_affected',
+        justification: 'inline_mitigations_already_exist',
+        impact_statement: 'no JNDI',
+      },
+    ])
+    await node.json('advisories', 'undismiss', 'GHSA-jfh8-c2jp-5v3q', '--for', OLD)
+    expect((await get(OLD)).status).toBe(403)
+    const { entries } = await node.json('audit', '--subject', `CVE-2021-44228 for ${OLD}`)
+    expect(entries).toMatchObject([
+      { action: 'undismiss' },
+      { action: 'dismiss', by: 'admin', detail: expect.stringMatching(/^no JNDI \(until /) },
+    ])
+  })
+})

@@ -1,0 +1,131 @@
+import { hash } from 'node:crypto'
+import { describe, expect, test } from 'vitest'
+import { discard, readEntries } from '../../../../src/maven/write/trash/discard.ts'
+import { TrashExpiry } from '../../../../src/maven/write/trash/trash-expiry.ts'
+import { newDeletion } from '../../../../src/maven/write/trash/trash-index.ts'
+import { DAY_MINUTES, large, openLifecycle } from '../../lifecycle-fixture.ts'
+
+const GiB = 2 ** 30
+const ALL = ['g:a:3', 'g:a:2', 'g:a:1']
+
+/** A trash with three versions of 68 KB, which were deleted on three days. */
+async function open() {
+  const opened = await openLifecycle()
+  const { store } = opened
+  const space = { freeBytes: 50 * GiB, totalBytes: 100 * GiB }
+  const cluster = { behindMs: 0, isAllowed: true, shared: [] }
+  const audited = []
+  const warnings = []
+  const expiry = new TrashExpiry({
+    trash: opened.lifecycle.trash,
+    clock: { nowMs: () => store.nowMs(), reachedMs: () => store.nowMs() - cluster.behindMs },
+    hosting: {
+      freeSpace: async () => space,
+      reclaim: {
+        isAllowed: async () => cluster.isAllowed,
+        freesDisk: async (digest) => !cluster.shared.includes(digest),
+      },
+    },
+    audit: async (subject, { detail }) => audited.push(`${subject}: ${detail}`),
+    log: { warn: (_, message) => warnings.push(message) },
+  })
+  for (const version of ['1', '2', '3']) {
+    await opened.deploy(`g:a:${version}`, { jar: large(version) })
+    await opened.admin('delete', { target: `g:a:${version}` })
+    opened.pass(DAY_MINUTES)
+  }
+  const left = async () => {
+    await expiry.poll(() => false)
+    return (await opened.admin('trash', {})).items.map(({ name }) => name)
+  }
+  return { ...opened, expiry, space, cluster, left, audited, warnings }
+}
+
+describe('by age', () => {
+  test('the trash empties itself after 14 days', async () => {
+    const { left, pass, audited, hasBlob } = await open()
+    pass(10.5 * DAY_MINUTES)
+    expect(await left()).toEqual(ALL)
+    pass(DAY_MINUTES)
+    expect(await left()).toEqual(['g:a:3', 'g:a:2'])
+    expect(await hasBlob(large('1'))).toBe(false)
+    expect(audited).toEqual(['trash: 2 files, 68 KB, after 14 days: g:a:1'])
+  })
+
+  test('a refused purge counts as a failure until it is repeated, a minute later', async () => {
+    const { expiry, left, pass, store } = await open()
+    pass(30 * DAY_MINUTES)
+    const { write } = store
+    store.write = async () => ({ ok: false, error: { kind: 'unavailable', reason: 'no quorum' } })
+    expect((await expiry.poll(() => false)).ok).toBe(false)
+    store.write = write
+    expect((await expiry.poll(() => false)).ok).toBe(false)
+    pass(1)
+    expect(await expiry.poll(() => false)).toBeUndefined()
+    expect(await left()).toEqual([])
+  })
+
+  test('the trash stays until the cluster has reached that time', async () => {
+    const { left, pass, cluster } = await open()
+    pass(30 * DAY_MINUTES)
+    cluster.behindMs = 30 * DAY_MINUTES * 60_000
+    expect(await left()).toEqual(ALL)
+  })
+})
+
+describe('when disk space is short', () => {
+  test('the oldest items go, as far as that is needed', async () => {
+    const { left, space, pass, audited } = await open()
+    space.freeBytes = 5 * GiB - 100_000
+    expect(await left()).toEqual(['g:a:3'])
+    expect(audited).toEqual(['trash: 4 files, 137 KB, since disk space is short: g:a:1, g:a:2'])
+    // The chunks have not left the disk yet.
+    pass(1)
+    space.freeBytes -= 10_000
+    expect(await left()).toEqual(['g:a:3'])
+  })
+
+  test.each([0, 4 * GiB])('a trash that cannot help stays, with %d bytes free', async (free) => {
+    const { left, space, pass, warnings } = await open()
+    space.freeBytes = free
+    expect(await left()).toEqual(ALL)
+    pass(2)
+    expect(await left()).toEqual(ALL)
+    expect(warnings).toEqual([expect.stringContaining('would free too little')])
+  })
+
+  test('a trash that lets uploads go on goes, although the shortage stays', async () => {
+    const { left, space } = await open()
+    Object.assign(space, { totalBytes: 8_000_000, freeBytes: 1_900_000 })
+    expect(await left()).toEqual([])
+  })
+
+  test('small items stay, and those whose bytes other files share', async () => {
+    const { left, space, cluster, deploy, admin } = await open()
+    await deploy('g:small:1')
+    await admin('delete', { target: 'g:small:1' })
+    cluster.shared.push(hash('sha256', large('1')))
+    Object.assign(space, { totalBytes: 8_000_000, freeBytes: 1_900_000 })
+    expect(await left()).toEqual(['g:small:1', 'g:a:1'])
+  })
+
+  test('a node that is not allowed to leaves the trash alone', async () => {
+    const { left, space, cluster } = await open()
+    cluster.isAllowed = false
+    space.freeBytes = 5 * GiB - 100_000
+    expect(await left()).toEqual(ALL)
+  })
+
+  test('a delete is refused rather than final while only one node is full', async () => {
+    const { deploy, store, disk, repository, jar } = await openLifecycle()
+    await deploy('g:a:1')
+    const entries = (await readEntries(store, 'r/g/a', ['g/a/1/a-1.jar'])).value
+    const trashAs = { deletion: newDeletion(store, 'alice', 'delete'), version: '1', path: 'g/a/1' }
+    disk.capacityBytes = 1
+    const parts = { store, account: async () => ({ ok: true }), isShortOfSpace: async () => false }
+    const removed = await discard(parts, { repository, artifactDirectory: 'g/a', entries, trashAs })
+    disk.capacityBytes = GiB
+    expect(removed.error.kind).toBe('no-space')
+    expect(await jar('g:a:1')).toBe('jar of g:a:1')
+  })
+})
