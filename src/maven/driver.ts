@@ -24,8 +24,8 @@ import { Alerts } from './advisories/findings/alerts.ts'
 import { findingMethods } from './advisories/findings/finding-admin.ts'
 import { FindingWarnings } from './advisories/findings/warnings.ts'
 import { advisoryMethods } from './advisories/osv/advisory-admin.ts'
+import { AdvisoryPolicy } from './advisories/osv/advisory-policy.ts'
 import { AdvisoryUpdates } from './advisories/osv/advisory-updates.ts'
-import { Refusals } from './advisories/osv/refusals.ts'
 import { BuildCacheHttp } from './build-cache/build-cache.http.ts'
 import { BuildCaches } from './build-cache/build-caches.ts'
 import { Mirror } from './bundles/index.ts'
@@ -38,13 +38,7 @@ import { OLD_PREFIXES, oldUrlHandler } from './http/old-urls.http.ts'
 import { JsonService } from './json-service.ts'
 import { Lifecycle, lifecycleMethods } from './lifecycle.ts'
 import { decompress } from './proxy/decompress.driver.ts'
-import {
-  ArtifactSources,
-  CacheImport,
-  Ownership,
-  ProxyCache,
-  RemoteStorage,
-} from './proxy/index.ts'
+import { ArtifactSources, CacheImport, Ownership, ProxyCache, ProxyStorage } from './proxy/index.ts'
 import { Reader } from './read/reader.ts'
 import { publicProxies } from './repositories/public-proxies.ts'
 import { Repositories } from './repositories/repository.ts'
@@ -71,7 +65,7 @@ let importing: (FileLookupParts & FileBatchParts) | undefined
 let service: ArtifactService | undefined
 let jsonService: JsonService | undefined
 let proxies: ProxyCache | undefined
-let storage: RemoteStorage | undefined
+let storage: ProxyStorage | undefined
 let registry: RepositoryRegistry | undefined
 let sources: ArtifactSources | undefined
 let lifecycle: Lifecycle | undefined
@@ -177,7 +171,7 @@ export const slice = defineSlice({
     )
     const serverId = context.newRequestId()
     const outside = { serverId, remotes, log, sleep, count, uploadBytesMax, privateGroups }
-    storage = new RemoteStorage({ store, tree, repositories, audit, jobs })
+    storage = new ProxyStorage({ store, tree, repositories, audit, jobs })
     proxies = new ProxyCache({ store, storage, tree, facts, repositories, decompress, ...outside })
     const refresh = (artifactDirectory: string) => proxies?.forget(artifactDirectory)
     const anyIn = (repository: string) => active(sources).anyIn(repository)
@@ -208,7 +202,7 @@ export const slice = defineSlice({
     await Promise.all([registry.open(), lifecycle.open()])
     caches.open(jobs)
     const ownership = new Ownership({ facts, tree, repositories, privateGroups })
-    const refusals = new Refusals(repositories, advisories)
+    const refusals = new AdvisoryPolicy(repositories, advisories)
     sources = new ArtifactSources({ repositories, ownership, store, tree, facts, blocks, refusals })
     const deploying = {
       store,

@@ -19,7 +19,7 @@ import { CountGaps } from './policy/usage/count-gaps.ts'
 import { DownloadCounter } from './policy/usage/download-counter.ts'
 import { DownloadStore } from './policy/usage/download-store.ts'
 import { usageMethod } from './policy/usage/usage-admin.ts'
-import type { RemoteStorage } from './proxy/index.ts'
+import type { ProxyStorage } from './proxy/index.ts'
 import { Quotas } from './repositories/quotas.ts'
 import type { HostedRepository, Member, Repositories } from './repositories/repository.ts'
 import type { RepositoryRegistry, SettingsHooks } from './repositories/repository-registry.ts'
@@ -48,7 +48,7 @@ export type LifecycleParts = {
   readonly tree: Tree
   readonly facts: FactSource
   readonly repositories: Repositories
-  readonly storage: Pick<RemoteStorage, 'add'>
+  readonly storage: Pick<ProxyStorage, 'add'>
   readonly caches?: BuildCaches
   readonly jobs: Jobs
   readonly sleep: (ms: number) => Promise<void>

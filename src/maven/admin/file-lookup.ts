@@ -25,7 +25,7 @@ export type FileLookupParts = {
 type Asked = z.output<typeof lookUpFiles.input>['files'][number]
 
 /**
- * The other server counts the import's own download too. Its clock may be ahead by this much, and
+ * The upstream counts the import's own download too. Its clock may be ahead by this much, and
  * Nexus notes no further download for twelve hours anyway.
  */
 const OWN_DOWNLOAD_MS = 60 * 60_000

@@ -20,7 +20,7 @@ const RECENT_MS = 10 * 60_000
 export function summarise({ told, silent }: UpstreamReports, nowMs: number): UpstreamSummaries {
   const known = told.map(({ node, remotes }) => ({ node, remotes: Report.safeParse(remotes).data }))
   const each = known.flatMap(({ node, remotes }) =>
-    (remotes ?? []).map((remote) => ({ ...remote, node })),
+    (remotes ?? []).map((upstream) => ({ ...upstream, node })),
   )
   const byName = Map.groupBy(each, ({ name }) => name)
   const unclear = known.flatMap(({ node, remotes }) => (remotes === undefined ? node : []))

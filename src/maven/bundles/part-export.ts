@@ -196,7 +196,7 @@ export class PartExport {
   }
 
   /**
-   * Looks everything up that the site wants. What is gone from a remote repository's copies is
+   * Looks everything up that the site wants. What is gone from a proxy repository's copies is
    * fetched again.
    */
   async #stockOf(site: string, { wanted }: Site): Promise<Result<Stock, Refusal>> {

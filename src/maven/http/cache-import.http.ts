@@ -7,7 +7,7 @@ import { announcedHistory } from '../write/deploy/history-headers.ts'
 import { bodyOf } from './body.http.ts'
 
 /**
- * Marks the upload of a file that another server has published; its value is the address of the
+ * Marks the upload of a file that an upstream has published; its value is the address of the
  * repository there.
  */
 const ORIGIN = 'aether-origin'

@@ -35,7 +35,7 @@ export type RefusalKind =
   | 'withheld'
   /** A block or the minimum age keeps it from all builds. */
   | 'blocked'
-  /** The request came back from a remote that was asked for this file. */
+  /** The request came back from an upstream that was asked for this file. */
   | 'looped'
   /** A file that never changes exists with other bytes. */
   | 'exists'

@@ -1,12 +1,12 @@
 import type { FileRecord, Sums } from '../store/record.ts'
 import type { SharedBody } from './shared-body.ts'
 
-/** A file that clients can read while it is fetched from another server. */
+/** A file that clients can read while it is fetched from an upstream. */
 export type ArrivingFile = Pick<FileRecord, 'sizeBytes' | 'timeMs'> & {
   /** The proxy repository that fetches it. */
   readonly repository: string
   readonly lastModified: string | undefined
-  /** As the other server announced them. They are right if the body can be read to its end. */
+  /** As the upstream announced them. They are right if the body can be read to its end. */
   readonly sums: Partial<Sums>
   readonly body: SharedBody
 }

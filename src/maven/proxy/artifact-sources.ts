@@ -40,7 +40,7 @@ export type Source = {
   readonly blocked?: { readonly target: string; readonly reason: string } | undefined
   /** Why its jar is refused by advisory. */
   readonly refused?: string | undefined
-  /** The member that has it. `url` is that of the remote from which it was fetched. */
+  /** The member that has it. `url` is that of the upstream from which it was fetched. */
   readonly found?: {
     readonly repository: string
     readonly publisher: string
@@ -159,7 +159,7 @@ export class ArtifactSources {
 
   /**
    * What was deployed, ascending. Repositories for administrators only have services, of which no
-   * remote knows.
+   * upstream knows.
    */
   async deployed(): Promise<Result<Deployed, Refusal>> {
     const found = new Set<string>()
@@ -197,7 +197,7 @@ export class ArtifactSources {
   }
 
   /**
-   * Has the copies of an artifact's metadata confirmed by their remotes at the next request.
+   * Has the copies of an artifact's metadata confirmed by their upstreams at the next request.
    * Returns the directory of the artifact, given as `groupId:artifactId`.
    */
   async outdate(artifact: string): Promise<Result<string, Refusal>> {

@@ -22,18 +22,18 @@ import { type Content, receiveBody } from '../write/deploy/request-body.ts'
 import type { Stored } from '../write/deploy/upload.ts'
 import { END_BYTES, formatError } from './download-validation.ts'
 import { START_BYTES } from './error-page.ts'
-import type { RemoteStorage } from './remote-storage.ts'
+import type { ProxyStorage } from './proxy-storage.ts'
 
 type CacheImportParts = {
   readonly repositories: Repositories
   readonly store: ArtifactStore
-  readonly storage: RemoteStorage
+  readonly storage: ProxyStorage
   readonly tree: Tree
   readonly uploadBytesMax: number
 }
 
 /**
- * A file of another server that was fetched by somebody else, such as another cluster or a build
+ * A file of an upstream that was fetched by somebody else, such as another cluster or a build
  * tool.
  */
 export type ImportedCopy = {
@@ -116,7 +116,7 @@ export class CacheImport {
     if (!found.ok) return found
     const proxy = found.value
     if (proxy.type !== 'proxy') {
-      return err(refusal('policy', `'${repository}' has no files of another server.`))
+      return err(refusal('policy', `'${repository}' has no files of an upstream.`))
     }
     const layout = parseLayout(path)
     if (layout.kind === 'checksum') {

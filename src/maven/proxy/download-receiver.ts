@@ -17,7 +17,7 @@ import {
   type ExpectedSums,
 } from './download-validation.ts'
 import { isErrorPage } from './error-page.ts'
-import type { RemoteStorage } from './remote-storage.ts'
+import type { ProxyStorage } from './proxy-storage.ts'
 import { SharedBody } from './shared-body.ts'
 import type { Fault, Taken } from './upstream.ts'
 import {
@@ -42,13 +42,13 @@ type Arrived = {
 
 type ReceiverParts = {
   readonly store: ArtifactStore
-  readonly storage: RemoteStorage
+  readonly storage: ProxyStorage
   readonly tree: Tree
   readonly uploadBytesMax: number
   readonly decompress: Decompress
 }
 
-/** A file that a remote sends. */
+/** A file that an upstream sends. */
 export type Arriving = Requested & {
   readonly place: RecordKey
   /** The copy that it replaces. */
@@ -69,7 +69,7 @@ const WINDOWS_BYTES_MAX = 16 * 1_024 * 1_024
 const WINDOW_BYTES_MAX = 5 * 1_024 * 1_024
 
 /**
- * Stores what remotes send. A file gets a record, and so becomes visible, only after it was
+ * Stores what upstreams send. A file gets a record, and so becomes visible, only after it was
  * verified.
  */
 export class DownloadReceiver {
@@ -302,7 +302,7 @@ async function hasChecksum(expectation: Arrived['expectation'], sums: Sums): Pro
 function faultOf(refusal: Refusal): Fault {
   switch (refusal.kind) {
     case 'interrupted':
-      return { by: 'remote', reason: 'the file ended early' }
+      return { by: 'upstream', reason: 'the file ended early' }
     case 'invalid':
     case 'too-large':
       return { by: 'file', reason: `the file has the wrong size: ${refusal.detail}` }

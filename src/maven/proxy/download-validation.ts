@@ -1,4 +1,4 @@
-/** Checks of a file that came from another server: by its checksums, and by its format. */
+/** Checks of a file that came from an upstream: by its checksums, and by its format. */
 import { text } from '../../base/bytes.ts'
 import { parseChecksumFile } from '../model/checksum.ts'
 import type { Sums } from '../store/record.ts'

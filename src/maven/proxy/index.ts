@@ -1,5 +1,5 @@
 /**
- * Repositories of other servers: who is asked, what their answers mean, and the copies that are
+ * Repositories of upstreams: who is asked, what their answers mean, and the copies that are
  * kept.
  */
 
@@ -9,7 +9,7 @@ export { CacheImport } from './cache-import.ts'
 export { declareAbsent } from './offline-answers.ts'
 export { Ownership } from './ownership.ts'
 export { ProxyCache } from './proxy-cache.ts'
-export { isBelow, reasonNotToAsk } from './remote-policy.ts'
-export { RemoteStorage } from './remote-storage.ts'
+export { ProxyStorage } from './proxy-storage.ts'
 export type { SharedBody } from './shared-body.ts'
+export { isBelow, reasonNotToAsk } from './upstream-policy.ts'
 export { hasPassed, seenVia, viaOf } from './via.ts'

@@ -41,7 +41,7 @@ export async function collectMetadata(
   return ok([])
 }
 
-const LATE = refusal('unavailable', 'Another server is slow to answer. Try again.')
+const LATE = refusal('unavailable', 'An upstream is slow to answer. Try again.')
 
 /** Without any metadata a failure counts, since it must not become "not found". */
 function merge(answers: readonly MetadataResult[]): Result<readonly Metadata[], Refusal> {

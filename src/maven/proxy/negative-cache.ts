@@ -14,7 +14,7 @@ type CachedMiss = { readonly sinceMs: number; readonly misses: number }
 export class NegativeCache {
   readonly #known = boundedMap<string, CachedMiss>(KNOWN_MAX)
 
-  /** How many times in a row the remote did not have the file; 0 when that is too long ago. */
+  /** How many times in a row the upstream did not have the file; 0 when that is too long ago. */
   countMiss(key: string, nowMs: number): number {
     const known = this.#known.get(key)
     if (known === undefined) return 0
@@ -23,7 +23,7 @@ export class NegativeCache {
     return passedMs >= 0 && passedMs < believedMs ? known.misses : 0
   }
 
-  /** Records that the remote does not have the file. Returns how many times in a row. */
+  /** Records that the upstream does not have the file. Returns how many times in a row. */
   add(key: string, nowMs: number): number {
     const misses = (this.#known.get(key)?.misses ?? 0) + 1
     this.#known.set(key, { sinceMs: nowMs, misses })
@@ -34,7 +34,7 @@ export class NegativeCache {
     this.#known.delete(key)
   }
 
-  /** Forgets the missing files of an artifact, whichever remote did not have them. */
+  /** Forgets the missing files of an artifact, whichever upstream did not have them. */
   forgetArtifact(artifactDirectory: string): void {
     for (const key of [...this.#known.keys()])
       if (key.includes(`/${artifactDirectory}/`)) this.#known.delete(key)

@@ -6,7 +6,7 @@ import type { Refusal } from '../model/refusal.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 import type { FactSource } from '../store/facts.ts'
 import type { Tree } from '../store/tree.ts'
-import { isBelow, reasonNotToAsk } from './remote-policy.ts'
+import { isBelow, reasonNotToAsk } from './upstream-policy.ts'
 
 type OwnershipParts = {
   readonly facts: FactSource
@@ -16,9 +16,9 @@ type OwnershipParts = {
   readonly privateGroups: readonly string[]
 }
 
-type RemotePath = ArtifactPath | MetadataPath | OtherPath
+type UpstreamPath = ArtifactPath | MetadataPath | OtherPath
 
-/** Which remotes are asked for a path; none if it is our own. */
+/** Which upstreams are asked for a path; none if it is our own. */
 export type Verdict = {
   /** The proxies that are asked, in this order. */
   readonly asked: readonly ProxyRepository[]
@@ -28,25 +28,27 @@ export type Verdict = {
   readonly spared: readonly Spared[]
 }
 
-/** A remote that is not asked. */
+/** An upstream that is not asked. */
 export type Spared = {
   readonly proxy: ProxyRepository
   /** A clause. */
   readonly reason: string
-  /** What to do if the remote should be asked; undefined for what the repository's settings say. */
+  /**
+   * What to do if the upstream should be asked; undefined for what the repository's settings say.
+   */
   readonly remedy?: string | undefined
 }
 
 /** The most children of a group that are searched for an artifact of ours. */
 const LOOKUPS_MAX = 50
 
-/** Groups with files of remotes that are remembered, since none ever loses its directory. */
+/** Groups with files of upstreams that are remembered, since none ever loses its directory. */
 const SHARED_MAX = 10_000
 
 /**
- * Decides which artifacts are our own, and from which remote the others come. Otherwise anyone who
- * publishes a higher version under the same name elsewhere would get into every build (dependency
- * confusion). A remote whose `allow` names a group is trusted with it.
+ * Decides which artifacts are our own, and from which upstream the others come. Otherwise anyone
+ * who publishes a higher version under the same name elsewhere would get into every build
+ * (dependency confusion). An upstream whose `allow` names a group is trusted with it.
  */
 export class Ownership {
   readonly #parts: OwnershipParts
@@ -58,7 +60,7 @@ export class Ownership {
 
   async judge(
     proxies: readonly ProxyRepository[],
-    layout: RemotePath,
+    layout: UpstreamPath,
   ): Promise<Result<Verdict, Refusal>> {
     const claim = await this.#claimOn(layout)
     if (!claim.ok) return claim
@@ -79,7 +81,7 @@ export class Ownership {
 
   async #decide(
     proxies: readonly ProxyRepository[],
-    layout: RemotePath,
+    layout: UpstreamPath,
   ): Promise<Result<Verdict, Refusal>> {
     const trusted = proxies.filter(({ allow }) => isBelow(allow, layout))
     const remedy = `${DEPLOY_IT} Or trust a server with this group: aether repo add <name> --url <its address> --allow <group>.`
@@ -97,7 +99,7 @@ export class Ownership {
     return ok({ ...verdictOf(proxies, asked, { reason, remedy }), isSourceKnown: true })
   }
 
-  async #claimOn(layout: RemotePath): Promise<Result<string | undefined, Refusal>> {
+  async #claimOn(layout: UpstreamPath): Promise<Result<string | undefined, Refusal>> {
     const { privateGroups, repositories } = this.#parts
     const group = privateGroups.find((each) => isBelow([each], layout))
     if (group !== undefined) return ok(`${group} is one of the private_groups`)
@@ -112,7 +114,7 @@ export class Ownership {
     return ok(undefined)
   }
 
-  async #groupClaimOn(layout: RemotePath): Promise<Result<string | undefined, Refusal>> {
+  async #groupClaimOn(layout: UpstreamPath): Promise<Result<string | undefined, Refusal>> {
     for (const group of groupDirectoriesOf(layout)) {
       const claim = await this.#claimOnGroup(group)
       if (!claim.ok || claim.value !== undefined) return claim
@@ -151,7 +153,7 @@ export class Ownership {
   /** The upstreams from which files of the artifact came before. */
   async #sourcesOf(
     proxies: readonly ProxyRepository[],
-    { kind, artifactDirectory }: RemotePath,
+    { kind, artifactDirectory }: UpstreamPath,
   ): Promise<Result<readonly ProxyRepository[], Refusal>> {
     if (proxies.length < 2 || kind === 'other') return ok([])
     const sources: ProxyRepository[] = []
@@ -164,7 +166,7 @@ export class Ownership {
   }
 
   /** Whether the path belongs to an artifact of this hosted repository. */
-  async #has(repository: string, layout: RemotePath): Promise<Result<boolean, Refusal>> {
+  async #has(repository: string, layout: UpstreamPath): Promise<Result<boolean, Refusal>> {
     const { artifactDirectory } = layout
     if (layout.kind !== 'other') return this.#hasArtifact(repository, artifactDirectory)
     // The file may lie beside an artifact's versions, or in one of them.
@@ -193,7 +195,7 @@ export class Ownership {
 const IVY_MODULE = /^(.+\/.+)\/\d[^/]*(?:\/[^/]+)?$/
 
 /** The directories that may be the group of the path's artifact. */
-function groupDirectoriesOf({ kind, artifactDirectory }: RemotePath): readonly string[] {
+function groupDirectoriesOf({ kind, artifactDirectory }: UpstreamPath): readonly string[] {
   // Outside Maven's layout a file may lie in a group, in an artifact or in a version.
   return kind === 'other'
     ? lastDirectoriesOf(artifactDirectory, 3)

@@ -26,12 +26,17 @@ import { collectMetadata } from './metadata-sources.ts'
 import { MinimumAge } from './minimum-age.ts'
 import { OfflineAnswers } from './offline-answers.ts'
 import { Ownership, type Spared } from './ownership.ts'
-import { buildsIn } from './remote-builds.ts'
-import { placeOf, REFRESH_MS_MAX, RemoteCopies, type RemoteCopiesParts } from './remote-copies.ts'
-import { reasonNotToAsk } from './remote-policy.ts'
-import { RemoteReport, type RemoteStatus } from './remote-report.ts'
+import { buildsIn } from './upstream-builds.ts'
+import {
+  placeOf,
+  REFRESH_MS_MAX,
+  UpstreamCopies,
+  type UpstreamCopiesParts,
+} from './upstream-copies.ts'
+import { reasonNotToAsk } from './upstream-policy.ts'
+import { UpstreamReport, type UpstreamStatus } from './upstream-report.ts'
 
-export type ProxyCacheParts = RemoteCopiesParts & {
+export type ProxyCacheParts = UpstreamCopiesParts & {
   readonly facts: FactSource
   readonly repositories: Repositories
   readonly privateGroups: readonly string[]
@@ -44,14 +49,14 @@ type Parsed = { readonly sha256: Digest; readonly metadata: Metadata }
 
 /**
  * The files of `proxy` repositories. Each is fetched at its first request, and is then a record
- * like any other: all nodes serve it, even when the remote is down. This decides which remotes are
- * asked, and what their answers mean together.
+ * like any other: all nodes serve it, even when the upstream is down. This decides which upstreams
+ * are asked, and what their answers mean together.
  */
 export class ProxyCache {
   readonly #parts: ProxyCacheParts
   readonly #ownership: Ownership
-  readonly #copies: RemoteCopies
-  readonly #report: RemoteReport
+  readonly #copies: UpstreamCopies
+  readonly #report: UpstreamReport
   readonly #offline: OfflineAnswers
   readonly #minimumAge: MinimumAge
   readonly #parsed = boundedMap<string, Parsed>(PARSED_MAX)
@@ -60,17 +65,17 @@ export class ProxyCache {
   constructor(parts: ProxyCacheParts) {
     this.#parts = parts
     this.#ownership = new Ownership(parts)
-    this.#copies = new RemoteCopies(parts)
+    this.#copies = new UpstreamCopies(parts)
     this.#offline = new OfflineAnswers(parts)
     this.#minimumAge = new MinimumAge({
       store: parts.store,
       fetch: (proxy, layout) => this.#copies.fetch(proxy, layout),
     })
-    this.#report = new RemoteReport(this.#copies, parts.storage)
+    this.#report = new UpstreamReport(this.#copies, parts.storage)
   }
 
   /**
-   * Asks the remotes for a file that no member has. True when a member has it now, false when it
+   * Asks the upstreams for a file that no member has. True when a member has it now, false when it
    * does not exist.
    */
   async fetch(
@@ -131,11 +136,11 @@ export class ProxyCache {
     this.#report.served(found)
   }
 
-  /** All remote repositories, ascending by name. */
-  async status(): Promise<Result<readonly RemoteStatus[], Refusal>> {
+  /** All proxy repositories, ascending by name. */
+  async status(): Promise<Result<readonly UpstreamStatus[], Refusal>> {
     const { repositories } = this.#parts
     const proxies = repositories.proxies()
-    const found: RemoteStatus[] = []
+    const found: UpstreamStatus[] = []
     for (const proxy of proxies.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
       const status = await this.#report.status(proxy)
       if (!status.ok) return status
@@ -158,7 +163,7 @@ export class ProxyCache {
     this.#copies.forget(artifactDirectory)
   }
 
-  /** What the remotes list of an artifact or a group; nothing for our own artifacts. */
+  /** What the upstreams list of an artifact or a group; nothing for our own artifacts. */
   async metadata(
     repository: Repository,
     layout: MetadataPath,
@@ -179,7 +184,9 @@ export class ProxyCache {
     })
   }
 
-  /** The builds of a `-SNAPSHOT` version that the remotes list, as if all their files were here. */
+  /**
+   * The builds of a `-SNAPSHOT` version that the upstreams list, as if all their files were here.
+   */
   async builds(
     repository: Repository,
     layout: MetadataPath,
@@ -207,7 +214,7 @@ export class ProxyCache {
   ): Promise<Result<boolean | Found, Refusal>> {
     const all = proxiesOf(repository)
     if (all.length === 0 && this.#parts.repositories.proxies().length === 0) {
-      return withoutRemotes(repository, layout)
+      return withoutUpstreams(repository, layout)
     }
     if (all.length === 0) return ok(false)
     const isFile = await this.#mayBeFile(repository, layout)
@@ -325,16 +332,16 @@ function parse(bytes: Uint8Array): Result<Metadata, Refusal> {
 /** Every build with Maven wants these, and only Central can have them. */
 const MAVEN_HOME = 'org/apache/maven/'
 
-function withoutRemotes(
+function withoutUpstreams(
   { name }: Repository,
   { path }: ArtifactPath | OtherPath,
 ): Result<false, Refusal> {
   if (!path.startsWith(MAVEN_HOME)) return ok(false)
-  const detail = `'${name}' has no ${path}, and no other server to ask for it: aether repo add central.`
+  const detail = `'${name}' has no ${path}, and no upstream to ask for it: aether repo add central.`
   return err(refusal('not-found', detail))
 }
 
-/** A request to the proxy repository itself must learn that the file may exist remotely. */
+/** A request to the proxy repository itself must learn that the file may exist upstream. */
 function sparedRefusal(
   repository: Repository,
   { path }: ArtifactPath | OtherPath,

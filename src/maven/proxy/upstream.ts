@@ -4,8 +4,8 @@ import type { Log, RemoteAnswer, Remotes } from '../../slice/index.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { KnownFiles, type KnownFilesParts } from './known-files.ts'
-import { type Admission, RemoteHealth } from './remote-health.ts'
 import { resumedBody } from './resumed-body.ts'
+import { type Admission, UpstreamHealth } from './upstream-health.ts'
 import { type Get, type ProbeOutcome, probe, startOf } from './upstream-probe.ts'
 import {
   hasCredentials,
@@ -29,35 +29,35 @@ export type UpstreamParts = KnownFilesParts & {
   readonly sleep: (ms: number) => Promise<void>
   /** Counts requests by outcome; `outdated` is a request that was answered with an old copy. */
   readonly count: (
-    labels: Readonly<Record<'repository', string>> & { readonly outcome: RemoteOutcome },
+    labels: Readonly<Record<'repository', string>> & { readonly outcome: UpstreamOutcome },
   ) => void
 }
 
-export type RemoteOutcome = Fetched | 'failed' | 'refused' | 'outdated'
+export type UpstreamOutcome = Fetched | 'failed' | 'refused' | 'outdated'
 
-/** What went wrong with a remote, and when. */
-export type RemoteError = { readonly timeMs: number; readonly reason: string }
+/** What went wrong with an upstream, and when. */
+export type UpstreamError = { readonly timeMs: number; readonly reason: string }
 
 export type UpstreamState = {
   readonly admission: Admission
-  readonly requests: Readonly<Partial<Record<RemoteOutcome, number>>>
+  readonly requests: Readonly<Partial<Record<UpstreamOutcome, number>>>
   /** The latest first. */
-  readonly errors: readonly RemoteError[]
+  readonly errors: readonly UpstreamError[]
 }
 
 /** Enough to see whether one file or the whole server is at fault. */
 const ERRORS_MAX = 10
 
-/** The outcome of a body: stored, or a fault. Those of the remote and of the file are retried. */
+/** The outcome of a body: stored, or a fault. Those of the upstream and of the file are retried. */
 export type Taken = Result<void, Fault>
 export type Fault =
-  | { readonly by: 'remote'; readonly reason: string }
+  | { readonly by: 'upstream'; readonly reason: string }
   /** The server works, but what it sends is not the file. `remedy` is a sentence. */
   | { readonly by: 'file'; readonly reason: string; readonly remedy?: string }
   | { readonly by: 'us'; readonly refusal: Refusal }
 
 /**
- * `unchanged` only answers conditional requests. `looped`: the remote has asked us for the same
+ * `unchanged` only answers conditional requests. `looped`: the upstream has asked us for the same
  * file.
  */
 export type Fetched = 'taken' | 'absent' | 'unchanged' | 'looped'
@@ -82,10 +82,10 @@ type Tried = { readonly final: Result<Fetched, Refusal> } | Retry
 export class Upstream {
   readonly #parts: UpstreamParts
   readonly #proxy: ProxyRepository
-  readonly #health = new RemoteHealth()
+  readonly #health = new UpstreamHealth()
   readonly #known: KnownFiles
-  readonly #requests: Partial<Record<RemoteOutcome, number>> = {}
-  #errors: readonly RemoteError[] = []
+  readonly #requests: Partial<Record<UpstreamOutcome, number>> = {}
+  #errors: readonly UpstreamError[] = []
   /** The path of all failures since the last success; null if they were not for one file only. */
   #onlyFailing: string | null | undefined
   /** The probe that may lift a new block. Requests wait for it. */
@@ -134,11 +134,11 @@ export class Upstream {
     const get = this.#getter(request)
     const path = `${request.path}.${extension}`
     const answered = await get(path)
-    if (!answered.ok) return err({ by: 'remote', reason: answered.error.reason })
+    if (!answered.ok) return err({ by: 'upstream', reason: answered.error.reason })
     const answer = answered.value
     if (answer.status === 200) {
       return startOf(answer.body, bytesMax).then(ok, (cause: Error) =>
-        err({ by: 'remote', reason: `${path} ended early: ${cause.message}` }),
+        err({ by: 'upstream', reason: `${path} ended early: ${cause.message}` }),
       )
     }
     answer.discard()
@@ -149,10 +149,10 @@ export class Upstream {
       const isAbsent = this.#meansAbsent(status) || (await probe(get, [request.path])) === 'serves'
       if (isAbsent) return ok(undefined)
     }
-    return err({ by: 'remote', reason: `it answers ${status} for ${path}` })
+    return err({ by: 'upstream', reason: `it answers ${status} for ${path}` })
   }
 
-  count(outcome: RemoteOutcome): void {
+  count(outcome: UpstreamOutcome): void {
     this.#requests[outcome] = (this.#requests[outcome] ?? 0) + 1
     this.#parts.count({ repository: this.#proxy.name, outcome })
   }
@@ -192,7 +192,7 @@ export class Upstream {
     const fault = taken.error
     if (fault.by === 'us') return { final: err(fault.refusal) }
     this.#known.remove(request.path)
-    if (fault.by === 'remote') return this.#failed(request, fault.reason)
+    if (fault.by === 'upstream') return this.#failed(request, fault.reason)
     this.count('failed')
     this.#succeeded()
     return { ...fault, reason: this.#note(request.path, fault.reason) }
@@ -278,7 +278,7 @@ export class Upstream {
       this.#health.succeed()
     } else if (reason !== undefined) {
       const { name, url } = this.#proxy
-      const message = 'a remote repository keeps failing and gets no requests for a while'
+      const message = 'an upstream keeps failing and gets no requests for a while'
       this.#parts.log.warn({ repository: name, url, reason }, message)
     }
   }

@@ -80,7 +80,7 @@ export async function listDirectory(
   }
   const layout = parseLayout(under(directory, METADATA_FILE))
   if (layout.kind === 'metadata') {
-    // Browsing shows what is stored here and causes no requests to other servers.
+    // Browsing shows what is stored here and causes no requests to upstreams.
     const { name } = repository
     const members = hostedOf(repository).filter((it) => maySeeFile(principal, it, layout.path))
     const hosted = { type: 'group', name, members } as const

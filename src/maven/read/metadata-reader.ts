@@ -183,7 +183,7 @@ export class MetadataReader {
 }
 
 /**
- * Other servers' metadata, in which no plugin has the prefix of one of ours: Maven runs the only
+ * Upstreams' metadata, in which no plugin has the prefix of one of ours: Maven runs the only
  * one that it is told.
  */
 function withoutPrefixesOf(

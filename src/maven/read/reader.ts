@@ -50,7 +50,7 @@ export class Reader {
     return found.ok ? this.#admit(layout, found.value) : found
   }
 
-  /** The same, but a large file of another server can be read while it arrives. */
+  /** The same, but a large file of an upstream can be read while it arrives. */
   async open(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
@@ -71,7 +71,10 @@ export class Reader {
     return refused === undefined ? found : err(refused)
   }
 
-  /** The file, unless it is blocked, refused or too new. It may be of a build that `layout` stands for. */
+  /**
+   * The file, unless it is blocked, refused or too new. It may be of a build that `layout` stands
+   * for.
+   */
   async #admit(
     layout: ArtifactPath | OtherPath,
     found: FoundFile,
@@ -125,7 +128,7 @@ export class Reader {
     return supplied?.ok === false ? supplied : notFound(repository, layout)
   }
 
-  /** What a member has, or the name of the file that it may get from another server. */
+  /** What a member has, or the name of the file that it may get from an upstream. */
   async #search(
     repository: Repository,
     layout: ArtifactPath | OtherPath,

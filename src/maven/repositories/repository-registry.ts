@@ -47,12 +47,12 @@ type Entry = {
 
 /**
  * Each repository has a key. The value has its settings as they were given, without the type for a
- * remote one; nodes that know no other kind read the `url`. `since` is the revision at which it was
+ * proxy one; nodes that know no other kind read the `url`. `since` is the revision at which it was
  * added, if it was changed later.
  */
 const PREFIX = 'repository/'
 
-/** Exists while no remote may be asked for anything. */
+/** Exists while no upstream may be asked for anything. */
 const OFFLINE = 'repository-offline'
 
 /**
@@ -100,7 +100,7 @@ export class RepositoryRegistry {
   }
 
   /**
-   * Adds a repository; hosted and remote ones are in `public` from then on, unless `joinsPublic` is
+   * Adds a repository; hosted and proxy ones are in `public` from then on, unless `joinsPublic` is
    * false. When this resolves this node serves it; the others follow when they see the change.
    */
   async add(name: string, { joinsPublic, ...given }: Given): Promise<Result<Listed, Refusal>> {
@@ -155,7 +155,7 @@ export class RepositoryRegistry {
   }
 
   /**
-   * Removes a repository: files of other servers are neither fetched nor served any more. Own
+   * Removes a repository: files of upstreams are neither fetched nor served any more. Own
    * artifacts have to be deleted before.
    */
   async remove(name: string): Promise<Result<void, Refusal>> {
@@ -171,7 +171,7 @@ export class RepositoryRegistry {
       const detail = `'${name}' is a member of the group '${user[0]}': remove it there first.`
       return err(refusal('read-only', detail))
     }
-    // Without the repository other servers would be asked for newer versions of what is in it.
+    // Without the repository upstreams would be asked for newer versions of what is in it.
     const own = repositories.findHosted(name).ok ? await this.#parts.anyIn(name) : ok(undefined)
     if (!own.ok) return own
     if (own.value !== undefined) {
@@ -185,8 +185,8 @@ export class RepositoryRegistry {
   }
 
   /**
-   * Whether any remote may be asked, for all nodes. The settings of a node and of a single remote
-   * can still forbid it.
+   * Whether any upstream may be asked, for all nodes. The settings of a node and of a single
+   * upstream can still forbid it.
    */
   async switchRemotes(offline: boolean): Promise<Result<void, Refusal>> {
     return this.#write(
@@ -195,7 +195,7 @@ export class RepositoryRegistry {
   }
 
   /**
-   * Has all nodes forget what other servers did not have of the artifact in `artifactDirectory`.
+   * Has all nodes forget what upstreams did not have of the artifact in `artifactDirectory`.
    */
   async refresh(artifactDirectory: string): Promise<Result<void, Refusal>> {
     this.#parts.refresh(artifactDirectory)

@@ -6,7 +6,7 @@ import type { LayoutPath } from '../model/layout.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
 
-/** A repository stores artifacts, shows those of another server, or shows several others as one. */
+/** A repository stores artifacts, shows those of an upstream, or shows several others as one. */
 export type Repository = Member | GroupRepository
 
 export type Member = HostedRepository | ProxyRepository
@@ -27,7 +27,7 @@ export type HostedRepository = SettingsOf<'hosted'> & {
   readonly adminOnly: boolean
 }
 
-/** Files of another server's repository, kept here once somebody has asked for them. */
+/** Files of an upstream's repository, kept here once somebody has asked for them. */
 export type ProxyRepository = Remote &
   Omit<SettingsOf<'proxy'>, 'metadataMaxAgeMinutes' | 'timeoutSeconds'> & {
     readonly name: string
@@ -119,7 +119,7 @@ export class Repositories {
   #byName: ReadonlyMap<string, Repository>
   #caches: ReadonlyMap<string, CacheRepository>
 
-  /** With `isOffline` no remote is ever asked for anything. */
+  /** With `isOffline` no upstream is ever asked for anything. */
   constructor(given: RepositorySettings, isOffline = false) {
     this.#given = given
     this.#isOffline = isOffline
@@ -225,7 +225,7 @@ export class Repositories {
 const PUBLIC = 'public'
 
 /**
- * Hosted repositories come before those of other servers, which are asked last. Groups are made of
+ * Hosted repositories come before those of upstreams, which are asked last. Groups are made of
  * the others, and stay out.
  */
 function withLater(
@@ -236,8 +236,8 @@ function withLater(
   const fresh = later.filter(({ name }) => !members.includes(name))
   const namesOf = (type: Repository['type']) =>
     fresh.filter(({ settings }) => settings.type === type).map(({ name }) => name)
-  const remote = members.findIndex((name) => all[name]?.type === 'proxy')
-  const end = remote < 0 ? members.length : remote
+  const firstProxy = members.findIndex((name) => all[name]?.type === 'proxy')
+  const end = firstProxy < 0 ? members.length : firstProxy
   const [own, others] = [members.slice(0, end), members.slice(end)]
   return [...own, ...namesOf('hosted'), ...others, ...namesOf('proxy')]
 }

@@ -1,4 +1,4 @@
-/** Finds artifacts in the index, and checks each against its records. Asks no other server. */
+/** Finds artifacts in the index, and checks each against its records. Asks no upstream. */
 import type { SearchAnswer, SearchHit } from '../../api-types/catalog.ts'
 import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'

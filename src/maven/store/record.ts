@@ -74,7 +74,7 @@ export type FileRecord = {
 export type Imported = { readonly timeMs: number; readonly downloadedMs?: number | undefined }
 
 /**
- * What a remote repository said of a file. `checkedMs` is when it last confirmed that the file is
+ * What a proxy repository said of a file. `checkedMs` is when it last confirmed that the file is
  * current.
  */
 export type Origin = {
@@ -96,13 +96,13 @@ export type Sums = {
 }
 
 /** Checksums that were uploaded before their file, in hex. */
-export type Claims = Readonly<Partial<Record<ChecksumAlgorithm, string>>>
+export type EarlySums = Readonly<Partial<Record<ChecksumAlgorithm, string>>>
 
 export function bodyKey(path: string): string {
   return `body:${path}`
 }
 
-export function claimsKey(path: string): string {
+export function earlySumsKey(path: string): string {
   return `claims:${path}`
 }
 
@@ -165,12 +165,12 @@ export function decodeRecord(bytes: Uint8Array): FileRecord {
   return record
 }
 
-export function encodeClaims(claims: Claims): Uint8Array {
-  return utf8(JSON.stringify({ format: FORMAT, sums: claims }))
+export function encodeEarlySums(earlySums: EarlySums): Uint8Array {
+  return utf8(JSON.stringify({ format: FORMAT, sums: earlySums }))
 }
 
-export function decodeClaims(bytes: Uint8Array): Claims {
-  const { format, sums } = JSON.parse(text(bytes)) as { format: number; sums: Claims }
-  assert(format === FORMAT, `claims have format ${format}; this version reads ${FORMAT}`)
+export function decodeEarlySums(bytes: Uint8Array): EarlySums {
+  const { format, sums } = JSON.parse(text(bytes)) as { format: number; sums: EarlySums }
+  assert(format === FORMAT, `early checksums have format ${format}; this version reads ${FORMAT}`)
   return sums
 }

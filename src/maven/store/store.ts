@@ -23,12 +23,12 @@ import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../model/re
 import type { Source } from './content.ts'
 import {
   bodyKey,
-  type Claims,
-  claimsKey,
   completeKey,
-  decodeClaims,
+  decodeEarlySums,
   decodeMark,
   decodeRecord,
+  type EarlySums,
+  earlySumsKey,
   encodeRecord,
   type FileRecord,
 } from './record.ts'
@@ -50,7 +50,7 @@ export type WriteError = Conflict | Unavailable | OutcomeUnknown | NoSpace
 type Kept = Pick<FileRecord, 'sums'> & { readonly reference?: BlobReference }
 
 /** The checksums that came before a file, and the condition that no further one has come. */
-export type HeldClaims = { readonly claims: Claims; readonly condition: Condition }
+export type HeldSums = { readonly earlySums: EarlySums; readonly condition: Condition }
 
 /** Where a file is kept: all keys of one artifact share a partition key. */
 export type RecordKey = { readonly partitionKey: string; readonly path: string }
@@ -194,11 +194,11 @@ export class ArtifactStore {
   }
 
   /** The checksums that arrived before the file. */
-  async claims({ partitionKey, path }: RecordKey): Promise<Result<HeldClaims, Refusal>> {
-    const found = await this.artifacts.get(partitionKey, claimsKey(path))
+  async earlySums({ partitionKey, path }: RecordKey): Promise<Result<HeldSums, Refusal>> {
+    const found = await this.artifacts.get(partitionKey, earlySumsKey(path))
     if (!found.ok) return err(storeRefusal(found.error))
-    if (found.value === undefined) return ok({ claims: {}, condition: 'absent' })
-    return ok({ claims: decodeClaims(found.value.value), condition: found.value.version })
+    if (found.value === undefined) return ok({ earlySums: {}, condition: 'absent' })
+    return ok({ earlySums: decodeEarlySums(found.value.value), condition: found.value.version })
   }
 
   /**
@@ -220,7 +220,9 @@ export class ArtifactStore {
   ): Promise<Result<void, WriteError>> {
     const written = await this.write(this.artifacts, partitionKey, [
       { kind: 'delete', sortKey: path, ...(condition && { condition }) },
-      ...[bodyKey(path), claimsKey(path)].map((sortKey) => ({ kind: 'delete', sortKey }) as const),
+      ...[bodyKey(path), earlySumsKey(path)].map(
+        (sortKey) => ({ kind: 'delete', sortKey }) as const,
+      ),
       ...further,
     ])
     return written.ok ? ok(undefined) : written

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { systemJobs } from '../../../src/base/system-clock.driver.ts'
 import { MavenHttp } from '../../../src/maven/http/http.ts'
 import { CacheImport } from '../../../src/maven/proxy/cache-import.ts'
-import { RemoteStorage } from '../../../src/maven/proxy/remote-storage.ts'
+import { ProxyStorage } from '../../../src/maven/proxy/proxy-storage.ts'
 import { Repositories } from '../../../src/maven/repositories/repository.ts'
 import { blobOf, inPieces, readAll } from '../../conformance/blob-store.ts'
 import { openRepository } from '../fixture.ts'
@@ -28,7 +28,7 @@ test.each([
 
   const { type, versions, adminOnly } = parts.repository
   const repositories = new Repositories({ r: { type, versions, adminOnly } })
-  const storage = new RemoteStorage({ ...parts, repositories, jobs: systemJobs(() => {}) })
+  const storage = new ProxyStorage({ ...parts, repositories, jobs: systemJobs(() => {}) })
   const cacheImport = new CacheImport({ ...parts, storage, repositories, uploadBytesMax: MIB })
   const http = new MavenHttp({
     serverId: 'here',

@@ -4,7 +4,7 @@ import { Jobs } from '../../../src/base/jobs.ts'
 import { parseLayout, partitionKeyOf } from '../../../src/maven/model/layout.ts'
 import { decompress } from '../../../src/maven/proxy/decompress.driver.ts'
 import { ProxyCache } from '../../../src/maven/proxy/proxy-cache.ts'
-import { RemoteStorage } from '../../../src/maven/proxy/remote-storage.ts'
+import { ProxyStorage } from '../../../src/maven/proxy/proxy-storage.ts'
 import { Reader } from '../../../src/maven/read/reader.ts'
 import {
   proxySettings,
@@ -47,7 +47,7 @@ export async function openProxy(settings: RepositorySettings = {}) {
       privateGroups: ['com.own'],
       decompress,
     }
-    const storage = new RemoteStorage({
+    const storage = new ProxyStorage({
       ...parts,
       repositories,
       jobs: new Jobs({ clock: { nowMs: () => 0, after: () => ({ cancel() {} }) } }),

@@ -11,11 +11,11 @@ import {
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import type { DownloadStore } from '../../policy/usage/download-store.ts'
 import { detailsOf } from './advisory-details.ts'
+import { thresholdOf } from './advisory-policy.ts'
 import { type AdvisoryUpdates, AUDITED, auditDetailOf } from './advisory-updates.ts'
 import { type DismissalOptions, dismissalMethods } from './dismissal-admin.ts'
 import { OsvExport } from './osv-export.ts'
 import { previewRefusals } from './refusal-preview.ts'
-import { thresholdOf } from './refusals.ts'
 import { shownUrl } from './set-download.ts'
 
 type Options = DismissalOptions & {

@@ -9,8 +9,8 @@ import { parseArtifactSelector } from '../../model/selector.ts'
 import type { DownloadStore } from '../../policy/usage/download-store.ts'
 import { dayOf } from '../../policy/usage/downloads.ts'
 import { forEachOf, type Stream } from '../../store/walk.ts'
+import { nextServed, refusedFor } from './advisory-policy.ts'
 import type { Matcher } from './matcher.ts'
-import { nextServed, refusedFor } from './refusals.ts'
 
 /** Machines keep their copies, so that even a daily build may download a jar only now and then. */
 const PREVIEW_DAYS = 90

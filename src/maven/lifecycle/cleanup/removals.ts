@@ -165,7 +165,7 @@ export class Removals {
     return usable.ok ? ok(chosenIn(range, usable.value)) : usable
   }
 
-  /** A dependency from another server may need hosted versions too. Each is given once. */
+  /** A dependency from an upstream may need hosted versions too. Each is given once. */
   async #copyOf(
     need: Need,
     proxies: readonly string[],

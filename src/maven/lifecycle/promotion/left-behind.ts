@@ -40,7 +40,7 @@ export async function leftBehind(
     const found = await stored.of(user)
     if (!found.ok) return found
     const { fault } = found.value
-    // It is usual that nobody has fetched a parent of another server.
+    // It is usual that nobody has fetched a parent of an upstream.
     if (fault !== undefined && !isMissingPom(fault)) {
       warnings.push(
         `${versionName(user.artifactDirectory, user.version)} may need more than is named: ${fault}.`,

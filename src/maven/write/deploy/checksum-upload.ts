@@ -9,7 +9,7 @@ import { isNamed } from '../../model/metadata/metadata.ts'
 import { literalUploads } from '../../model/metadata/snapshot-builds.ts'
 import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { checksumOf } from '../../store/content.ts'
-import { claimsKey, encodeClaims, encodeRecord, type FileRecord } from '../../store/record.ts'
+import { earlySumsKey, encodeEarlySums, encodeRecord, type FileRecord } from '../../store/record.ts'
 import type { RecordKey, StoredFile } from '../../store/store.ts'
 import { isRecent } from './replacement.ts'
 import { readBody } from './request-body.ts'
@@ -75,13 +75,13 @@ export class ChecksumUpload implements Upload {
    * this when it does.
    */
   async #hold(place: RecordKey, claimed: string): Promise<Result<Stored | 'changed', Refusal>> {
-    const held = await this.#parts.store.claims(place)
+    const held = await this.#parts.store.earlySums(place)
     if (!held.ok) return held
-    const { claims, condition } = held.value
-    const value = encodeClaims({ ...claims, [this.#request.layout.algorithm]: claimed })
+    const { earlySums, condition } = held.value
+    const value = encodeEarlySums({ ...earlySums, [this.#request.layout.algorithm]: claimed })
     return this.#write(place, 'created', [
       { kind: 'check', sortKey: place.path, condition: 'absent' },
-      { kind: 'put', sortKey: claimsKey(place.path), value, condition },
+      { kind: 'put', sortKey: earlySumsKey(place.path), value, condition },
     ])
   }
 

@@ -17,13 +17,13 @@ import { bytesOf, checksumOf, type Source } from '../../store/content.ts'
 import { checkPrecondition } from '../../store/precondition.ts'
 import {
   bodyKey,
-  type Claims,
-  claimsKey,
+  type EarlySums,
+  earlySumsKey,
   encodeRecord,
   type FileRecord,
   isQuarantined,
 } from '../../store/record.ts'
-import type { ArtifactStore, HeldClaims, RecordKey, StoredFile } from '../../store/store.ts'
+import type { ArtifactStore, HeldSums, RecordKey, StoredFile } from '../../store/store.ts'
 import { importedFields } from './imported-fields.ts'
 import { isBlobLost, restoreBody } from './redeploy-repair.ts'
 import { checkReplacement, existsRefusal } from './replacement.ts'
@@ -38,11 +38,11 @@ type Decided = {
   readonly existing: StoredFile | undefined
   /** Conditions that its version is still not complete. */
   readonly checks: readonly MapOperation[]
-  readonly held: HeldClaims
+  readonly held: HeldSums
   readonly timeMs: number
 }
 
-const NO_CLAIMS: HeldClaims = { claims: {}, condition: 'absent' }
+const NO_EARLY_SUMS: HeldSums = { earlySums: {}, condition: 'absent' }
 
 /** The upload of an artifact's file, or of a file outside the layout. */
 export class FileUpload implements Upload {
@@ -188,9 +188,10 @@ export class FileUpload implements Upload {
       if (allowed.value === 'unchanged') return ok({ outcome: 'unchanged', path })
       // Most files come before their checksums. A write that finds some changes nothing, and they
       // are read then.
-      const claims = conflicts === 0 ? ok(NO_CLAIMS) : await this.#parts.store.claims(claimed)
-      if (!claims.ok) return claims
-      const decided = { existing, checks: allowed.value, held: claims.value, timeMs }
+      const earlySums =
+        conflicts === 0 ? ok(NO_EARLY_SUMS) : await this.#parts.store.earlySums(claimed)
+      if (!earlySums.ok) return earlySums
+      const decided = { existing, checks: allowed.value, held: earlySums.value, timeMs }
       const written = await this.#write(place, content, packaging, decided)
       if (!written.ok) return written
       if (written.value !== 'written') return 'conflict'
@@ -227,7 +228,7 @@ export class FileUpload implements Upload {
     const { store, tree, quotas, downloads, writes = store } = this.#parts
     const { repository, path, publisher, kind, layout, history } = this.#request
     const isCalled = kind !== undefined && isAmbiguous(kind) && isOfSnapshot(layout)
-    const checked = await this.#check(content, held.claims)
+    const checked = await this.#check(content, held.earlySums)
     if (!checked.ok) return checked
     const record: FileRecord = {
       sizeBytes: content.sizeBytes,
@@ -251,7 +252,7 @@ export class FileUpload implements Upload {
     if (!charged.ok) return charged
     const written = await writes.write(store.artifacts, place.partitionKey, [
       ...recordOperations(place, record, content.source, existing),
-      claimsOperation(path, held),
+      earlySumsOperation(path, held),
       ...checks,
     ])
     if (written.ok) {
@@ -269,12 +270,12 @@ export class FileUpload implements Upload {
   /** Compares the content with the checksums that arrived before it. */
   async #check(
     content: Content,
-    claims: Claims,
+    earlySums: EarlySums,
   ): Promise<Result<Pick<FileRecord, 'verified' | 'mismatched'>, Refusal>> {
     const verified: ChecksumAlgorithm[] = []
     const mismatched: ChecksumAlgorithm[] = []
     for (const algorithm of CHECKSUM_ALGORITHMS) {
-      const claimed = claims[algorithm]
+      const claimed = earlySums[algorithm]
       if (claimed === undefined) continue
       const { blobs } = this.#parts.store
       const actual = await checksumOf(blobs, content.source, content.sums, algorithm)
@@ -344,8 +345,8 @@ export function recordOperations(
 }
 
 /** Removes the checksums that were read, and fails if another one has arrived since. */
-function claimsOperation(path: string, { condition }: HeldClaims): MapOperation {
-  const sortKey = claimsKey(path)
+function earlySumsOperation(path: string, { condition }: HeldSums): MapOperation {
+  const sortKey = earlySumsKey(path)
   if (condition === 'absent') return { kind: 'check', sortKey, condition }
   return { kind: 'delete', sortKey, condition }
 }

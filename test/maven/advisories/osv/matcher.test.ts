@@ -1,11 +1,11 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { nextServed } from '../../../../src/maven/advisories/osv/advisory-policy.ts'
 import { AdvisorySet } from '../../../../src/maven/advisories/osv/advisory-set.ts'
 import { cvssScore } from '../../../../src/maven/advisories/osv/cvss.ts'
 import { Dismissals } from '../../../../src/maven/advisories/osv/dismissals.ts'
 import { Matcher } from '../../../../src/maven/advisories/osv/matcher.ts'
 import { advisoryOf, parseOsvRecord } from '../../../../src/maven/advisories/osv/osv-record.ts'
-import { nextServed } from '../../../../src/maven/advisories/osv/refusals.ts'
 import { affected, LOG4J, LOG4SHELL, record } from './osv.ts'
 
 function matcherOf(records, dismissals = [], nowMs = 0) {

@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto'
 import { expect, onTestFinished, test } from 'vitest'
 import { sleep, systemJobs } from '../../../../src/base/system-clock.driver.ts'
+import { AdvisoryPolicy } from '../../../../src/maven/advisories/osv/advisory-policy.ts'
 import { AdvisoryStore } from '../../../../src/maven/advisories/osv/advisory-store.ts'
-import { Refusals } from '../../../../src/maven/advisories/osv/refusals.ts'
 import { SetDownload } from '../../../../src/maven/advisories/osv/set-download.ts'
 import { SetUpdate } from '../../../../src/maven/advisories/osv/set-update.ts'
 import { parseLayout } from '../../../../src/maven/model/layout.ts'
@@ -91,7 +91,7 @@ test('a node that cannot load the set serves no jar of a repository that refuses
   expect((await advisories.current()).error.detail).toMatch(/damaged.*aether advisories update/)
 
   const central = proxySettings({ url, refuse: ['critical'] })
-  const refusals = new Refusals(
+  const refusals = new AdvisoryPolicy(
     new Repositories({ central, other: proxySettings({ url }) }),
     advisories,
   )

@@ -26,7 +26,7 @@ const LOADING: Refusal = {
     'Try again. If it lasts: aether advisories status',
 }
 
-export class Refusals {
+export class AdvisoryPolicy {
   readonly #repositories: Repositories
   readonly #advisories: Pick<AdvisoryStore, 'matcher'>
 

@@ -2,22 +2,22 @@ import { ok, type Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import type { FoundFile } from '../store/found-file.ts'
-import type { RemoteCopies } from './remote-copies.ts'
-import type { RemoteStorage, Usage } from './remote-storage.ts'
+import type { ProxyStorage, Usage } from './proxy-storage.ts'
 import type { UpstreamState } from './upstream.ts'
+import type { UpstreamCopies } from './upstream-copies.ts'
 
 /**
- * A remote repository as it is shown to operators. All but `stored` is what this node has seen
+ * A proxy repository as it is shown to operators. All but `stored` is what this node has seen
  * since it started.
  */
-export type RemoteStatus = {
+export type UpstreamStatus = {
   readonly name: string
   readonly url: string
   /** `resting`: it asked for fewer requests. `blocked`: it kept failing. */
   readonly state: 'ok' | 'blocked' | 'resting' | 'offline'
   /** How long it gets no requests. */
   readonly waitMs?: number
-  /** Requests to the remote, by what became of them. */
+  /** Requests to the upstream, by what became of them. */
   readonly requests: UpstreamState['requests']
   /** Requests of clients for files that were here, and for files that had to be fetched. */
   readonly hits: number
@@ -27,13 +27,13 @@ export type RemoteStatus = {
   readonly errors: UpstreamState['errors']
 }
 
-/** Counts how often the copies of remote files are of use. */
-export class RemoteReport {
-  readonly #copies: RemoteCopies
-  readonly #storage: RemoteStorage
+/** Counts how often the copies of upstream files are of use. */
+export class UpstreamReport {
+  readonly #copies: UpstreamCopies
+  readonly #storage: ProxyStorage
   readonly #counts = new Map<string, { hits: number; misses: number }>()
 
-  constructor(copies: RemoteCopies, storage: RemoteStorage) {
+  constructor(copies: UpstreamCopies, storage: ProxyStorage) {
     this.#copies = copies
     this.#storage = storage
   }
@@ -51,7 +51,7 @@ export class RemoteReport {
     this.#of(name).misses += 1
   }
 
-  async status(proxy: ProxyRepository): Promise<Result<RemoteStatus, Refusal>> {
+  async status(proxy: ProxyRepository): Promise<Result<UpstreamStatus, Refusal>> {
     const { name, url, offline } = proxy
     const stored = await this.#storage.usage(proxy)
     if (!stored.ok) return stored

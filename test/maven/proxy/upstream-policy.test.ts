@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
-import { reasonNotToAsk } from '../../../src/maven/proxy/remote-policy.ts'
+import { reasonNotToAsk } from '../../../src/maven/proxy/upstream-policy.ts'
 import { proxySettings } from '../../../src/maven/repositories/repository.ts'
 
 const POM = 'com/acme/app/1.0/app-1.0.pom'

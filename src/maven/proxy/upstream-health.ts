@@ -1,33 +1,33 @@
 import { backOffMs } from '../../base/back-off.ts'
 
-/** After this many failures in a row the remote is blocked. */
+/** After this many failures in a row the upstream is blocked. */
 const FAILURES_MAX = 3
 
 /**
- * How long a failing remote gets no requests: this, and twice as long after each further failure.
+ * How long a failing upstream gets no requests: this, and twice as long after each further failure.
  */
 const BLOCKED = { firstMs: 10_000, maxMs: 10 * 60_000 }
 
-/** For a remote that asks for fewer requests without saying how long. */
+/** For an upstream that asks for fewer requests without saying how long. */
 const REST_MS = 10_000
 const REST_MS_MAX = 60 * 60_000
 
-/** Whether a remote accepts requests now. `rests`: it asked for a pause. */
+/** Whether an upstream accepts requests now. `rests`: it asked for a pause. */
 export type Admission =
   | { readonly kind: 'open' }
   | { readonly kind: 'blocked' | 'rests'; readonly waitMs: number }
 
 /**
- * A circuit breaker: decides from a remote's answers when it gets requests. All times are those of
- * one clock, which may jump.
+ * A circuit breaker: decides from an upstream's answers when it gets requests. All times are those
+ * of one clock, which may jump.
  */
-export class RemoteHealth {
+export class UpstreamHealth {
   #failures = 0
   #blocked: Pause | undefined
   #rest: Pause | undefined
 
   /**
-   * After a block one request probes the remote; until it is answered, the others are still
+   * After a block one request probes the upstream; until it is answered, the others are still
    * refused.
    */
   admit(nowMs: number): Admission {
@@ -64,7 +64,7 @@ export class RemoteHealth {
     return isNew
   }
 
-  /** The remote asked for a pause. Returns how long it gets no requests. */
+  /** The upstream asked for a pause. Returns how long it gets no requests. */
   rest(nowMs: number, wantedMs = REST_MS): number {
     const ms = Math.min(wantedMs, REST_MS_MAX)
     this.#rest = { sinceMs: nowMs, ms }

@@ -14,12 +14,12 @@ import { DownloadReceiver } from './download-receiver.ts'
 import { FetchLeases } from './fetch-lease.ts'
 import { Interruptible } from './interruptible.ts'
 import { NegativeCache } from './negative-cache.ts'
-import type { RemoteStorage } from './remote-storage.ts'
+import type { ProxyStorage } from './proxy-storage.ts'
 import { type Fetched, Upstream, type UpstreamParts, type UpstreamState } from './upstream.ts'
 import { viaHeader } from './via.ts'
 
-export type RemoteCopiesParts = Omit<UpstreamParts, 'clock'> & {
-  readonly storage: RemoteStorage
+export type UpstreamCopiesParts = Omit<UpstreamParts, 'clock'> & {
+  readonly storage: ProxyStorage
   readonly decompress: Decompress
   readonly uploadBytesMax: number
   /** Names this server to others; see `via.ts`. */
@@ -27,7 +27,7 @@ export type RemoteCopiesParts = Omit<UpstreamParts, 'clock'> & {
 }
 
 /** What can be fetched; checksums are computed. */
-export type RemotePath = ArtifactPath | MetadataPath | OtherPath
+export type UpstreamPath = ArtifactPath | MetadataPath | OtherPath
 
 /** When there is a copy, requests wait no longer than this for a newer one. */
 export const REFRESH_MS_MAX = 5_000
@@ -38,12 +38,12 @@ const PASSED_ON_MAX = 10_000
 type SharedFetch = Fetch<Result<boolean, Refusal>>
 
 /**
- * The copies of remote files, each in the repository of its remote. What never changes is fetched
- * once; metadata and others are refreshed when they are old, and served as they are while that
- * fails.
+ * The copies of upstream files, each in the repository of its upstream. What never changes is
+ * fetched once; metadata and others are refreshed when they are old, and served as they are while
+ * that fails.
  */
-export class RemoteCopies {
-  readonly #parts: RemoteCopiesParts
+export class UpstreamCopies {
+  readonly #parts: UpstreamCopiesParts
   readonly #clock: Clock
   /** Keyed by the settings of their repositories. */
   readonly #upstreams = new Map<string, Upstream>()
@@ -57,7 +57,7 @@ export class RemoteCopies {
   /** Checksums of files that reached clients while the disk was full. */
   readonly #passedOn = boundedMap<string, Sums>(PASSED_ON_MAX)
 
-  constructor(parts: RemoteCopiesParts) {
+  constructor(parts: UpstreamCopiesParts) {
     this.#parts = parts
     this.#clock = { nowMs: () => parts.store.nowMs() }
     this.#receiver = new DownloadReceiver(parts)
@@ -65,10 +65,10 @@ export class RemoteCopies {
   }
 
   /**
-   * Resolves with true when there is a copy to read, and with false when the remote has no such
+   * Resolves with true when there is a copy to read, and with false when the upstream has no such
    * file.
    */
-  async fetch(proxy: ProxyRepository, path: RemotePath): Promise<Result<boolean, Refusal>> {
+  async fetch(proxy: ProxyRepository, path: UpstreamPath): Promise<Result<boolean, Refusal>> {
     const copy = await this.#changing(proxy, path)
     return copy ?? this.#once(proxy, path).ended
   }
@@ -79,7 +79,7 @@ export class RemoteCopies {
    */
   async open(
     proxy: ProxyRepository,
-    path: RemotePath,
+    path: UpstreamPath,
   ): Promise<Result<boolean | ArrivingFile, Refusal>> {
     const copy = await this.#changing(proxy, path)
     if (copy !== undefined) return copy
@@ -102,7 +102,7 @@ export class RemoteCopies {
   }
 
   /** The checksums of a file that was fetched and could not be stored. */
-  passedOn(proxy: ProxyRepository, path: RemotePath): Sums | undefined {
+  passedOn(proxy: ProxyRepository, path: UpstreamPath): Sums | undefined {
     return this.#passedOn.get(keyOf(proxy, path))
   }
 
@@ -132,7 +132,7 @@ export class RemoteCopies {
    */
   async #changing(
     proxy: ProxyRepository,
-    path: RemotePath,
+    path: UpstreamPath,
   ): Promise<Result<boolean, Refusal> | undefined> {
     if (isImmutable(path)) return undefined
     const found = await this.#parts.store.file(placeOf(proxy, path))
@@ -144,7 +144,7 @@ export class RemoteCopies {
   }
 
   /** One fetch for all concurrent requests for a file. It continues when the clients disconnect. */
-  #once(proxy: ProxyRepository, path: RemotePath): SharedFetch {
+  #once(proxy: ProxyRepository, path: UpstreamPath): SharedFetch {
     // A request that came through another server never waits for one that may wait for that server.
     const key = `${proxy.via ?? ''} ${keyOf(proxy, path)}`
     const underWay = this.#underWay.get(key)
@@ -158,7 +158,7 @@ export class RemoteCopies {
 
   async #update(
     proxy: ProxyRepository,
-    path: RemotePath,
+    path: UpstreamPath,
     fetch: SharedFetch,
     hasWaited = false,
   ): Promise<Result<boolean, Refusal>> {
@@ -201,17 +201,17 @@ export class RemoteCopies {
     return noted.ok ? ok(true) : noted
   }
 
-  /** Whether the copy is served without asking its remote. */
-  isCurrent(proxy: ProxyRepository, path: RemotePath, { record }: StoredFile): boolean {
+  /** Whether the copy is served without asking its upstream. */
+  isCurrent(proxy: ProxyRepository, path: UpstreamPath, { record }: StoredFile): boolean {
     if (isImmutable(path) || proxy.offline) return true
     const ageMs = this.#clock.nowMs() - (record.origin?.checkedMs ?? 0)
     return ageMs >= 0 && ageMs < proxy.metadataAgeMsMax
   }
 
-  /** Asks the remote, with conditions when there is a copy. */
+  /** Asks the upstream, with conditions when there is a copy. */
   async #ask(
     proxy: ProxyRepository,
-    layout: RemotePath,
+    layout: UpstreamPath,
     existing: StoredFile | undefined,
     { begin, fail }: SharedFetch,
   ): Promise<Result<Fetched, Refusal>> {
@@ -258,23 +258,23 @@ const STOPPING = new Error('the node stops')
 /** For the server that asked: it may have the file itself. */
 const LOOPED = refusal('looped', 'This server was asked by the one that it would have to ask.')
 
-/** Where the copy of a remote file is. */
+/** Where the copy of an upstream file is. */
 export function placeOf(
   { name }: ProxyRepository,
-  { artifactDirectory, path }: RemotePath,
+  { artifactDirectory, path }: UpstreamPath,
 ): RecordKey {
   return { partitionKey: `${name}/${artifactDirectory}`, path }
 }
 
 /**
- * Includes the URL, since another server may get the same name later, and how it is logged in to:
+ * Includes the URL, since an upstream may get the same name later, and how it is logged in to:
  * GitLab answers 404 until it gets a token.
  */
 function serverOf({ name, url, username, header, bearer }: ProxyRepository): string {
   return `${name} ${username ?? header ?? bearer} ${url}`
 }
 
-function keyOf(proxy: ProxyRepository, { path }: RemotePath): string {
+function keyOf(proxy: ProxyRepository, { path }: UpstreamPath): string {
   return `${serverOf(proxy)}/${path}`
 }
 

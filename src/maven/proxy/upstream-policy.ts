@@ -3,19 +3,19 @@ import { isSnapshot } from '../model/version.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 
 /**
- * Why this remote is never asked for the path, as a clause; undefined when it may be asked. Decided
- * by the settings alone: `offline`, and what is our own, are other matters.
+ * Why this upstream is never asked for the path, as a clause; undefined when it may be asked.
+ * Decided by the settings alone: `offline`, and what is our own, are other matters.
  */
 export function reasonNotToAsk(
-  remote: Pick<ProxyRepository, 'versions' | 'allow' | 'deny'>,
+  proxy: Pick<ProxyRepository, 'versions' | 'allow' | 'deny'>,
   layout: ArtifactPath | MetadataPath | OtherPath,
 ): string | undefined {
   const kind = versionKindOf(layout)
-  if (kind !== undefined && remote.versions !== 'any' && remote.versions !== kind) {
-    return `it is there for ${remote.versions} versions only`
+  if (kind !== undefined && proxy.versions !== 'any' && proxy.versions !== kind) {
+    return `it is there for ${proxy.versions} versions only`
   }
-  if (isBelow(remote.deny, layout)) return 'its deny names this group'
-  const isAllowed = remote.allow.length === 0 || isBelow(remote.allow, layout)
+  if (isBelow(proxy.deny, layout)) return 'its deny names this group'
+  const isAllowed = proxy.allow.length === 0 || isBelow(proxy.allow, layout)
   return isAllowed ? undefined : 'its allow does not name this group'
 }
 

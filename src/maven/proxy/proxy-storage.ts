@@ -14,7 +14,7 @@ import { describeAmount } from '../store/version-audit.ts'
 import { directoriesIn } from '../store/walk.ts'
 import type { ExpectedSums } from './download-validation.ts'
 
-export type RemoteStorageParts = {
+export type ProxyStorageParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
   readonly repositories: Repositories
@@ -55,15 +55,15 @@ const USAGE_KEY = 'usage:'
  * for the longest time are evicted. Their checksums stay, so that a file which has changed at its
  * server is noticed when it is fetched again.
  */
-export class RemoteStorage {
-  readonly #parts: RemoteStorageParts
+export class ProxyStorage {
+  readonly #parts: ProxyStorageParts
   readonly #added = new Map<string, Usage>()
   readonly #used = new Map<string, RecordKey>()
   readonly #job: Job
   #checkedMs: number
   #isClosed = false
 
-  constructor(parts: RemoteStorageParts) {
+  constructor(parts: ProxyStorageParts) {
     this.#parts = parts
     this.#checkedMs = parts.store.nowMs()
     this.#job = parts.jobs.start({

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { NegativeCache } from '../../../src/maven/proxy/negative-cache.ts'
-import { RemoteHealth } from '../../../src/maven/proxy/remote-health.ts'
+import { UpstreamHealth } from '../../../src/maven/proxy/upstream-health.ts'
 
 test('a remote that goes on failing is asked by one request at a time, ever more rarely', () => {
-  const health = new RemoteHealth()
+  const health = new UpstreamHealth()
   expect([health.fail(0), health.fail(0), health.fail(0)]).toEqual([false, false, true])
   expect(health.admit(9_999)).toMatchObject({ kind: 'blocked' })
   expect(health.state(10_000)).toEqual({ kind: 'blocked', waitMs: 0 })
@@ -18,7 +18,7 @@ test('a remote that goes on failing is asked by one request at a time, ever more
 })
 
 test('a clock that is set back ends blocks, rests and what was believed', () => {
-  const health = new RemoteHealth()
+  const health = new UpstreamHealth()
   for (let i = 0; i < 3; i++) health.fail(1_000_000)
   health.rest(1_000_000)
   expect(health.admit(0)).toEqual({ kind: 'open' })

@@ -1,4 +1,4 @@
-/** What remote repositories list, in the terms of our own records, so that both can be joined. */
+/** What proxy repositories list, in the terms of our own records, so that both can be joined. */
 
 import { artifactPath, type FileKind } from '../model/coordinates.ts'
 import type { ArtifactFacts, FileFact } from '../model/file-fact.ts'
@@ -7,7 +7,7 @@ import { type Metadata, parseTime } from '../model/metadata/metadata.ts'
 import { type SnapshotDirectory, timestampedVersion } from '../model/metadata/snapshot-builds.ts'
 
 /**
- * The files of a `-SNAPSHOT` version that a remote's metadata name. All its builds count as
+ * The files of a `-SNAPSHOT` version that an upstream's metadata name. All its builds count as
  * complete.
  */
 export function buildsIn(metadata: Metadata, version: SnapshotDirectory): ArtifactFacts {
