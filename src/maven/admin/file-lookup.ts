@@ -3,13 +3,14 @@ import type * as z from 'zod/mini'
 import { lookUpFiles } from '../../api-types/import.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
-import { parseLayout, partitionKeyOf } from '../model/layout.ts'
+import { parseLayout } from '../model/layout.ts'
 import { checkPath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { type Counted, type DownloadStore, sortKeyOf } from '../policy/usage/download-store.ts'
 import { NO_DOWNLOADS } from '../policy/usage/downloads.ts'
 import type { Reader } from '../read/reader.ts'
 import type { Repositories } from '../repositories/repository.ts'
+import { recordKeyOf } from '../store/partition-key.ts'
 import { type FileRecord, isQuarantined } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { isBodyLost } from '../write/deploy/redeploy-repair.ts'
@@ -65,7 +66,7 @@ async function recordOf(
     if (newest.ok) return ok(newest.value.stored.record)
     return newest.error.kind === 'unavailable' ? newest : ok(undefined)
   }
-  const place = { partitionKey: partitionKeyOf(repository, path), path }
+  const place = recordKeyOf(repository, parseLayout(path))
   const stored = await store.file(place)
   if (!stored.ok) return stored
   const file = stored.value

@@ -9,6 +9,7 @@ import type { Refusal } from '../model/refusal.ts'
 import type { CacheImport } from '../proxy/index.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { bytesOf } from '../store/content.ts'
+import { partitionKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Deployer } from '../write/deploy/deployer.ts'
 
@@ -66,7 +67,7 @@ export class MetadataImport {
     const { repository, directory, metadata } = addition
     const { store, cacheImport } = this.#parts
     const path = `${directory}/${METADATA_FILE}`
-    const place = { partitionKey: `${repository}/${directory}`, path }
+    const place = { partitionKey: partitionKeyOf(repository, directory), path }
     const copy = await store.file(place)
     if (!copy.ok) return copy
     const source = copy.value && (await store.sourceOf(place, copy.value))

@@ -10,6 +10,7 @@ import type { Refusal } from '../model/refusal.ts'
 import type { Blocks } from '../policy/blocks/blocks.ts'
 import type { CacheImport } from '../proxy/index.ts'
 import type { Reader } from '../read/reader.ts'
+import { recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Deployer } from '../write/deploy/deployer.ts'
 import { BundledAdvisories } from './bundled-advisories.ts'
@@ -119,7 +120,7 @@ export class Mirror {
       const missing: Listed[] = []
       for (const file of files) {
         const { repository, path, sha256 } = file
-        const place = { partitionKey: `${repository}/${parseLayout(path).artifactDirectory}`, path }
+        const place = recordKeyOf(repository, parseLayout(path))
         const stored = store.known(place) ?? (await store.file(place))
         if ('ok' in stored && !stored.ok) return stored
         const known = 'ok' in stored ? stored.value : stored

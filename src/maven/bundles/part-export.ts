@@ -25,6 +25,7 @@ import type { Reader } from '../read/reader.ts'
 import type { Repositories, Repository } from '../repositories/repository.ts'
 import { bytesOf, pieces } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
+import { parsePartitionKey, recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { BundledAdvisories } from './bundled-advisories.ts'
 import type { Answers, SiteAnswers } from './site-answers.ts'
@@ -286,10 +287,7 @@ export class PartExport {
   ): Promise<Result<boolean, Refusal>> {
     const { repositories, store, blocks } = this.#parts
     const layout = parseLayout(path)
-    const found = await store.file({
-      partitionKey: `${repository}/${layout.artifactDirectory}`,
-      path,
-    })
+    const found = await store.file(recordKeyOf(repository, layout))
     if (!found.ok) return found
     const sums = found.value?.record.sums
     if (blocks.check(layout, sums?.sha256 === sha256 ? sums : { sha256 })) return ok(true)
@@ -354,7 +352,7 @@ function isArtifact({ coordinates, signatureOf }: ArtifactPath): boolean {
 
 function partFileOf({ place, stored }: FoundFile): PartFile {
   const { sizeBytes, timeMs, publisher, sums, origin } = stored.record
-  const repository = place.partitionKey.slice(0, place.partitionKey.indexOf('/'))
+  const repository = parsePartitionKey(place.partitionKey).repository
   return {
     repository,
     path: place.path,

@@ -14,8 +14,9 @@ import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { Blocks } from '../policy/blocks/blocks.ts'
 import { type CacheImport, declareAbsent } from '../proxy/index.ts'
 import { checkVersionPolicy, type Repositories } from '../repositories/repository.ts'
+import { type RecordKey, recordKeyOf } from '../store/partition-key.ts'
 import { INLINE_BODY_BYTES_MAX } from '../store/record.ts'
-import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
+import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import type { Deployer } from '../write/deploy/deployer.ts'
 import { interrupted } from '../write/deploy/request-body.ts'
 import type { AdvisoriesState, BundledAdvisories } from './bundled-advisories.ts'
@@ -286,7 +287,7 @@ function refuse(
 }
 
 function placeOf({ repository, path }: Pick<PartFile, 'repository' | 'path'>): RecordKey {
-  return { partitionKey: `${repository}/${parseLayout(path).artifactDirectory}`, path }
+  return recordKeyOf(repository, parseLayout(path))
 }
 
 type Body = {

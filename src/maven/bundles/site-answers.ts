@@ -6,6 +6,7 @@ import { ANSWERS_BYTES_MAX, type Manifest, type VersionList } from '../../bundle
 import { type ArtifactPath, parseLayout } from '../model/layout.ts'
 import { resolvableVersions } from '../model/metadata/resolvable-versions.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { partitionKeyOf } from '../store/partition-key.ts'
 import type { FileRecord } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { eachEntry } from './site-store.ts'
@@ -153,9 +154,8 @@ function versionLists(
       ? [{ ...file, layout }]
       : []
   })
-  const artifacts = Map.groupBy(
-    ofListed,
-    (file) => `${file.repository}/${file.layout.artifactDirectory}`,
+  const artifacts = Map.groupBy(ofListed, (file) =>
+    partitionKeyOf(file.repository, file.layout.artifactDirectory),
   )
   return [...artifacts.values()].map((own) => {
     const [{ repository, record, layout }] = own as [ArtifactFile]

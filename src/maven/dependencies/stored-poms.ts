@@ -4,9 +4,10 @@ import { formatGav } from '../model/coordinates.ts'
 import { POM_BYTES_MAX, type PomFacts, parsePom } from '../model/pom.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { baseVersionOf } from '../model/version.ts'
-import { type ArtifactKey, artifactDirectoryOf, idsOf } from '../policy/access/scope.ts'
+import { artifactDirectoryOf, idsOf } from '../policy/access/scope.ts'
 import { fileOfKind, readVersion, type VersionFile } from '../read/stored-versions.ts'
 import { bytesOf } from '../store/content.ts'
+import type { ArtifactKey } from '../store/partition-key.ts'
 import { orRefusal, ReadFailure } from '../store/read-failure.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { type EffectivePom, EffectivePoms } from './effective-poms.ts'
@@ -83,7 +84,9 @@ export class StoredPoms {
     return orRefusal(this.#effective.variantsOf(gav, bytes.value))
   }
 
-  /** What the POM among a version's files says itself, without texts that are made of properties. */
+  /**
+   * What the POM among a version's files says itself, without texts that are made of properties.
+   */
   async declared(
     files: readonly VersionFile[],
   ): Promise<Result<Pick<PomFacts, 'name' | 'description'> | undefined, Refusal>> {

@@ -1,13 +1,14 @@
 import type { Exchange } from '../../slice/index.ts'
 import type { LayoutPath } from '../model/layout.ts'
 import type { DownloadCounter } from '../policy/usage/download-counter.ts'
+import type { PartitionKey } from '../store/partition-key.ts'
 import { isConditional } from './response.http.ts'
 
 /** Counts a request that gets a file of the artifact with this partition key. */
 export function countRequest(
   counter: DownloadCounter,
   { request, principal }: Exchange,
-  partitionKey: string,
+  partitionKey: PartitionKey,
   layout: LayoutPath,
 ): void {
   if (layout.kind !== 'artifact') return

@@ -23,6 +23,7 @@ import type { Generated } from '../read/metadata-reader.ts'
 import type { Reader } from '../read/reader.ts'
 import type { HostedRepository, Repository } from '../repositories/repository.ts'
 import type { FoundFile } from '../store/found-file.ts'
+import { partitionKeyOf } from '../store/partition-key.ts'
 import { preconditionOf } from '../store/precondition.ts'
 import type { StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -209,7 +210,7 @@ export class MavenHttp {
     }
     const partitionKey =
       'body' in file.value
-        ? `${file.value.repository}/${layout.artifactDirectory}`
+        ? partitionKeyOf(file.value.repository, layout.artifactDirectory)
         : file.value.place.partitionKey
     countRequest(this.#parts.downloads, exchange, partitionKey, layout)
     if (!('body' in file.value)) return this.#sendFound(exchange, file.value, target.path)

@@ -15,6 +15,7 @@ import type { Reader } from '../read/reader.ts'
 import { latestOf } from '../read/stored-versions.ts'
 import { hostedOf, type Repositories, type Repository } from '../repositories/repository.ts'
 import type { FoundFile } from '../store/found-file.ts'
+import { parsePartitionKey } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { sendEntry } from './jar-entry.http.ts'
@@ -80,7 +81,7 @@ export class JarContentsHttp {
     const isPage = isNavigation(exchange)
     const needsTicket = usesCredentials || (jar.classifier === 'javadoc' && !granted.value)
     if (isPage && needsTicket) {
-      const [name = ''] = file.value.place.partitionKey.split('/')
+      const name = parsePartitionKey(file.value.place.partitionKey).repository
       const issued = await tickets.issue(jar, name)
       if (issued.ok) return redirect(exchange, { ...target.value, ticket: issued.value })
       if (usesCredentials) return issued.error

@@ -39,14 +39,6 @@ function readLayout(path: string): LayoutPath {
   }
 }
 
-/**
- * The partition key of the file's record. Everything that depends on one artifact's files has the
- * same key.
- */
-export function partitionKeyOf(repository: string, path: string): string {
-  return `${repository}/${parseLayout(path).artifactDirectory}`
-}
-
 export type LayoutPath = ArtifactPath | MetadataPath | ChecksumPath | OtherPath
 
 /** The name of a file in a `-SNAPSHOT` directory contains `SNAPSHOT` itself, or its build. */

@@ -16,6 +16,7 @@ import {
   type Repository,
 } from '../repositories/repository.ts'
 import type { FactSource } from '../store/facts.ts'
+import { partitionKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { directoriesIn } from '../store/walk.ts'
@@ -135,7 +136,7 @@ export class ArtifactSources {
       if (!known.ok) return known
       const path = pathIn(known.value, version)
       if (path === undefined) continue
-      const place = { partitionKey: `${member.name}/${layout.artifactDirectory}`, path }
+      const place = { partitionKey: partitionKeyOf(member.name, layout.artifactDirectory), path }
       const stored = await this.#parts.store.file(place)
       if (!stored.ok) return stored
       if (stored.value === undefined) continue
@@ -206,7 +207,7 @@ export class ArtifactSources {
     const { artifactDirectory } = layout.value
     const { repositories, store } = this.#parts
     for (const { name } of repositories.proxies()) {
-      const partitionKey = `${name}/${artifactDirectory}`
+      const partitionKey = partitionKeyOf(name, artifactDirectory)
       const scanned = await store.scan(
         partitionKey,
         `${artifactDirectory}/`,

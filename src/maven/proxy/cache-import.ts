@@ -12,8 +12,9 @@ import { METADATA_BYTES_MAX, parseMetadataHint } from '../model/metadata/metadat
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 import { bytesOf } from '../store/content.ts'
+import { type RecordKey, recordKeyOf } from '../store/partition-key.ts'
 import type { FileRecord, Origin } from '../store/record.ts'
-import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
+import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { type AnnouncedSums, CheckedBody } from '../write/deploy/announced-sums.ts'
 import { recordOperations } from '../write/deploy/file-upload.ts'
@@ -122,7 +123,7 @@ export class CacheImport {
     if (layout.kind === 'checksum') {
       return err(refusal('invalid', `${path} is made by the server itself.`))
     }
-    const place = { partitionKey: `${repository}/${layout.artifactDirectory}`, path }
+    const place = recordKeyOf(repository, layout)
     const existing = await this.#parts.store.file(place)
     if (!existing.ok) return existing
     const lastModified = history?.deployedMs && new Date(history.deployedMs).toUTCString()

@@ -1,6 +1,7 @@
 import type { Condition, Version } from '../../base/port.ts'
 import { isSameVersion } from '../../base/write-version.ts'
-import type { ArtifactStore, RecordKey } from '../store/store.ts'
+import type { RecordKey } from '../store/partition-key.ts'
+import type { ArtifactStore } from '../store/store.ts'
 
 /** A fetch that takes longer is announced to other nodes. Most are over by then. */
 const ANNOUNCE_AFTER_MS = 250

@@ -1,5 +1,6 @@
 import { encodePath } from '../model/path.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
+import { partitionKeyOf } from '../store/partition-key.ts'
 import { isFileKey } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -59,7 +60,7 @@ export class KnownFiles {
       const artifactDirectory = directories.pop()
       if (artifactDirectory === undefined) return
       const prefix = artifactDirectory === '' ? '' : `${artifactDirectory}/`
-      const page = await store.artifacts.scan(`${name}/${artifactDirectory}`, prefix, {})
+      const page = await store.artifacts.scan(partitionKeyOf(name, artifactDirectory), prefix, {})
       const below = await tree.directories(name, artifactDirectory, DIRECTORIES_MAX)
       if (!page.ok || !below.ok) return
       for (const entry of page.value.entries.filter(({ sortKey }) => isFileKey(sortKey))) {

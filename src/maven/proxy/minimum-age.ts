@@ -9,6 +9,7 @@ import type { Refusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'
 import { isSnapshot, sortVersions } from '../model/version.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
+import { partitionKeyOf } from '../store/partition-key.ts'
 import { type FileTimes, publishedMs, timesOf } from '../store/published.ts'
 import type { ArtifactStore } from '../store/store.ts'
 
@@ -102,7 +103,10 @@ export class MinimumAge {
     if (layout?.kind !== 'artifact' || layout.artifactDirectory !== artifactDirectory)
       return undefined
     if (!proxy.offline) await fetch(proxy, layout)
-    const found = await store.file({ partitionKey: `${proxy.name}/${artifactDirectory}`, path })
+    const found = await store.file({
+      partitionKey: partitionKeyOf(proxy.name, artifactDirectory),
+      path,
+    })
     const record = found.ok ? found.value?.record : undefined
     return record && publishedMs(timesOf(record))
   }

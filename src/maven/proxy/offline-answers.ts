@@ -10,7 +10,8 @@ import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { bytesOf } from '../store/content.ts'
 import type { FactSource } from '../store/facts.ts'
-import type { ArtifactStore, RecordKey } from '../store/store.ts'
+import { type PartitionKey, partitionKeyOf, type RecordKey } from '../store/partition-key.ts'
+import type { ArtifactStore } from '../store/store.ts'
 
 type OfflineParts = { readonly store: ArtifactStore; readonly facts: FactSource }
 
@@ -59,7 +60,7 @@ export class OfflineAnswers {
     if (level.kind === 'version') {
       return ok(new SnapshotBuilds({ files: facts.value.files, marks: [] }, level).metadata ?? copy)
     }
-    const files = await this.#withPackagings(`${name}/${artifactDirectory}`, facts.value)
+    const files = await this.#withPackagings(partitionKeyOf(name, artifactDirectory), facts.value)
     if (!files.ok) return files
     const versions = resolvableVersions(files.value, copy?.versions ?? [])
     const listed = { versions, snapshotVersions: [], plugins: copy?.plugins ?? [] }
@@ -69,7 +70,7 @@ export class OfflineAnswers {
 
   /** Records of fetched POMs have no packaging, so those without a main file are read. */
   async #withPackagings(
-    partitionKey: string,
+    partitionKey: PartitionKey,
     facts: ArtifactFacts,
   ): Promise<Result<readonly FileFact[], Refusal>> {
     const known = this.#packaged.get(facts)

@@ -7,8 +7,9 @@ import { isImmutable } from '../model/media-type.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 import { JsonEntry } from '../store/json-entry.ts'
+import { partitionKeyOf, type RecordKey } from '../store/partition-key.ts'
 import { evictedKey, type FileRecord, isFileKey } from '../store/record.ts'
-import type { ArtifactStore, RecordKey, StoredFile } from '../store/store.ts'
+import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { describeAmount } from '../store/version-audit.ts'
 import { directoriesIn } from '../store/walk.ts'
@@ -202,7 +203,7 @@ export class ProxyStorage {
     for await (const directory of directoriesIn(tree, name, '')) {
       if (!directory.ok) return directory
       if (this.#isClosed) return err(refusal('unavailable', 'The node stops.'))
-      const partitionKey = `${name}/${directory.value}`
+      const partitionKey = partitionKeyOf(name, directory.value)
       const prefix = directory.value === '' ? '' : `${directory.value}/`
       const scanned = await store.scan(partitionKey, prefix, (entry) => {
         if (!isFileKey(entry.sortKey)) return
@@ -234,7 +235,7 @@ export class ProxyStorage {
 
   #entry(name: string): JsonEntry<KnownUsage> {
     const { store } = this.#parts
-    return new JsonEntry(store, store.tree, `${name}/`, USAGE_KEY)
+    return new JsonEntry(store, store.tree, partitionKeyOf(name, ''), USAGE_KEY)
   }
 }
 

@@ -6,8 +6,9 @@ import { isImmutable } from '../model/media-type.ts'
 import { encodePath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
+import { partitionKeyOf, type RecordKey } from '../store/partition-key.ts'
 import type { Sums } from '../store/record.ts'
-import type { RecordKey, StoredFile } from '../store/store.ts'
+import type { StoredFile } from '../store/store.ts'
 import { type ArrivingFile, Fetch } from './arriving-file.ts'
 import type { Decompress } from './content-encoding.ts'
 import { DownloadReceiver } from './download-receiver.ts'
@@ -263,7 +264,7 @@ export function placeOf(
   { name }: ProxyRepository,
   { artifactDirectory, path }: UpstreamPath,
 ): RecordKey {
-  return { partitionKey: `${name}/${artifactDirectory}`, path }
+  return { partitionKey: partitionKeyOf(name, artifactDirectory), path }
 }
 
 /**

@@ -15,8 +15,9 @@ import type { ArrivingFile, ProxyCache } from '../proxy/index.ts'
 import { type Member, membersOf, proxiesOf, type Repository } from '../repositories/repository.ts'
 import { checksumOf, type Source } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
+import { parsePartitionKey, type RecordKey, recordKeyOf } from '../store/partition-key.ts'
 import { isQuarantined } from '../store/record.ts'
-import type { RecordKey, StoredFile } from '../store/store.ts'
+import type { StoredFile } from '../store/store.ts'
 import { isFinal } from '../write/deploy/replacement.ts'
 import { type Generated, MetadataReader, notFound, type ReaderParts } from './metadata-reader.ts'
 
@@ -84,7 +85,7 @@ export class Reader {
     const { sums, timeMs, origin } = found.stored.record
     const blocked = blocks.check(path === layout.path ? layout : parseLayout(path), sums)
     if (blocked !== undefined || origin === undefined) return blocked ? err(blocked) : ok(found)
-    const name = partitionKey.slice(0, partitionKey.indexOf('/'))
+    const name = parsePartitionKey(partitionKey).repository
     const refused = refusals?.check(name, layout)
     if (refused !== undefined) return err(refused)
     const { lastModified } = origin
@@ -244,7 +245,7 @@ export class Reader {
     member: Member,
     layout: ArtifactPath | OtherPath,
   ): Promise<Result<FoundFile | undefined, Refusal>> {
-    const place = { partitionKey: `${member.name}/${layout.artifactDirectory}`, path: layout.path }
+    const place = recordKeyOf(member.name, layout)
     const found = await this.#parts.store.file(place)
     if (!found.ok) return found
     const stored = found.value
@@ -269,7 +270,7 @@ export class Reader {
    */
   #known(member: Member, layout: ArtifactPath | OtherPath): FoundFile | undefined {
     if (!isRelease(layout)) return undefined
-    const place = { partitionKey: `${member.name}/${layout.artifactDirectory}`, path: layout.path }
+    const place = recordKeyOf(member.name, layout)
     const stored = this.#parts.store.known(place)
     if (stored === undefined || isQuarantined(stored.record)) return undefined
     return this.#isFinal(place, layout, stored) ? { place, stored, isFinal: true } : undefined

@@ -3,8 +3,9 @@ import { err, ok } from '../../base/result.ts'
 import { scanPages } from '../../base/scan.ts'
 import { type LayoutPath, parseLayout } from '../model/layout.ts'
 import { storeRefusal } from '../model/refusal.ts'
-import type { ArtifactKey, Scope } from '../policy/access/scope.ts'
+import type { Scope } from '../policy/access/scope.ts'
 import type { Blocks } from '../policy/blocks/blocks.ts'
+import { type ArtifactKey, partitionKeyOf } from '../store/partition-key.ts'
 import { isFileKey, isQuarantined } from '../store/record.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -55,7 +56,7 @@ export async function* filesWith(
   const [seesArtifact, seesOthers] = [scope.sees(key), scope.seesLooseFiles(key)]
   if (!seesArtifact && !seesOthers) return
   const prefix = [artifactDirectory, version].map((name) => (name ? `${name}/` : '')).join('')
-  const partitionKey = `${repository}/${artifactDirectory}`
+  const partitionKey = partitionKeyOf(repository, artifactDirectory)
   const options = { limit: SCAN_ENTRIES, ...(after !== undefined && { after }) }
   for await (const page of scanPages(store.artifacts, partitionKey, prefix, options)) {
     if (!page.ok) return yield err(storeRefusal(page.error))

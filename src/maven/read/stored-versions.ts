@@ -3,10 +3,10 @@ import { ok, type Result } from '../../base/result.ts'
 import { type ArtifactPath, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { isSnapshot, sortVersions } from '../model/version.ts'
-import type { ArtifactKey } from '../policy/access/scope.ts'
 import type { Block, Blocks } from '../policy/blocks/blocks.ts'
+import { type ArtifactKey, partitionKeyOf, type RecordKey } from '../store/partition-key.ts'
 import { isQuarantined } from '../store/record.ts'
-import type { ArtifactStore, Entry, RecordKey, StoredFile } from '../store/store.ts'
+import type { ArtifactStore, Entry, StoredFile } from '../store/store.ts'
 import { firstOf, versionsIn } from '../store/walk.ts'
 
 /** A readable file in Maven's layout. */
@@ -22,7 +22,7 @@ export function filesOf(
   { repository, artifactDirectory }: ArtifactKey,
   entries: readonly Entry[],
 ): VersionFile[] {
-  const partitionKey = `${repository}/${artifactDirectory}`
+  const partitionKey = partitionKeyOf(repository, artifactDirectory)
   return entries.flatMap((entry) => {
     const layout = parseLayout(entry.sortKey)
     const stored = store.decode(entry)

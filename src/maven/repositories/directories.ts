@@ -3,6 +3,7 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
+import { partitionKeyOf } from '../store/partition-key.ts'
 import { decodeRecord, isQuarantined, type Sums } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -45,7 +46,7 @@ export async function storedBelow(
 ): Promise<Result<readonly FileBelow[], Refusal>> {
   const prefix = directory === '' ? '' : `${directory}/`
   const scanned = await store.scan(
-    `${member.name}/${artifactDirectory}`,
+    partitionKeyOf(member.name, artifactDirectory),
     prefix,
     ({ sortKey, value }) => {
       // Only keys without a colon are files.
@@ -70,7 +71,9 @@ export async function leadsSomewhere(
   for (let lookups = 0; lookups < LOOKUPS_MAX; lookups++) {
     const path = left.pop()
     if (path === undefined) return ok(false)
-    const page = await store.artifacts.scan(`${member.name}/${path}`, `${path}/`, { limit: 1 })
+    const page = await store.artifacts.scan(partitionKeyOf(member.name, path), `${path}/`, {
+      limit: 1,
+    })
     if (!page.ok) return err(storeRefusal(page.error))
     if (page.value.entries.length > 0) return ok(true)
     const below = await tree.directories(member.name, path, LOOKUPS_MAX)

@@ -3,6 +3,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { amountIn } from '../store/entry-move.ts'
 import { JsonEntry } from '../store/json-entry.ts'
+import { partitionKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { directoriesIn, versionsIn } from '../store/walk.ts'
@@ -138,7 +139,7 @@ export class Quotas {
   /** Among the directories of the repository's root. */
   #entryOf({ name }: HostedRepository): JsonEntry<Used> {
     const { store } = this.#parts
-    return new JsonEntry(store, store.tree, `${name}/`, 'quota:')
+    return new JsonEntry(store, store.tree, partitionKeyOf(name, ''), 'quota:')
   }
 }
 

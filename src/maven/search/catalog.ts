@@ -5,7 +5,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 import { isSameVersion } from '../../base/write-version.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
-import type { ArtifactKey } from '../policy/access/scope.ts'
+import type { ArtifactKey } from '../store/partition-key.ts'
 import { pagesIn } from '../store/walk.ts'
 import { BUCKETS, CATALOG } from './index-store.ts'
 

@@ -3,9 +3,9 @@ import type { MapOperation, MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { sortVersions } from '../model/version.ts'
-import type { ArtifactKey } from '../policy/access/scope.ts'
 import type { JarReader } from '../read/jar/stored-jar.ts'
 import { newestBuild, readVersion, type VersionFile } from '../read/stored-versions.ts'
+import type { ArtifactKey } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import {
   addClasses,

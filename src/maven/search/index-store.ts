@@ -17,12 +17,11 @@ import { text, utf8 } from '../../base/bytes.ts'
 import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import type { ArtifactKey } from '../store/partition-key.ts'
 import type { Entry } from '../store/store.ts'
 import type { Stream } from '../store/walk.ts'
 
 export const SEARCH_SPACE = 'search'
-
-import type { ArtifactKey } from '../policy/access/scope.ts'
 
 /** Enough to spread the index over the nodes of a cluster, and few to read for a lookup. */
 export const BUCKETS = Array.from({ length: 16 }, (_, bucket) => String(bucket))

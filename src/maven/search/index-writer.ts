@@ -11,7 +11,7 @@ import {
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import type { ArtifactKey } from '../policy/access/scope.ts'
+import type { ArtifactKey } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { type CatalogEntry, withLines } from './catalog.ts'
 import { bucketOf, entryKey, type HeadKind, shardKey, type Term } from './index-store.ts'

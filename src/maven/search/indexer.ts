@@ -3,7 +3,7 @@ import type { MapOperation } from '../../base/port.ts'
 import { err, type Result } from '../../base/result.ts'
 import type { Log } from '../../slice/index.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import type { ArtifactKey } from '../policy/access/scope.ts'
+import { type ArtifactKey, type PartitionKey, partitionKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { UpdateRequest } from './artifact-update.ts'
 import { BUSY } from './index-writer.ts'
@@ -87,7 +87,7 @@ export class Indexer {
   }
 
   /** Called for each write to the records, so it only takes a note. True if that was needed. */
-  note(partitionKey: string, operations: readonly MapOperation[]): boolean {
+  note(partitionKey: PartitionKey, operations: readonly MapOperation[]): boolean {
     if (!this.pending.note(partitionKey, operations)) return false
     this.#onChange()
     return true
@@ -101,7 +101,7 @@ export class Indexer {
 
   /** The same for an artifact that is found outdated, unless it is pending or being indexed. */
   addUnlessPending(key: ArtifactKey): void {
-    const name = `${key.repository}/${key.artifactDirectory}`
+    const name = partitionKeyOf(key.repository, key.artifactDirectory)
     if (this.pending.has(name) || this.#running.has(name)) return
     this.pending.add(key)
     if (!this.#isWorking) void this.#work()
@@ -116,7 +116,7 @@ export class Indexer {
 
   /** Resolves with whether the directory has files. Never rejects. */
   update(request: UpdateRequest): Promise<Result<boolean, Refusal>> {
-    const key = `${request.repository}/${request.artifactDirectory}`
+    const key = partitionKeyOf(request.repository, request.artifactDirectory)
     const updated = Promise.resolve(this.#running.get(key))
       .then(() => this.#counted(() => this.#attempt(request)))
       .catch((cause) => {

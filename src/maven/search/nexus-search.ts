@@ -4,7 +4,7 @@ import { compareText } from '../../base/text.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { baseVersionOf, sortVersions } from '../model/version.ts'
-import { type ArtifactKey, artifactDirectoryOf, idsOf, type Scope } from '../policy/access/scope.ts'
+import { artifactDirectoryOf, idsOf, type Scope } from '../policy/access/scope.ts'
 import {
   blockOnFile,
   blockOnVersion,
@@ -12,6 +12,7 @@ import {
   readVersions,
   type VersionFile,
 } from '../read/stored-versions.ts'
+import type { ArtifactKey } from '../store/partition-key.ts'
 import { fits, type NexusQuery } from './nexus-query.ts'
 import { rankByWords, withChecksum } from './ranking.ts'
 import { hasChecksum, type SearchParts } from './search.ts'

@@ -1,6 +1,7 @@
 /** The artifacts that this node has changed and not yet indexed. Pure. */
 import type { MapOperation } from '../../base/port.ts'
 import { UNINDEXED } from '../policy/access/scope.ts'
+import { type PartitionKey, parsePartitionKey, partitionKeyOf } from '../store/partition-key.ts'
 import { isFileKey } from '../store/record.ts'
 import type { UpdateRequest } from './artifact-update.ts'
 
@@ -12,7 +13,7 @@ const VERSIONS_MAX = 20
 
 export class PendingChanges {
   /** Versions by partition key, the latest change last. Undefined stands for all versions. */
-  readonly #changed = new Map<string, Set<string> | undefined>()
+  readonly #changed = new Map<PartitionKey, Set<string> | undefined>()
   /** Changes were dropped. */
   hasOverflowed = false
 
@@ -21,24 +22,24 @@ export class PendingChanges {
   }
 
   /** Notes a write to the records, and returns whether it concerns the index. */
-  note(partitionKey: string, operations: readonly MapOperation[]): boolean {
-    const slash = partitionKey.indexOf('/')
-    if (partitionKey.slice(0, slash) === UNINDEXED) return false
+  note(partitionKey: PartitionKey, operations: readonly MapOperation[]): boolean {
+    const { repository, artifactDirectory } = parsePartitionKey(partitionKey)
+    if (repository === UNINDEXED) return false
     const paths = operations.filter((it) => it.kind !== 'check' && isFileKey(it.sortKey))
     for (const { sortKey } of paths) {
-      const start = partitionKey.length - slash
+      const start = artifactDirectory.length + 1
       const end = sortKey.indexOf('/', start)
       this.#add(partitionKey, end < 0 ? undefined : [sortKey.slice(start, end)])
     }
     return paths.length > 0
   }
 
-  has(partitionKey: string): boolean {
+  has(partitionKey: PartitionKey): boolean {
     return this.#changed.has(partitionKey)
   }
 
   add({ repository, artifactDirectory, versions }: UpdateRequest): void {
-    this.#add(`${repository}/${artifactDirectory}`, versions)
+    this.#add(partitionKeyOf(repository, artifactDirectory), versions)
   }
 
   /** Removes and returns the artifacts that were changed first, or last. */
@@ -48,13 +49,12 @@ export class PendingChanges {
     return keys.map((key) => {
       const versions = this.#changed.get(key)
       this.#changed.delete(key)
-      const slash = key.indexOf('/')
-      const [repository, artifactDirectory] = [key.slice(0, slash), key.slice(slash + 1)]
+      const { repository, artifactDirectory } = parsePartitionKey(key)
       return { repository, artifactDirectory, versions: versions && [...versions] }
     })
   }
 
-  #add(key: string, added: readonly string[] | undefined): void {
+  #add(key: PartitionKey, added: readonly string[] | undefined): void {
     const versions = this.#changed.has(key) ? this.#changed.get(key) : new Set<string>()
     if (!this.#changed.delete(key) && this.size >= ARTIFACTS_MAX) {
       this.hasOverflowed = true

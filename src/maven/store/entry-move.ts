@@ -3,6 +3,7 @@ import { type MapOperation, OPERATIONS_MAX } from '../../base/port.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { isMainFile } from '../model/file-fact.ts'
 import { parseLayout } from '../model/layout.ts'
+import type { PartitionKey } from './partition-key.ts'
 import { bodyKey, decodeRecord, type FileRecord, isFileKey, isMarkKey } from './record.ts'
 import type { ArtifactStore, Entry, WriteError } from './store.ts'
 
@@ -23,7 +24,7 @@ export const MOVES_PER_WRITE = OPERATIONS_MAX / 4
  */
 export async function moveEntries(
   store: ArtifactStore,
-  partitionKey: string,
+  partitionKey: PartitionKey,
   moves: readonly Move[],
 ): Promise<Result<void, WriteError>> {
   const prepared = await Promise.all(moves.map((move) => operationsFor(store, partitionKey, move)))
@@ -41,7 +42,7 @@ export async function moveEntries(
 
 async function operationsFor(
   store: ArtifactStore,
-  partitionKey: string,
+  partitionKey: PartitionKey,
   { entry, to }: Move,
 ): Promise<Result<readonly MapOperation[], WriteError>> {
   const { sortKey, value, version } = entry

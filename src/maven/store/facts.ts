@@ -5,6 +5,7 @@ import { isSameVersion } from '../../base/write-version.ts'
 import type { ArtifactFacts, FileFact, VersionMark } from '../model/file-fact.ts'
 import { parseLayout } from '../model/layout.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { type PartitionKey, partitionKeyOf } from './partition-key.ts'
 import {
   completeVersion,
   decodeMark,
@@ -37,7 +38,7 @@ export class FactSource {
 
   /** The same object is returned while nothing has changed. */
   async of(repository: string, artifactDirectory: string): Promise<Result<ArtifactFacts, Refusal>> {
-    const partitionKey = `${repository}/${artifactDirectory}`
+    const partitionKey = partitionKeyOf(repository, artifactDirectory)
     const known = this.#remembered.get(partitionKey)
     if (known !== undefined) {
       const version = await this.#store.artifacts.version(partitionKey)
@@ -65,7 +66,7 @@ export class FactSource {
   }
 
   #follow(
-    partitionKey: string,
+    partitionKey: PartitionKey,
     operations: readonly MapOperation[],
     { version, previous }: Written,
   ): void {

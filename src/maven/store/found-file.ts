@@ -1,4 +1,5 @@
-import type { RecordKey, StoredFile } from './store.ts'
+import type { RecordKey } from './partition-key.ts'
+import type { StoredFile } from './store.ts'
 
 /**
  * A stored file. `stored` is the same object while the record is unchanged, so derived values can

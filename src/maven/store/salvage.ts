@@ -2,6 +2,7 @@
 import { hex } from '../../base/bytes.ts'
 import { sha256 } from '../../base/hash.ts'
 import type { Digest } from '../../base/ids.ts'
+import { type PartitionKey, parsePartitionKey } from './partition-key.ts'
 import { bodyKey, decodeRecord, isFileKey, isMarkKey } from './record.ts'
 
 type EntryName = { readonly space: string; readonly partitionKey: string; readonly sortKey: string }
@@ -58,5 +59,5 @@ export async function checkSalvagedFiles(copied: Copied): Promise<CheckedFiles> 
 export function fileOfEntry({ space, partitionKey, sortKey }: EntryName): string | undefined {
   const path = sortKey.startsWith(BODY) ? sortKey.slice(BODY.length) : sortKey
   if (space !== SPACE || !isFileKey(path)) return undefined
-  return `${partitionKey.split('/', 1)[0]}/${path}`
+  return `${parsePartitionKey(partitionKey as PartitionKey).repository}/${path}`
 }

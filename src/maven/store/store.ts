@@ -21,6 +21,7 @@ import { compareWriteVersions } from '../../base/write-version.ts'
 import type { VersionMark } from '../model/file-fact.ts'
 import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { Source } from './content.ts'
+import { type PartitionKey, parsePartitionKey, type RecordKey } from './partition-key.ts'
 import {
   bodyKey,
   completeKey,
@@ -52,9 +53,6 @@ type Kept = Pick<FileRecord, 'sums'> & { readonly reference?: BlobReference }
 /** The checksums that came before a file, and the condition that no further one has come. */
 export type HeldSums = { readonly earlySums: EarlySums; readonly condition: Condition }
 
-/** Where a file is kept: all keys of one artifact share a partition key. */
-export type RecordKey = { readonly partitionKey: string; readonly path: string }
-
 /**
  * The artifact records, typed. An unchanged record gives the same `StoredFile` object, so that
  * derived values can be cached with it.
@@ -69,10 +67,10 @@ export class ArtifactStore {
   readonly #clock: DeletionClock
   /** Called after every successful write to the artifacts; concurrent writes in any order. */
   onWritten:
-    | ((partitionKey: string, operations: readonly MapOperation[], written: Written) => void)
+    | ((partitionKey: PartitionKey, operations: readonly MapOperation[], written: Written) => void)
     | undefined
   /** The same, and also when it is unknown whether the write has happened. */
-  onChanged: ((partitionKey: string, operations: readonly MapOperation[]) => void) | undefined
+  onChanged: ((partitionKey: PartitionKey, operations: readonly MapOperation[]) => void) | undefined
   readonly #decoded = new WeakMap<Versioned, StoredFile>()
 
   constructor(parts: StoreParts) {
@@ -235,7 +233,7 @@ export class ArtifactStore {
    * state.
    */
   async scan<T>(
-    partitionKey: string,
+    partitionKey: PartitionKey,
     prefix: string,
     read: (entry: Entry) => T,
   ): Promise<Result<{ entries: readonly T[]; version: Version }, Refusal>> {
@@ -265,17 +263,16 @@ export class ArtifactStore {
     const requestId = this.#parts.newRequestId()
     const written = await space.write(partitionKey, operations, { requestId })
     if (space !== this.artifacts) return written
-    if (written.ok) this.onWritten?.(partitionKey, operations, written.value)
+    const key = partitionKey as PartitionKey
+    if (written.ok) this.onWritten?.(key, operations, written.value)
     if (written.ok || written.error.kind === 'outcome-unknown') {
-      this.onChanged?.(partitionKey, operations)
+      this.onChanged?.(key, operations)
     }
     return written
   }
 }
-
-/** A partition key is the repository's name before the artifact's directory. */
-function markKey(partitionKey: string, version: string): string {
-  return completeKey(partitionKey.slice(partitionKey.indexOf('/') + 1), version)
+function markKey(partitionKey: PartitionKey, version: string): string {
+  return completeKey(parsePartitionKey(partitionKey).artifactDirectory, version)
 }
 
 export type Entry = Versioned & { readonly sortKey: string }

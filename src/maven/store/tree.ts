@@ -7,6 +7,7 @@ import { compareWriteVersions, isSameVersion } from '../../base/write-version.ts
 import type { PluginPrefix } from '../model/file-fact.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
+import { partitionKeyOf } from './partition-key.ts'
 import type { ArtifactStore, Entry } from './store.ts'
 
 /** Cached: entries that are known to exist (none is ever removed), and lists of plugins. */
@@ -45,14 +46,15 @@ export class Tree {
   /** Makes a directory findable from the root; durable when it resolves. Idempotent. */
   async add(repository: string, directory: string): Promise<Result<void, Refusal>> {
     const missing: Promise<Result<void, Refusal>>[] = []
-    let parent = `${repository}/`
+    let above = ''
     for (const name of directory.split('/')) {
+      const parent = partitionKeyOf(repository, above)
       const sortKey = `${name}/`
       const entry = nameOf(parent, sortKey)
       if (name !== '' && !this.#known.has(entry)) {
         missing.push(this.#adding.get(entry) ?? this.#beginToAdd(parent, sortKey))
       }
-      parent = parent.endsWith('/') ? parent + name : `${parent}/${name}`
+      above = above === '' ? name : `${above}/${name}`
     }
     for (const added of await Promise.all(missing)) if (!added.ok) return added
     return ok(undefined)
@@ -61,7 +63,7 @@ export class Tree {
   /** Whether there ever was a file below a directory. Much cheaper than reading its files. */
   async has(repository: string, directory: string): Promise<Result<boolean, Refusal>> {
     const slash = directory.lastIndexOf('/')
-    const parent = `${repository}/${directory.slice(0, Math.max(0, slash))}`
+    const parent = partitionKeyOf(repository, directory.slice(0, Math.max(0, slash)))
     const found = await this.#store.tree.get(parent, `${directory.slice(slash + 1)}/`)
     return found.ok ? ok(found.value !== undefined) : err(storeRefusal(found.error))
   }
@@ -76,7 +78,7 @@ export class Tree {
     limit = Number.POSITIVE_INFINITY,
   ): Promise<Result<string[], Refusal>> {
     const names: string[] = []
-    const listed = await this.#each(`${repository}/${directory}`, '', ({ sortKey }) => {
+    const listed = await this.#each(partitionKeyOf(repository, directory), '', ({ sortKey }) => {
       if (sortKey.endsWith('/')) names.push(sortKey.slice(0, -1))
       return names.length >= limit
     })
@@ -92,7 +94,7 @@ export class Tree {
     const options = { limit: PAGE_ENTRIES, ...(name !== undefined && { after: `${name}/` }) }
     for await (const page of scanPages(
       this.#store.tree,
-      `${repository}/${directory}`,
+      partitionKeyOf(repository, directory),
       '',
       options,
     )) {
@@ -107,7 +109,7 @@ export class Tree {
     repository: string,
     directory: string,
   ): Promise<Result<readonly PluginPrefix[], Refusal>> {
-    const partitionKey = `${repository}/${directory}`
+    const partitionKey = partitionKeyOf(repository, directory)
     const version = await this.#store.tree.version(partitionKey)
     if (!version.ok) return err(storeRefusal(version.error))
     const known = this.#plugins.get(partitionKey)
@@ -140,7 +142,7 @@ export class Tree {
     const value = JSON.stringify(plugin)
     if (plugins.value.some((known) => JSON.stringify(known) === value)) return ok(undefined)
     const sortKey = PLUGIN_PREFIX + plugin.artifactId
-    return this.#put(`${repository}/${directory}`, sortKey, utf8(value))
+    return this.#put(partitionKeyOf(repository, directory), sortKey, utf8(value))
   }
 
   /** The prefix of the artifact in `artifactDirectory`; undefined unless it is a plugin. */
@@ -219,5 +221,5 @@ function nameOf(partitionKey: string, sortKey: string): string {
 
 function pluginKeyOf(repository: string, artifactDirectory: string) {
   const sortKey = PLUGIN_PREFIX + artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)
-  return { partitionKey: `${repository}/${parentOf(artifactDirectory)}`, sortKey }
+  return { partitionKey: partitionKeyOf(repository, parentOf(artifactDirectory)), sortKey }
 }

@@ -4,6 +4,7 @@ import type { MapSpace } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { scanPages } from '../../base/scan.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { partitionKeyOf } from './partition-key.ts'
 import { isFileKey } from './record.ts'
 import type { ArtifactStore, Entry } from './store.ts'
 import type { Tree } from './tree.ts'
@@ -54,7 +55,11 @@ export async function* versionsIn(
   const prefix = only === undefined ? base : `${base}${only}/`
   const loose: Entry[] = []
   let current: { version: string; files: Entry[] } | undefined
-  for await (const page of pagesIn(store.artifacts, `${repository}/${artifactDirectory}`, prefix)) {
+  for await (const page of pagesIn(
+    store.artifacts,
+    partitionKeyOf(repository, artifactDirectory),
+    prefix,
+  )) {
     if (!page.ok) return yield page
     for (const entry of page.value.filter(({ sortKey }) => isFileKey(sortKey))) {
       const slash = entry.sortKey.indexOf('/', base.length)

@@ -1,7 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { artifactPath } from '../../../src/maven/model/coordinates.ts'
-import { type LayoutPath, parseLayout, partitionKeyOf } from '../../../src/maven/model/layout.ts'
+import { type LayoutPath, parseLayout } from '../../../src/maven/model/layout.ts'
+import { recordKeyOf } from '../../../src/maven/store/partition-key.ts'
 import { anyCoordinates } from '../fixture.ts'
 
 /** `g:a:extension:classifier:version` and what else was read, as short as a table wants it. */
@@ -231,7 +232,7 @@ describe('parseLayout', () => {
   })
 })
 
-describe('partitionKeyOf', () => {
+describe('the partition key', () => {
   it.each([
     'com/acme/app/1.0/app-1.0.jar',
     'com/acme/app/1.0/app-1.0.jar.sha1',
@@ -242,7 +243,7 @@ describe('partitionKeyOf', () => {
     'com/acme/app/maven-metadata.xml',
     'com/acme/app/maven-metadata.xml.sha512',
   ])('keeps %s with its artifact', (path) => {
-    expect(partitionKeyOf('releases', path)).toBe('releases/com/acme/app')
+    expect(recordKeyOf('releases', parseLayout(path)).partitionKey).toBe('releases/com/acme/app')
   })
 
   it.each([
@@ -252,6 +253,6 @@ describe('partitionKeyOf', () => {
     ['com/acme/app/1.0/README.txt.md5', 'releases/com/acme/app/1.0'],
     ['org/maven-metadata.xml', 'releases/org'],
   ])('keeps %s with its directory', (path, key) => {
-    expect(partitionKeyOf('releases', path)).toBe(key)
+    expect(recordKeyOf('releases', parseLayout(path)).partitionKey).toBe(key)
   })
 })

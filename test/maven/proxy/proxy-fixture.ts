@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
 import { Jobs } from '../../../src/base/jobs.ts'
-import { parseLayout, partitionKeyOf } from '../../../src/maven/model/layout.ts'
+import { parseLayout } from '../../../src/maven/model/layout.ts'
 import { decompress } from '../../../src/maven/proxy/decompress.driver.ts'
 import { ProxyCache } from '../../../src/maven/proxy/proxy-cache.ts'
 import { ProxyStorage } from '../../../src/maven/proxy/proxy-storage.ts'
@@ -12,6 +12,7 @@ import {
   type RepositorySettings,
 } from '../../../src/maven/repositories/repository.ts'
 import { bytesOf } from '../../../src/maven/store/content.ts'
+import { recordKeyOf } from '../../../src/maven/store/partition-key.ts'
 import { RemotesTwin, type Reply } from '../../twin/remotes.ts'
 import { openRepository } from '../fixture.ts'
 
@@ -103,7 +104,7 @@ export async function openProxy(settings: RepositorySettings = {}) {
     },
     /** The bytes that are stored of a file of `central`. */
     stored: async (path: string): Promise<Buffer | undefined> => {
-      const place = { partitionKey: partitionKeyOf('central', path), path }
+      const place = recordKeyOf('central', parseLayout(path))
       const found = await parts.store.file(place)
       if (!found.ok || found.value === undefined) return undefined
       const source = await parts.store.sourceOf(place, found.value)

@@ -3,11 +3,12 @@ import type { Affected, AffectedVersions, Contents, Match } from '../../../api-t
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { compareVersions } from '../../model/version.ts'
-import { type ArtifactKey, type Ids, idsOf, type Scope } from '../../policy/access/scope.ts'
+import { type Ids, idsOf, type Scope } from '../../policy/access/scope.ts'
 import { parseBlockTarget } from '../../policy/blocks/blocks.ts'
 import { type Paging, pageOf } from '../../search/details/paging.ts'
 import { withChecksum } from '../../search/ranking.ts'
 import type { SearchParts } from '../../search/search.ts'
+import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orRefusal, orThrow } from '../../store/read-failure.ts'
 import type { ContentsService } from './contents-service.ts'
 import { type Holder, type Holding, holdersIn, matchOf } from './holdings.ts'
@@ -21,7 +22,9 @@ export type AffectedParts = DownloadParts & { readonly contents: ContentsService
 /** Of one row. */
 const VERSIONS_MAX = 1_000
 
-/** Reads what `aether block` takes: `g:a`, `g:a:v`, `g:a:<range>`, or the checksum of a stored file. */
+/**
+ * Reads what `aether block` takes: `g:a`, `g:a:v`, `g:a:<range>`, or the checksum of a stored file.
+ */
 export async function parseWanted(
   { space, refresh }: SearchParts,
   scope: Scope,

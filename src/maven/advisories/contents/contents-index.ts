@@ -1,4 +1,6 @@
-/** Keeps the index of contents complete. It follows the search index, and has an indexer of its own. */
+/**
+ * Keeps the index of contents complete. It follows the search index, and has an indexer of its own.
+ */
 
 import type { Coverage } from '../../../api-types/contents.ts'
 import { Batcher } from '../../../base/batcher.ts'
@@ -8,13 +10,14 @@ import { decodeJson } from '../../../base/json.ts'
 import { ok } from '../../../base/result.ts'
 import { refusal } from '../../model/refusal.ts'
 import { baseVersionOf } from '../../model/version.ts'
-import { type ArtifactKey, idsOf, type Scope } from '../../policy/access/scope.ts'
+import { idsOf, type Scope } from '../../policy/access/scope.ts'
 import type { Reader } from '../../read/reader.ts'
 import type { Repositories } from '../../repositories/repository.ts'
 import type { UpdateRequest } from '../../search/artifact-update.ts'
 import type { Catalog, CatalogEntry } from '../../search/catalog.ts'
 import type { WriterParts } from '../../search/index-writer.ts'
 import { Indexer, type IndexerParts, UPDATES_AT_ONCE_MAX } from '../../search/indexer.ts'
+import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orRefusal, orThrow, ReadFailure } from '../../store/read-failure.ts'
 import type { Tree } from '../../store/tree.ts'
 import { AWAITS, ContentsStore, SUMMARY, type Summary, summaryKey } from './contents-store.ts'

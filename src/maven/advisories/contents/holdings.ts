@@ -1,10 +1,13 @@
-/** Which hosted versions have a library, from the postings. All of it rejects with `ReadFailure`. */
+/**
+ * Which hosted versions have a library, from the postings. All of it rejects with `ReadFailure`.
+ */
 import type { Match } from '../../../api-types/contents.ts'
 import { assert } from '../../../base/assert.ts'
 import { concurrently } from '../../../base/concurrently.ts'
 import { decodeJson } from '../../../base/json.ts'
 import { formatGav } from '../../model/coordinates.ts'
-import { type ArtifactKey, type Ids, idsOf, type Scope } from '../../policy/access/scope.ts'
+import { type Ids, idsOf, type Scope } from '../../policy/access/scope.ts'
+import type { ArtifactKey } from '../../store/partition-key.ts'
 import { mayRead, merged } from './analysis.ts'
 import { type ContentsStore, HOLDS, summaryKey, type Way, withVersion } from './contents-store.ts'
 

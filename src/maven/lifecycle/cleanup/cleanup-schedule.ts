@@ -3,6 +3,7 @@ import type { Refusal } from '../../model/refusal.ts'
 import { hasRules } from '../../repositories/cleanup-rules.ts'
 import type { HostedRepository, Repositories } from '../../repositories/repository.ts'
 import { JsonEntry } from '../../store/json-entry.ts'
+import { partitionKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 
 type CleanupScheduleParts = {
@@ -39,7 +40,12 @@ export class CleanupSchedule {
     const failures: string[] = []
     for (const repository of repositories.hosted().filter(hasRules)) {
       const { name } = repository
-      const lastRun = new JsonEntry<LastRun>(store, store.tree, `${name}/`, 'clean-up:')
+      const lastRun = new JsonEntry<LastRun>(
+        store,
+        store.tree,
+        partitionKeyOf(name, ''),
+        'clean-up:',
+      )
       const mine = { startedMs: store.nowMs(), isFinished: false }
       if (isStopping()) break
       const claimed = await lastRun.update((last) =>

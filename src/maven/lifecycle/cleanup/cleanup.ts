@@ -22,6 +22,7 @@ import type { HostedRepository, Repositories } from '../../repositories/reposito
 import { warningsOn } from '../../repositories/warnings.ts'
 import { type Amount, addAmounts, amountIn, NOTHING } from '../../store/entry-move.ts'
 import { factsIn } from '../../store/facts.ts'
+import { partitionKeyOf } from '../../store/partition-key.ts'
 import { decodeRecord, type FileRecord } from '../../store/record.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
@@ -363,7 +364,7 @@ export class Cleanup {
     files: readonly FileFact[],
   ): Promise<Result<boolean, Refusal>> {
     const key = {
-      partitionKey: `${this.#options.repository.name}/${artifactDirectory}`,
+      partitionKey: partitionKeyOf(this.#options.repository.name, artifactDirectory),
       path: artifactDirectory,
     }
     const found = await this.#parts.store.mark(key, version)

@@ -7,6 +7,7 @@ import { type Refusal, refusal } from '../../model/refusal.ts'
 import { parentOf, parseArtifactSelector } from '../../model/selector.ts'
 import { artifactDirectoryOf } from '../../policy/access/scope.ts'
 import { bytesOf } from '../../store/content.ts'
+import { partitionKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import { directoriesIn, firstOf, versionsIn } from '../../store/walk.ts'
@@ -80,7 +81,7 @@ async function readProject(
 ): Promise<Result<Project, Refusal>> {
   const alone = ok({ artifactDirectory, parent: undefined, modules: [] })
   const path = `${artifactDirectory}/${version}/${artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1)}-${version}.pom`
-  const key = { partitionKey: `${repository}/${artifactDirectory}`, path }
+  const key = { partitionKey: partitionKeyOf(repository, artifactDirectory), path }
   const found = await store.file(key)
   if (!found.ok) return found
   if (!found.value || found.value.record.sizeBytes > POM_BYTES_MAX) return alone

@@ -11,6 +11,7 @@ import type { Quotas } from '../../repositories/quotas.ts'
 import { checkVersionPolicy, type HostedRepository } from '../../repositories/repository.ts'
 import { type Amount, essentialsFirst } from '../../store/entry-move.ts'
 import { factsIn } from '../../store/facts.ts'
+import { partitionKeyOf } from '../../store/partition-key.ts'
 import { isQuarantined } from '../../store/record.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
@@ -100,7 +101,7 @@ export class Promotion {
       return err(refusal('not-found', `'${from.name}' has no ${name}. See what it has: ${see}`))
     }
     const marked = await store.mark(
-      { partitionKey: `${from.name}/${artifactDirectory}`, path: artifactDirectory },
+      { partitionKey: partitionKeyOf(from.name, artifactDirectory), path: artifactDirectory },
       version,
     )
     if (!marked.ok) return marked
@@ -145,7 +146,7 @@ export class Promotion {
       if (!allowed.ok) return allowed
       const blocked = blocks.check(parseLayout(path), stored.record.sums)
       if (blocked !== undefined) return err(blocked)
-      const to = { partitionKey: `${request.to.name}/${artifactDirectory}`, path }
+      const to = { partitionKey: partitionKeyOf(request.to.name, artifactDirectory), path }
       const existing = await store.file(to)
       if (!existing.ok) return existing
       const there = existing.value?.record
@@ -153,7 +154,7 @@ export class Promotion {
         const detail = `'${request.to.name}' has ${path} with other bytes. Releases never change.`
         return err(refusal('exists', detail))
       }
-      const from = { partitionKey: `${request.from.name}/${artifactDirectory}`, path }
+      const from = { partitionKey: partitionKeyOf(request.from.name, artifactDirectory), path }
       files.push({ from, to, stored, existing: existing.value })
     }
     return ok(files)

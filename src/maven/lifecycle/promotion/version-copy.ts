@@ -3,8 +3,9 @@ import { type MapOperation, OPERATIONS_MAX } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 import { readRefusal } from '../../store/content.ts'
+import type { RecordKey } from '../../store/partition-key.ts'
 import { completeKey, encodeMark, type FileRecord } from '../../store/record.ts'
-import type { ArtifactStore, RecordKey, StoredFile } from '../../store/store.ts'
+import type { ArtifactStore, StoredFile } from '../../store/store.ts'
 import { recordOperations } from '../../write/deploy/file-upload.ts'
 
 /** A file of the version, and the same file at the destination if it is there already. */

@@ -10,6 +10,7 @@ import {
   type Repositories,
   type Repository,
 } from '../../repositories/repository.ts'
+import { partitionKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import { artifactAt, groupIdOfDirectory, groupIdOfFile, mayUseFile } from './group-id.ts'
 
@@ -83,8 +84,10 @@ export async function hasArtifactFiles(
   artifactDirectory: string,
   directory: string,
 ): Promise<Result<boolean, Refusal>> {
-  const scanned = await store.scan(`${name}/${artifactDirectory}`, `${directory}/`, ({ sortKey }) =>
-    sortKey.includes('/', artifactDirectory.length + 1),
+  const scanned = await store.scan(
+    partitionKeyOf(name, artifactDirectory),
+    `${directory}/`,
+    ({ sortKey }) => sortKey.includes('/', artifactDirectory.length + 1),
   )
   return scanned.ok ? ok(scanned.value.entries.includes(true)) : scanned
 }

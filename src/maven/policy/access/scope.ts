@@ -4,14 +4,12 @@ import type { Principal, Target } from '../../../slice/index.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { groupIdOfArtifact } from '../../model/selector.ts'
 import { type Member, membersOf, type Repositories } from '../../repositories/repository.ts'
+import type { ArtifactKey } from '../../store/partition-key.ts'
 import { groupIdOfDirectory } from './group-id.ts'
 import { findBrowsable } from './readable.ts'
 
 /** The repository of the platform's own services, which no build resolves. */
 export const UNINDEXED = 'infra'
-
-/** The files that one repository stores with `artifactDirectory`. */
-export type ArtifactKey = { readonly repository: string; readonly artifactDirectory: string }
 
 export type Ids = { readonly groupId: string; readonly artifactId: string }
 

@@ -1,6 +1,7 @@
 import type { Clock } from '../../../base/clock.ts'
 import { Mutex } from '../../../base/mutex.ts'
 import type { ArtifactPath } from '../../model/layout.ts'
+import { type PartitionKey, parsePartitionKey, partitionKeyOf } from '../../store/partition-key.ts'
 import type { CountGaps } from './count-gaps.ts'
 import { type Counted, type DownloadStore, sortKeyOf } from './download-store.ts'
 import { type Downloads, dayOf, mergeDownloads, NO_DOWNLOADS, USERS_MAX } from './downloads.ts'
@@ -17,7 +18,7 @@ type Tally = {
 const PENDING_MAX = 50_000
 
 /** The platform's own services. A new server that has served only them still counts as empty. */
-const UNCOUNTED = 'infra/'
+const UNCOUNTED = partitionKeyOf('infra', '')
 
 /** Counts downloads in memory, and writes them in batches. A crash loses those not yet written. */
 export class DownloadCounter {
@@ -26,7 +27,7 @@ export class DownloadCounter {
   readonly #gaps: CountGaps
   readonly #startedMs: number
   /** Keyed by partition key and version. */
-  #pending = new Map<string, Map<string, Tally>>()
+  #pending = new Map<PartitionKey, Map<string, Tally>>()
   #pendingCount = 0
   /** What the store has not taken at the last flush. */
   #unwritten: readonly Counted[] = []
@@ -45,7 +46,7 @@ export class DownloadCounter {
   /**
    * A client has asked for a file. Without `isDownload`, as for a HEAD, it counts only as a use.
    */
-  count(partitionKey: string, layout: ArtifactPath, user: string, isDownload: boolean): void {
+  count(partitionKey: PartitionKey, layout: ArtifactPath, user: string, isDownload: boolean): void {
     const tally =
       this.#pending.get(partitionKey)?.get(layout.baseVersion) ??
       this.#newTally(partitionKey, layout.baseVersion)
@@ -59,7 +60,7 @@ export class DownloadCounter {
   }
 
   /** Something was stored: from now on, no downloads means that nobody uses it. */
-  noteUse(partitionKey: string): void {
+  noteUse(partitionKey: PartitionKey): void {
     if (this.#since === 'unused' && !partitionKey.startsWith(UNCOUNTED)) this.#since = 'due'
   }
 
@@ -71,7 +72,7 @@ export class DownloadCounter {
     return this.#flushes.run(() => this.#write())
   }
 
-  #newTally(partitionKey: string, version: string): Tally | undefined {
+  #newTally(partitionKey: PartitionKey, version: string): Tally | undefined {
     if (partitionKey.startsWith(UNCOUNTED)) return undefined
     if (this.#pendingCount + this.#unwritten.length >= PENDING_MAX) {
       this.#droppedMs = this.#clock.nowMs()
@@ -95,11 +96,10 @@ export class DownloadCounter {
       merged.set(sortKeyOf(added), { ...added, counts: mergeDownloads(before, added.counts) })
     }
     for (const [partitionKey, versions] of this.#pending) {
-      const slash = partitionKey.indexOf('/')
-      const repository = partitionKey.slice(0, slash)
+      const { repository, artifactDirectory } = parsePartitionKey(partitionKey)
       for (const [version, tally] of versions) {
         const counts = countsIn(tally)
-        add({ repository, artifactDirectory: partitionKey.slice(slash + 1), version, counts })
+        add({ repository, artifactDirectory, version, counts })
         add({ repository, artifactDirectory: '', version: '', counts: { ...counts, users: [] } })
       }
     }

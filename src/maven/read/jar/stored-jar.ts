@@ -12,7 +12,8 @@ import {
 } from '../../../base/zip-directory.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { bytesOf, type Source } from '../../store/content.ts'
-import type { ArtifactStore, RecordKey, StoredFile } from '../../store/store.ts'
+import type { RecordKey } from '../../store/partition-key.ts'
+import type { ArtifactStore, StoredFile } from '../../store/store.ts'
 
 export type StoredJar = {
   readonly source: Source

@@ -18,6 +18,7 @@ import {
   type Repositories,
   type Repository,
 } from '../../repositories/repository.ts'
+import { partitionKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Deployer } from './deployer.ts'
 
@@ -45,7 +46,9 @@ export class BundledLibrary {
     this.#parts = parts
   }
 
-  /** Whether a request is for the list of its versions or one of its files, where they are stored. */
+  /**
+   * Whether a request is for the list of its versions or one of its files, where they are stored.
+   */
   has(repository: Repository, path: string): boolean {
     if (!path.startsWith(directory)) return false
     if (!hostedOf(repository).some(({ name }) => name === REPOSITORY)) return false
@@ -67,7 +70,7 @@ export class BundledLibrary {
     let isChanged = false
     for (const name of Object.values(libraryFileNames(version))) {
       const path = `${directory}/${version}/${name}`
-      const known = await store.file({ partitionKey: `${REPOSITORY}/${directory}`, path })
+      const known = await store.file({ partitionKey: partitionKeyOf(REPOSITORY, directory), path })
       if (!known.ok) return known
       if (known.value !== undefined) continue
       const bytes = await library.read(name)

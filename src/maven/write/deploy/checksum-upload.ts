@@ -9,8 +9,9 @@ import { isNamed } from '../../model/metadata/metadata.ts'
 import { literalUploads } from '../../model/metadata/snapshot-builds.ts'
 import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { checksumOf } from '../../store/content.ts'
+import { partitionKeyOf, type RecordKey } from '../../store/partition-key.ts'
 import { earlySumsKey, encodeEarlySums, encodeRecord, type FileRecord } from '../../store/record.ts'
-import type { RecordKey, StoredFile } from '../../store/store.ts'
+import type { StoredFile } from '../../store/store.ts'
 import { isRecent } from './replacement.ts'
 import { readBody } from './request-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
@@ -192,7 +193,7 @@ export class ChecksumUpload implements Upload {
   ): Promise<Result<readonly [RecordKey, ...RecordKey[]], Refusal>> {
     const { name } = this.#request.repository
     const placeOf = (path: string): RecordKey => ({
-      partitionKey: `${name}/${target.artifactDirectory}`,
+      partitionKey: partitionKeyOf(name, target.artifactDirectory),
       path,
     })
     if (target.kind !== 'artifact' || target.snapshot?.kind !== 'literal') {

@@ -3,10 +3,11 @@
  * who forget the last part of a URL: `curl -T app.jar …/com/acme/app/1.0`.
  */
 import { err, ok, type Result } from '../../../base/result.ts'
-import { type OtherPath, partitionKeyOf } from '../../model/layout.ts'
+import { type OtherPath, parseLayout } from '../../model/layout.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { isDirectory } from '../../repositories/directories.ts'
 import type { HostedRepository } from '../../repositories/repository.ts'
+import { recordKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 
@@ -32,10 +33,7 @@ export async function checkFileName(
   const taken = await isDirectory(parts, repository, path)
   if (!taken.ok) return taken
   if (taken.value) return refuse(`${path} is a directory. Add a slash and the name of the file.`)
-  const above = await parts.store.file({
-    partitionKey: partitionKeyOf(repository.name, artifactDirectory),
-    path: artifactDirectory,
-  })
+  const above = await parts.store.file(recordKeyOf(repository.name, parseLayout(artifactDirectory)))
   if (!above.ok) return above
   if (above.value === undefined) return ok(undefined)
   return refuse(

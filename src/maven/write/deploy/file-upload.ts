@@ -14,6 +14,7 @@ import { POM_BYTES_MAX, parsePom } from '../../model/pom.ts'
 import { FILE_CONTENDED, type Refusal, storeRefusal } from '../../model/refusal.ts'
 import { artifactChange } from '../../store/artifact-change.ts'
 import { bytesOf, checksumOf, type Source } from '../../store/content.ts'
+import { partitionKeyOf, type RecordKey } from '../../store/partition-key.ts'
 import { checkPrecondition } from '../../store/precondition.ts'
 import {
   bodyKey,
@@ -23,7 +24,7 @@ import {
   type FileRecord,
   isQuarantined,
 } from '../../store/record.ts'
-import type { ArtifactStore, HeldSums, RecordKey, StoredFile } from '../../store/store.ts'
+import type { ArtifactStore, HeldSums, StoredFile } from '../../store/store.ts'
 import { importedFields } from './imported-fields.ts'
 import { isBlobLost, restoreBody } from './redeploy-repair.ts'
 import { checkReplacement, existsRefusal } from './replacement.ts'
@@ -364,7 +365,10 @@ async function fileAt(
 }
 
 function placeOf(request: UploadOf<ArtifactPath | OtherPath>, path: string): RecordKey {
-  return { partitionKey: `${request.repository.name}/${request.layout.artifactDirectory}`, path }
+  return {
+    partitionKey: partitionKeyOf(request.repository.name, request.layout.artifactDirectory),
+    path,
+  }
 }
 
 function isOfSnapshot(layout: ArtifactPath | OtherPath): boolean {

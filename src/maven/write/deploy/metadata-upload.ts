@@ -11,6 +11,7 @@ import { isFinished, timestampedVersion } from '../../model/metadata/snapshot-bu
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { isSnapshot, sortVersions } from '../../model/version.ts'
 import type { XmlRefusal } from '../../model/xml.ts'
+import { partitionKeyOf } from '../../store/partition-key.ts'
 import { completeKey, encodeMark } from '../../store/record.ts'
 import { readMetadataBody } from './metadata-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
@@ -117,7 +118,7 @@ export class MetadataUpload implements Upload {
       if (file === undefined || file.kind !== undefined) continue
       if (kinds.of(file).extension === extension) continue
       const place = {
-        partitionKey: `${repository.name}/${layout.artifactDirectory}`,
+        partitionKey: partitionKeyOf(repository.name, layout.artifactDirectory),
         path: file.path,
       }
       const called = await this.#parts.store.changeFile(place, (record) => ({ ...record, kind }))
@@ -145,7 +146,7 @@ export class MetadataUpload implements Upload {
     const { store } = this.#parts
     const value = encodeMark({ timeMs: Math.max(store.nowMs(), newestTimeMs(files)) })
     const { artifactDirectory } = this.#request.layout
-    const partitionKey = `${this.#request.repository.name}/${artifactDirectory}`
+    const partitionKey = partitionKeyOf(this.#request.repository.name, artifactDirectory)
     for (let at = 0; at < versions.length; at += OPERATIONS_MAX) {
       const operations: MapOperation[] = versions.slice(at, at + OPERATIONS_MAX).map((version) => ({
         kind: 'put',

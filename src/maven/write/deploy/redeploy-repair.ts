@@ -1,8 +1,9 @@
 /** Deploying the same bytes again repairs a file that is damaged on all disks. */
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
+import type { RecordKey } from '../../store/partition-key.ts'
 import { bodyKey, encodeRecord } from '../../store/record.ts'
-import type { ArtifactStore, RecordKey, StoredFile } from '../../store/store.ts'
+import type { ArtifactStore, StoredFile } from '../../store/store.ts'
 import type { Content } from './request-body.ts'
 
 /** Whether the file's whole blob is gone. Ask before the upload, which creates it again. */

@@ -10,6 +10,7 @@ import type { ArtifactPath, OtherPath } from '../../model/layout.ts'
 import { isImmutable } from '../../model/media-type.ts'
 import { isNamed, newestTimeMs } from '../../model/metadata/metadata.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
+import { partitionKeyOf } from '../../store/partition-key.ts'
 import { completeKey, type FileRecord, isQuarantined } from '../../store/record.ts'
 import type { DeployerParts, UploadOf } from './upload.ts'
 
@@ -58,7 +59,7 @@ export async function checkReplacement(
   if (layout.snapshot !== undefined) return refuse(request, BUILD)
   const { artifactDirectory, baseVersion, path } = layout
   const marked = await store.mark(
-    { partitionKey: `${repository.name}/${artifactDirectory}`, path },
+    { partitionKey: partitionKeyOf(repository.name, artifactDirectory), path },
     baseVersion,
   )
   if (!marked.ok) return marked

@@ -8,6 +8,7 @@ import type { Selector } from '../../model/selector.ts'
 import { checkDelete, findWritable } from '../../policy/access/writable.ts'
 import { isDirectory } from '../../repositories/directories.ts'
 import type { Member, Repositories } from '../../repositories/repository.ts'
+import { recordKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import { firstOf, versionsIn } from '../../store/walk.ts'
@@ -96,10 +97,7 @@ async function has(
   const { path } = selector
   const found = await (selector.kind === 'artifact'
     ? firstOf(versionsIn(parts.store, member.name, selector.artifactDirectory, selector.version))
-    : parts.store.file({
-        partitionKey: `${member.name}/${parseLayout(path).artifactDirectory}`,
-        path,
-      }))
+    : parts.store.file(recordKeyOf(member.name, parseLayout(path))))
   if (!found.ok || found.value !== undefined) return found.ok ? ok(true) : found
   return selector.kind === 'path' ? isDirectory(parts, member, path) : ok(false)
 }

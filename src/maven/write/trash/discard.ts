@@ -14,6 +14,7 @@ import {
   NOTHING,
   recordIn,
 } from '../../store/entry-move.ts'
+import { type PartitionKey, partitionKeyOf } from '../../store/partition-key.ts'
 import { checkPrecondition, type Precondition } from '../../store/precondition.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
 import { dropItem, putItem, type TrashItem, trashPrefix } from './trash-index.ts'
@@ -88,7 +89,7 @@ async function discardBatch(
   batch: readonly Entry[],
   trashPrefix: string | undefined,
 ): Promise<Result<{ amount: Amount; isTrashed: boolean }, Refusal>> {
-  const partitionKey = `${repository.name}/${artifactDirectory}`
+  const partitionKey = partitionKeyOf(repository.name, artifactDirectory)
   let entries = batch
   let prefix = trashPrefix
   const contended = err(refusal('unavailable', 'Many requests are changing this file. Try again.'))
@@ -124,7 +125,7 @@ function hasNewFile(current: readonly Entry[], before: readonly Entry[]): boolea
 /** The keys that exist, with their values. */
 export async function readEntries(
   store: ArtifactStore,
-  partitionKey: string,
+  partitionKey: PartitionKey,
   sortKeys: readonly string[],
 ): Promise<Result<readonly Entry[], Refusal>> {
   const entries: Entry[] = []

@@ -9,6 +9,7 @@ import type { HostedRepository, Member } from '../../repositories/repository.ts'
 import { artifactChange } from '../../store/artifact-change.ts'
 import { addAmounts, NOTHING } from '../../store/entry-move.ts'
 import type { FactSource } from '../../store/facts.ts'
+import { partitionKeyOf } from '../../store/partition-key.ts'
 import { checkPrecondition, notConditional, type Precondition } from '../../store/precondition.ts'
 import { completeKey, decodeRecord } from '../../store/record.ts'
 import type { Entry } from '../../store/store.ts'
@@ -63,7 +64,11 @@ export class Remover {
       return err(refusal('read-only', made))
     }
     const { store } = this.#parts
-    const found = await readEntries(store, `${repository.name}/${layout.artifactDirectory}`, [path])
+    const found = await readEntries(
+      store,
+      partitionKeyOf(repository.name, layout.artifactDirectory),
+      [path],
+    )
     if (!found.ok) return found
     const [file] = found.value
     if (file !== undefined) {
@@ -145,7 +150,7 @@ export class Remover {
     if (!known.ok) return
     const surplus = new SnapshotBuilds(known.value, of).surplus(snapshotBuildsMax)
     const paths = surplus.map(({ path }) => path)
-    const files = await readEntries(store, `${name}/${artifactDirectory}`, paths)
+    const files = await readEntries(store, partitionKeyOf(name, artifactDirectory), paths)
     if (!files.ok || files.value.length === 0) return
     const onRemoved = async () => {
       for (const { sortKey: path } of files.value) {
@@ -236,7 +241,7 @@ export class Remover {
   ): Promise<Result<Removed, Refusal>> {
     const { store, tree } = this.#parts
     const keys = [...new Set(marked)].map((each) => completeKey(artifactDirectory, each))
-    const marks = await readEntries(store, `${repository.name}/${artifactDirectory}`, keys)
+    const marks = await readEntries(store, partitionKeyOf(repository.name, artifactDirectory), keys)
     if (!marks.ok) return marks
     const plugin = deletion ? await tree.plugin(repository.name, artifactDirectory) : ok(undefined)
     if (!plugin.ok) return plugin
@@ -267,7 +272,7 @@ export class Remover {
     artifactDirectory: string,
   ): Promise<Result<void, Refusal>> {
     const { store, tree } = this.#parts
-    const partitionKey = `${repository.name}/${artifactDirectory}`
+    const partitionKey = partitionKeyOf(repository.name, artifactDirectory)
     const marks = await store.artifacts.scan(partitionKey, completeKey(artifactDirectory, ''))
     if (!marks.ok) return err(storeRefusal(marks.error))
     const left = await firstOf(versionsIn(store, repository.name, artifactDirectory))

@@ -14,6 +14,7 @@ import {
   NOTHING,
   recordIn,
 } from '../../store/entry-move.ts'
+import { type PartitionKey, partitionKeyOf } from '../../store/partition-key.ts'
 import type { Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import { forEachOf, type Stream } from '../../store/walk.ts'
@@ -238,7 +239,7 @@ export class Trash {
     const moves: Move[] = []
     for (const entry of entries) {
       const sortKey = entry.sortKey.slice(trashPrefix(item).length)
-      const found = await store.artifacts.get(partitionKeyOf(item), sortKey)
+      const found = await store.artifacts.get(partitionKeyOfItem(item), sortKey)
       if (!found.ok) return err(storeRefusal(found.error))
       const present = found.value && recordIn({ ...found.value, sortKey })
       if (present !== undefined && present.sums.sha256 !== recordIn(entry)?.sums.sha256) {
@@ -253,7 +254,7 @@ export class Trash {
   async #move(item: TrashItem, moves: readonly Move[]): Promise<Result<void, Refusal>> {
     const originalKey = ({ entry }: Move) => entry.sortKey.slice(trashPrefix(item).length)
     for (const batch of essentialsFirst(moves, originalKey, MOVES_PER_WRITE).reverse()) {
-      const moved = await moveEntries(this.#parts.store, partitionKeyOf(item), batch)
+      const moved = await moveEntries(this.#parts.store, partitionKeyOfItem(item), batch)
       if (!moved.ok) return err(storeRefusal(moved.error))
     }
     return ok(undefined)
@@ -261,7 +262,7 @@ export class Trash {
 
   async #entriesOf(item: TrashItem): Promise<Result<readonly Entry[], Refusal>> {
     const { store } = this.#parts
-    const scanned = await store.scan(partitionKeyOf(item), trashPrefix(item), (entry) => entry)
+    const scanned = await store.scan(partitionKeyOfItem(item), trashPrefix(item), (entry) => entry)
     return scanned.ok ? ok(scanned.value.entries) : scanned
   }
 }
@@ -282,6 +283,6 @@ function withItem(total: TrashTotal, amount: Amount): TrashTotal {
   return { ...addAmounts(total, amount), items: total.items + 1 }
 }
 
-function partitionKeyOf({ repository, artifactDirectory }: TrashItem): string {
-  return `${repository}/${artifactDirectory}`
+function partitionKeyOfItem({ repository, artifactDirectory }: TrashItem): PartitionKey {
+  return partitionKeyOf(repository, artifactDirectory)
 }
