@@ -3,7 +3,20 @@ export type AuditRecorder = {
   /** Resolves when the event is stored, or when that has failed once: then it is retried. */
   record(event: AuditEvent): Promise<void>
   /** For hot paths: stores the event with the next batch, within a fraction of a second. */
-  enqueue(event: AuditEvent): void
+  enqueue(event: AuditEvent, stamp?: EventStamp): void
+  /**
+   * Tries to store all events so far. `dropped`: some event since the last call will never be
+   * stored. Absent on nodes up to 0.4.0, which ignore stamps too.
+   */
+  confirm?(): Promise<'stored' | 'pending' | 'dropped'>
+}
+
+/** Identifies an event. Enqueued twice, it has one entry in the log, and one `webhook-id`. */
+export type EventStamp = {
+  readonly timeMs: number
+  /** Names one run of a process, whose events `sequence` counts. */
+  readonly source: string
+  readonly sequence: number
 }
 
 /** A change that has been made. It must not contain secrets. */

@@ -17,7 +17,13 @@ export {
   jsonSchemaOf,
   type WriteAudit,
 } from './admin-method.ts'
-export type { AdvisoryAlert, ArtifactChange, AuditEvent, AuditRecorder } from './audit.ts'
+export type {
+  AdvisoryAlert,
+  ArtifactChange,
+  AuditEvent,
+  AuditRecorder,
+  EventStamp,
+} from './audit.ts'
 export type {
   Exchange,
   HttpHandler,

@@ -5,7 +5,7 @@ import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
 import type { ControlStore, DistributedMap } from '../../base/port.ts'
 import type { Cluster } from '../../cluster/cluster.driver.ts'
 import { isLeader } from '../../platform/index.ts'
-import type { AuditEvent, AuditRecorder, Log } from '../../slice/index.ts'
+import type { AuditEvent, AuditRecorder, EventStamp, Log } from '../../slice/index.ts'
 import { entryOf } from './audit-entry.ts'
 import { AuditLog } from './audit-log.ts'
 import { BatchWriter } from './batch-writer.ts'
@@ -49,13 +49,17 @@ export class Auditor implements AuditRecorder {
   readonly #processId = randomBytes(6).toString('hex')
   readonly #expiry: Job
   #count = 0
+  #hasDropped = false
 
   constructor(options: AuditorOptions) {
     const { control, map, clock, newRequestId, isKnownByAll, isLeader, log, jobs } = options
     const writer = new BatchWriter({
       newRequestId,
       jobs,
-      onDropped: ({ value }) => log.error({ event: value }, DROPPED),
+      onDropped: ({ value }) => {
+        this.#hasDropped = true
+        log.error({ event: value }, DROPPED)
+      },
     })
     this.#writer = writer
     this.#clock = clock
@@ -89,14 +93,21 @@ export class Auditor implements AuditRecorder {
     await this.#writer.flush()
   }
 
-  enqueue(event: AuditEvent): void {
-    const entry = entryOf(event, this.nowMs())
-    this.#count += 1
-    this.log.append(entry, this.#idOf(COUNT_MAX - this.#count))
+  enqueue(event: AuditEvent, { timeMs, source, sequence } = this.#newStamp()): void {
+    const entry = entryOf(event, timeMs)
+    this.log.append(entry, idOf(source, COUNT_MAX - sequence))
     this.webhooks.publish(
       event.alert ? { ...entry, alert: event.alert } : entry,
-      this.#idOf(this.#count),
+      idOf(source, sequence),
     )
+  }
+
+  async confirm(): Promise<'stored' | 'pending' | 'dropped'> {
+    if (!this.webhooks.isLoaded) return 'pending'
+    const failure = await this.#writer.flush()
+    if (!this.#hasDropped) return failure === undefined ? 'stored' : 'pending'
+    this.#hasDropped = false
+    return 'dropped'
   }
 
   /** Call it when no request is under way, and while the map still takes writes. */
@@ -114,10 +125,15 @@ export class Auditor implements AuditRecorder {
     return failure
   }
 
-  /** Orders this node's events of one millisecond. */
-  #idOf(rank: number): string {
-    return `${this.#processId}/${rank.toString(36).padStart(COUNT_DIGITS, '0')}`
+  #newStamp(): EventStamp {
+    this.#count += 1
+    return { timeMs: this.nowMs(), source: this.#processId, sequence: this.#count }
   }
+}
+
+/** Orders the events that one source has in a millisecond. */
+function idOf(source: string, rank: number): string {
+  return `${source}/${rank.toString(36).padStart(COUNT_DIGITS, '0')}`
 }
 
 const COUNT_DIGITS = 8

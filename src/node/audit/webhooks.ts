@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { assert } from '../../base/assert.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
 import type { DeletionClock } from '../../base/deletion-clock.ts'
@@ -72,6 +73,11 @@ export class Webhooks {
     })
   }
 
+  /** Until then, published entries wait in memory. */
+  get isLoaded(): boolean {
+    return this.#early === undefined
+  }
+
   /** Queues the entry for the webhooks that want it. */
   publish(entry: AuditEntry, id: string): void {
     const { artifact, alert, timeMs } = entry
@@ -80,7 +86,7 @@ export class Webhooks {
     for (const { webhook, queue } of this.#running.values()) {
       const isWanted = artifact !== undefined && isSubscribed(webhook, artifact)
       const message = isWanted
-        ? messageOf(entry, artifact)
+        ? { ...messageOf(entry, artifact), id: messageIdOf(webhook, id) }
         : alert && alertMessageOf(webhook, alert, timeMs)
       if (message !== undefined) queue.add(message, timeMs, id)
     }
@@ -177,4 +183,9 @@ export class Webhooks {
     const records = listed.value.map(({ value }) => JSON.parse(value))
     return ok(records.flatMap(({ format, ...webhook }) => (format === FORMAT ? [webhook] : [])))
   }
+}
+
+/** The same for an event that is published again after a crash. */
+function messageIdOf({ name }: Webhook, eventId: string): string {
+  return `msg_${hash('sha256', `${name} ${eventId}`).slice(0, 32)}`
 }
