@@ -2,11 +2,11 @@ import * as z from 'zod/mini'
 import { concat } from '../base/bytes.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { maySomewhere, type Principal } from '../slice/index.ts'
-import { artifactPath, parseCoordinates } from './model/coordinates.ts'
 import { forbidden, type Refusal, refusal } from './model/refusal.ts'
-import { checkDeploy, findWritable } from './policy/access/writable.ts'
+import { findWritable } from './policy/access/writable.ts'
 import type { Repositories } from './repositories/repository.ts'
 import type { ArtifactService } from './service.ts'
+import { clientActor } from './write/entry-points.ts'
 
 /** With what is around them in JSON, a call has at most 4 MiB. */
 const CONTENT_BYTES_MAX = 3_000_000
@@ -89,11 +89,8 @@ export class JsonService {
     const { repository, artifact, content } = given.data
     const allowed = findWritable(this.#repositories, caller, repository, 'deploy')
     if (!allowed.ok) return allowed
-    const coordinates = parseCoordinates(artifact)
-    if (!coordinates.ok) return err(refusal('invalid', coordinates.error.detail))
-    const denied = checkDeploy(caller, allowed.value, artifactPath(coordinates.value))
-    if (denied !== undefined) return err(denied)
-    return this.#service.deploy(repository, artifact, once(content), caller.name, 'call')
+    const actor = clientActor('deploy', caller, 'call')
+    return this.#service.deploy(repository, artifact, once(content), actor)
   }
 }
 

@@ -1,16 +1,12 @@
 import type { Digest } from '../base/ids.ts'
 import { err, ok, type Result } from '../base/result.ts'
-import {
-  type ClassPathQuery,
-  createPrincipal,
-  type Principal,
-  type ResolvedClassPath,
-} from '../slice/index.ts'
+import { type ClassPathQuery, createPrincipal, type ResolvedClassPath } from '../slice/index.ts'
 import { artifactPath, type Coordinates, parseCoordinates } from './model/coordinates.ts'
 import { type ArtifactPath, parseLayout } from './model/layout.ts'
 import { type Refusal, refusal } from './model/refusal.ts'
 import { withoutHiddenBlock } from './policy/access/hidden-blocks.ts'
 import { findReadable, redact } from './policy/access/readable.ts'
+import type { Use } from './policy/download-policy.ts'
 import type { Reader } from './read/reader.ts'
 import type { Repositories } from './repositories/repository.ts'
 import { pieces } from './store/content.ts'
@@ -19,6 +15,7 @@ import type { ArtifactStore } from './store/store.ts'
 import type { Tree } from './store/tree.ts'
 import type { Deployer } from './write/deploy/deployer.ts'
 import type { Stored } from './write/deploy/upload.ts'
+import type { Actor } from './write/entry-points.ts'
 
 export type ServiceParts = {
   readonly repositories: Repositories
@@ -57,8 +54,7 @@ export class ArtifactService {
     repository: string,
     coordinates: string,
     content: AsyncIterable<Uint8Array>,
-    publisher: string,
-    from?: string,
+    actor: Actor<'deploy' | 'server'>,
   ): Promise<Result<Stored, Refusal>> {
     const path = pathOf(coordinates)
     if (!path.ok) return path
@@ -70,8 +66,7 @@ export class ArtifactService {
       path: path.value.path,
       kind: { classifier, extension },
       sizeBytes: undefined,
-      publisher,
-      from,
+      actor,
     })
     return upload.ok ? upload.value.receive(content) : upload
   }
@@ -85,9 +80,10 @@ export class ArtifactService {
     const path = pathOf(coordinates)
     if (!path.ok) return path
     const { repositories, reader } = this.#parts
+    const use = { principal: caller, isDownload: true }
     const file = await (repository === undefined
-      ? reader.file(repositories.allHosted(), path.value)
-      : this.#file(repository, path.value, caller))
+      ? reader.file(repositories.allHosted(), path.value, use)
+      : this.#file(repository, path.value, use))
     if (!file.ok && file.error.kind === 'not-found' && repository === undefined) {
       const detail = `no repository has ${coordinates}; store it with: aether deploy <jar>`
       return err(refusal('not-found', detail))
@@ -136,19 +132,16 @@ export class ArtifactService {
   ): Promise<Result<boolean, Refusal>> {
     const path = pathOf(coordinates)
     if (!path.ok) return path
-    const file = await this.#file(repository, path.value, caller)
+    const file = await this.#file(repository, path.value, { principal: caller, isDownload: false })
     if (file.ok) return ok(true)
     return file.error.kind === 'not-found' ? ok(false) : file
   }
 
-  async #file(
-    name: string,
-    path: ArtifactPath,
-    caller: Principal,
-  ): Promise<Result<FoundFile, Refusal>> {
+  async #file(name: string, path: ArtifactPath, use: Use): Promise<Result<FoundFile, Refusal>> {
+    const caller = use.principal
     const { repositories, reader } = this.#parts
     const found = findReadable(repositories, caller, name, path.coordinates)
-    const file = found.ok ? await reader.file(found.value, path) : found
+    const file = found.ok ? await reader.file(found.value, path, use) : found
     if (file.ok) return file
     const why = await withoutHiddenBlock(this.#parts, caller, { name, layout: path }, file.error)
     return err(redact(repositories, caller, { name, layout: path }, why))

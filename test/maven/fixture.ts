@@ -1,21 +1,19 @@
 import fc from 'fast-check'
 import { utf8 } from '../../src/base/bytes.ts'
 import type { NodeId, RequestId } from '../../src/base/ids.ts'
+import { Jobs } from '../../src/base/jobs.ts'
 import type { BlobStore } from '../../src/base/port.ts'
-import { sleep, systemJobs } from '../../src/base/system-clock.driver.ts'
+import { sleep } from '../../src/base/system-clock.driver.ts'
 import { createBlobStore } from '../../src/cluster/blob/blob-store.driver.ts'
 import { openReplicatedMap } from '../../src/cluster/map/map.driver.ts'
-import { Lifecycle } from '../../src/maven/lifecycle.ts'
+import { createCore } from '../../src/maven/core.ts'
 import type { Coordinates } from '../../src/maven/model/coordinates.ts'
 import type { Metadata } from '../../src/maven/model/metadata/metadata.ts'
-import { Reader } from '../../src/maven/read/reader.ts'
-import { type HostedRepository, Repositories } from '../../src/maven/repositories/repository.ts'
-import { FactSource } from '../../src/maven/store/facts.ts'
+import { decompress } from '../../src/maven/proxy/decompress.driver.ts'
+import type { HostedRepository } from '../../src/maven/repositories/repository.ts'
 import type { Precondition } from '../../src/maven/store/precondition.ts'
-import { ArtifactStore } from '../../src/maven/store/store.ts'
-import { Tree } from '../../src/maven/store/tree.ts'
-import { Deployer } from '../../src/maven/write/deploy/deployer.ts'
-import { newDeletion } from '../../src/maven/write/trash/trash-index.ts'
+import { clientActor } from '../../src/maven/write/entry-points.ts'
+import { newRemovalCause } from '../../src/maven/write/removal.ts'
 import { createPrincipal } from '../../src/slice/index.ts'
 import { BlobCache } from '../../src/storage/index.ts'
 import { hostReplicated } from '../cluster/control/replicated-host.ts'
@@ -28,6 +26,10 @@ export const DEPLOYER = createPrincipal({
   isAnonymous: false,
   permissions: [{ action: 'deploy' }],
 })
+
+export function deployerNamed(name: string) {
+  return { ...clientActor('deploy', DEPLOYER, '127.0.0.1'), name }
+}
 
 /** A blob store as a node has it on a disk in memory, with a cache in which nothing has room. */
 export async function openBlobs(): Promise<{ store: BlobStore; close(): Promise<void> }> {
@@ -49,7 +51,6 @@ export async function openRepository(
   const newRequestId = () => `request-${++count}` as RequestId
   let passedMs = 0
   const clock = { nowMs: () => Date.UTC(2024, 0, 2, 3, 4, 5 + count) + passedMs }
-  const store = new ArtifactStore({ map, blobs, clock, newRequestId })
   const events = []
   const audit = { record: async (it) => void events.push(it), enqueue: (it) => events.push(it) }
   const repository: HostedRepository = {
@@ -59,24 +60,43 @@ export async function openRepository(
     adminOnly: false,
     ...settings,
   }
-  const stores = { store, tree: new Tree(store), facts: new FactSource(store) }
   const consensus = hostReplicated(1)
-  const lifecycle = new Lifecycle({
-    ...stores,
-    context: { map, control: consensus.tenant },
-    audit,
-    jobs: systemJobs(() => {}),
-    sleep,
-    repositories: new Repositories({ r: repository }),
-  })
-  const { blocks, quotas, remover, counter } = lifecycle
-  const parts = { ...stores, audit, blocks, quotas, remover, downloads: counter }
-  const deployer = new Deployer({ ...parts, uploadBytesMax: 1_000_000_000 })
-  /** Moves a file or a directory to the trash. */
-  const remove = (path: string, precondition?: Precondition) => {
-    const deletion = newDeletion(store, 'someone', 'delete')
-    return remover.remove(repository, path, { deletion, precondition })
+  /** Another node, or this one after a restart. Its jobs run only when a test calls them. */
+  const startCore = ({ configuration = {}, runtime = {}, ...context } = {}) =>
+    createCore(
+      {
+        map,
+        blobs,
+        clock,
+        newRequestId,
+        audit,
+        control: consensus.tenant,
+        log: { info() {}, warn() {}, error() {} },
+        metrics: { counter: () => () => {} },
+        configuration: {
+          repositories: { r: repository },
+          uploadBytesMax: 1_000_000_000,
+          privateGroups: [],
+          ...configuration,
+        },
+        ...context,
+      },
+      {
+        jobs: new Jobs({ clock: { nowMs: () => 0, after: () => ({ cancel() {} }) } }),
+        sleep,
+        decompress,
+        ...runtime,
+      },
+    )
+  const parts = startCore()
+  const { store, remover, deployer } = parts
+  const removeBy = (entryPoint) => (path: string, precondition?: Precondition) => {
+    const cause = newRemovalCause(store, { entryPoint, name: 'someone' })
+    return remover.remove(repository, path, { cause, precondition })
   }
+  /** Moves a file or a directory to the trash. */
+  const remove = removeBy('delete')
+  const purge = removeBy('purge')
   /** What became of an upload: its outcome, or the kind of its refusal. */
   const put = async (
     path: string,
@@ -85,7 +105,13 @@ export async function openRepository(
     publisher = 'someone',
   ) => {
     const size = typeof body === 'string' ? utf8(body).length : undefined
-    const request = { repository, path, sizeBytes: size, publisher, precondition }
+    const request = {
+      repository,
+      path,
+      sizeBytes: size,
+      actor: deployerNamed(publisher),
+      precondition,
+    }
     const upload = await deployer.begin(request)
     if (!upload.ok) return upload.error.kind
     const stored = await upload.value.receive(typeof body === 'string' ? once(body) : body)
@@ -100,17 +126,13 @@ export async function openRepository(
   const pass = (minutes: number) => {
     passedMs += minutes * 60_000
   }
-  const reader = new Reader(parts)
   return {
     repository,
     ...parts,
-    map,
-    control: consensus.tenant,
+    startCore,
     disk,
     events,
-    reader,
-    deployer,
-    lifecycle,
+    purge,
     put,
     remove,
     nameVersion,

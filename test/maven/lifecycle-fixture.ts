@@ -2,13 +2,16 @@ import { hash } from 'node:crypto'
 import { onTestFinished } from 'vitest'
 import { FindingWarnings } from '../../src/maven/advisories/findings/warnings.ts'
 import { Cleanup } from '../../src/maven/lifecycle/cleanup/cleanup.ts'
-import { lifecycleMethods } from '../../src/maven/lifecycle.ts'
+import { promotionMethod } from '../../src/maven/lifecycle/promotion/promotion-admin.ts'
 import { parseLayout } from '../../src/maven/model/layout.ts'
+import { blockMethods } from '../../src/maven/policy/blocks/block-admin.ts'
+import { usageMethod } from '../../src/maven/policy/usage/usage-admin.ts'
 import { bytesOf } from '../../src/maven/store/content.ts'
-import { newDeletion } from '../../src/maven/write/trash/trash-index.ts'
+import { newRemovalCause } from '../../src/maven/write/removal.ts'
+import { trashMethods } from '../../src/maven/write/trash/trash-admin.ts'
 import { createPrincipal } from '../../src/slice/index.ts'
 import { pomOf } from './dependencies/poms.ts'
-import { openRepository } from './fixture.ts'
+import { deployerNamed, openRepository } from './fixture.ts'
 
 export const DAY_MINUTES = 24 * 60
 
@@ -18,22 +21,28 @@ const ADMIN = [{ action: 'administer' }]
 export async function openLifecycle(settings = {}) {
   const opened = await openRepository('any', undefined, settings)
   onTestFinished(() => opened.close())
-  const { lifecycle, deployer, reader, store } = opened
+  const { deployer, reader, store } = opened
   const staging = { type: 'hosted', versions: 'any', adminOnly: false }
-  lifecycle.repositories.use([{ name: 'staging', settings: staging, since: 1, revision: 1 }])
-  const repositoryOf = (name) => unwrap(lifecycle.repositories.find(name))
-  const warnings = new FindingWarnings({ advisories: lifecycle.advisories })
-  const methods = lifecycleMethods(
-    () => lifecycle,
-    undefined,
-    (...query) => warnings.ofVersions(...query),
-  )
-  const audited = []
+  opened.repositories.use([{ name: 'staging', settings: staging, since: 1, revision: 1 }])
+  const repositoryOf = (name) => unwrap(opened.repositories.find(name))
+  const warnings = new FindingWarnings({ advisories: opened.advisories })
+  const core = () => opened
+  const methods = [
+    ...trashMethods(core),
+    ...blockMethods(core),
+    promotionMethod(core, (...query) => warnings.ofVersions(...query)),
+    usageMethod(core),
+  ]
 
   /** The outcome of an upload, or the kind of its refusal. */
   async function put(path, body, to = 'r') {
     const bytes = Buffer.from(body)
-    const request = { repository: repositoryOf(to), path, sizeBytes: bytes.length, publisher: 'ci' }
+    const request = {
+      repository: repositoryOf(to),
+      path,
+      sizeBytes: bytes.length,
+      actor: deployerNamed('ci'),
+    }
     const upload = await deployer.begin(request)
     const stored = upload.ok ? await upload.value.receive(once(bytes)) : upload
     return stored.ok ? stored.value.outcome : stored.error.kind
@@ -73,12 +82,13 @@ export async function openLifecycle(settings = {}) {
   ) {
     const artifactsInUse = async () => ({ ok: true, value: inUse })
     const cleanup = new Cleanup(
-      { ...lifecycle, artifactsInUse },
+      { ...opened, artifactsInUse },
       {
         repository: { ...repositoryOf(of), ...rules },
-        deletion: isDryRun ? undefined : newDeletion(store, 'alice', 'clean-up'),
+        cause: isDryRun
+          ? undefined
+          : newRemovalCause(store, { entryPoint: 'cleanup', name: 'alice' }),
         isScheduled,
-        audit: async () => {},
         isCancelled: () => false,
       },
     )
@@ -99,7 +109,6 @@ export async function openLifecycle(settings = {}) {
     put,
     deploy,
     get,
-    audited,
     jar: (name, from = 'r') => get(`${pathsOf(name).stem}.jar`, from),
     async versions(artifact, from = 'r') {
       const [groupId, artifactId] = artifact.split(':')
@@ -112,7 +121,7 @@ export async function openLifecycle(settings = {}) {
         principal: createPrincipal({ name: 'alice', isAnonymous: false, permissions }),
         signal: new AbortController().signal,
         progress: () => {},
-        audit: async (subject) => void audited.push(`${name} ${subject}`),
+        audit: (subject) => opened.audit.record({ action: name, subject }),
       })
       return done.ok ? done.value : done.error
     },
@@ -123,12 +132,10 @@ export async function openLifecycle(settings = {}) {
     runCleanup,
     download(name, user = 'bob', ending = '.jar') {
       const layout = parseLayout(pathsOf(name).stem + ending)
-      lifecycle.counter.count(`r/${layout.artifactDirectory}`, layout, user, true)
+      opened.counter.count(`r/${layout.artifactDirectory}`, layout, user, true)
     },
     block(...targets) {
-      lifecycle.blocks.use(
-        targets.map((target) => ({ target, reason: 'CVE-1', by: '', timeMs: 0 })),
-      )
+      opened.blocks.use(targets.map((target) => ({ target, reason: 'CVE-1', by: '', timeMs: 0 })))
     },
     hasBlob: async (body) => (await store.blobs.stat(hash('sha256', body))).ok,
   }

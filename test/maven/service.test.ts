@@ -3,7 +3,7 @@ import { utf8 } from '../../src/base/bytes.ts'
 import { SnapshotBuilds } from '../../src/maven/model/metadata/snapshot-builds.ts'
 import { Repositories } from '../../src/maven/repositories/repository.ts'
 import { ArtifactService } from '../../src/maven/service.ts'
-import { openRepository } from './fixture.ts'
+import { deployerNamed, openRepository } from './fixture.ts'
 
 test('calls the file of a SNAPSHOT what its coordinates do', async () => {
   const { close, facts, ...parts } = await openRepository('snapshot')
@@ -13,7 +13,9 @@ test('calls the file of a SNAPSHOT what its coordinates do', async () => {
     yield utf8('image')
   }
   const coordinates = 'com.acme:app:img.gz:disk:1.0-SNAPSHOT'
-  expect(await service.deploy('r', coordinates, image(), 'someone')).toMatchObject({ ok: true })
+  expect(await service.deploy('r', coordinates, image(), deployerNamed('someone'))).toMatchObject({
+    ok: true,
+  })
   expect(await service.exists('r', coordinates)).toEqual({ ok: true, value: true })
   const known = await facts.of('r', 'com/acme/app')
   if (!known.ok) throw new Error(known.error.detail)

@@ -26,7 +26,7 @@ async function isKept(body: string): Promise<boolean> {
 }
 
 async function remove(path: string): Promise<void> {
-  expect(await opened.remover.remove(opened.repository, path, {})).toMatchObject({ ok: true })
+  expect(await opened.purge(path)).toMatchObject({ ok: true })
 }
 
 test('bytes go with the last file that has them', async () => {
@@ -92,7 +92,7 @@ test.each([1, 2, 3])(
       const requests = Array.from({ length: 8 }, () => {
         const path = anyOf(paths)
         return random() < 0.4
-          ? opened.remover.remove(opened.repository, random() < 0.2 ? 'notes' : path, {})
+          ? opened.purge(random() < 0.2 ? 'notes' : path)
           : opened.put(path, streamed(anyOf(BODIES)))
       })
       await Promise.all(requests)

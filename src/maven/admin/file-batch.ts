@@ -9,28 +9,27 @@ import {
 import { streamOf } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { Frame } from '../../bundle-format/index.ts'
-import {
-  type AdminCall,
-  type AdminMethod,
-  type AuditEvent,
-  type AuditRecorder,
-  defineAdminMethod,
-} from '../../slice/index.ts'
+import { type AdminCall, type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
 import { CHECKSUM_ALGORITHMS } from '../model/checksum.ts'
 import { isStoredAsNamed, parseLayout } from '../model/layout.ts'
 import { checkPath } from '../model/path.ts'
 import { invalid, type Refusal, refusal } from '../model/refusal.ts'
-import { checkDeploy, findWritable } from '../policy/access/writable.ts'
+import { findWritable } from '../policy/access/writable.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { CombinedWrites } from '../store/combined-writes.ts'
+import type { ArtifactStore } from '../store/store.ts'
 import { announcedSums, CheckedBody } from '../write/deploy/announced-sums.ts'
-import { Deployer } from '../write/deploy/deployer.ts'
+import type { Deployer } from '../write/deploy/deployer.ts'
 import { announcedHistory } from '../write/deploy/history-headers.ts'
 import { readBody } from '../write/deploy/request-body.ts'
-import type { DeployerParts, Stored } from '../write/deploy/upload.ts'
+import type { Stored } from '../write/deploy/upload.ts'
+import { clientActor } from '../write/entry-points.ts'
+import type { Outbox } from '../write/outbox.ts'
 
 export type FileBatchParts = {
-  readonly deploying: DeployerParts & { readonly audit: AuditRecorder }
+  readonly store: ArtifactStore
+  readonly deployer: Deployer
+  readonly outbox: Outbox
   readonly repositories: Repositories
   readonly keepsHistory: () => Promise<boolean>
   readonly sleep: (ms: number) => Promise<void>
@@ -86,30 +85,19 @@ async function receive({ body }: AdminCall): Promise<Result<Received[], Refusal>
 }
 
 async function deployAll(parts: FileBatchParts, call: AdminCall, files: readonly Received[]) {
-  const { deploying, repositories, keepsHistory, sleep } = parts
+  const { store, outbox, keepsHistory, sleep } = parts
   if (!(await keepsHistory())) return files.map(() => 'skipped' as const)
-  const { store, audit } = deploying
-  const events: AuditEvent[] = []
-  const deployer = new Deployer({
-    ...deploying,
-    writes: new CombinedWrites(store, () => sleep(0)),
-    audit: { enqueue: (event) => events.push(event) },
-  })
-  const outcomes = await Promise.all(
-    files.map((each) => deploy(deployer, repositories, call, each)),
-  )
-  // Wait for the audit log, which would otherwise fall behind an import and drop entries.
-  const last = events.pop()
-  for (const event of events) audit.enqueue(event)
-  if (last !== undefined) await audit.record(last)
+  const writer = new CombinedWrites(store, () => sleep(0))
+  const outcomes = await Promise.all(files.map((each) => deploy(parts, writer, call, each)))
+  await outbox.confirm()
   return outcomes
 }
 
 /** Takes only files for which a repeated batch changes nothing. */
 async function deploy(
-  deployer: Deployer,
-  repositories: Repositories,
-  { principal, from = '' }: AdminCall,
+  { deployer, repositories }: FileBatchParts,
+  writer: CombinedWrites,
+  { principal, from }: AdminCall,
   { file: { repository, path, sizeBytes, headers }, bytes }: Received,
 ): Promise<Stored['outcome'] | 'skipped'> {
   if (!checkPath(path).ok) return 'skipped'
@@ -117,15 +105,15 @@ async function deploy(
   const layout = parseLayout(path)
   if (layout.kind !== 'artifact' || !isStoredAsNamed(layout)) return 'skipped'
   const hosted = findWritable(repositories, principal, repository, 'deploy')
-  if (!hosted.ok || checkDeploy(principal, hosted.value, path) !== undefined) return 'skipped'
+  if (!hosted.ok) return 'skipped'
   const [sums, history] = [announcedSums(headers), announcedHistory(headers, principal)]
   if (!sums.ok || !history.ok) return 'skipped'
   const upload = await deployer.begin({
     repository: hosted.value,
     path,
     sizeBytes,
-    publisher: principal.name,
-    from,
+    actor: clientActor('deploy', principal, from),
+    writer,
     history: history.value,
   })
   if (!upload.ok) return 'skipped'

@@ -18,6 +18,7 @@ export type BuildCachesParts = Pick<InlineContext, 'map' | 'blobs' | 'metrics'> 
   readonly store: ArtifactStore
   readonly repositories: Repositories
   readonly uploadBytesMax: number
+  readonly jobs: Jobs
 }
 
 export type FoundOutput = { readonly file: CachedFile; readonly source: Source }
@@ -68,9 +69,14 @@ export class BuildCaches {
     )
   }
 
+  /** Writes the last counts. */
+  async close(): Promise<void> {
+    await this.counts.flush()
+  }
+
   /** Its job runs until the owner of `jobs` closes it. */
-  open(jobs: Jobs): void {
-    jobs.start({
+  open(): void {
+    this.#parts.jobs.start({
       name: 'build-cache-eviction',
       intervalMs: POLL_INTERVAL_MS,
       run: async (signal) => {

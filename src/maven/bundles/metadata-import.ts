@@ -12,6 +12,7 @@ import { bytesOf } from '../store/content.ts'
 import { partitionKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Deployer } from '../write/deploy/deployer.ts'
+import { serverActor } from '../write/entry-points.ts'
 
 type MetadataImportParts = {
   readonly repositories: Repositories
@@ -40,7 +41,7 @@ export class MetadataImport {
   }
 
   /** Only adds, so the order of parts does not matter. */
-  async take({ site, plugins, versions: lists = [] }: Manifest): Promise<Result<void, Refusal>> {
+  async take({ plugins, versions: lists = [] }: Manifest): Promise<Result<void, Refusal>> {
     const listed = lists.map(({ repository, path, versions }) => {
       return { repository, directory: path, metadata: { ...EMPTY, versions } }
     })
@@ -54,7 +55,7 @@ export class MetadataImport {
         continue
       }
       const bytes = renderMetadata(metadata)
-      const request = { repository: found.value, path, publisher: `bundle for ${site}` }
+      const request = { repository: found.value, path, actor: serverActor('server') }
       const upload = await this.#parts.deployer.begin({ ...request, sizeBytes: bytes.length })
       const stored = upload.ok ? await upload.value.receive(streamOf([bytes])) : upload
       if (!stored.ok) return stored
@@ -78,7 +79,7 @@ export class MetadataImport {
     // Just new enough to replace the copy: a repository that is online still refreshes it.
     const checkedMs = (copy.value?.record.origin?.checkedMs ?? 0) + 1
     const taken = await cacheImport.take(
-      { repository, path, sums: {}, origin: { checkedMs } },
+      { actor: serverActor('server'), repository, path, sums: {}, origin: { checkedMs } },
       () => streamOf([renderMetadata(merged)]),
     )
     return taken.ok ? ok(undefined) : taken

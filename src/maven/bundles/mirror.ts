@@ -7,12 +7,14 @@ import type { SetUpdate } from '../advisories/osv/set-update.ts'
 import { type MetadataPath, parseLayout } from '../model/layout.ts'
 import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
 import type { Refusal } from '../model/refusal.ts'
-import type { Blocks } from '../policy/blocks/blocks.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { CacheImport } from '../proxy/index.ts'
 import type { Reader } from '../read/reader.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import type { Admission } from '../write/admission.ts'
 import type { Deployer } from '../write/deploy/deployer.ts'
+import type { Remover } from '../write/trash/remover.ts'
 import { BundledAdvisories } from './bundled-advisories.ts'
 import { ImportedBundles } from './imported-bundles.ts'
 import { MetadataImport } from './metadata-import.ts'
@@ -25,7 +27,9 @@ import { type UpstreamChecksumParts, upstreamChecksum } from './upstream-checksu
 type MirrorParts = Pick<InlineContext, 'map' | 'blobs' | 'newRequestId'> &
   UpstreamChecksumParts & {
     readonly reader: Reader
-    readonly blocks: Blocks
+    readonly policy: DownloadPolicy
+    readonly admission: Admission
+    readonly remover: Remover
     readonly deployer: Deployer
     readonly cacheImport: CacheImport
     readonly store: ArtifactStore
@@ -121,10 +125,10 @@ export class Mirror {
       for (const file of files) {
         const { repository, path, sha256 } = file
         const place = recordKeyOf(repository, parseLayout(path))
-        const stored = store.known(place) ?? (await store.file(place))
-        if ('ok' in stored && !stored.ok) return stored
-        const known = 'ok' in stored ? stored.value : stored
-        if (known?.record.sums.sha256 === sha256) continue
+        const local = store.known(place)
+        const stored = local === undefined ? await store.file(place) : ok(local)
+        if (!stored.ok) return stored
+        if (stored.value?.record.sums.sha256 === sha256) continue
         if (withdrawals.value.get(nameOf(file))?.sha256 !== sha256) missing.push(file)
       }
       found.push({ site, files: files.length, missing })

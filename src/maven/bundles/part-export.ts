@@ -20,12 +20,12 @@ import { isMainFile } from '../model/file-fact.ts'
 import { type ArtifactPath, type MetadataPath, parseLayout } from '../model/layout.ts'
 import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
 import type { Refusal } from '../model/refusal.ts'
-import type { Block, Blocks } from '../policy/blocks/blocks.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { Reader } from '../read/reader.ts'
 import type { Repositories, Repository } from '../repositories/repository.ts'
 import { bytesOf, pieces } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
-import { parsePartitionKey, recordKeyOf } from '../store/partition-key.ts'
+import { recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { BundledAdvisories } from './bundled-advisories.ts'
 import type { Answers, SiteAnswers } from './site-answers.ts'
@@ -38,7 +38,7 @@ type PartExportParts = {
   readonly repositories: Repositories
   readonly reader: Reader
   readonly store: ArtifactStore
-  readonly blocks: Blocks
+  readonly policy: DownloadPolicy
 }
 
 /**
@@ -81,8 +81,7 @@ type Stock = {
   /** Wanted files that nobody has any more. */
   readonly gone: readonly string[]
   readonly plugins: readonly PluginName[]
-  /** The blocks that were in force. */
-  readonly blocks: readonly Block[]
+  readonly policyState: object
 }
 
 /** Fills the parts of a bundle with what a site lacks. */
@@ -203,8 +202,8 @@ export class PartExport {
   async #stockOf(site: string, { wanted }: Site): Promise<Result<Stock, Refusal>> {
     const timeMs = this.#parts.store.nowMs()
     const last = this.#lastStock
-    const blocks = this.#parts.blocks.all
-    const isFresh = last?.blocks === blocks && timeMs - last.timeMs < STOCK_AGE_MS_MAX
+    const policyState = this.#parts.policy.state
+    const isFresh = last?.policyState === policyState && timeMs - last.timeMs < STOCK_AGE_MS_MAX
     if (isFresh && last.site === site && last.wanted === wanted.length) return ok(last)
     const present = new Map<string, Present>()
     const gone: string[] = []
@@ -224,7 +223,7 @@ export class PartExport {
       }
     }
     const sorted = [...present].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, found]) => found)
-    const stock = { present: sorted, gone, plugins: pluginsAmong(sorted, prefixes), blocks }
+    const stock = { present: sorted, gone, plugins: pluginsAmong(sorted, prefixes), policyState }
     this.#lastStock = { ...stock, site, wanted: wanted.length, timeMs }
     return ok(stock)
   }
@@ -285,12 +284,12 @@ export class PartExport {
     path: string,
     sha256: Digest,
   ): Promise<Result<boolean, Refusal>> {
-    const { repositories, store, blocks } = this.#parts
+    const { repositories, store, policy } = this.#parts
     const layout = parseLayout(path)
     const found = await store.file(recordKeyOf(repository, layout))
     if (!found.ok) return found
     const sums = found.value?.record.sums
-    if (blocks.check(layout, sums?.sha256 === sha256 ? sums : { sha256 })) return ok(true)
+    if (policy.checkBlocks(layout, sums?.sha256 === sha256 ? sums : { sha256 })) return ok(true)
     const isBuild = layout.kind === 'artifact' && layout.snapshot !== undefined
     return ok(sums === undefined && !isBuild && repositories.findHosted(repository).ok)
   }
@@ -350,9 +349,8 @@ function isArtifact({ coordinates, signatureOf }: ArtifactPath): boolean {
   )
 }
 
-function partFileOf({ place, stored }: FoundFile): PartFile {
+function partFileOf({ repository, place, stored }: FoundFile): PartFile {
   const { sizeBytes, timeMs, publisher, sums, origin } = stored.record
-  const repository = parsePartitionKey(place.partitionKey).repository
   return {
     repository,
     path: place.path,

@@ -10,15 +10,19 @@ import {
 import { parseLayout } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { checkPath } from '../model/path.ts'
-import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import type { Blocks } from '../policy/blocks/blocks.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { type CacheImport, declareAbsent } from '../proxy/index.ts'
-import { checkVersionPolicy, type Repositories } from '../repositories/repository.ts'
+import type { Repositories } from '../repositories/repository.ts'
 import { type RecordKey, recordKeyOf } from '../store/partition-key.ts'
 import { INLINE_BODY_BYTES_MAX } from '../store/record.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
+import type { Admission } from '../write/admission.ts'
 import type { Deployer } from '../write/deploy/deployer.ts'
 import { interrupted } from '../write/deploy/request-body.ts'
+import { serverActor } from '../write/entry-points.ts'
+import { newRemovalCause } from '../write/removal.ts'
+import type { Remover } from '../write/trash/remover.ts'
 import type { AdvisoriesState, BundledAdvisories } from './bundled-advisories.ts'
 import type { ImportedBundles } from './imported-bundles.ts'
 import type { MetadataImport } from './metadata-import.ts'
@@ -27,7 +31,9 @@ import { type NeededRepositories, neededRepositories } from './needed-repositori
 type PartImportParts = {
   readonly repositories: Repositories
   readonly store: ArtifactStore
-  readonly blocks: Blocks
+  readonly policy: DownloadPolicy
+  readonly admission: Admission
+  readonly remover: Remover
   readonly metadata: MetadataImport
   readonly advisories: BundledAdvisories
   readonly deployer: Deployer
@@ -174,7 +180,7 @@ export class PartImport {
     // A later part may have brought a file back.
     const wanted = new Set([...sets.value.values()].flat().map(keyOf))
     for (const withdrawn of manifest.withdrawn.filter((file) => !wanted.has(keyOf(file)))) {
-      const hidden = await this.#withdraw(withdrawn, manifest.createdMs)
+      const hidden = await this.#withdraw(withdrawn, manifest)
       if (!hidden.ok) return hidden
     }
     return ok(undefined)
@@ -188,10 +194,10 @@ export class PartImport {
     file: PartFile,
     isOutdated: boolean,
   ): Promise<Result<StoredFile | undefined, Refusal>> {
-    const { repositories, store } = this.#parts
+    const { repositories, store, policy, admission } = this.#parts
     const checked = checkPath(file.path)
     if (!checked.ok) return refuse('invalid', checked.error.detail)
-    const blocked = this.#parts.blocks.check(parseLayout(file.path), file)
+    const blocked = policy.checkBlocks(parseLayout(file.path), file)
     if (blocked !== undefined) return err(blocked)
     const found = repositories.find(file.repository)
     if (!found.ok) return ok(undefined)
@@ -201,8 +207,11 @@ export class PartImport {
       return refuse('policy', `${is}, and the file is from a ${wanted} one.`)
     }
     const layout = parseLayout(file.path)
-    const allowed = found.value.type === 'hosted' && checkVersionPolicy(found.value, layout)
-    if (allowed && !allowed.ok) return allowed
+    const allowed = admission.check(
+      { actor: serverActor('bundle'), repository: found.value },
+      layout,
+    )
+    if (!allowed.ok) return allowed
     const place = placeOf(file)
     // Most files of a part that is taken in again are known here.
     const known = store.known(place)
@@ -230,39 +239,47 @@ export class PartImport {
     if (origin !== undefined) {
       // A file keeps the date that it has where the bundle comes from.
       const { lastModified = new Date(file.timeMs).toUTCString() } = origin
-      const imported = { repository, path, sums: { sha256 }, origin: { ...origin, lastModified } }
+      const actor = serverActor('copy', BUNDLE_PUBLISHER + site)
+      const imported = {
+        actor,
+        repository,
+        path,
+        sums: { sha256 },
+        origin: { ...origin, lastModified },
+      }
       return cacheImport.take(imported, () => body)
     }
     const hosted = repositories.findHosted(repository)
     if (!hosted.ok) return hosted
     const content = await deployer.receiveBody(body)
     if (!content.ok) return content
-    const isIntact = content.value.sums.sha256 === sha256
-    const publisher = BUNDLE_PUBLISHER + site
+    if (content.value.sums.sha256 !== sha256) {
+      await store.release(content.value)
+      return refuse('mismatch', `${path} has arrived damaged.`)
+    }
+    const actor = serverActor('bundle', BUNDLE_PUBLISHER + site)
     const history = keepsDates ? { deployedMs: file.timeMs } : undefined
-    const request = { repository: hosted.value, path, publisher, history }
-    const commit = isIntact ? await deployer.beginTaken(request, content.value) : undefined
-    if (commit?.ok) return commit.value()
-    await store.release(content.value)
-    return commit ?? refuse('mismatch', `${path} has arrived damaged.`)
+    const request = { repository: hosted.value, path, actor, history }
+    return deployer.storeAll([{ request, content: content.value }])
   }
 
   /**
    * Removes a file that was withdrawn where it came from, unless something newer has taken its
    * place.
    */
-  async #withdraw(file: Withdrawn, createdMs: number): Promise<Result<void, Refusal>> {
-    const { importedBundles, store } = this.#parts
+  async #withdraw(file: Withdrawn, { site, createdMs }: Manifest): Promise<Result<void, Refusal>> {
+    const { importedBundles, store, repositories, remover } = this.#parts
     const noted = await importedBundles.withdraw(file, createdMs)
     if (!noted.ok) return noted
     const place = placeOf(file)
     const found = await store.file(place)
     if (!found.ok) return found
     if (found.value?.record.sums.sha256 !== file.sha256) return ok(undefined)
-    const removed = await store.removeFile(place, found.value.version)
-    if (!removed.ok) return err(storeRefusal(removed.error))
-    await store.release(found.value.record)
-    return ok(undefined)
+    const repository = repositories.find(file.repository)
+    if (!repository.ok || repository.value.type === 'group') return ok(undefined)
+    const cause = newRemovalCause(store, serverActor('withdrawal', BUNDLE_PUBLISHER + site))
+    const removed = await remover.remove(repository.value, file.path, { cause })
+    return removed.ok ? ok(undefined) : removed
   }
 }
 

@@ -123,7 +123,7 @@ class RepositorySource implements JarSource {
             : `${name}${way} is refused: ${clauseOf(why)}`,
         ),
       )
-    const found = await this.#find(file, this.#repositoryFor(file))
+    const found = await this.#find(file, this.#repositoryFor(file), true)
     if (!found.ok) return refuse(found.error)
     const source = await reader.source(found.value)
     if (!source.ok) return refuse(source.error)
@@ -154,12 +154,17 @@ class RepositorySource implements JarSource {
     throw new SourceFailure(`the POM of ${formatGav(gav)} cannot be read: ${clauseOf(bytes.error)}`)
   }
 
-  async #find(file: Coordinates, repository: Repository): Promise<Result<FoundFile, Refusal>> {
+  async #find(
+    file: Coordinates,
+    repository: Repository,
+    isDownload = false,
+  ): Promise<Result<FoundFile, Refusal>> {
     const layout = parseLayout(artifactPath(file))
     if (layout.kind !== 'artifact') return err(refusal('not-found', 'It names no file.'))
-    const found = await this.#parts.reader.file(repository, { ...layout, coordinates: file })
-    if (found.ok) return found
     const { caller } = this.#query
+    const use = { principal: caller, isDownload }
+    const found = await this.#parts.reader.file(repository, { ...layout, coordinates: file }, use)
+    if (found.ok) return found
     const isHidden = found.error.namesOtherRepository && !caller.may('read')
     if (isHidden) return err(refusal('not-found', 'No repository has it.'))
     const request = { name: repository.name, layout }

@@ -3,7 +3,7 @@ import { isComplete } from '../model/metadata/metadata.ts'
 import { checkPath } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'
-import type { Blocks } from '../policy/blocks/blocks.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { fileOfKind, readVersion, type VersionFile } from '../read/stored-versions.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { factsIn } from '../store/facts.ts'
@@ -17,7 +17,7 @@ import { readDescriptor, StoredPoms } from './stored-poms.ts'
 type StoredNeedsParts = {
   readonly store: ArtifactStore
   readonly repositories: Repositories
-  readonly blocks: Blocks
+  readonly policy: DownloadPolicy
 }
 
 export type StoredVersion = ArtifactKey & { readonly version: string }
@@ -92,17 +92,17 @@ export class StoredNeeds {
     repository,
     artifactDirectory,
   }: ArtifactKey): Promise<Result<readonly string[], Refusal>> {
-    const { store, blocks } = this.#parts
+    const { store, policy } = this.#parts
     const versions: string[] = []
     for await (const found of checkPath(artifactDirectory).ok
       ? versionsIn(store, repository, artifactDirectory)
       : []) {
       if (!found.ok) return found
       const { version, files } = found.value
-      if (version === undefined || blocks.onVersion(artifactDirectory, version) !== undefined)
-        continue
+      if (version === undefined) continue
       const facts = factsIn(files).filter(({ quarantined }) => !quarantined)
-      if (isComplete(facts) && !facts.some((it) => blocks.onChecksum(it))) versions.push(version)
+      const block = policy.blockOnVersion(artifactDirectory, version, facts)
+      if (isComplete(facts) && block === undefined) versions.push(version)
     }
     return ok(versions)
   }

@@ -1,9 +1,10 @@
-import type { AuditRecorder, Exchange } from '../../slice/index.ts'
+import type { Exchange } from '../../slice/index.ts'
 import type { RequestPath } from '../model/path.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import type { CacheImport } from '../proxy/cache-import.ts'
 import { announcedSums } from '../write/deploy/announced-sums.ts'
 import { announcedHistory } from '../write/deploy/history-headers.ts'
+import { clientActor } from '../write/entry-points.ts'
 import { bodyOf } from './body.http.ts'
 
 /**
@@ -21,7 +22,7 @@ export function isCacheImport({ request }: Exchange): boolean {
  * why not.
  */
 export async function importCopy(
-  { cacheImport, audit }: { readonly cacheImport: CacheImport; readonly audit: AuditRecorder },
+  cacheImport: CacheImport,
   exchange: Exchange,
   { repository, path, isDirectory }: RequestPath,
 ): Promise<Refusal | undefined> {
@@ -34,16 +35,13 @@ export async function importCopy(
   if (!history.ok) return history.error
   const url = String(request.headers[ORIGIN])
   const origin = url === '' ? {} : { url }
-  const file = { repository, path, sums: sums.value, origin, history: history.value }
+  const actor = clientActor('copy', principal, request.socket.remoteAddress)
+  const file = { actor, repository, path, sums: sums.value, origin, history: history.value }
   const taken = await cacheImport.take(file, () => {
     exchange.acceptBody()
     return bodyOf(request)
   })
   if (!taken.ok) return taken.error
-  if (taken.value.outcome !== 'unchanged') {
-    const from = request.socket.remoteAddress
-    audit.enqueue({ by: principal.name, from, action: 'import', subject: `${repository}/${path}` })
-  }
   const status = taken.value.outcome === 'created' ? 201 : 200
   response.writeHead(status, { 'Content-Length': 0 }).end()
   return undefined

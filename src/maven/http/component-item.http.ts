@@ -10,7 +10,7 @@ import { checkDelete } from '../policy/access/writable.ts'
 import { filesWith, type RepositoryFile } from '../read/repository-files.ts'
 import { findDeletable } from '../write/trash/delete-target.ts'
 import { type ComponentListParts, type ItemKind, refuseAsNexus } from './component-list.http.ts'
-import { type DeleteRequestParts, deleteAudited } from './delete.http.ts'
+import { type DeleteRequestParts, removeOptionsOf } from './delete.http.ts'
 import { decodeId, NexusItems, sendJson } from './nexus-items.http.ts'
 
 export type ComponentItemParts = ComponentListParts & DeleteRequestParts
@@ -85,8 +85,8 @@ async function deleteItem(
   item: Item,
 ): Promise<Refusal | undefined> {
   const { principal, response } = exchange
-  const { store, remover } = parts
-  const { kind, layout } = item
+  const { store } = parts
+  const { layout } = item
   const found = findDeletable(parts.repositories, principal, item.repository)
   if (!found.ok) return found.error
   const repository = found.value
@@ -95,27 +95,11 @@ async function deleteItem(
   const files = await filesOfItem(parts, exchange, item)
   if (!files.ok) return files.error
   if (files.value.length === 0) return NO_SUCH_ITEM
-  if (kind === 'components' && layout.kind === 'artifact' && layout.snapshot === undefined) {
-    const { artifactDirectory, directory: path, baseVersion: version } = layout
-    const { groupId, artifactId } = layout.coordinates
-    const release = {
-      kind: 'artifact',
-      path,
-      groupId,
-      artifactId,
-      artifactDirectory,
-      version,
-    } as const
-    const refused = await deleteAudited(parts, exchange, { repository, path }, (options) =>
-      remover.removeArtifact(repository, release, options),
-    )
-    if (refused !== undefined) return refused
-  } else {
-    for (const { path } of files.value.map((file) => file.layout)) {
-      const refused = await deleteAudited(parts, exchange, { repository, path })
-      if (refused !== undefined) return refused
-    }
-  }
+  const options = removeOptionsOf(store, exchange)
+  const removed = await (item.kind === 'components' && layout.kind === 'artifact'
+    ? parts.remover.removeBuild(repository, layout, options)
+    : parts.remover.remove(repository, layout.path, options))
+  if (!removed.ok) return removed.error
   response.writeHead(204).end()
   return undefined
 }

@@ -1,20 +1,12 @@
 import type { Exchange } from '../../slice/index.ts'
-import type { LayoutPath } from '../model/layout.ts'
-import type { DownloadCounter } from '../policy/usage/download-counter.ts'
-import type { PartitionKey } from '../store/partition-key.ts'
+import type { Use } from '../policy/download-policy.ts'
 import { isConditional } from './response.http.ts'
 
-/** Counts a request that gets a file of the artifact with this partition key. */
-export function countRequest(
-  counter: DownloadCounter,
-  { request, principal }: Exchange,
-  partitionKey: PartitionKey,
-  layout: LayoutPath,
-): void {
-  if (layout.kind !== 'artifact') return
+/** How a request for a file is counted. */
+export function useOf({ request, principal }: Exchange): Use {
   // Where everybody may read, only the address tells users apart.
   const user = principal.isAnonymous ? anonymousName(request.socket) : principal.name
-  counter.count(partitionKey, layout, user, request.method === 'GET' && !isConditional(request))
+  return { principal, user, isDownload: request.method === 'GET' && !isConditional(request) }
 }
 
 /** By connection, so that the text is built and hashed once. */

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Digest } from '../../base/ids.ts'
+import { ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
 import { type LayoutPath, parseLayout } from '../model/layout.ts'
 import { parseRequestUrl, type RequestPath } from '../model/path.ts'
-import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
+import { forbidden, invalid, type Refusal, refusal } from '../model/refusal.ts'
 import { repositoryNameFor } from '../model/repository-name.ts'
 import { withoutHiddenBlock } from '../policy/access/hidden-blocks.ts'
 import {
@@ -14,16 +15,14 @@ import {
   needsCredentials,
   redact,
 } from '../policy/access/readable.ts'
-import { checkDeploy, findWritable, metadataLimitOf } from '../policy/access/writable.ts'
-import type { Blocks } from '../policy/blocks/blocks.ts'
-import type { DownloadCounter } from '../policy/usage/download-counter.ts'
+import { findWritable } from '../policy/access/writable.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { type CacheImport, hasPassed, seenVia, viaOf } from '../proxy/index.ts'
 import { isVisibleDirectory } from '../read/listing.ts'
 import type { Generated } from '../read/metadata-reader.ts'
 import type { Reader } from '../read/reader.ts'
 import type { HostedRepository, Repository } from '../repositories/repository.ts'
 import type { FoundFile } from '../store/found-file.ts'
-import { partitionKeyOf } from '../store/partition-key.ts'
 import { preconditionOf } from '../store/precondition.ts'
 import type { StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -32,11 +31,12 @@ import { knownBody, SEND_THE_FILE } from '../write/deploy/checksum-deploy.ts'
 import type { Deployer } from '../write/deploy/deployer.ts'
 import { announcedHistory } from '../write/deploy/history-headers.ts'
 import type { Stored, UploadRequest } from '../write/deploy/upload.ts'
+import { clientActor } from '../write/entry-points.ts'
 import { bodyOf } from './body.http.ts'
 import { importCopy, isCacheImport } from './cache-import.http.ts'
 import { answerDelete, type DeleteRequestParts } from './delete.http.ts'
 import { DirectoryHttp, redirectToListing } from './directory.http.ts'
-import { countRequest } from './download-count.http.ts'
+import { useOf } from './download-count.http.ts'
 import { arrivingHead, fileHead, generatedHead, type Head } from './head.http.ts'
 import { refuse } from './problem.http.ts'
 import { isConditional, pinWhileSent, sendArriving, sendBytes, sendFile } from './response.http.ts'
@@ -46,14 +46,11 @@ export type MavenHttpParts = DeleteRequestParts & {
   readonly deployer: Deployer
   readonly cacheImport: CacheImport
   readonly tree: Tree
-  readonly blocks: Blocks
-  readonly downloads: DownloadCounter
+  readonly policy: DownloadPolicy
   /** Whether all nodes know that an imported file may have been in use since its date. */
   readonly keepsHistory: () => Promise<boolean>
   /** Names this server to others; see `via.ts`. */
   readonly serverId: string
-  /** Called for each stored file that a client gets. */
-  readonly served: (found: FoundFile) => void
 }
 
 /** Each holds at most some hundred kilobytes, so this bounds the memory of all uploads together. */
@@ -94,12 +91,12 @@ export class MavenHttp {
     const layout = parseLayout(path)
     if (layout.kind !== 'artifact') return false
     const known = findReadable(this.#parts.repositories, principal, repository, layout.coordinates)
-    const atHand = known.ok ? this.#parts.reader.atHand(known.value, layout) : undefined
+    const atHand = known.ok
+      ? this.#parts.reader.atHand(known.value, layout, useOf(exchange))
+      : undefined
     if (atHand === undefined) return false
     const { found, bytes } = atHand
     const { inline, sums } = found.stored.record
-    this.#parts.served(found)
-    countRequest(this.#parts.downloads, exchange, found.place.partitionKey, layout)
     if (!inline) pinWhileSent(exchange.response, this.#parts.store.blobs, sums.sha256)
     sendBytes(exchange, this.#headOf(found, path), bytes)
     return true
@@ -195,8 +192,8 @@ export class MavenHttp {
       return undefined
     }
     const file = isConditional(exchange.request)
-      ? await reader.file(repository, layout)
-      : await reader.open(repository, layout)
+      ? await reader.file(repository, layout, useOf(exchange))
+      : await reader.open(repository, layout, useOf(exchange))
     if (!file.ok) {
       if (layout.kind !== 'other' || file.error.kind !== 'not-found') return file.error
       const found = await isVisibleDirectory(
@@ -208,12 +205,7 @@ export class MavenHttp {
       if (!found.ok || !found.value) return file.error
       return redirectToListing(exchange, target.segments.at(-1) ?? '')
     }
-    const partitionKey =
-      'body' in file.value
-        ? partitionKeyOf(file.value.repository, layout.artifactDirectory)
-        : file.value.place.partitionKey
-    countRequest(this.#parts.downloads, exchange, partitionKey, layout)
-    if (!('body' in file.value)) return this.#sendFound(exchange, file.value, target.path)
+    if (file.value.kind === 'stored') return this.#sendFound(exchange, file.value, target.path)
     await sendArriving(exchange, arrivingHead(layout, file.value), file.value.body)
     return undefined
   }
@@ -225,7 +217,6 @@ export class MavenHttp {
   ): Promise<Refusal | undefined> {
     const head = this.#headOf(found, path)
     const { record } = found.stored
-    this.#parts.served(found)
     if (!record.inline) {
       return sendFile(exchange, head, this.#parts.store.blobs, record.sums.sha256)
     }
@@ -240,7 +231,7 @@ export class MavenHttp {
     const layout = parseLayout([...target.segments, 'index.html'].join('/'))
     const found = await findReadableFor(this.#parts, exchange.principal, target.repository, layout)
     if (found.ok && layout.kind === 'other') {
-      const page = await this.#parts.reader.file(found.value, layout)
+      const page = await this.#parts.reader.file(found.value, layout, useOf(exchange))
       if (page.ok) return this.#sendFound(exchange, page.value, layout.path)
       if (page.error.kind !== 'not-found') return page.error
     }
@@ -250,11 +241,9 @@ export class MavenHttp {
   async #write(exchange: Exchange, target: RequestPath): Promise<Refusal | undefined> {
     const { principal } = exchange
     const { repositories } = this.#parts
-    if (isCacheImport(exchange)) return importCopy(this.#parts, exchange, target)
+    if (isCacheImport(exchange)) return importCopy(this.#parts.cacheImport, exchange, target)
     const hosted = findWritable(repositories, principal, target.repository, 'deploy')
     if (!hosted.ok) return hosted.error
-    const denied = checkDeploy(principal, hosted.value, target.path)
-    if (denied !== undefined) return denied
     if (target.isDirectory || target.path === '') {
       return refusal('invalid', 'This is a directory. Add the name of the file.')
     }
@@ -262,14 +251,14 @@ export class MavenHttp {
       return refusal('read-only', 'The server makes this file itself.')
     }
     const announced = announcementOf(exchange)
-    if ('kind' in announced) return announced
-    if (announced.history && !(await this.#parts.keepsHistory())) return NO_HISTORY_YET
+    if (!announced.ok) return announced.error
+    if (announced.value.history && !(await this.#parts.keepsHistory())) return NO_HISTORY_YET
     if (this.#uploads >= UPLOADS_MAX) {
       return refusal('unavailable', `${UPLOADS_MAX} uploads are under way already. Try again.`)
     }
     this.#uploads += 1
     try {
-      return await this.#upload(exchange, hosted.value, target.path, announced)
+      return await this.#upload(exchange, hosted.value, target.path, announced.value)
     } finally {
       this.#uploads -= 1
     }
@@ -290,9 +279,7 @@ export class MavenHttp {
     const upload = await this.#parts.deployer.begin({
       repository,
       path,
-      publisher: principal.name,
-      from: request.socket.remoteAddress ?? '',
-      limitedTo: metadataLimitOf(principal, repository, path),
+      actor: clientActor('deploy', principal, request.socket.remoteAddress),
       ...announced,
       ...(known && { sizeBytes: known.value.sizeBytes }),
     })
@@ -367,24 +354,21 @@ type Announcement = Pick<UploadRequest, 'sizeBytes' | 'sha256' | 'precondition' 
 }
 
 /** What the headers say about the body, and about the file that it replaces. */
-function announcementOf({ request, principal }: Exchange): Announcement | Refusal {
+function announcementOf({ request, principal }: Exchange): Result<Announcement, Refusal> {
   const { headers } = request
   if (headers['content-encoding'] !== undefined || headers['content-range'] !== undefined) {
-    return refusal(
-      'invalid',
-      'Send the whole file as it is: no Content-Encoding, no Content-Range.',
-    )
+    return invalid('Send the whole file as it is: no Content-Encoding, no Content-Range.')
   }
   const length = headers['content-length']
   const sizeBytes = length === undefined ? undefined : Number(length)
   const precondition = preconditionOf(headers)
   const sums = announcedSums(headers)
-  if (!sums.ok) return sums.error
+  if (!sums.ok) return sums
   const history = announcedHistory(headers, principal)
-  if (!history.ok) return history.error
+  if (!history.ok) return history
   const { sha256 } = sums.value
   const digest = sha256 === undefined ? {} : { sha256: sha256 as Digest }
-  return { sizeBytes, precondition, sums: sums.value, history: history.value, ...digest }
+  return ok({ sizeBytes, precondition, sums: sums.value, history: history.value, ...digest })
 }
 
 function answerStored({ response }: Exchange, { outcome }: Stored): void {

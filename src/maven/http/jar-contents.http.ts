@@ -15,9 +15,9 @@ import type { Reader } from '../read/reader.ts'
 import { latestOf } from '../read/stored-versions.ts'
 import { hostedOf, type Repositories, type Repository } from '../repositories/repository.ts'
 import type { FoundFile } from '../store/found-file.ts'
-import { parsePartitionKey } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
+import { useOf } from './download-count.http.ts'
 import { sendEntry } from './jar-entry.http.ts'
 
 export type JarContentsParts = {
@@ -81,8 +81,7 @@ export class JarContentsHttp {
     const isPage = isNavigation(exchange)
     const needsTicket = usesCredentials || (jar.classifier === 'javadoc' && !granted.value)
     if (isPage && needsTicket) {
-      const name = parsePartitionKey(file.value.place.partitionKey).repository
-      const issued = await tickets.issue(jar, name)
+      const issued = await tickets.issue(jar, file.value.repository)
       if (issued.ok) return redirect(exchange, { ...target.value, ticket: issued.value })
       if (usesCredentials) return issued.error
     }
@@ -108,13 +107,17 @@ export class JarContentsHttp {
   }
 
   async #fileOf(
-    { principal }: Exchange,
+    exchange: Exchange,
     repository: Repository,
     jar: JarName,
   ): Promise<Result<FoundFile, Refusal>> {
     const layout = parseLayout(artifactPath({ ...jar, extension: 'jar' }))
+    const { principal } = exchange
+    const use = { ...useOf(exchange), isDownload: false }
     const read =
-      layout.kind === 'artifact' ? await this.#parts.reader.file(repository, layout) : undefined
+      layout.kind === 'artifact'
+        ? await this.#parts.reader.file(repository, layout, use)
+        : undefined
     const request = { name: repository.name, layout }
     const found =
       read?.ok === false

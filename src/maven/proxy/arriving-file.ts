@@ -1,14 +1,28 @@
+import { ok, type Result } from '../../base/result.ts'
+import type { Refusal } from '../model/refusal.ts'
 import type { FileRecord, Sums } from '../store/record.ts'
 import type { SharedBody } from './shared-body.ts'
 
 /** A file that clients can read while it is fetched from an upstream. */
 export type ArrivingFile = Pick<FileRecord, 'sizeBytes' | 'timeMs'> & {
+  readonly kind: 'arriving'
   /** The proxy repository that fetches it. */
   readonly repository: string
   readonly lastModified: string | undefined
   /** As the upstream announced them. They are right if the body can be read to its end. */
   readonly sums: Partial<Sums>
   readonly body: SharedBody
+}
+
+/** `copied`: a proxy repository has the file now. `absent`: no upstream has it. */
+export type FetchOutcome = { readonly kind: 'copied' } | { readonly kind: 'absent' }
+
+const COPIED: Result<FetchOutcome, never> = ok({ kind: 'copied' })
+export const ABSENT: Result<FetchOutcome, never> = ok({ kind: 'absent' })
+
+export function fetchOutcomeOf(hasCopy: Result<boolean, Refusal>): Result<FetchOutcome, Refusal> {
+  if (!hasCopy.ok) return hasCopy
+  return hasCopy.value ? COPIED : ABSENT
 }
 
 /** One fetch, shared by all who want the file. It goes on when they leave. */
@@ -35,7 +49,7 @@ export class Fetch<Outcome> {
   }
 
   /** Whatever comes first: a file that can be read, or the end. */
-  begun(): Promise<ArrivingFile | Outcome> {
-    return Promise.race([this.#begun.promise, this.ended])
+  begun(): Promise<ArrivingFile | { readonly kind: 'ended' }> {
+    return Promise.race([this.#begun.promise, this.ended.then(() => ({ kind: 'ended' }) as const)])
   }
 }

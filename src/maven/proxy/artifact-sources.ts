@@ -7,8 +7,7 @@ import { type Refusal, refusal } from '../model/refusal.ts'
 import { mayUseFile } from '../policy/access/group-id.ts'
 import { maySeeBlockOn } from '../policy/access/hidden-blocks.ts'
 import { findReadable } from '../policy/access/readable.ts'
-import type { AdvisoryRule } from '../policy/advisory-rule.ts'
-import type { Block, Blocks } from '../policy/blocks/blocks.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
 import {
   membersOf,
   proxiesOf,
@@ -28,8 +27,7 @@ type ArtifactSourcesParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
   readonly facts: FactSource
-  readonly blocks: Blocks
-  readonly refusals?: AdvisoryRule
+  readonly policy: DownloadPolicy
 }
 
 /** Where a version comes from. Nobody is asked to find out. */
@@ -48,7 +46,7 @@ export type Source = {
     readonly timeMs: number
     readonly url?: string
   }
-  /** Remotes that are asked for files of it that are not here. */
+  /** Upstreams that are asked for files of it that are not here. */
   readonly asked: readonly string[]
   readonly spared: readonly {
     readonly repository: string
@@ -113,7 +111,7 @@ export class ArtifactSources {
   }
 
   async #sourceOf(repository: Repository, layout: ArtifactPath): Promise<Result<Source, Refusal>> {
-    const { ownership, facts } = this.#parts
+    const { ownership, facts, policy } = this.#parts
     const verdict = await ownership.judge(proxiesOf(repository), layout)
     if (!verdict.ok) return verdict
     const { groupId, artifactId, version } = layout.coordinates
@@ -123,11 +121,10 @@ export class ArtifactSources {
       return { repository: proxy.name, reason, ...(remedy !== undefined && { remedy }) }
     })
     const jar = parseLayout(artifactPath({ groupId, artifactId, version, extension: 'jar' }))
-    const { refusals } = this.#parts
     const source = {
       artifact: `${groupId}:${artifactId}:${version}`,
       through: repository.name,
-      blocked: describeBlock(this.#parts.blocks.onVersion(layout.artifactDirectory, version)),
+      blocked: policy.blockOnVersion(layout.artifactDirectory, version, []),
       asked: verdict.value.asked.filter((proxy) => !proxy.offline).map(({ name }) => name),
       spared: [...spared, ...resting],
     }
@@ -142,20 +139,16 @@ export class ArtifactSources {
       if (stored.value === undefined) continue
       const { publisher, timeMs, origin } = stored.value.record
       const url = origin === undefined ? {} : { url: origin.url }
-      const blocked = source.blocked ?? this.#blockOnFiles(known.value, version)
+      const files = known.value.files.filter(({ fileVersion }) => fileVersion === version)
+      const blocked = policy.blockOnVersion(layout.artifactDirectory, version, files)
       return ok({
         ...source,
         blocked,
-        refused: refusals?.check(member.name, jar)?.detail,
+        refused: policy.checkBeforeFetch(member, jar)?.detail,
         found: { repository: member.name, publisher, timeMs, ...url },
       })
     }
-    return ok({ ...source, refused: refusals?.checkBeforeFetch(repository, jar)?.detail })
-  }
-
-  #blockOnFiles({ files }: ArtifactFacts, version: string): Source['blocked'] {
-    const own = files.filter(({ fileVersion }) => fileVersion === version)
-    return describeBlock(own.map((file) => this.#parts.blocks.onChecksum(file)).find(Boolean))
+    return ok({ ...source, refused: policy.checkBeforeFetch(repository, jar)?.detail })
   }
 
   /**
@@ -225,10 +218,6 @@ export class ArtifactSources {
     }
     return ok(artifactDirectory)
   }
-}
-
-function describeBlock(block: Block | undefined): Source['blocked'] {
-  return block && { target: block.target, reason: block.reason }
 }
 
 function layoutOf(text: string): Result<ArtifactPath, Refusal> {

@@ -9,27 +9,25 @@ import {
 } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { METADATA_BYTES_MAX, parseMetadataHint } from '../model/metadata/metadata-hint.ts'
-import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { FILE_CONTENDED, type Refusal, refusal } from '../model/refusal.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 import { bytesOf } from '../store/content.ts'
-import { type RecordKey, recordKeyOf } from '../store/partition-key.ts'
+import { recordKeyOf } from '../store/partition-key.ts'
 import type { FileRecord, Origin } from '../store/record.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
-import type { Tree } from '../store/tree.ts'
+import type { Admission } from '../write/admission.ts'
 import { type AnnouncedSums, CheckedBody } from '../write/deploy/announced-sums.ts'
-import { recordOperations } from '../write/deploy/file-upload.ts'
 import { importedFields } from '../write/deploy/imported-fields.ts'
 import { type Content, receiveBody } from '../write/deploy/request-body.ts'
 import type { Stored } from '../write/deploy/upload.ts'
+import type { Actor } from '../write/entry-points.ts'
 import { END_BYTES, formatError } from './download-validation.ts'
 import { START_BYTES } from './error-page.ts'
-import type { ProxyStorage } from './proxy-storage.ts'
 
 type CacheImportParts = {
   readonly repositories: Repositories
   readonly store: ArtifactStore
-  readonly storage: ProxyStorage
-  readonly tree: Tree
+  readonly admission: Admission
   readonly uploadBytesMax: number
 }
 
@@ -38,6 +36,7 @@ type CacheImportParts = {
  * tool.
  */
 export type ImportedCopy = {
+  readonly actor: Actor<'copy' | 'server'>
   /** The `proxy` repository to which it belongs. */
   readonly repository: string
   readonly path: string
@@ -55,7 +54,6 @@ export type ImportedCopy = {
 type CacheImportRequest = {
   readonly proxy: ProxyRepository
   readonly layout: ArtifactPath | MetadataPath | OtherPath
-  readonly place: RecordKey
   readonly existing: StoredFile | undefined
   readonly origin: Origin
   readonly history: FileHistory | undefined
@@ -96,18 +94,16 @@ export class CacheImport {
     if (!content.ok) return checked.refusal === undefined ? content : err(checked.refusal)
     const { sums } = content.value
     const isIntact = (sha1 ?? sums.sha1) === sums.sha1 && (sha256 ?? sums.sha256) === sums.sha256
-    const stored = isIntact
-      ? await this.#store(begun.value, content.value, file.sums)
+    const isNew = isIntact
+      ? await this.#isNew(begun.value, content.value, file.sums)
       : err(refusal('invalid', `${path} does not have the announced checksum.`))
-    // After an unknown outcome a record may refer to it.
-    const isRecorded = stored.ok
-      ? stored.value.outcome !== 'unchanged'
-      : stored.error.kind === 'outcome-unknown'
-    if (!isRecorded) await store.release(content.value)
-    return stored
+    if (isNew.ok && isNew.value) return this.#store(begun.value, content.value, file)
+    await store.release(content.value)
+    return isNew.ok ? ok({ outcome: 'unchanged', path }) : isNew
   }
 
   async #begin({
+    actor,
     repository,
     path,
     origin,
@@ -123,23 +119,24 @@ export class CacheImport {
     if (layout.kind === 'checksum') {
       return err(refusal('invalid', `${path} is made by the server itself.`))
     }
+    const allowed = this.#parts.admission.check({ actor, repository: proxy }, layout)
+    if (!allowed.ok) return allowed
     const place = recordKeyOf(repository, layout)
     const existing = await this.#parts.store.file(place)
     if (!existing.ok) return existing
     const lastModified = history?.deployedMs && new Date(history.deployedMs).toUTCString()
     const known = { url: proxy.url, checkedMs: 0, ...(lastModified && { lastModified }), ...origin }
-    return ok({ proxy, layout, place, existing: existing.value, origin: known, history })
+    return ok({ proxy, layout, existing: existing.value, origin: known, history })
   }
 
-  async #store(
-    { proxy, layout, place, existing, origin, history }: CacheImportRequest,
+  /** False when the repository has these bytes already. Refuses those that it must not get. */
+  async #isNew(
+    { proxy, layout, existing }: CacheImportRequest,
     content: Content,
     expected: AnnouncedSums,
-  ): Promise<Result<Stored, Refusal>> {
-    const { store, storage, tree } = this.#parts
-    const { sizeBytes, sums, source, reference } = content
-    const { path } = place
-    if (existing?.record.sums.sha256 === sums.sha256) return ok({ outcome: 'unchanged', path })
+  ): Promise<Result<boolean, Refusal>> {
+    const { path } = layout
+    if (existing?.record.sums.sha256 === content.sums.sha256) return ok(false)
     if (existing !== undefined && isImmutable(layout)) {
       const from = existing.record.origin?.url ?? proxy.url
       const detail = `'${proxy.name}' has ${path} with other bytes, from ${from}.`
@@ -148,8 +145,15 @@ export class CacheImport {
     const invalid = await this.#validate(layout, content, expected)
     if (!invalid.ok) return invalid
     if (invalid.value !== undefined) return err(refusal('invalid', `${path}: ${invalid.value}.`))
-    const added = await tree.add(proxy.name, layout.artifactDirectory)
-    if (!added.ok) return added
+    return ok(true)
+  }
+
+  async #store(
+    { proxy, layout, existing, origin, history }: CacheImportRequest,
+    { sizeBytes, sums, source, reference }: Content,
+    { actor, path, sums: expected }: ImportedCopy,
+  ): Promise<Result<Stored, Refusal>> {
+    const { store, admission } = this.#parts
     const timeMs = store.nowMs()
     const imported = history && importedFields(history, timeMs).imported
     const record: FileRecord = {
@@ -165,12 +169,12 @@ export class CacheImport {
       ...(imported && { imported }),
       ...(imported?.downloadedMs ? { usedMs: imported.downloadedMs } : {}),
     }
-    const operations = recordOperations(place, record, source, existing)
-    const written = await store.write(store.artifacts, place.partitionKey, operations)
-    if (!written.ok) return err(storeRefusal(written.error))
-    const replacedBytes = existing?.record.sizeBytes ?? 0
-    storage.add(proxy, { files: existing ? 0 : 1, bytes: sizeBytes - replacedBytes })
-    if (existing !== undefined) await store.release(existing.record)
+    const admitted = await admission.admitCopy(
+      { actor, repository: proxy },
+      { layout, record, source, existing },
+    )
+    if (!admitted.ok) return admitted
+    if (admitted.value === 'conflict') return FILE_CONTENDED
     return ok({ outcome: existing === undefined ? 'created' : 'replaced', path })
   }
 

@@ -2,13 +2,13 @@ import type { PartialBlob } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { RemoteAnswer } from '../../slice/index.ts'
 import { METADATA_BYTES_MAX } from '../model/metadata/metadata-hint.ts'
-import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
 import type { RecordKey } from '../store/partition-key.ts'
 import { type FileRecord, INLINE_BODY_BYTES_MAX, type Origin, type Sums } from '../store/record.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
-import type { Tree } from '../store/tree.ts'
-import { recordOperations } from '../write/deploy/file-upload.ts'
+import type { Admission } from '../write/admission.ts'
 import { type BodyLimits, type Content, receiveBody } from '../write/deploy/request-body.ts'
+import { serverActor } from '../write/entry-points.ts'
 import type { ArrivingFile } from './arriving-file.ts'
 import { type Decompress, type Encoding, encodingOf, fileIn } from './content-encoding.ts'
 import {
@@ -44,7 +44,7 @@ type Arrived = {
 type ReceiverParts = {
   readonly store: ArtifactStore
   readonly storage: ProxyStorage
-  readonly tree: Tree
+  readonly admission: Admission
   readonly uploadBytesMax: number
   readonly decompress: Decompress
 }
@@ -224,8 +224,7 @@ export class DownloadReceiver {
     { origin, verified }: Pick<FileRecord, 'verified'> & { origin: Omit<Origin, 'checkedMs'> },
   ): Promise<Taken> {
     const { timeMs } = arrived
-    const { proxy, layout, place, existing } = arrived.arriving
-    const { store, tree } = this.#parts
+    const { proxy, layout, existing } = arrived.arriving
     const { sizeBytes, sums, source, reference } = content
     const record: FileRecord = {
       sizeBytes,
@@ -238,24 +237,11 @@ export class DownloadReceiver {
       ...(reference === undefined ? {} : { reference }),
       origin: { ...origin, checkedMs: timeMs },
     }
-    const added = await tree.add(proxy.name, layout.artifactDirectory)
-    if (!added.ok) {
-      return this.#unrecorded(arrived, content, added.error)
-    }
-    const operations = recordOperations(place, record, source, existing)
-    const written = await store.write(store.artifacts, place.partitionKey, operations)
-    if (written.ok) {
-      const { storage } = this.#parts
-      const replacedBytes = existing?.record.sizeBytes ?? 0
-      storage.add(proxy, { files: existing ? 0 : 1, bytes: sizeBytes - replacedBytes })
-      if (existing !== undefined) await store.release(existing.record)
-      return ok(undefined)
-    }
-    if (written.error.kind !== 'conflict') {
-      return this.#unrecorded(arrived, content, storeRefusal(written.error))
-    }
-    await store.release(content)
-    return ok(undefined)
+    const admitted = await this.#parts.admission.admitCopy(
+      { actor: serverActor('fetch'), repository: proxy },
+      { layout, record, source, existing },
+    )
+    return admitted.ok ? ok(undefined) : this.#unrecorded(arrived, content, admitted.error)
   }
 
   /**
@@ -268,13 +254,10 @@ export class DownloadReceiver {
 
   async #unrecorded(arrived: Arrived, content: Content, refusal: Refusal): Promise<Taken> {
     const { arriving } = arrived
-    const { store } = this.#parts
     if (refusal.kind === 'no-space' && content.source.kind === 'inline') {
       arriving.passedOn(content.sums)
       if (arriving.layout.kind === 'metadata') await this.#passOn(arrived, content)
     }
-    // The record may have been written.
-    if (refusal.kind !== 'outcome-unknown') await store.release(content)
     return err({ by: 'us', refusal })
   }
 }
@@ -283,7 +266,15 @@ export class DownloadReceiver {
 function offer({ arriving, answer, timeMs }: Arrived, body: SharedBody, sums: Partial<Sums>): void {
   const repository = arriving.proxy.name
   const lastModified = answer.headers['last-modified']
-  arriving.begin({ sizeBytes: body.sizeBytes, timeMs, sums, body, repository, lastModified })
+  arriving.begin({
+    kind: 'arriving',
+    sizeBytes: body.sizeBytes,
+    timeMs,
+    sums,
+    body,
+    repository,
+    lastModified,
+  })
 }
 
 /** Like a release that changes here: whoever wants the new bytes has to say so. */

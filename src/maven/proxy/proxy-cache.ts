@@ -9,6 +9,7 @@ import type { Metadata } from '../model/metadata/metadata.ts'
 import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
 import type { SnapshotDirectory } from '../model/metadata/snapshot-builds.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { isDirectory } from '../repositories/directories.ts'
 import {
   type ProxyRepository,
@@ -19,13 +20,11 @@ import {
 import { bytesOf } from '../store/content.ts'
 import type { FactSource } from '../store/facts.ts'
 import type { FoundFile } from '../store/found-file.ts'
-import type { FileTimes } from '../store/published.ts'
 import type { Sums } from '../store/record.ts'
-import type { ArrivingFile } from './arriving-file.ts'
+import { ABSENT, type ArrivingFile, type FetchOutcome, fetchOutcomeOf } from './arriving-file.ts'
 import { collectMetadata } from './metadata-sources.ts'
-import { MinimumAge } from './minimum-age.ts'
 import { OfflineAnswers } from './offline-answers.ts'
-import { Ownership, type Spared } from './ownership.ts'
+import type { Ownership, Spared } from './ownership.ts'
 import { buildsIn } from './upstream-builds.ts'
 import {
   placeOf,
@@ -39,7 +38,8 @@ import { UpstreamReport, type UpstreamStatus } from './upstream-report.ts'
 export type ProxyCacheParts = UpstreamCopiesParts & {
   readonly facts: FactSource
   readonly repositories: Repositories
-  readonly privateGroups: readonly string[]
+  readonly ownership: Ownership
+  readonly policy: DownloadPolicy
 }
 
 /** Parsed metadata that are kept, most of a few kilobytes. */
@@ -54,45 +54,35 @@ type Parsed = { readonly sha256: Digest; readonly metadata: Metadata }
  */
 export class ProxyCache {
   readonly #parts: ProxyCacheParts
-  readonly #ownership: Ownership
   readonly #copies: UpstreamCopies
   readonly #report: UpstreamReport
   readonly #offline: OfflineAnswers
-  readonly #minimumAge: MinimumAge
   readonly #parsed = boundedMap<string, Parsed>(PARSED_MAX)
   readonly #builds = new WeakMap<Metadata, ArtifactFacts>()
 
   constructor(parts: ProxyCacheParts) {
     this.#parts = parts
-    this.#ownership = new Ownership(parts)
     this.#copies = new UpstreamCopies(parts)
     this.#offline = new OfflineAnswers(parts)
-    this.#minimumAge = new MinimumAge({
-      store: parts.store,
-      fetch: (proxy, layout) => this.#copies.fetch(proxy, layout),
-    })
     this.#report = new UpstreamReport(this.#copies, parts.storage)
   }
 
-  /**
-   * Asks the upstreams for a file that no member has. True when a member has it now, false when it
-   * does not exist.
-   */
+  /** Asks the upstreams for a file that no member has. */
   async fetch(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
-  ): Promise<Result<boolean, Refusal>> {
-    return this.#search(repository, layout, (proxy) => this.#copies.fetch(proxy, layout))
+  ): Promise<Result<FetchOutcome, Refusal>> {
+    return this.#search<never>(repository, layout, (proxy) => this.fetchFrom(proxy, layout))
   }
 
   /** The same, but a large file can be read as soon as it begins to arrive. */
   async open(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
-  ): Promise<Result<boolean | ArrivingFile, Refusal>> {
+  ): Promise<Result<FetchOutcome | ArrivingFile, Refusal>> {
     return this.#search(repository, layout, async (proxy) => {
       const opened = await this.#copies.open(proxy, layout)
-      if (opened.ok && typeof opened.value !== 'boolean') this.#report.missed(proxy.name)
+      if (opened.ok && opened.value.kind === 'arriving') this.#report.missed(proxy.name)
       return opened
     })
   }
@@ -108,22 +98,18 @@ export class ProxyCache {
       (proxy) => placeOf(proxy, layout).partitionKey === found.place.partitionKey,
     )
     if (source === undefined || this.#copies.isCurrent(source, layout, found.stored)) return false
-    const verdict = await this.#ownership.judge([source], layout)
+    const verdict = await this.#parts.ownership.judge([source], layout)
     if (!verdict.ok || verdict.value.asked.length === 0) return false
     await this.#copies.fetch(source, layout)
     return true
   }
 
-  /** Why a file of this repository is too new to be served; undefined when it is not. */
-  checkAge(
-    repository: string,
+  /** Asks this one upstream, which is known to be a source of the artifact. */
+  async fetchFrom(
+    proxy: ProxyRepository,
     layout: ArtifactPath | OtherPath,
-    file: FileTimes,
-  ): Promise<Refusal | undefined> | undefined {
-    const found = this.#parts.repositories.find(repository)
-    if (!found.ok || found.value.type !== 'proxy' || layout.kind !== 'artifact') return undefined
-    const proxy = found.value
-    return proxy.minAge === undefined ? undefined : this.#minimumAge.check(proxy, layout, file)
+  ): Promise<Result<FetchOutcome, Refusal>> {
+    return fetchOutcomeOf(await this.#copies.fetch(proxy, layout))
   }
 
   /** When this resolves nothing more is fetched or stored. */
@@ -168,13 +154,13 @@ export class ProxyCache {
     repository: Repository,
     layout: MetadataPath,
   ): Promise<Result<readonly Metadata[], Refusal>> {
-    const verdict = await this.#ownership.judge(proxiesOf(repository), layout)
+    const verdict = await this.#parts.ownership.judge(proxiesOf(repository), layout)
     if (!verdict.ok) return verdict
     return collectMetadata(verdict.value, {
       read: async (proxy) => {
         const read = await this.#metadataOf(proxy, layout)
-        if (!read.ok || read.value === undefined || proxy.minAge === undefined) return read
-        return ok(await this.#minimumAge.filter(proxy, layout, read.value))
+        if (!read.ok || read.value === undefined) return read
+        return ok(await this.#parts.policy.listedByUpstream(proxy, layout, read.value))
       },
       hasCopy: async (proxy) => {
         const copy = await this.#parts.store.file(placeOf(proxy, layout))
@@ -207,38 +193,38 @@ export class ProxyCache {
    * Asks one upstream after the other. A later one is not asked while an earlier one is
    * unavailable.
    */
-  async #search<Found>(
+  async #search<Found extends ArrivingFile>(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
-    ask: (proxy: ProxyRepository) => Promise<Result<boolean | Found, Refusal>>,
-  ): Promise<Result<boolean | Found, Refusal>> {
+    ask: (proxy: ProxyRepository) => Promise<Result<FetchOutcome | Found, Refusal>>,
+  ): Promise<Result<FetchOutcome | Found, Refusal>> {
     const all = proxiesOf(repository)
     if (all.length === 0 && this.#parts.repositories.proxies().length === 0) {
       return withoutUpstreams(repository, layout)
     }
-    if (all.length === 0) return ok(false)
+    if (all.length === 0) return ABSENT
     const isFile = await this.#mayBeFile(repository, layout)
-    if (!isFile.ok || !isFile.value) return isFile
-    const verdict = await this.#ownership.judge(all, layout)
+    if (!isFile.ok || !isFile.value) return fetchOutcomeOf(isFile)
+    const verdict = await this.#parts.ownership.judge(all, layout)
     if (!verdict.ok) return verdict
     const { asked, spared } = verdict.value
     let lacking: Refusal | undefined
     for (const proxy of asked) {
       if (proxy.offline) {
         const has = await this.#offline.has(proxy, layout)
-        if (has.ok ? has.value : has.error.kind !== 'withheld') return has
+        if (has.ok ? has.value : has.error.kind !== 'withheld') return fetchOutcomeOf(has)
         if (!has.ok) lacking ??= has.error
         continue
       }
       const found = await ask(proxy)
-      if (found.ok ? found.value !== false : found.error.kind !== 'looped') return found
+      if (found.ok ? found.value.kind !== 'absent' : found.error.kind !== 'looped') return found
       if (!found.ok) lacking ??= found.error
     }
     if (lacking !== undefined) return err(lacking)
     // Nothing is said of those that are never asked for such a file, as long as somebody was asked.
     const reason =
       spared.find(({ remedy }) => remedy !== undefined) ?? (asked.length === 0 && spared[0])
-    if (!reason) return ok(false)
+    if (!reason) return ABSENT
     const ifUnknown = asked.length === 0 ? await this.#offlineRefusal(all, layout) : undefined
     return err({ ...sparedRefusal(repository, layout, reason), ifUnknown })
   }
@@ -275,8 +261,8 @@ export class ProxyCache {
     if (proxy.offline) return this.#metadataHere(proxy, layout)
     const opened = await this.#copies.open(proxy, layout)
     if (!opened.ok) return opened
-    if (typeof opened.value !== 'boolean') return readPassedOn(opened.value)
-    return opened.value ? this.#read(proxy, layout) : ok(undefined)
+    if (opened.value.kind === 'arriving') return readPassedOn(opened.value)
+    return opened.value.kind === 'copied' ? this.#read(proxy, layout) : ok(undefined)
   }
 
   /**
@@ -335,8 +321,8 @@ const MAVEN_HOME = 'org/apache/maven/'
 function withoutUpstreams(
   { name }: Repository,
   { path }: ArtifactPath | OtherPath,
-): Result<false, Refusal> {
-  if (!path.startsWith(MAVEN_HOME)) return ok(false)
+): Result<FetchOutcome, Refusal> {
+  if (!path.startsWith(MAVEN_HOME)) return ABSENT
   const detail = `'${name}' has no ${path}, and no upstream to ask for it: aether repo add central.`
   return err(refusal('not-found', detail))
 }

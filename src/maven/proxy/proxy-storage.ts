@@ -6,13 +6,15 @@ import { parseLayout } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
+import { describeAmount } from '../store/entry-move.ts'
 import { JsonEntry } from '../store/json-entry.ts'
 import { partitionKeyOf, type RecordKey } from '../store/partition-key.ts'
-import { evictedKey, type FileRecord, isFileKey } from '../store/record.ts'
+import { encodeRecord, evictedKey, type FileRecord, isFileKey } from '../store/record.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
-import { describeAmount } from '../store/version-audit.ts'
 import { directoriesIn } from '../store/walk.ts'
+import { serverActor } from '../write/entry-points.ts'
+import { newRemovalCause, type Removal } from '../write/removal.ts'
 import type { ExpectedSums } from './download-validation.ts'
 
 export type ProxyStorageParts = {
@@ -20,6 +22,7 @@ export type ProxyStorageParts = {
   readonly tree: Tree
   readonly repositories: Repositories
   readonly audit: Pick<AuditRecorder, 'enqueue'>
+  readonly removal: Removal
   readonly jobs: Jobs
 }
 
@@ -176,7 +179,7 @@ export class ProxyStorage {
       for (const { place, stored } of oldest) {
         if (left.bytes <= proxy.storageBytesMax * KEPT_SHARE) break
         const { sizeBytes } = stored.record
-        if (await this.#evict(place, stored)) {
+        if (await this.#evict(proxy, place, stored)) {
           left = { files: left.files - 1, bytes: left.bytes - sizeBytes }
         }
       }
@@ -186,11 +189,11 @@ export class ProxyStorage {
       const subject = `copies in ${proxy.name}`
       this.#parts.audit.enqueue({ by: 'aether', action: 'evict', subject, detail: amount })
     }
-    // What came while this counted.
+    // With what came while this counted. The evictions are subtracted like any removal.
     const usage = before.value
     const noted = await this.#entry(proxy.name).update((now = UNKNOWN) => ({
-      files: left.files + Math.max(0, now.files - usage.files),
-      bytes: left.bytes + Math.max(0, now.bytes - usage.bytes),
+      files: files + Math.max(0, now.files - usage.files),
+      bytes: bytes + Math.max(0, now.bytes - usage.bytes),
       tidiedMs: this.#parts.store.nowMs(),
     }))
     return noted.ok ? ok(undefined) : noted
@@ -218,19 +221,25 @@ export class ProxyStorage {
     return ok({ files, bytes, oldest: oldestOf(found) })
   }
 
-  async #evict(place: RecordKey, { record, version }: StoredFile): Promise<boolean> {
-    const { store } = this.#parts
+  async #evict(
+    repository: ProxyRepository,
+    { path }: RecordKey,
+    { record, version }: StoredFile,
+  ): Promise<boolean> {
+    const { store, removal } = this.#parts
+    const layout = parseLayout(path)
     const { sha256, sha1 } = record.sums
     const sums = utf8(JSON.stringify({ sha256, sha1 }))
-    const key = evictedKey(place.path)
-    const isKept = isImmutable(parseLayout(place.path))
-    const removed = await store.removeFile(
-      place,
-      version,
-      isKept ? [{ kind: 'put', sortKey: key, value: sums }] : [],
-    )
-    if (removed.ok) await store.release(record)
-    return removed.ok
+    const removed = await removal.remove({
+      cause: newRemovalCause(store, serverActor('eviction')),
+      repository,
+      artifactDirectory: layout.artifactDirectory,
+      version: undefined,
+      path,
+      entries: [{ sortKey: path, value: encodeRecord(record), version }],
+      further: isImmutable(layout) ? [{ kind: 'put', sortKey: evictedKey(path), value: sums }] : [],
+    })
+    return removed.ok && removed.value.files > 0
   }
 
   #entry(name: string): JsonEntry<KnownUsage> {

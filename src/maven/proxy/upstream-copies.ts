@@ -9,7 +9,8 @@ import type { ProxyRepository } from '../repositories/repository.ts'
 import { partitionKeyOf, type RecordKey } from '../store/partition-key.ts'
 import type { Sums } from '../store/record.ts'
 import type { StoredFile } from '../store/store.ts'
-import { type ArrivingFile, Fetch } from './arriving-file.ts'
+import type { Admission } from '../write/admission.ts'
+import { type ArrivingFile, Fetch, type FetchOutcome, fetchOutcomeOf } from './arriving-file.ts'
 import type { Decompress } from './content-encoding.ts'
 import { DownloadReceiver } from './download-receiver.ts'
 import { FetchLeases } from './fetch-lease.ts'
@@ -21,6 +22,7 @@ import { viaHeader } from './via.ts'
 
 export type UpstreamCopiesParts = Omit<UpstreamParts, 'clock'> & {
   readonly storage: ProxyStorage
+  readonly admission: Admission
   readonly decompress: Decompress
   readonly uploadBytesMax: number
   /** Names this server to others; see `via.ts`. */
@@ -81,13 +83,13 @@ export class UpstreamCopies {
   async open(
     proxy: ProxyRepository,
     path: UpstreamPath,
-  ): Promise<Result<boolean | ArrivingFile, Refusal>> {
+  ): Promise<Result<FetchOutcome | ArrivingFile, Refusal>> {
     const copy = await this.#changing(proxy, path)
-    if (copy !== undefined) return copy
+    if (copy !== undefined) return fetchOutcomeOf(copy)
     for (;;) {
       const fetch = this.#once(proxy, path)
       const begun = await fetch.begun()
-      if ('ok' in begun) return begun
+      if (begun.kind === 'ended') return fetchOutcomeOf(await fetch.ended)
       if (begun.body.isWhole) return ok(begun)
       await fetch.ended
     }

@@ -2,7 +2,6 @@ import { ok, type Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import type { FoundFile } from '../store/found-file.ts'
-import { parsePartitionKey } from '../store/partition-key.ts'
 import type { ProxyStorage, Usage } from './proxy-storage.ts'
 import type { UpstreamState } from './upstream.ts'
 import type { UpstreamCopies } from './upstream-copies.ts'
@@ -40,9 +39,8 @@ export class UpstreamReport {
   }
 
   /** A client gets a file. */
-  served({ place, stored, isFetched }: FoundFile): void {
+  served({ repository: name, place, stored, isFetched }: FoundFile): void {
     if (stored.record.origin === undefined) return
-    const name = parsePartitionKey(place.partitionKey).repository
     if (isFetched) this.missed(name)
     else this.#of(name).hits += 1
     this.#storage.use(place, stored)

@@ -7,7 +7,7 @@ import type { Refusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
 import { sortVersions } from '../model/version.ts'
 import { maySeeDirectory, maySeeFile, withoutHiddenMetadata } from '../policy/access/readable.ts'
-import type { Blocks } from '../policy/blocks/blocks.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
 import {
   type FileBelow,
   isDirectory,
@@ -24,7 +24,7 @@ export type Child = { readonly name: string; readonly isDirectory: boolean }
 export type ListingParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
-  readonly blocks: Blocks
+  readonly policy: DownloadPolicy
   readonly reader: {
     metadata(repository: Repository, layout: MetadataPath): Promise<Result<unknown, Refusal>>
   }
@@ -59,7 +59,7 @@ export async function listDirectory(
     for (const artifactDirectory of new Set([directory, parentOf(directory)])) {
       const stored = await storedBelow(parts.store, member, artifactDirectory, directory)
       if (!stored.ok) return stored
-      for (const path of unblocked(parts.blocks, directory, stored.value)) {
+      for (const path of shownOf(parts.policy, member, directory, stored.value)) {
         if (!maySeeFile(principal, member, under(directory, path))) continue
         const slash = path.indexOf('/')
         if (slash < 0) files.add(path)
@@ -140,17 +140,21 @@ export function renderListing(
   ].join('\n')
 }
 
-/** As in `maven-metadata.xml`, a release is left out of its artifact if one file is blocked. */
-function unblocked(blocks: Blocks, directory: string, files: readonly FileBelow[]): string[] {
-  if (blocks.all.length === 0) return files.map(({ path }) => path)
-  const judged = files.map(({ path, sums }) => {
+/** As in `maven-metadata.xml`, a release is left out of its artifact if one file is hidden. */
+function shownOf(
+  policy: DownloadPolicy,
+  { name: repository }: Member,
+  directory: string,
+  files: readonly FileBelow[],
+): string[] {
+  const judged = files.map(({ path, record }) => {
     const layout = parseLayout(under(directory, path))
     const isRelease = layout.kind === 'artifact' && layout.snapshot === undefined
     const unit = isRelease ? path.replace(/\/.*/, '/') : path
-    return { path, unit, isBlocked: blocks.check(layout, sums) !== undefined }
+    return { path, unit, isHidden: !policy.isShown({ repository, layout, record }) }
   })
-  const blocked = new Set(judged.filter(({ isBlocked }) => isBlocked).map(({ unit }) => unit))
-  return judged.filter(({ unit }) => !blocked.has(unit)).map(({ path }) => path)
+  const hidden = new Set(judged.filter(({ isHidden }) => isHidden).map(({ unit }) => unit))
+  return judged.filter(({ unit }) => !hidden.has(unit)).map(({ path }) => path)
 }
 
 /**

@@ -1,5 +1,5 @@
 import { err, ok, type Result } from '../../base/result.ts'
-import type { ArtifactFacts } from '../model/file-fact.ts'
+import type { ArtifactFacts, FileFact } from '../model/file-fact.ts'
 import { type LayoutPath, METADATA_FILE, type MetadataPath } from '../model/layout.ts'
 import {
   artifactMetadata,
@@ -12,8 +12,7 @@ import {
 import { renderMetadata } from '../model/metadata/metadata-xml.ts'
 import { SnapshotBuilds, type SnapshotDirectory } from '../model/metadata/snapshot-builds.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import type { AdvisoryRule } from '../policy/advisory-rule.ts'
-import type { Blocks } from '../policy/blocks/blocks.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { ProxyCache } from '../proxy/index.ts'
 import { hostedOf, membersOf, type Repository } from '../repositories/repository.ts'
 import { Derived } from '../store/derived.ts'
@@ -26,10 +25,8 @@ export type ReaderParts = {
   readonly store: ArtifactStore
   readonly facts: FactSource
   readonly tree: Tree
-  readonly blocks: Blocks
-  /** These two are absent where there are no `proxy` repositories. */
-  readonly proxies?: ProxyCache
-  readonly refusals?: AdvisoryRule
+  readonly policy: DownloadPolicy
+  readonly proxies: ProxyCache
   /** Absent on nodes that bring no Java library. */
   readonly bundled?: BundledLibrary | undefined
 }
@@ -54,12 +51,12 @@ export class MetadataReader {
   /** A `maven-metadata.xml`, derived from the records: the same bytes for the same records. */
   async read(repository: Repository, layout: MetadataPath): Promise<Result<Generated, Refusal>> {
     const { level, artifactDirectory } = layout
-    const blocked = this.#parts.blocks.check(layout)
+    const blocked = this.#parts.policy.checkBlocks(layout)
     if (blocked !== undefined) return err(blocked)
     // What is there is listed, also when this fails.
     if (this.#parts.bundled?.has(repository, layout.path)) await this.#parts.bundled.supply()
     if (level.kind === 'version') {
-      const others = (await this.#parts.proxies?.builds(repository, layout, level)) ?? ok([])
+      const others = await this.#parts.proxies.builds(repository, layout, level)
       if (!others.ok) return others
       const builds = await this.buildsOf(repository, artifactDirectory, level, others.value)
       return builds.ok ? this.#render(repository, layout, builds.value.metadata) : builds
@@ -93,23 +90,22 @@ export class MetadataReader {
     return allowed.ok ? ok(allowed.value?.versions ?? []) : allowed
   }
 
-  /** A release is also left out if a file of it that is stored here has a blocked checksum. */
   async #unblocked(
     repository: Repository,
     artifactDirectory: string,
     metadata: Metadata | undefined,
   ): Promise<Result<Metadata | undefined, Refusal>> {
-    const { blocks, facts } = this.#parts
-    if (metadata === undefined || blocks.all.length === 0) return ok(metadata)
-    const withBlockedFile = new Set<string>()
-    for (const { name } of blocks.hasChecksums ? membersOf(repository) : []) {
-      const known = await facts.of(name, artifactDirectory)
-      if (!known.ok) return known
-      for (const file of known.value.files) {
-        if (!file.snapshot && blocks.onChecksum(file)) withBlockedFile.add(file.baseVersion)
+    const { policy, facts } = this.#parts
+    if (metadata === undefined) return ok(undefined)
+    return policy.listedVersions(artifactDirectory, metadata, async () => {
+      const files: (readonly FileFact[])[] = []
+      for (const { name } of membersOf(repository)) {
+        const known = await facts.of(name, artifactDirectory)
+        if (!known.ok) return known
+        files.push(known.value.files)
       }
-    }
-    return ok(blocks.filter(artifactDirectory, metadata, withBlockedFile))
+      return ok(files.flat())
+    })
   }
 
   #render(
@@ -136,13 +132,15 @@ export class MetadataReader {
     version: SnapshotDirectory,
     others: readonly ArtifactFacts[],
   ): Promise<Result<SnapshotBuilds, Refusal>> {
-    const parts = [...others]
+    const hasVersion = ({ files }: ArtifactFacts) =>
+      files.some((file) => file.baseVersion === version.baseVersion)
+    const stored = [...others]
     for (const member of hostedOf(repository)) {
       const facts = await this.#parts.facts.of(member.name, artifactDirectory)
       if (!facts.ok) return facts
-      const hasFiles = facts.value.files.some((file) => file.baseVersion === version.baseVersion)
-      if (hasFiles) parts.push(facts.value)
+      if (hasVersion(facts.value)) stored.push(facts.value)
     }
+    const parts = stored.map((facts) => this.#parts.policy.listedBuilds(artifactDirectory, facts))
     const [only] = parts
     if (only !== undefined && parts.length === 1) {
       const derive = () => new SnapshotBuilds(only, version)
@@ -174,7 +172,7 @@ export class MetadataReader {
       parts.push(groupMetadata(plugins.value))
     }
     const own = parts.filter((part) => part !== undefined)
-    const others = (await this.#parts.proxies?.metadata(repository, layout)) ?? ok([])
+    const others = await this.#parts.proxies.metadata(repository, layout)
     // Our own plugins are found by their prefixes while an upstream is down.
     if (!others.ok && own.length === 0) return others
     const found = [...own, ...withoutPrefixesOf(own, others.ok ? others.value : [])]

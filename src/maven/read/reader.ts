@@ -11,19 +11,26 @@ import {
   parseLayout,
 } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
-import type { ArrivingFile, ProxyCache } from '../proxy/index.ts'
+import type { JudgedFile, Use } from '../policy/download-policy.ts'
+import type { FetchOutcome } from '../proxy/arriving-file.ts'
+import type { ArrivingFile } from '../proxy/index.ts'
 import { type Member, membersOf, proxiesOf, type Repository } from '../repositories/repository.ts'
 import { checksumOf, type Source } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
-import { parsePartitionKey, type RecordKey, recordKeyOf } from '../store/partition-key.ts'
+import { type RecordKey, recordKeyOf } from '../store/partition-key.ts'
 import { isQuarantined } from '../store/record.ts'
 import type { StoredFile } from '../store/store.ts'
 import { isFinal } from '../write/deploy/replacement.ts'
 import { type Generated, MetadataReader, notFound, type ReaderParts } from './metadata-reader.ts'
 
+type FilePath = ArtifactPath | OtherPath
+
+/** No member has the file. An upstream may have it under this name. */
+type Lacking = { readonly kind: 'lacking'; readonly layout: FilePath }
+
 /**
- * Reads repositories. Group repositories are asked member by member; a member that cannot answer
- * ends the search.
+ * Reads repositories, and hands out only what `DownloadPolicy` allows. Group repositories are asked
+ * member by member; a member that cannot answer ends the search.
  */
 export class Reader {
   readonly #parts: ReaderParts
@@ -43,107 +50,29 @@ export class Reader {
    */
   async file(
     repository: Repository,
-    layout: ArtifactPath | OtherPath,
+    layout: FilePath,
+    use?: Use,
   ): Promise<Result<FoundFile, Refusal>> {
-    const found = await this.#find<never>(repository, layout, (proxies, lacking) =>
-      proxies.fetch(repository, lacking),
+    const found = await this.#find<never>(repository, layout, (lacking) =>
+      this.#parts.proxies.fetch(repository, lacking),
     )
-    return found.ok ? this.#admit(layout, found.value) : found
+    return found.ok ? this.#serve(layout, found.value, use) : found
   }
 
   /** The same, but a large file of an upstream can be read while it arrives. */
   async open(
     repository: Repository,
-    layout: ArtifactPath | OtherPath,
+    layout: FilePath,
+    use?: Use,
   ): Promise<Result<FoundFile | ArrivingFile, Refusal>> {
-    const found = await this.#find(repository, layout, (proxies, lacking) =>
+    const { proxies, policy } = this.#parts
+    const found = await this.#find<ArrivingFile>(repository, layout, (lacking) =>
       proxies.open(repository, lacking),
     )
     if (!found.ok) return found
-    if ('place' in found.value) return this.#admit(layout, found.value)
-    const { blocks, proxies, refusals } = this.#parts
-    const { sums, repository: name } = found.value
     // No byte leaves before it is known that the file is not blocked.
-    if (!blocks.canClear(sums)) return this.file(repository, layout)
-    const refused =
-      blocks.check(layout, sums) ??
-      refusals?.check(name, layout) ??
-      (await proxies?.checkAge(name, layout, found.value))
-    return refused === undefined ? found : err(refused)
-  }
-
-  /**
-   * The file, unless it is blocked, refused or too new. It may be of a build that `layout` stands
-   * for.
-   */
-  async #admit(
-    layout: ArtifactPath | OtherPath,
-    found: FoundFile,
-  ): Promise<Result<FoundFile, Refusal>> {
-    const { blocks, proxies, refusals } = this.#parts
-    const { partitionKey, path } = found.place
-    const { sums, timeMs, origin } = found.stored.record
-    const blocked = blocks.check(path === layout.path ? layout : parseLayout(path), sums)
-    if (blocked !== undefined || origin === undefined) return blocked ? err(blocked) : ok(found)
-    const name = parsePartitionKey(partitionKey).repository
-    const refused = refusals?.check(name, layout)
-    if (refused !== undefined) return err(refused)
-    const { lastModified } = origin
-    const tooNew = await proxies?.checkAge(name, layout, { timeMs, lastModified })
-    return tooNew === undefined ? ok(found) : err(tooNew)
-  }
-
-  /** A file of a member, or one that `get` has brought here. */
-  async #find<Arriving>(
-    repository: Repository,
-    layout: ArtifactPath | OtherPath,
-    get: (
-      proxies: ProxyCache,
-      lacking: ArtifactPath | OtherPath,
-    ) => Promise<Result<boolean | Arriving, Refusal>>,
-  ): Promise<Result<FoundFile | Arriving, Refusal>> {
-    const blocked = this.#parts.blocks.check(layout)
-    if (blocked !== undefined) return err(blocked)
-    const { proxies, bundled, refusals } = this.#parts
-    const supplied = bundled?.has(repository, layout.path) ? await bundled.supply() : undefined
-    const found = await this.#search(repository, layout)
-    if (!found.ok) return found
-    if ('place' in found.value) {
-      const isRefreshed =
-        layout.kind === 'other' && (await proxies?.refresh(repository, layout, found.value))
-      if (!isRefreshed) return ok(found.value)
-      const again = await this.#search(repository, layout)
-      return again.ok ? ok('place' in again.value ? again.value : found.value) : again
-    }
-    const { lacking } = found.value
-    const refused = refusals?.checkBeforeFetch(repository, lacking)
-    if (refused !== undefined) return err(refused)
-    const got = proxies === undefined ? ok(false) : await get(proxies, lacking)
-    if (!got.ok) return got
-    if (typeof got.value !== 'boolean') return ok(got.value)
-    for (const proxy of got.value ? proxiesOf(repository) : []) {
-      const fetched = await this.#fileOf(proxy, lacking)
-      if (!fetched.ok) return fetched
-      if (fetched.value !== undefined) return ok({ ...fetched.value, isFetched: true })
-    }
-    return supplied?.ok === false ? supplied : notFound(repository, layout)
-  }
-
-  /** What a member has, or the name of the file that it may get from an upstream. */
-  async #search(
-    repository: Repository,
-    layout: ArtifactPath | OtherPath,
-  ): Promise<Result<FoundFile | { readonly lacking: ArtifactPath | OtherPath }, Refusal>> {
-    const snapshot = layout.kind === 'artifact' ? layout.snapshot : undefined
-    if (snapshot?.kind !== 'literal') {
-      for (const member of membersOf(repository)) {
-        const found = await this.#fileOf(member, layout)
-        if (!found.ok) return found
-        if (found.value !== undefined) return ok(found.value)
-      }
-    }
-    if (layout.kind !== 'artifact' || snapshot === undefined) return ok({ lacking: layout })
-    return this.#fileOfBuilds(repository, layout)
+    const mustWait = found.value.kind === 'arriving' && !policy.canDecide(found.value.sums)
+    return mustWait ? this.file(repository, layout, use) : this.#serve(layout, found.value, use)
   }
 
   /**
@@ -153,20 +82,97 @@ export class Reader {
   atHand(
     repository: Repository,
     layout: LayoutPath,
+    use?: Use,
   ): { readonly found: FoundFile; readonly bytes: Uint8Array } | undefined {
     const [first] = membersOf(repository)
     if (first === undefined || layout.kind !== 'artifact') return undefined
-    if (first.type === 'proxy' && first.minAge !== undefined) return undefined
     const found = this.#known(first, layout)
     if (found === undefined) return undefined
-    const { store, blocks, refusals } = this.#parts
+    const { store, policy } = this.#parts
+    const judged = judgedFileOf(layout, found)
+    if (policy.decide(judged).kind !== 'served') return undefined
     const { inline, sums } = found.stored.record
-    if (blocks.check(layout, sums) !== undefined) return undefined
-    if (first.type === 'proxy' && refusals?.check(first.name, layout)) return undefined
     const bytes = inline
       ? store.knownBody(found.place, found.stored)
       : store.blobs.cached(sums.sha256)
-    return bytes && { found, bytes }
+    if (bytes === undefined) return undefined
+    this.#count(use, judged, found)
+    return { found, bytes }
+  }
+
+  async #serve<File extends FoundFile | ArrivingFile>(
+    layout: FilePath,
+    file: File,
+    use: Use | undefined,
+  ): Promise<Result<File, Refusal>> {
+    const judged = judgedFileOf(layout, file)
+    const refused = await this.#parts.policy.check(judged)
+    if (refused !== undefined) return err(refused)
+    this.#count(use, judged, file)
+    return ok(file)
+  }
+
+  #count(use: Use | undefined, judged: JudgedFile, file: FoundFile | ArrivingFile): void {
+    if (use === undefined) return
+    const found = file.kind === 'stored' ? file : undefined
+    this.#parts.policy.countUse(use, judged, found)
+    if (found !== undefined) this.#parts.proxies.served(found)
+  }
+
+  /** Searches the group's members, then fetches from an upstream. */
+  async #find<Arriving extends ArrivingFile>(
+    repository: Repository,
+    layout: FilePath,
+    fetch: (lacking: FilePath) => Promise<Result<FetchOutcome | Arriving, Refusal>>,
+  ): Promise<Result<FoundFile | Arriving, Refusal>> {
+    const { policy, bundled } = this.#parts
+    const blocked = policy.checkBlocks(layout)
+    if (blocked !== undefined) return err(blocked)
+    const supplied = bundled?.has(repository, layout.path) ? await bundled.supply() : undefined
+    const found = await this.#search(repository, layout)
+    if (!found.ok) return found
+    if (found.value.kind === 'stored') return this.#refreshed(repository, layout, found.value)
+    const lacking = found.value.layout
+    const refused = policy.checkBeforeFetch(repository, lacking)
+    if (refused !== undefined) return err(refused)
+    const got = await fetch(lacking)
+    if (!got.ok) return got
+    if (got.value.kind === 'arriving') return ok(got.value)
+    for (const proxy of got.value.kind === 'copied' ? proxiesOf(repository) : []) {
+      const fetched = await this.#fileOf(proxy, lacking)
+      if (!fetched.ok) return fetched
+      if (fetched.value !== undefined) return ok({ ...fetched.value, isFetched: true })
+    }
+    return supplied?.ok === false ? supplied : notFound(repository, layout)
+  }
+
+  /** The file, or a newer copy of one that can change at its upstream. */
+  async #refreshed(
+    repository: Repository,
+    layout: FilePath,
+    found: FoundFile,
+  ): Promise<Result<FoundFile, Refusal>> {
+    const isRefreshed =
+      layout.kind === 'other' && (await this.#parts.proxies.refresh(repository, layout, found))
+    if (!isRefreshed) return ok(found)
+    const again = await this.#search(repository, layout)
+    return again.ok ? ok(again.value.kind === 'stored' ? again.value : found) : again
+  }
+
+  async #search(
+    repository: Repository,
+    layout: FilePath,
+  ): Promise<Result<FoundFile | Lacking, Refusal>> {
+    const snapshot = layout.kind === 'artifact' ? layout.snapshot : undefined
+    if (snapshot?.kind !== 'literal') {
+      for (const member of membersOf(repository)) {
+        const found = await this.#fileOf(member, layout)
+        if (!found.ok) return found
+        if (found.value !== undefined) return ok(found.value)
+      }
+    }
+    if (layout.kind !== 'artifact' || snapshot === undefined) return ok({ kind: 'lacking', layout })
+    return this.#fileOfBuilds(repository, layout)
   }
 
   source(found: FoundFile): Promise<Result<Source, Refusal>> {
@@ -180,8 +186,8 @@ export class Reader {
       const generated = await this.metadata(repository, target)
       return generated.ok ? ok(digest(generated.value.bytes, algorithm)) : generated
     }
-    const passedOn = this.#parts.proxies?.sumsOf(repository, target)
-    const blocked = this.#parts.blocks.check(target, passedOn)
+    const passedOn = this.#parts.proxies.sumsOf(repository, target)
+    const blocked = this.#parts.policy.checkBlocks(target, passedOn)
     if (blocked !== undefined) return err(blocked)
     const sum = passedOn?.[algorithm]
     if (sum !== undefined) return ok(sum)
@@ -224,10 +230,7 @@ export class Reader {
     return sum
   }
 
-  async #fileOf(
-    member: Member,
-    layout: ArtifactPath | OtherPath,
-  ): Promise<Result<FoundFile | undefined, Refusal>> {
+  async #fileOf(member: Member, layout: FilePath): Promise<Result<FoundFile | undefined, Refusal>> {
     const known = this.#known(member, layout)
     if (known !== undefined) return ok(known)
     const found = await this.#readable(member, layout)
@@ -238,23 +241,24 @@ export class Reader {
     const { store } = this.#parts
     const marked = await store.mark(place, layout.baseVersion)
     if (!marked.ok) return marked
-    return ok({ place, stored, isFinal: isFinal(stored.record, marked.value.mark, store.nowMs()) })
+    return ok({ ...found.value, isFinal: isFinal(stored.record, marked.value.mark, store.nowMs()) })
   }
 
   async #readable(
     member: Member,
-    layout: ArtifactPath | OtherPath,
+    layout: FilePath,
   ): Promise<Result<FoundFile | undefined, Refusal>> {
     const place = recordKeyOf(member.name, layout)
     const found = await this.#parts.store.file(place)
     if (!found.ok) return found
     const stored = found.value
     if (stored === undefined || isQuarantined(stored.record)) return ok(undefined)
-    return ok({ place, stored, isFinal: this.#isFinal(place, layout, stored) })
+    const isFinal = this.#isFinal(place, layout, stored)
+    return ok({ kind: 'stored', repository: member.name, place, stored, isFinal })
   }
 
   /** Whether nobody can replace the file any more, as far as this node knows. */
-  #isFinal(place: RecordKey, layout: ArtifactPath | OtherPath, stored: StoredFile): boolean {
+  #isFinal(place: RecordKey, layout: FilePath, stored: StoredFile): boolean {
     const isArtifact = layout.kind === 'artifact'
     if (this.#final.has(stored) || (isArtifact && layout.snapshot !== undefined)) return true
     const { store } = this.#parts
@@ -268,12 +272,13 @@ export class Reader {
    * A complete release is the same on all nodes, so a local copy is enough. Only its absence has to
    * be confirmed by others.
    */
-  #known(member: Member, layout: ArtifactPath | OtherPath): FoundFile | undefined {
+  #known(member: Member, layout: FilePath): FoundFile | undefined {
     if (!isRelease(layout)) return undefined
     const place = recordKeyOf(member.name, layout)
     const stored = this.#parts.store.known(place)
     if (stored === undefined || isQuarantined(stored.record)) return undefined
-    return this.#isFinal(place, layout, stored) ? { place, stored, isFinal: true } : undefined
+    if (!this.#isFinal(place, layout, stored)) return undefined
+    return { kind: 'stored', repository: member.name, place, stored, isFinal: true }
   }
 
   /**
@@ -282,14 +287,14 @@ export class Reader {
   async #fileOfBuilds(
     repository: Repository,
     layout: ArtifactPath,
-  ): Promise<Result<FoundFile | { readonly lacking: ArtifactPath }, Refusal>> {
+  ): Promise<Result<FoundFile | Lacking, Refusal>> {
     const { artifactDirectory, directory, baseVersion, fileVersion, snapshot, coordinates } = layout
     const version = { ...coordinates, baseVersion }
     const isLiteral = snapshot?.kind === 'literal'
     const metadata = parseLayout(`${directory}/${METADATA_FILE}`)
     const others =
       isLiteral && metadata.kind === 'metadata'
-        ? await this.#parts.proxies?.builds(repository, metadata, version)
+        ? await this.#parts.proxies.builds(repository, metadata, version)
         : undefined
     if (others?.ok === false) return others
     const builds = await this.#metadata.buildsOf(
@@ -302,7 +307,7 @@ export class Reader {
     const file = isLiteral
       ? builds.value.newest(coordinates)
       : builds.value.inherited(fileVersion, coordinates)
-    if (file === undefined) return ok({ lacking: layout })
+    if (file === undefined) return ok({ kind: 'lacking', layout })
     const wanted = { ...layout, path: file.path }
     for (const member of membersOf(repository)) {
       const found = await this.#readable(member, wanted)
@@ -310,12 +315,24 @@ export class Reader {
       if (found.value !== undefined) return ok(found.value)
     }
     const named = parseLayout(file.path)
-    return ok({ lacking: named.kind === 'artifact' ? named : layout })
+    return ok({ kind: 'lacking', layout: named.kind === 'artifact' ? named : layout })
   }
 }
 
+/** A stored file is judged by its own name, which may be of a build that `layout` stands for. */
+function judgedFileOf(layout: FilePath, file: FoundFile | ArrivingFile): JudgedFile {
+  const { repository } = file
+  if (file.kind === 'arriving') {
+    const { timeMs, sums, lastModified } = file
+    return { repository, layout, record: { timeMs, sums, origin: { lastModified } } }
+  }
+  const { path } = file.place
+  const own = path === layout.path ? layout : parseLayout(path)
+  return { repository, layout: own, record: file.stored.record }
+}
+
 /** A release's readable files never change. */
-function isRelease(layout: ArtifactPath | OtherPath): boolean {
+function isRelease(layout: FilePath): boolean {
   return layout.kind === 'artifact' && layout.snapshot === undefined
 }
 

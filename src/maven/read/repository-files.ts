@@ -4,9 +4,9 @@ import { scanPages } from '../../base/scan.ts'
 import { type LayoutPath, parseLayout } from '../model/layout.ts'
 import { storeRefusal } from '../model/refusal.ts'
 import type { Scope } from '../policy/access/scope.ts'
-import type { Blocks } from '../policy/blocks/blocks.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { type ArtifactKey, partitionKeyOf } from '../store/partition-key.ts'
-import { isFileKey, isQuarantined } from '../store/record.ts'
+import { isFileKey } from '../store/record.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import type { Stream } from '../store/walk.ts'
@@ -20,7 +20,7 @@ export type RepositoryFile = {
 export type RepositoryFilesParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
-  readonly blocks: Blocks
+  readonly policy: DownloadPolicy
 }
 
 /** Readers stop after a page of a hundred files. */
@@ -47,7 +47,7 @@ export async function* repositoryFiles(
 
 /** The files that are stored with one directory; with `version`, only those of that version. */
 export async function* filesWith(
-  { store, blocks }: RepositoryFilesParts,
+  { store, policy }: RepositoryFilesParts,
   scope: Scope,
   key: ArtifactKey & { readonly version?: string },
   after?: string,
@@ -64,8 +64,7 @@ export async function* filesWith(
       const layout = parseLayout(entry.sortKey)
       const stored = store.decode(entry)
       const isSeen = layout.kind === 'artifact' ? seesArtifact : seesOthers
-      const isBlocked = blocks.check(layout, stored.record.sums) !== undefined
-      if (!isSeen || isBlocked || isQuarantined(stored.record)) continue
+      if (!isSeen || !policy.isShown({ repository, layout, record: stored.record })) continue
       yield ok({ repository, layout, stored })
     }
   }

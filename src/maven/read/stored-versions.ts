@@ -3,7 +3,7 @@ import { ok, type Result } from '../../base/result.ts'
 import { type ArtifactPath, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { isSnapshot, sortVersions } from '../model/version.ts'
-import type { Block, Blocks } from '../policy/blocks/blocks.ts'
+import type { Blocked, DownloadPolicy } from '../policy/download-policy.ts'
 import { type ArtifactKey, partitionKeyOf, type RecordKey } from '../store/partition-key.ts'
 import { isQuarantined } from '../store/record.ts'
 import type { ArtifactStore, Entry, StoredFile } from '../store/store.ts'
@@ -74,36 +74,22 @@ export function latestOf(versions: Iterable<string>): string | undefined {
 
 /** As `latestOf`, but a blocked version only if all are. */
 export function latestUsable(
-  blocks: Blocks,
+  policy: DownloadPolicy,
   versions: ReadonlyMap<string, readonly VersionFile[]>,
 ): string | undefined {
-  const usable = [...versions].filter(([, files]) => blockOnVersion(blocks, files) === undefined)
+  const usable = [...versions].filter(([, files]) => blockOnVersion(policy, files) === undefined)
   return latestOf(usable.map(([version]) => version)) ?? latestOf(versions.keys())
 }
 
-/** As in `maven-metadata.xml`, a release is also blocked by the checksum of one of its files. */
-export function blockOnVersion(blocks: Blocks, files: readonly VersionFile[]): Blocked {
-  const [first] = files
-  if (first === undefined || blocks.all.length === 0) return undefined
-  const { artifactDirectory, baseVersion, snapshot } = first.layout
-  const bySum = snapshot
-    ? []
-    : files.flatMap((it) => blocks.onChecksum(it.stored.record.sums) ?? [])
-  return shown(blocks.onVersion(artifactDirectory, baseVersion) ?? bySum[0])
+/** As `DownloadPolicy.blockOnVersion`, for the version that has these files. */
+export function blockOnVersion(policy: DownloadPolicy, files: readonly VersionFile[]): Blocked {
+  const layout = files[0]?.layout
+  const sums = files.map(({ stored }) => stored.record.sums)
+  return layout && policy.blockOnVersion(layout.artifactDirectory, layout.baseVersion, sums)
 }
 
-export function blockOnFile(blocks: Blocks, { layout, stored }: VersionFile): Blocked {
-  const { artifactDirectory, baseVersion, fileVersion } = layout
-  const onPath =
-    blocks.onVersion(artifactDirectory, baseVersion) ??
-    blocks.onVersion(artifactDirectory, fileVersion)
-  return shown(onPath ?? blocks.onChecksum(stored.record.sums))
-}
-
-export type Blocked = Pick<Block, 'target' | 'reason'> | undefined
-
-function shown(block: Block | undefined): Blocked {
-  return block && { target: block.target, reason: block.reason }
+export function blockOnFile(policy: DownloadPolicy, { layout, stored }: VersionFile): Blocked {
+  return policy.blockOnFile(layout, stored.record.sums)
 }
 
 /** The newest build of a SNAPSHOT first. Within a build the order stays. */

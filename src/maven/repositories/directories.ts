@@ -4,7 +4,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
 import { partitionKeyOf } from '../store/partition-key.ts'
-import { decodeRecord, isQuarantined, type Sums } from '../store/record.ts'
+import { decodeRecord, type FileRecord, isQuarantined } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { type Member, membersOf, type Repository } from './repository.ts'
@@ -12,7 +12,7 @@ import { type Member, membersOf, type Repository } from './repository.ts'
 type Parts = { readonly store: ArtifactStore; readonly tree: Tree }
 
 /** `path` is relative to the listed directory. */
-export type FileBelow = { readonly path: string; readonly sums: Sums }
+export type FileBelow = { readonly path: string; readonly record: FileRecord }
 
 /**
  * The most directories to search for a file below one. After that it is listed without knowing,
@@ -52,7 +52,7 @@ export async function storedBelow(
       // Only keys without a colon are files.
       const record = sortKey.includes(':') ? undefined : decodeRecord(value)
       if (record === undefined || isQuarantined(record)) return []
-      return [{ path: sortKey.slice(prefix.length), sums: record.sums }]
+      return [{ path: sortKey.slice(prefix.length), record }]
     },
   )
   return scanned.ok ? ok(scanned.value.entries.flat()) : scanned

@@ -73,4 +73,7 @@ export class VersionGuard {
   }
 }
 
-const OLD_NODE = refusal('policy', 'This node runs an older Aether. Upgrade all nodes first.')
+export const OLD_NODE = refusal(
+  'policy',
+  'This node runs an older Aether. Upgrade all nodes first.',
+)

@@ -141,7 +141,7 @@ function batchOf(
 
 /** The highest version first, unless `direction` says otherwise. */
 async function componentsOf(
-  { store, blocks }: SearchParts,
+  { store, policy }: SearchParts,
   batch: readonly Candidate[],
   query: NexusQuery,
 ): Promise<Result<Component[], Refusal>> {
@@ -156,8 +156,8 @@ async function componentsOf(
     if (!versions.ok) return versions
     for (const files of versions.value.values()) {
       if (showsBlocked) found.push(files)
-      else if (blockOnVersion(blocks, files) === undefined) {
-        found.push(files.filter((file) => blockOnFile(blocks, file) === undefined))
+      else if (blockOnVersion(policy, files) === undefined) {
+        found.push(files.filter((file) => blockOnFile(policy, file) === undefined))
       }
     }
   }

@@ -7,7 +7,7 @@ import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { compareVersions } from '../model/version.ts'
 import { artifactDirectoryOf, idsOf, type Scope } from '../policy/access/scope.ts'
-import type { Blocks } from '../policy/blocks/blocks.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
 import {
   blockOnFile,
   blockOnVersion,
@@ -35,7 +35,7 @@ export type SearchParts = {
   readonly store: ArtifactStore
   readonly space: MapSpace
   readonly catalog: Catalog
-  readonly blocks: Blocks
+  readonly policy: DownloadPolicy
   /** Brings the index up to date, and resolves with whether indexing goes on. */
   readonly refresh: () => Promise<boolean>
 }
@@ -183,7 +183,7 @@ async function hitOf(
     name: about?.name || undefined,
     description: about?.description || undefined,
     updatedMs: Math.max(...times),
-    blocked: file ? blockOnFile(parts.blocks, file) : blockOnVersion(parts.blocks, files),
+    blocked: file ? blockOnFile(parts.policy, file) : blockOnVersion(parts.policy, files),
     missingVersion: match.version === version ? undefined : match.version,
     path: file?.place.path,
     classes: classes?.names.slice(0, CLASSES_MAX),
@@ -196,7 +196,7 @@ export function hasChecksum({ stored }: VersionFile, hex: string): boolean {
 
 /** The version `named`, or else the latest. Reads all versions only if the catalog's is no good. */
 async function chooseVersion(
-  { store, blocks }: SearchParts,
+  { store, policy }: SearchParts,
   scope: Scope,
   { match: { artifactDirectory }, lines }: Found,
   named: string | undefined,
@@ -210,13 +210,13 @@ async function chooseVersion(
     if (!read.ok) return read
     const files = read.value.get(version)
     if (files === undefined) continue
-    if (version === named || blockOnVersion(blocks, files) === undefined) {
+    if (version === named || blockOnVersion(policy, files) === undefined) {
       return ok({ version, files })
     }
   }
   const versions = await readVersions(store, all)
   if (!versions.ok) return versions
-  const version = latestUsable(blocks, versions.value)
+  const version = latestUsable(policy, versions.value)
   return ok(
     version === undefined ? undefined : { version, files: versions.value.get(version) ?? [] },
   )

@@ -1,8 +1,11 @@
 /** Renames and removes records and marks within one partition key, several in one write. */
 import { type MapOperation, OPERATIONS_MAX } from '../../base/port.ts'
-import { ok, type Result } from '../../base/result.ts'
+import { showBytes } from '../../base/quantity.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { showCount } from '../../base/text.ts'
 import { isMainFile } from '../model/file-fact.ts'
 import { parseLayout } from '../model/layout.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import type { PartitionKey } from './partition-key.ts'
 import { bodyKey, decodeRecord, type FileRecord, isFileKey, isMarkKey } from './record.ts'
 import type { ArtifactStore, Entry, WriteError } from './store.ts'
@@ -15,29 +18,34 @@ export type Amount = { readonly files: number; readonly bytes: number }
 
 export const NOTHING: Amount = { files: 0, bytes: 0 }
 
-/** A small file takes four operations: its record and its body are each deleted and put. */
-export const MOVES_PER_WRITE = OPERATIONS_MAX / 4
+/**
+ * A small file takes four operations: its record and its body are each deleted and put. Four more
+ * are left for what goes with the write, such as its event.
+ */
+export const MOVES_PER_WRITE = OPERATIONS_MAX / 4 - 1
 
 /**
- * Makes all moves in one write, if no entry has changed. A blob reference moves with its record,
- * so a crash can neither lose nor duplicate it. The blobs of removed records are released.
+ * One write that makes all moves, if no entry has changed. A blob reference moves with its record,
+ * so a crash can neither lose nor duplicate it.
  */
-export async function moveEntries(
+export async function moveOperations(
   store: ArtifactStore,
   partitionKey: PartitionKey,
   moves: readonly Move[],
-): Promise<Result<void, WriteError>> {
+): Promise<Result<readonly MapOperation[], Refusal>> {
   const prepared = await Promise.all(moves.map((move) => operationsFor(store, partitionKey, move)))
   const operations: MapOperation[] = []
   for (const some of prepared) {
-    if (!some.ok) return some
+    if (!some.ok) return err(storeRefusal(some.error))
     operations.push(...some.value)
   }
-  const written = await store.write(store.artifacts, partitionKey, operations)
-  if (!written.ok) return written
+  return ok(operations)
+}
+
+/** Releases the blobs of the records that the moves have removed. Call it after their write. */
+export async function releaseRemoved(store: ArtifactStore, moves: readonly Move[]): Promise<void> {
   const removed = moves.flatMap(({ entry, to }) => (to === undefined && recordIn(entry)) || [])
   await Promise.all(removed.map((record) => store.release(record)))
-  return ok(undefined)
 }
 
 async function operationsFor(
@@ -96,4 +104,23 @@ function rankOf(sortKey: string): number {
   const { classifier, extension } = layout.coordinates
   if (classifier === undefined && /^(?:pom|module)$/.test(extension)) return 1
   return isMainFile(layout.coordinates) ? 2 : 3
+}
+
+export function describeAmount({ files, bytes }: Amount): string {
+  return `${showCount(files, 'file')}, ${showBytes(bytes)}`
+}
+
+/** The keys that exist, with their values. */
+export async function readEntries(
+  store: ArtifactStore,
+  partitionKey: PartitionKey,
+  sortKeys: readonly string[],
+): Promise<Result<readonly Entry[], Refusal>> {
+  const entries: Entry[] = []
+  for (const sortKey of sortKeys) {
+    const found = await store.artifacts.get(partitionKey, sortKey)
+    if (!found.ok) return err(storeRefusal(found.error))
+    if (found.value !== undefined) entries.push({ ...found.value, sortKey })
+  }
+  return ok(entries)
 }

@@ -6,6 +6,9 @@ import type { StoredFile } from './store.ts'
  * be cached with it.
  */
 export type FoundFile = {
+  readonly kind: 'stored'
+  /** The member that has it. */
+  readonly repository: string
   readonly place: RecordKey
   readonly stored: StoredFile
   /** The file can no longer be replaced. */

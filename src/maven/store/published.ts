@@ -1,9 +1,15 @@
-import type { FileRecord } from './record.ts'
+import type { Origin } from './record.ts'
 
 /** When a file was stored here, and the `Last-Modified` of its upstream. */
 export type FileTimes = { readonly timeMs: number; readonly lastModified?: string | undefined }
 
-export function timesOf({ timeMs, origin }: FileRecord): FileTimes {
+export function timesOf({
+  timeMs,
+  origin,
+}: {
+  readonly timeMs: number
+  readonly origin?: Pick<Origin, 'lastModified'>
+}): FileTimes {
   return { timeMs, lastModified: origin?.lastModified }
 }
 

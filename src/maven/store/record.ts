@@ -8,6 +8,8 @@
  *     evicted:<path>               those of a fetched file that was evicted
  *     <artifact>/complete:<version>  the mark: when a client's metadata last named this version
  *     trash:<id>:<version>:<key>   a deleted record or mark; its body has `body:` before all that
+ *     event:<source>:<sequence>    what a write has yet to tell the audit log
+ *     removal:<path>               whether a release or its file was last removed deliberately
  *
  * No path contains a colon, so the kinds cannot be mixed up.
  */
@@ -66,6 +68,8 @@ export type FileRecord = {
    * that.
    */
   readonly usedMs?: number
+  /** Somebody else than its publisher has downloaded it while it could still be replaced. */
+  readonly isDownloaded?: true
   /** Present for a file that has brought its history from elsewhere. */
   readonly imported?: Imported
 }

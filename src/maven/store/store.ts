@@ -208,25 +208,6 @@ export class ArtifactStore {
   }
 
   /**
-   * Removes the file with its body and checksums, if its record meets the condition, and does what
-   * `further` says.
-   */
-  async removeFile(
-    { partitionKey, path }: RecordKey,
-    condition?: Condition,
-    further: readonly MapOperation[] = [],
-  ): Promise<Result<void, WriteError>> {
-    const written = await this.write(this.artifacts, partitionKey, [
-      { kind: 'delete', sortKey: path, ...(condition && { condition }) },
-      ...[bodyKey(path), earlySumsKey(path)].map(
-        (sortKey) => ({ kind: 'delete', sortKey }) as const,
-      ),
-      ...further,
-    ])
-    return written.ok ? ok(undefined) : written
-  }
-
-  /**
    * Maps `read` over all entries whose sort key begins with `prefix`. Pages are processed as they
    * come, so that other requests are served in between and memory is freed. `version` is the
    * partition key's at the first page; if it is still the same, the entries are one consistent

@@ -108,3 +108,8 @@ export async function forEachOf<T>(
   await Promise.all(running)
   return failure === undefined ? ok(undefined) : err(failure)
 }
+
+/** Only the files outside Maven's layout. */
+export async function* looseFilesOf(versions: Stream<VersionFiles>): Stream<VersionFiles> {
+  for await (const each of versions) if (!each.ok || each.value.version === undefined) yield each
+}

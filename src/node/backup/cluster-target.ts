@@ -161,6 +161,8 @@ export class ClusterTarget implements RestoreTarget {
  */
 function isWrittenByNodes(entry: Entry): boolean {
   const { space, partitionKey } = entry
+  // These only tell what has happened to files.
+  if (space === 'artifacts' && /^(?:event|removal):/.test(entry.sortKey)) return true
   if (space === 'artifacts') return partitionKey.startsWith('infra/') || isOfBundledLibrary(entry)
   if (space === LAST_USE_SPACE || space === 'downloads') return true
   return space === 'audit' || (space === 'platform' && partitionKey.startsWith('audit '))

@@ -17,8 +17,8 @@ const outputOf = (name, bytes = 100 * KiB) => String(name).padEnd(bytes, '.')
 /** The cache `c` of 1 MB beside a hosted repository, on a disk with much free space. */
 async function open() {
   const opened = await openLifecycle()
-  const { store, map, lifecycle } = opened
-  const { repositories } = lifecycle
+  const { store, map, ...core } = opened
+  const { repositories } = core
   const space = { freeBytes: 50 * GiB, totalBytes: 100 * GiB }
   const node = { isEvictor: true, shared: [] }
   const hosting = {
@@ -143,10 +143,10 @@ describe('entries', () => {
   })
 
   test('an entry whose blob is gone is a miss, and is removed whole', async () => {
-    const { put, get, caches, store, lifecycle } = await open()
+    const { put, get, caches, store, ...core } = await open()
     await put(`${MODULE}/app.jar`, outputOf('jar'))
     await put(`${MODULE}/buildinfo.xml`, INFO)
-    const cache = lifecycle.repositories.caches.get('c')
+    const cache = core.repositories.caches.get('c')
     const { file } = await caches.find(cache, parseEntryPath(`${MODULE}/app.jar`))
     await store.blobs.release(file.sha256, file.reference)
     expect(await get(`${MODULE}/app.jar`)).toBeUndefined()
@@ -205,12 +205,12 @@ describe('eviction', () => {
 describe('when disk space is short', () => {
   async function openWithTrash() {
     const opened = await open()
-    const { lifecycle, store, hosting, caches } = opened
+    const { store, hosting, caches, ...core } = opened
     await opened.deploy('g:a:1', { jar: large('1') })
     await opened.admin('delete', { target: 'g:a:1' })
     await opened.fill(range(1, 5))
     const expiry = new TrashExpiry({
-      trash: lifecycle.trash,
+      trash: core.trash,
       caches: caches.eviction,
       clock: store,
       hosting,

@@ -30,7 +30,7 @@ test('few parts of a form wait in memory while a file before them is being store
   const { type, versions, adminOnly } = opened.repository
   const http = new ComponentHttp({
     store: opened.store,
-    reader: opened.reader,
+    admission: opened.admission,
     deployer: new SlowDeployer({ ...opened, uploadBytesMax: 1_000_000 }),
     repositories: new Repositories({ r: { type, versions, adminOnly } }),
   })

@@ -2,11 +2,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { expect, test } from 'vitest'
-import { systemJobs } from '../../../src/base/system-clock.driver.ts'
 import { MavenHttp } from '../../../src/maven/http/http.ts'
-import { CacheImport } from '../../../src/maven/proxy/cache-import.ts'
-import { ProxyStorage } from '../../../src/maven/proxy/proxy-storage.ts'
-import { Repositories } from '../../../src/maven/repositories/repository.ts'
 import { blobOf, inPieces, readAll } from '../../conformance/blob-store.ts'
 import { openRepository } from '../fixture.ts'
 
@@ -26,17 +22,7 @@ test.each([
   for (let read = 0; read < 2; read++) await readAll(blobs, jar.digest)
   expect(blobs.cached(jar.digest)).toBeDefined()
 
-  const { type, versions, adminOnly } = parts.repository
-  const repositories = new Repositories({ r: { type, versions, adminOnly } })
-  const storage = new ProxyStorage({ ...parts, repositories, jobs: systemJobs(() => {}) })
-  const cacheImport = new CacheImport({ ...parts, storage, repositories, uploadBytesMax: MIB })
-  const http = new MavenHttp({
-    serverId: 'here',
-    served: () => {},
-    ...parts,
-    repositories,
-    cacheImport,
-  })
+  const http = new MavenHttp(parts)
   const answers: (Promise<void> | undefined)[] = []
   const server = createServer((request, response) => {
     const principal = { name: 'anonymous', isAnonymous: true, may: () => true }

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { CacheImport } from '../../../src/maven/proxy/cache-import.ts'
 import { proxySettings, Repositories } from '../../../src/maven/repositories/repository.ts'
+import { serverActor } from '../../../src/maven/write/entry-points.ts'
 import { metadataOf, openProxy } from './proxy-fixture.ts'
 
 const POM = 'org/lib/lib/1.0/lib-1.0.pom'
@@ -26,7 +27,10 @@ async function importCopy(path: string, body: string, sums = {}, repository = 'c
     isRead = true
     yield Buffer.from(body)
   }
-  const stored = await cacheImport.take({ repository, path, sums }, bytes)
+  const stored = await cacheImport.take(
+    { actor: serverActor('copy'), repository, path, sums },
+    bytes,
+  )
   return { is: stored.ok ? stored.value.outcome : stored.error.kind, isRead }
 }
 

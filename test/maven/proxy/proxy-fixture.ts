@@ -1,14 +1,8 @@
 import { hash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
-import { Jobs } from '../../../src/base/jobs.ts'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
-import { decompress } from '../../../src/maven/proxy/decompress.driver.ts'
-import { ProxyCache } from '../../../src/maven/proxy/proxy-cache.ts'
-import { ProxyStorage } from '../../../src/maven/proxy/proxy-storage.ts'
-import { Reader } from '../../../src/maven/read/reader.ts'
 import {
   proxySettings,
-  Repositories,
   type RepositorySettings,
 } from '../../../src/maven/repositories/repository.ts'
 import { bytesOf } from '../../../src/maven/store/content.ts'
@@ -33,29 +27,28 @@ export async function openProxy(settings: RepositorySettings = {}) {
     sleptMs.push(ms)
     parts.pass(ms / 60_000)
   }
-  const log = { info: () => {}, warn: () => {}, error: () => {} }
-  const start = (changed: RepositorySettings = {}) => {
-    const repositories = new Repositories({
-      r: parts.repository,
-      central: CENTRAL,
-      public: { type: 'group', members: ['r', 'central'] },
-      ...settings,
-      ...changed,
+  const start = (changed: RepositorySettings = {}) =>
+    parts.startCore({
+      remotes,
+      metrics: {
+        counter:
+          () =>
+          ({ outcome }) =>
+            outcomes.push(outcome),
+      },
+      runtime: { sleep },
+      configuration: {
+        repositories: {
+          r: parts.repository,
+          central: CENTRAL,
+          public: { type: 'group', members: ['r', 'central'] },
+          ...settings,
+          ...changed,
+        },
+        uploadBytesMax: 1_000_000,
+        privateGroups: ['com.own'],
+      },
     })
-    const outside = {
-      ...{ remotes, log, sleep, uploadBytesMax: 1_000_000, serverId: 'here' },
-      count: ({ outcome }: { outcome: string }) => outcomes.push(outcome),
-      privateGroups: ['com.own'],
-      decompress,
-    }
-    const storage = new ProxyStorage({
-      ...parts,
-      repositories,
-      jobs: new Jobs({ clock: { nowMs: () => 0, after: () => ({ cancel() {} }) } }),
-    })
-    const proxies = new ProxyCache({ ...parts, storage, repositories, ...outside })
-    return { repositories, storage, proxies, reader: new Reader({ ...parts, proxies }) }
-  }
   let node = start()
 
   /** What a client gets: the text, or the kind of the refusal. */
@@ -74,7 +67,7 @@ export async function openProxy(settings: RepositorySettings = {}) {
     }
     const file = await reader.open(repository.value, layout)
     if (!file.ok) return file.error.kind
-    if ('body' in file.value) {
+    if (file.value.kind === 'arriving') {
       const { body, sizeBytes } = file.value
       const read = body.read({ start: 0, end: sizeBytes })
       const text = await buffer(read).then(String, () => 'cut')
@@ -91,6 +84,10 @@ export async function openProxy(settings: RepositorySettings = {}) {
     ...parts,
     remotes,
     storage: node.storage,
+    admission: node.admission,
+    get blocks() {
+      return node.blocks
+    },
     sleptMs,
     /** What was counted, in order. */
     outcomes,

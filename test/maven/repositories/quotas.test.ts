@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { Quotas } from '../../../src/maven/repositories/quotas.ts'
+import { deployerNamed } from '../fixture.ts'
 import { large, openLifecycle, unwrap } from '../lifecycle-fixture.ts'
 
 const jar = (version) => `g/a/${version}/a-${version}.jar`
@@ -7,7 +8,12 @@ const jar = (version) => `g/a/${version}/a-${version}.jar`
 test('refuses an upload before its body, and says what to do', async () => {
   const { put, deployer, repository } = await openLifecycle({ quota: 1_000 })
   expect(await put(jar(1), 'a'.repeat(1_000))).toBe('created')
-  const begun = await deployer.begin({ repository, path: jar(2), sizeBytes: 1, publisher: 'ci' })
+  const begun = await deployer.begin({
+    repository,
+    path: jar(2),
+    sizeBytes: 1,
+    actor: deployerNamed('ci'),
+  })
   expect(begun.error.kind).toBe('quota')
   expect(begun.error.detail).toMatch(/^'r' holds 1000 B of its quota of 1000 B.*--quota/)
   expect(await put(jar(1), 'a'.repeat(1_000))).toBe('unchanged')

@@ -5,14 +5,15 @@ import { type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
 import { refusal } from '../../model/refusal.ts'
 import { hasRules } from '../../repositories/cleanup-rules.ts'
 import type { RepositoryRegistry } from '../../repositories/repository-registry.ts'
-import { newDeletion } from '../../write/trash/trash-index.ts'
+import { clientActor } from '../../write/entry-points.ts'
+import { newRemovalCause } from '../../write/removal.ts'
 import { Cleanup, type CleanupParts } from './cleanup.ts'
 
 export function cleanupMethod(
   parts: () => CleanupParts,
   registry: () => RepositoryRegistry,
 ): AdminMethod {
-  return defineAdminMethod(cleanUp, async (input, { principal, signal, progress, audit }) => {
+  return defineAdminMethod(cleanUp, async (input, { principal, signal, progress, from }) => {
     const { repository: name, dryRun = false, settings } = input
     if (settings !== undefined && !dryRun) {
       return err(refusal('invalid', 'Settings are only tried in a dry run: aether repo set them.'))
@@ -23,18 +24,18 @@ export function cleanupMethod(
       const next = `aether repo set ${name} --keep-versions 5 --keep-used 90d --dry-run`
       return err(refusal('invalid', `'${name}' has no clean-up rules. Try some: ${next}`))
     }
-    const deletion = dryRun ? undefined : newDeletion(parts().store, principal.name, 'clean-up')
+    const actor = clientActor('cleanup', principal, from)
+    const cause = dryRun ? undefined : newRemovalCause(parts().store, actor)
     const cleanup = new Cleanup(parts(), {
       repository: repository.value,
-      deletion,
-      audit,
+      cause,
       isScheduled: false,
       isCancelled: () => signal.aborted,
       onProgress: progress,
     })
     const done = await cleanup.run()
     if (!done.ok) return done
-    const id = done.value.versions > 0 ? deletion?.id : undefined
+    const id = done.value.versions > 0 ? cause?.deletion?.id : undefined
     return ok({ repository: name, dryRun, ...done.value, deletion: id })
   })
 }

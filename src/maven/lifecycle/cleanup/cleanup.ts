@@ -1,6 +1,5 @@
 import { parseDuration } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import type { WriteAudit } from '../../../slice/index.ts'
 import type { Needed } from '../../dependencies/stored-needs.ts'
 import { parseCoordinates } from '../../model/coordinates.ts'
 import type { FileFact } from '../../model/file-fact.ts'
@@ -8,7 +7,7 @@ import { isComplete, isNamed, newestTimeMs } from '../../model/metadata/metadata
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import { baseVersionOf } from '../../model/version.ts'
-import type { Blocks } from '../../policy/blocks/blocks.ts'
+import type { DownloadPolicy } from '../../policy/download-policy.ts'
 import type { CountGaps } from '../../policy/usage/count-gaps.ts'
 import type { DownloadStore } from '../../policy/usage/download-store.ts'
 import { dayOf } from '../../policy/usage/downloads.ts'
@@ -26,7 +25,6 @@ import { partitionKeyOf } from '../../store/partition-key.ts'
 import { decodeRecord, type FileRecord } from '../../store/record.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
-import { auditFiles, type ChangedFiles } from '../../store/version-audit.ts'
 import {
   directoriesIn,
   firstOf,
@@ -35,8 +33,8 @@ import {
   versionsIn,
 } from '../../store/walk.ts'
 import { isRecent } from '../../write/deploy/replacement.ts'
+import type { RemovalCause } from '../../write/removal.ts'
 import type { Remover } from '../../write/trash/remover.ts'
-import type { Deletion } from '../../write/trash/trash-index.ts'
 import { Ranking } from './ranking.ts'
 import { Removals } from './removals.ts'
 import { RuleLimits } from './rule-limits.ts'
@@ -46,7 +44,7 @@ export type CleanupParts = {
   readonly tree: Tree
   readonly repositories: Repositories
   readonly remover: Remover
-  readonly blocks: Blocks
+  readonly policy: DownloadPolicy
   readonly downloads: DownloadStore
   readonly gaps: CountGaps
   /** Resolves with whether all counts of this node are written. */
@@ -59,14 +57,12 @@ export type CleanupOptions = {
   /** The repository, with the rules to apply. */
   readonly repository: HostedRepository
   /** Under which versions go to the trash. Without one nothing is changed. */
-  readonly deletion: Deletion | undefined
+  readonly cause: RemovalCause | undefined
   /**
    * Nobody has asked for this run, so a version that no client has named gets an hour to finish.
    */
   readonly isScheduled: boolean
   readonly isCancelled: () => boolean
-  /** Gets an entry for each version that is taken. */
-  readonly audit: WriteAudit
   /** `done` counts the versions of each step anew. */
   readonly onProgress?: ((progress: { message: string; done: number }) => void) | undefined
 }
@@ -221,17 +217,12 @@ export class Cleanup {
   }
 
   async #take(artifactDirectory: string): Promise<Result<unknown, Refusal>> {
-    const { repository, deletion, audit } = this.#options
+    const { repository, cause } = this.#options
     const ranking = await this.#rank(artifactDirectory)
     if (!ranking.ok) return ranking
     const removable = this.#removable(artifactDirectory, ranking.value)
-    if (deletion !== undefined) {
-      const event = { change: 'deleted', note: `deletion ${deletion.id}` } as const
-      const onRemoved = (files: ChangedFiles) => auditFiles(audit, files, event)
-      return this.#parts.remover.removeVersions(repository, artifactDirectory, removable, {
-        deletion,
-        onRemoved,
-      })
+    if (cause !== undefined) {
+      return this.#parts.remover.removeVersions(repository, artifactDirectory, removable, { cause })
     }
     for await (const found of removable) if (!found.ok) return found
     return ok(undefined)
@@ -287,7 +278,7 @@ export class Cleanup {
   }
 
   async *#versionsIn(artifactDirectory: string): Stream<Examined & VersionFiles> {
-    const { store, blocks } = this.#parts
+    const { store, policy } = this.#parts
     const { repository, isCancelled } = this.#options
     for await (const found of versionsIn(store, repository.name, artifactDirectory)) {
       if (!found.ok) return yield found
@@ -300,8 +291,7 @@ export class Cleanup {
         ? ok(true)
         : await this.#isNamed(artifactDirectory, version, readable)
       if (!isListed.ok) return yield isListed
-      const block =
-        blocks.onVersion(artifactDirectory, version) ?? facts.find((it) => blocks.onChecksum(it))
+      const block = policy.blockOnVersion(artifactDirectory, version, facts)
       const records = files.map(({ value }) => decodeRecord(value))
       yield ok({ version, files, facts, records, isUsable: isListed.value && block === undefined })
     }

@@ -9,7 +9,7 @@ import {
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import { artifactDirectoryOf } from '../../policy/access/scope.ts'
-import type { Blocks } from '../../policy/blocks/blocks.ts'
+import type { DownloadPolicy } from '../../policy/download-policy.ts'
 import { filesOf, type VersionFile } from '../../read/stored-versions.ts'
 import type { Repositories } from '../../repositories/repository.ts'
 import type { ArtifactStore } from '../../store/store.ts'
@@ -20,7 +20,7 @@ type RemovalsParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
   readonly repositories: Repositories
-  readonly blocks: Blocks
+  readonly policy: DownloadPolicy
 }
 
 /** With its files, if they were just read. */

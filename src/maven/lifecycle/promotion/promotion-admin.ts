@@ -14,13 +14,17 @@ import { StoredNeeds } from '../../dependencies/stored-needs.ts'
 import { forbidden, type Refusal, refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import { artifactAt } from '../../policy/access/group-id.ts'
+import type { DownloadPolicy } from '../../policy/download-policy.ts'
 import type { HostedRepository, Repositories } from '../../repositories/repository.ts'
-import { auditFiles } from '../../store/version-audit.ts'
+import { clientActor } from '../../write/entry-points.ts'
 import { leftBehind } from './left-behind.ts'
 import { type Build, findBuild } from './modules.ts'
 import { Promotion, type PromotionParts } from './promotion.ts'
 
-type Parts = PromotionParts & { readonly repositories: Repositories }
+type Parts = PromotionParts & {
+  readonly repositories: Repositories
+  readonly policy: DownloadPolicy
+}
 
 /** Sentences on the advisories for versions `g:a:v` of a repository. */
 export type WarnOfFindings = (
@@ -47,7 +51,7 @@ export function promotionMethod(parts: () => Parts, warnOfFindings: WarnOfFindin
 async function run(
   parts: Parts,
   input: z.output<typeof promote.input>,
-  { principal, progress, audit }: AdminCall,
+  { principal, progress, from: address }: AdminCall,
 ) {
   const { artifact, modules = false, dryRun = false } = input
   // Modules lie in or below this group, and a permission covers the groups below its own.
@@ -83,19 +87,8 @@ async function run(
     from: from.value,
     to: to.value,
     isDryRun: dryRun,
-    onPromoted: async ({ files, bytes, isNew }, artifactDirectory) => {
-      progress({ message: 'promoting', done: ++done, total })
-      const { version } = build.value
-      const added = {
-        repository: input.to,
-        artifactDirectory,
-        version,
-        path: `${artifactDirectory}/${version}`,
-        files,
-        bytes,
-      }
-      if (isNew) await auditFiles(audit, added, { change: 'deployed', note: `from ${input.from}` })
-    },
+    actor: clientActor('promotion', principal, address),
+    onPromoted: () => progress({ message: 'promoting', done: ++done, total }),
   })
   if (!promoted.ok) return promoted
   return ok({

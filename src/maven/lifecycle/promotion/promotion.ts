@@ -6,32 +6,32 @@ import { listedVersions } from '../../model/metadata/metadata.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { parentOf, versionName } from '../../model/selector.ts'
 import { isSnapshot } from '../../model/version.ts'
-import type { Blocks } from '../../policy/blocks/blocks.ts'
-import type { Quotas } from '../../repositories/quotas.ts'
-import { checkVersionPolicy, type HostedRepository } from '../../repositories/repository.ts'
+import type { HostedRepository } from '../../repositories/repository.ts'
 import { type Amount, essentialsFirst } from '../../store/entry-move.ts'
 import { factsIn } from '../../store/facts.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import { isQuarantined } from '../../store/record.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
-import { firstOf, versionsIn } from '../../store/walk.ts'
+import { directoriesIn, firstOf, looseFilesOf, versionsIn } from '../../store/walk.ts'
+import type { Admission, Admitted } from '../../write/admission.ts'
+import type { Actor } from '../../write/entry-points.ts'
 import type { Build } from './modules.ts'
-import { copyFiles, FILES_PER_WRITE, type PromotedFile } from './version-copy.ts'
+import { CopyWrite, FILES_PER_WRITE, type PromotedFile } from './version-copy.ts'
 
 export type PromotionParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
-  readonly blocks: Blocks
-  readonly quotas: Quotas
+  readonly admission: Admission
 }
 
 export type PromotionRequest = Build & {
   readonly from: HostedRepository
   readonly to: HostedRepository
+  readonly actor: Actor<'promotion'>
   readonly isDryRun: boolean
   /** Called when a version has appeared at the destination. */
-  readonly onPromoted?: (promoted: Promoted, artifactDirectory: string) => Promise<void>
+  readonly onPromoted?: () => void
 }
 
 /** `isNew` is false when the destination had all its files already. */
@@ -42,8 +42,8 @@ type Plan = {
   readonly artifactDirectory: string
   readonly files: readonly PromotedFile[]
   /**
-   * The files in the version's directory that are outside Maven's layout, and have another
-   * partition key.
+   * The files in and below the version's directory that are outside Maven's layout. Each directory
+   * has its own partition key.
    */
   readonly otherFiles: readonly PromotedFile[]
   /** The module is only a POM, which others may need. */
@@ -74,12 +74,12 @@ export class Promotion {
     const parents = planned.value.filter(({ isParent }) => isParent)
     const others = planned.value.filter(({ isParent }) => !isParent)
     const bytes = newBytesIn(planned.value.flatMap((plan) => [...plan.files, ...plan.otherFiles]))
-    const fits = bytes > 0 ? await this.#parts.quotas.check(to, bytes) : ok(undefined)
+    const fits = bytes > 0 ? await this.#parts.admission.checkRoom(to, bytes) : ok(undefined)
     if (!fits.ok) return fits
     for (const plans of isDryRun ? [] : [parents, others]) {
       const done = await mapModules(plans, async (plan) => {
         const committed = await this.#commit(request, plan)
-        if (committed.ok) await onPromoted?.(summarize(plan, version), plan.artifactDirectory)
+        if (committed.ok) onPromoted?.()
         return committed
       })
       if (!done.ok) return done
@@ -123,12 +123,17 @@ export class Promotion {
     request: PromotionRequest,
     directory: string,
   ): Promise<Result<readonly PromotedFile[], Refusal>> {
-    for await (const found of versionsIn(this.#parts.store, request.from.name, directory)) {
-      if (!found.ok) return found
-      if (found.value.version !== undefined) continue
-      return this.#compare(request, directory, found.value.files)
+    const { store, tree } = this.#parts
+    const files: (readonly PromotedFile[])[] = []
+    for await (const below of directoriesIn(tree, request.from.name, directory)) {
+      if (!below.ok) return below
+      const loose = await firstOf(looseFilesOf(versionsIn(store, request.from.name, below.value)))
+      if (!loose.ok) return loose
+      const compared = await this.#compare(request, below.value, loose.value?.files ?? [])
+      if (!compared.ok) return compared
+      files.push(compared.value)
     }
-    return ok([])
+    return ok(files.flat())
   }
 
   /** Refuses unless each file may be at the destination, and is missing or the same there. */
@@ -137,15 +142,14 @@ export class Promotion {
     artifactDirectory: string,
     entries: readonly Entry[],
   ): Promise<Result<readonly PromotedFile[], Refusal>> {
-    const { store, blocks } = this.#parts
+    const { store, admission } = this.#parts
     const files: PromotedFile[] = []
     for (const entry of entries) {
       const path = entry.sortKey
       const stored = store.decode(entry)
-      const allowed = checkVersionPolicy(request.to, parseLayout(path))
+      const destination = { actor: request.actor, repository: request.to }
+      const allowed = admission.check(destination, parseLayout(path), stored.record.sums)
       if (!allowed.ok) return allowed
-      const blocked = blocks.check(parseLayout(path), stored.record.sums)
-      if (blocked !== undefined) return err(blocked)
       const to = { partitionKey: partitionKeyOf(request.to.name, artifactDirectory), path }
       const existing = await store.file(to)
       if (!existing.ok) return existing
@@ -162,13 +166,8 @@ export class Promotion {
 
   async #commit(request: PromotionRequest, first: Plan): Promise<Result<void, Refusal>> {
     const { tree } = this.#parts
-    const { from, to, version } = request
-    const { artifactDirectory, otherFiles } = first
-    const listed = await tree.add(
-      to.name,
-      otherFiles.length > 0 ? `${artifactDirectory}/${version}` : artifactDirectory,
-    )
-    if (!listed.ok) return listed
+    const { from, to } = request
+    const { artifactDirectory } = first
     const contended = err(
       refusal('unavailable', 'Other requests are writing this version. Try again.'),
     )
@@ -176,34 +175,39 @@ export class Promotion {
       const plan = conflicts === 0 ? ok(first) : await this.#plan(request, artifactDirectory)
       const written = plan.ok ? await this.#write(request, plan.value) : plan
       if (!written.ok) return written
-      if (!written.value) return 'conflict'
+      if (written.value === 'conflict') return 'conflict'
       const plugin = await tree.plugin(from.name, artifactDirectory)
       if (!plugin.ok || plugin.value === undefined) return plugin.ok ? ok(undefined) : plugin
       return tree.addPlugin(to.name, parentOf(artifactDirectory), plugin.value)
     })
   }
 
-  /** The last write has the POM, the main file and the mark. False after a conflict. */
-  async #write(
-    { to, version }: PromotionRequest,
-    { artifactDirectory, files, otherFiles }: Plan,
-  ): Promise<Result<boolean, Refusal>> {
-    const { store, quotas } = this.#parts
-    const batchesOf = (some: readonly PromotedFile[]) =>
-      essentialsFirst(some, ({ from }) => from.path, FILES_PER_WRITE).reverse()
-    const batches = [...batchesOf(otherFiles), ...batchesOf(files)]
-    for (const batch of batches) {
-      const charged = await quotas.charge(to, newBytesIn(batch))
-      if (!charged.ok) return charged
-      const mark = batch === batches.at(-1) ? { artifactDirectory, version } : undefined
-      const copied = await copyFiles(store, batch, mark)
-      if (copied.ok && copied.value) continue
-      if (copied.ok || copied.error.kind !== 'outcome-unknown') {
-        await quotas.charge(to, -newBytesIn(batch))
-      }
-      return copied
+  /** The last write has the POM, the main file and the mark. */
+  async #write({ actor, from, to, version }: PromotionRequest, plan: Plan): Promise<Admitted> {
+    const { store, admission } = this.#parts
+    const { artifactDirectory } = plan
+    const writesOf = (directory: string, files: readonly PromotedFile[], marked?: string) =>
+      essentialsFirst(files, (file) => file.to.path, FILES_PER_WRITE)
+        .map((batch, at) => new CopyWrite(store, directory, batch, at === 0 ? marked : undefined))
+        .reverse()
+    const others = Map.groupBy(plan.otherFiles, (file) => parentOf(file.to.path))
+    const writes = [
+      ...[...others].flatMap(([directory, files]) => writesOf(directory, files)),
+      ...writesOf(artifactDirectory, plan.files, version),
+    ]
+    const { files, bytes, isNew } = summarize(plan, version)
+    const summary = {
+      repository: to.name,
+      artifactDirectory,
+      version,
+      path: `${artifactDirectory}/${version}`,
+      files: isNew ? files : 0,
+      bytes,
+      note: `from ${from.name}`,
     }
-    return ok(true)
+    const admitted = await admission.admit({ actor, repository: to, writes, summary })
+    await Promise.all(writes.map((write) => write.end()))
+    return admitted
   }
 }
 

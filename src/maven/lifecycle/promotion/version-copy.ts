@@ -1,12 +1,14 @@
 /** Copies the records of one version to another repository. Large files share their bytes. */
-import { type MapOperation, OPERATIONS_MAX } from '../../../base/port.ts'
+import type { MapOperation } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { parseLayout } from '../../model/layout.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
 import { readRefusal } from '../../store/content.ts'
 import type { RecordKey } from '../../store/partition-key.ts'
 import { completeKey, encodeMark, type FileRecord } from '../../store/record.ts'
+import { recordOperations } from '../../store/record-operations.ts'
 import type { ArtifactStore, StoredFile } from '../../store/store.ts'
-import { recordOperations } from '../../write/deploy/file-upload.ts'
+import { ADMITTED_OPERATIONS_MAX, type AdmittedWrite, type NewFile } from '../../write/admission.ts'
 
 /** A file of the version, and the same file at the destination if it is there already. */
 export type PromotedFile = {
@@ -17,38 +19,56 @@ export type PromotedFile = {
 }
 
 /** A small file takes two operations, and the version's mark one. */
-export const FILES_PER_WRITE = Math.floor((OPERATIONS_MAX - 1) / 2)
+export const FILES_PER_WRITE = Math.floor((ADMITTED_OPERATIONS_MAX - 1) / 2)
 
-/**
- * Adds files of one partition key in one write; with `mark`, the version becomes final in it.
- * Resolves with false, and changes nothing, if another write to one of them came first.
- */
-export async function copyFiles(
-  store: ArtifactStore,
-  files: readonly PromotedFile[],
-  mark?: { readonly artifactDirectory: string; readonly version: string },
-): Promise<Result<boolean, Refusal>> {
-  const [first] = files
-  if (first === undefined) return ok(true)
-  const timeMs = store.nowMs()
-  const copies = await Promise.all(files.map((file) => prepareCopy(store, file, timeMs)))
-  const prepared = copies.flatMap((copy) => (copy.ok ? copy.value : []))
-  const release = () => Promise.all(prepared.map(({ record }) => record && store.release(record)))
-  const failed = copies.find((copy) => !copy.ok)
-  if (failed !== undefined) {
-    await release()
-    return failed
+/** One write of files of `artifactDirectory`. With `marked`, that version becomes final in it. */
+export class CopyWrite implements AdmittedWrite {
+  readonly artifactDirectory: string
+  readonly files: readonly NewFile[]
+  readonly #store: ArtifactStore
+  readonly #promoted: readonly PromotedFile[]
+  readonly #marked: string | undefined
+  /** Their blob references are in no record yet. */
+  #unrecorded: readonly FileRecord[] = []
+
+  constructor(
+    store: ArtifactStore,
+    artifactDirectory: string,
+    files: readonly PromotedFile[],
+    marked?: string,
+  ) {
+    this.artifactDirectory = artifactDirectory
+    this.files = files
+      .filter(({ existing }) => existing === undefined)
+      .map(({ to, stored }) => ({ layout: parseLayout(to.path), record: stored.record }))
+    this.#store = store
+    this.#promoted = files
+    this.#marked = marked
   }
-  const operations = prepared.flatMap((copy) => copy.operations)
-  if (mark !== undefined) {
-    const sortKey = completeKey(mark.artifactDirectory, mark.version)
-    operations.push({ kind: 'put', sortKey, value: encodeMark({ timeMs }) })
+
+  async operations(): Promise<Result<readonly MapOperation[], Refusal>> {
+    const timeMs = this.#store.nowMs()
+    const copies = await Promise.all(
+      this.#promoted.map((it) => prepareCopy(this.#store, it, timeMs)),
+    )
+    const prepared = copies.flatMap((copy) => (copy.ok ? copy.value : []))
+    this.#unrecorded = prepared.flatMap(({ record }) => record ?? [])
+    const operations = prepared.flatMap((copy) => copy.operations)
+    if (this.#marked !== undefined) {
+      const sortKey = completeKey(this.artifactDirectory, this.#marked)
+      operations.push({ kind: 'put', sortKey, value: encodeMark({ timeMs }) })
+    }
+    return copies.find((copy) => !copy.ok) ?? ok(operations)
   }
-  const written = await store.write(store.artifacts, first.to.partitionKey, operations)
-  if (written.ok) return ok(true)
-  // After an unknown outcome the records may refer to the blobs.
-  if (written.error.kind !== 'outcome-unknown') await release()
-  return written.error.kind === 'conflict' ? ok(false) : err(storeRefusal(written.error))
+
+  onRecorded(): void {
+    this.#unrecorded = []
+  }
+
+  /** Releases the blobs of a write that has not happened. Call it once, after the admission. */
+  async end(): Promise<void> {
+    await Promise.all(this.#unrecorded.map((record) => this.#store.release(record)))
+  }
 }
 
 type Copy = { readonly operations: readonly MapOperation[]; readonly record?: FileRecord }

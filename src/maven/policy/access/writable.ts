@@ -7,7 +7,7 @@ import {
   type Target,
   targetOf,
 } from '../../../slice/index.ts'
-import { parseLayout } from '../../model/layout.ts'
+import { type LayoutPath, parseLayout } from '../../model/layout.ts'
 import { forbidden, type Refusal } from '../../model/refusal.ts'
 import type { HostedRepository, Member, Repositories } from '../../repositories/repository.ts'
 import type { ArtifactStore } from '../../store/store.ts'
@@ -38,12 +38,11 @@ export function findWritable(
 
 /** Why the principal may not deploy the file; undefined when they may. */
 export function checkDeploy(
-  principal: Principal,
-  { name }: HostedRepository,
-  path: string,
+  principal: Principal | undefined,
+  { name }: Member,
+  layout: LayoutPath,
 ): Refusal | undefined {
-  const layout = parseLayout(path)
-  if (mayUseFile(principal, 'deploy', name, layout)) return undefined
+  if (principal && mayUseFile(principal, 'deploy', name, layout)) return undefined
   return forbidden({ action: 'deploy', repository: name, groupId: groupIdOfFile(layout) })
 }
 

@@ -1,7 +1,6 @@
 /** Which versions and files no build may get. Pure: `BlockStore` says which blocks there are. */
 import { ok, type Result } from '../../../base/result.ts'
 import type { LayoutPath } from '../../model/layout.ts'
-import { type Metadata, withoutVersions } from '../../model/metadata/metadata.ts'
 import { invalid, type Refusal } from '../../model/refusal.ts'
 import { parentOf, parseArtifactSelector } from '../../model/selector.ts'
 import { compareVersions } from '../../model/version.ts'
@@ -126,19 +125,19 @@ export class Blocks {
 
   /** Why a file is not served or stored, judged by its path and by its checksums, if known. */
   check(layout: LayoutPath, sums: Partial<Sums> = {}): Refusal | undefined {
-    if (this.#all.length === 0) return undefined
-    const block = this.#onPath(layout) ?? this.onChecksum(sums)
+    const block = this.onFile(layout, sums)
     if (block === undefined) return undefined
     const detail = `Blocked: ${block.reason}. The block on ${block.target} covers ${layout.path}.`
     return { kind: 'blocked', detail, summary: block.reason }
   }
 
-  /** An artifact's metadata without its blocked versions, and without `others`. */
-  filter(artifactDirectory: string, metadata: Metadata, others: ReadonlySet<string>): Metadata {
-    if (others.size === 0 && !this.#byArtifact.has(artifactDirectory)) return metadata
-    const isBlocked = (it: string) =>
-      others.has(it) || this.onVersion(artifactDirectory, it) !== undefined
-    return withoutVersions(metadata, isBlocked)
+  onFile(layout: LayoutPath, sums: Partial<Sums>): Block | undefined {
+    return this.#all.length === 0 ? undefined : (this.#onPath(layout) ?? this.onChecksum(sums))
+  }
+
+  /** False when no version or file of the artifact can be blocked. */
+  mayConcern(artifactDirectory: string): boolean {
+    return this.hasChecksums || this.#byArtifact.has(artifactDirectory)
   }
 
   #onPath(layout: LayoutPath): Block | undefined {

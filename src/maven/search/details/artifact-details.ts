@@ -7,7 +7,7 @@ import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { type ArtifactSelector, parseArtifactSelector } from '../../model/selector.ts'
 import { baseVersionOf, sortVersions } from '../../model/version.ts'
 import type { Scope } from '../../policy/access/scope.ts'
-import type { Blocks } from '../../policy/blocks/blocks.ts'
+import type { DownloadPolicy } from '../../policy/download-policy.ts'
 import { contentsPath, type JarName, type Tickets } from '../../read/jar/tickets.ts'
 import type { Reader } from '../../read/reader.ts'
 import {
@@ -27,7 +27,7 @@ import { type Paging, pageOf } from './paging.ts'
 export type DetailsParts = {
   readonly store: ArtifactStore
   readonly reader: Reader
-  readonly blocks: Blocks
+  readonly policy: DownloadPolicy
   readonly tickets: Tickets
   readonly hosting: Hosting | undefined
 }
@@ -52,20 +52,20 @@ export async function describeArtifact(
   scope: Scope,
   request: Paging & { readonly artifact: string },
 ): Promise<Result<ArtifactDetails, Refusal>> {
-  const { store, blocks } = parts
+  const { store, policy } = parts
   const artifact = parseArtifact(request.artifact)
   if (!artifact.ok) return artifact
   const { groupId, artifactId, artifactDirectory } = artifact.value
   const found = await readVersions(store, scope.placesOf(artifactDirectory))
   if (!found.ok) return found
-  const latest = latestUsable(blocks, found.value)
+  const latest = latestUsable(policy, found.value)
   if (latest === undefined) return err(notHere(request.artifact))
   const page = pageOf(sortVersions(found.value.keys()).reverse(), request)
   if (!page.ok) return page
   const versions = page.value.items.map((version) => {
     const all = found.value.get(version) ?? []
     const { repositories, files, bytes } = summaryOf(all)
-    const blocked = blockOnVersion(blocks, all)
+    const blocked = blockOnVersion(policy, all)
     return { version, repositories, files, bytes, ...provenanceOf(mainFileOf(all)), blocked }
   })
   const { repositories } = summaryOf([...found.value.values()].flat())
@@ -121,11 +121,11 @@ export async function describeVersion(
     version,
     repositories,
     ...provenanceOf(mainFileOf(files)),
-    blocked: blockOnVersion(parts.blocks, files),
+    blocked: blockOnVersion(parts.policy, files),
     packaging: fileOfKind(files, 'pom')?.stored.record.packaging,
     files: newestFirst(files)
       .slice(0, FILES_MAX)
-      .map((file) => describeFile(parts.blocks, file)),
+      .map((file) => describeFile(parts.policy, file)),
     totalFiles: files.length,
     deployments: deployments.value.filter((it) => baseVersionOf(it.version) === version),
     javadocPath: javadoc.value,
@@ -133,7 +133,7 @@ export async function describeVersion(
   })
 }
 
-function describeFile(blocks: Blocks, file: VersionFile): VersionDetails['files'][number] {
+function describeFile(policy: DownloadPolicy, file: VersionFile): VersionDetails['files'][number] {
   const { path, directory, coordinates } = file.layout
   const { sizeBytes, sums } = file.stored.record
   return {
@@ -146,7 +146,7 @@ function describeFile(blocks: Blocks, file: VersionFile): VersionDetails['files'
     sha1: sums.sha1,
     sha256: sums.sha256,
     ...provenanceOf(file),
-    blocked: blockOnFile(blocks, file),
+    blocked: blockOnFile(policy, file),
   }
 }
 
@@ -162,13 +162,13 @@ function provenanceOf(file: VersionFile | undefined) {
 }
 
 async function pathOfContents(
-  { tickets, blocks }: DetailsParts,
+  { tickets, policy }: DetailsParts,
   { principal }: Scope,
   { groupId, artifactId, version, files }: FoundVersion,
   classifier: JarName['classifier'],
 ): Promise<Result<string | undefined, Refusal>> {
   const file = fileOfKind(files, 'jar', classifier)
-  if (file === undefined || blockOnFile(blocks, file) !== undefined) return ok(undefined)
+  if (file === undefined || blockOnFile(policy, file) !== undefined) return ok(undefined)
   const jar = { classifier, groupId, artifactId, version }
   const ticket = principal.isAnonymous ? ok(undefined) : await tickets.issue(jar, file.repository)
   return ticket.ok ? ok(contentsPath(jar, ticket.value)) : ticket

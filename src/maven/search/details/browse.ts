@@ -15,7 +15,7 @@ import {
   readVersions,
   summaryOf,
 } from '../../read/stored-versions.ts'
-import { decodeRecord, type FileRecord, isQuarantined } from '../../store/record.ts'
+import { decodeRecord, type FileRecord } from '../../store/record.ts'
 import { versionsIn } from '../../store/walk.ts'
 import type { StoredCatalogEntry } from '../catalog.ts'
 import type { SearchParts } from '../search.ts'
@@ -91,7 +91,7 @@ function directoriesOf(lines: readonly StoredCatalogEntry[], base: string): Brow
 }
 
 async function versionsOf(
-  { store, blocks }: SearchParts,
+  { store, policy }: SearchParts,
   scope: Scope,
   artifactDirectory: string,
 ): Promise<Result<BrowseEntry[], Refusal>> {
@@ -105,14 +105,14 @@ async function versionsOf(
       path: `${artifactDirectory}/${name}`,
       ...summaryOf(files),
       artifact: nameOf(artifactDirectory),
-      blocked: blockOnVersion(blocks, files),
+      blocked: blockOnVersion(policy, files),
     }
   })
   return ok(entries.reverse())
 }
 
 async function filesOfVersion(
-  { store, blocks }: SearchParts,
+  { store, policy }: SearchParts,
   scope: Scope,
   directory: string,
 ): Promise<Result<BrowseEntry[], Refusal>> {
@@ -123,13 +123,13 @@ async function filesOfVersion(
   if (!versions.ok) return versions
   const entries = (versions.value.get(version) ?? []).map((file) => ({
     ...fileEntry(file.repository, file.place.path, file.stored.record),
-    blocked: blockOnFile(blocks, file),
+    blocked: blockOnFile(policy, file),
   }))
   return ok(entries.sort((a, b) => compareText(a.name, b.name)))
 }
 
 async function looseFilesOf(
-  { store, blocks }: SearchParts,
+  { store, policy }: SearchParts,
   { repository, artifactDirectory }: StoredCatalogEntry,
 ): Promise<Result<BrowseEntry[], Refusal>> {
   const entries: BrowseEntry[] = []
@@ -137,8 +137,8 @@ async function looseFilesOf(
     if (!found.ok) return found
     for (const { sortKey, value } of found.value.version === undefined ? found.value.files : []) {
       const record = decodeRecord(value)
-      const isBlocked = blocks.check(parseLayout(sortKey), record.sums) !== undefined
-      if (!isBlocked && !isQuarantined(record)) entries.push(fileEntry(repository, sortKey, record))
+      const isShown = policy.isShown({ repository, layout: parseLayout(sortKey), record })
+      if (isShown) entries.push(fileEntry(repository, sortKey, record))
     }
   }
   return ok(entries)

@@ -66,7 +66,7 @@ export async function listDependents(
 
 /** Undefined when the version is gone. */
 async function dependentOf(
-  { store, blocks }: SearchParts,
+  { store, policy }: SearchParts,
   posting: Posting,
   wanted: string | undefined,
 ): Promise<Result<Dependent | undefined, Refusal>> {
@@ -75,7 +75,7 @@ async function dependentOf(
   const files = await readVersion(store, posting, version)
   if (!files.ok) return files
   if (files.value.length === 0) return ok(undefined)
-  const blocked = blockOnVersion(blocks, files.value)
+  const blocked = blockOnVersion(policy, files.value)
   return ok({
     ...idsOf(artifactDirectory),
     repository,

@@ -62,7 +62,7 @@ export async function describePom(
 }
 
 async function lookUp(
-  { store, blocks }: DetailsParts,
+  { store, policy }: DetailsParts,
   scope: Scope,
   declared: EffectivePom['dependencies'][number],
 ): Promise<Result<Dependency, Refusal>> {
@@ -82,7 +82,7 @@ async function lookUp(
     type: type === 'jar' ? undefined : type,
     isOptional: isOptional || undefined,
     isHere: files.length > 0,
-    blocked: blockOnVersion(blocks, files),
+    blocked: blockOnVersion(policy, files),
   })
 }
 

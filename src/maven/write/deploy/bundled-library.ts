@@ -20,6 +20,7 @@ import {
 } from '../../repositories/repository.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
+import { serverActor } from '../entry-points.ts'
 import type { Deployer } from './deployer.ts'
 
 export type BundledLibraryParts = {
@@ -101,7 +102,12 @@ export class BundledLibrary {
     path: string,
     bytes: Uint8Array,
   ): Promise<Result<void, Refusal>> {
-    const request = { repository, path, sizeBytes: bytes.length, publisher }
+    const request = {
+      repository,
+      path,
+      sizeBytes: bytes.length,
+      actor: serverActor('server', publisher),
+    }
     const upload = await this.#parts.deployer.begin(request)
     const stored = upload.ok ? await upload.value.receive(streamOf([bytes])) : upload
     return stored.ok ? ok(undefined) : stored

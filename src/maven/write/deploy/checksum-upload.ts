@@ -12,7 +12,7 @@ import { checksumOf } from '../../store/content.ts'
 import { partitionKeyOf, type RecordKey } from '../../store/partition-key.ts'
 import { earlySumsKey, encodeEarlySums, encodeRecord, type FileRecord } from '../../store/record.ts'
 import type { StoredFile } from '../../store/store.ts'
-import { isRecent } from './replacement.ts'
+import { isInUse, isRecent } from './replacement.ts'
 import { readBody } from './request-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
@@ -42,7 +42,7 @@ export class ChecksumUpload implements Upload {
     if (!bytes.ok) return bytes
     // Metadata is the server's own, so its checksums are too.
     if (target.kind === 'metadata') return ok({ outcome: 'unchanged', path: target.path })
-    const claimed = parseChecksumFile(textOf(bytes.value), algorithm)
+    const claimed = parseChecksumFile(checksumText(bytes.value), algorithm)
     if (!claimed.ok) return err(refusal('invalid', claimed.error.detail))
     return retryOnConflict(FILE_CONTENDED, async () => {
       const done = await this.#apply(target, claimed.value)
@@ -136,7 +136,7 @@ export class ChecksumUpload implements Upload {
     target: ArtifactPath | OtherPath,
     record: FileRecord,
   ): Promise<Result<boolean, Refusal>> {
-    if (record.verified.length > 0 || record.publisher !== this.#request.publisher) return ok(true)
+    if (record.verified.length > 0 || record.publisher !== this.#request.actor.name) return ok(true)
     const nowMs = this.#parts.store.nowMs()
     if (target.kind !== 'artifact') return ok(isImmutable(target) && !isRecent(record, [], nowMs))
     if (target.snapshot !== undefined) return ok(false)
@@ -147,7 +147,7 @@ export class ChecksumUpload implements Upload {
     if (!facts.ok) return facts
     const mark = facts.value.marks.find(({ version }) => version === target.baseVersion)
     const files = facts.value.files.filter((file) => file.baseVersion === target.baseVersion)
-    return ok(isNamed([record], mark) || !isRecent(record, files, nowMs))
+    return ok(isNamed([record], mark) || isInUse(files) || !isRecent(record, files, nowMs))
   }
 
   async #actual(place: RecordKey, stored: StoredFile): Promise<Result<string, Refusal>> {
@@ -170,12 +170,12 @@ export class ChecksumUpload implements Upload {
     earlier: readonly RecordKey[],
     claimed: string,
   ): Promise<Result<readonly [RecordKey, StoredFile] | undefined, Refusal>> {
-    const { publisher, layout } = this.#request
+    const { actor, layout } = this.#request
     for (const place of earlier) {
       const found = await this.#parts.store.file(place)
       if (!found.ok) return found
       const record = found.value?.record
-      if (found.value === undefined || record?.publisher !== publisher) continue
+      if (found.value === undefined || record?.publisher !== actor.name) continue
       if (record.verified.includes(layout.algorithm)) continue
       const actual = await this.#actual(place, found.value)
       if (!actual.ok) return actual
@@ -225,7 +225,7 @@ function putRecord(place: RecordKey, record: FileRecord, condition: Condition): 
 }
 
 /** A checksum file is ASCII; anything else is refused by its parser, not by the decoder. */
-function textOf(bytes: Uint8Array): string {
+export function checksumText(bytes: Uint8Array): string {
   try {
     return text(bytes)
   } catch {

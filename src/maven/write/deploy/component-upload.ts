@@ -1,25 +1,35 @@
 import { utf8 } from '../../../base/bytes.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { Principal } from '../../../slice/index.ts'
-import { checksumExtension } from '../../model/checksum.ts'
+import {
+  CHECKSUM_FILE_BYTES_MAX,
+  checksumExtension,
+  parseChecksumFile,
+} from '../../model/checksum.ts'
 import {
   artifactPath,
   type Coordinates,
   type FileKind,
   parseCoordinates,
 } from '../../model/coordinates.ts'
-import { parseLayout } from '../../model/layout.ts'
+import { type ChecksumPath, parseLayout } from '../../model/layout.ts'
 import { POM_BYTES_MAX, type PomFacts, parsePom, synthesizePom } from '../../model/pom.ts'
 import { invalid, type Refusal, refusal } from '../../model/refusal.ts'
-import { checkDeploy } from '../../policy/access/writable.ts'
-import { checkVersionPolicy, type HostedRepository } from '../../repositories/repository.ts'
-import { bytesOf, sumsOf } from '../../store/content.ts'
+import type { HostedRepository } from '../../repositories/repository.ts'
+import { bytesOf, checksumOf, pieces, sumsOf } from '../../store/content.ts'
 import type { ArtifactStore } from '../../store/store.ts'
-import type { Deployer } from './deployer.ts'
-import type { Content } from './request-body.ts'
-import type { Stored, UploadRequest } from './upload.ts'
+import type { Admission } from '../admission.ts'
+import { clientActor } from '../entry-points.ts'
+import { checksumText } from './checksum-upload.ts'
+import { about, type Deployer, type ReceivedFile } from './deployer.ts'
+import { type Content, readBody } from './request-body.ts'
+import type { UploadRequest } from './upload.ts'
 
-export type ComponentParts = { readonly deployer: Deployer; readonly store: ArtifactStore }
+export type ComponentParts = {
+  readonly deployer: Deployer
+  readonly admission: Admission
+  readonly store: ArtifactStore
+}
 
 /**
  * The files of one version in one form, as Sonatype Nexus takes them (its Components API). A field
@@ -28,8 +38,7 @@ export type ComponentParts = { readonly deployer: Deployer; readonly store: Arti
  */
 export class ComponentUpload {
   readonly #parts: ComponentParts
-  readonly #request: Pick<UploadRequest, 'repository' | 'publisher' | 'from'>
-  readonly #principal: Principal
+  readonly #request: Pick<UploadRequest, 'repository' | 'actor'>
   readonly #fields = new Map<string, string>()
   readonly #files = new Map<string, Content>()
   /** Not stored yet. */
@@ -42,8 +51,7 @@ export class ComponentUpload {
     from?: string,
   ) {
     this.#parts = parts
-    this.#principal = principal
-    this.#request = { repository, publisher: principal.name, from }
+    this.#request = { repository, actor: clientActor('deploy', principal, from) }
   }
 
   /** Every field is applied or refused, never ignored. */
@@ -71,33 +79,52 @@ export class ComponentUpload {
   }
 
   /**
-   * Stores the files when the form has ended: none unless all are allowed, and the POM last, since
-   * it makes the version visible. Files of a SNAPSHOT become one build. If this fails on the way,
-   * sending the same form again stores the rest.
+   * Stores the files when the form has ended: none unless all are allowed, and their checksums
+   * match.
    */
   async store(): Promise<Result<void, Refusal>> {
     const assets = await this.#assets()
     if (!assets.ok) return assets
-    const uploads: PendingFile[] = []
+    const files = new Map<string, ReceivedFile>()
     for (const [path, { name, content, kind }] of assets.value) {
-      const denied = checkDeploy(this.#principal, this.#request.repository, path)
-      if (denied !== undefined) return err(denied)
-      const request = { ...this.#request, path, kind }
-      const upload = await this.#parts.deployer.beginTaken(request, content)
-      if (!upload.ok) return err(about(name, upload.error))
-      const isFile = parseLayout(path).kind === 'artifact'
-      uploads.push({ name, content, isFile, store: upload.value })
+      const layout = parseLayout(path)
+      if (layout.kind !== 'checksum') {
+        files.set(path, { request: { ...this.#request, path, kind }, content, name })
+        continue
+      }
+      const taken = await this.#takeChecksum(layout, content, files)
+      if (!taken.ok) return err(about(name, taken.error))
     }
-    let build: string | undefined
-    for (const { name, content, isFile, store } of uploads) {
-      this.#waiting.delete(content)
-      const stored = await store(build)
-      if (!stored.ok) return err(about(name, stored.error))
-      const layout = parseLayout(stored.value.path)
-      // A checksum alone may be that of an earlier build.
-      if (isFile && layout.kind === 'artifact') build = layout.fileVersion
+    for (const { content } of files.values()) this.#waiting.delete(content)
+    const stored = await this.#parts.deployer.storeAll([...files.values()])
+    return stored.ok ? ok(undefined) : stored
+  }
+
+  /** Adds a checksum to its file among `files`. That of a stored file is an upload of its own. */
+  async #takeChecksum(
+    { path, target, algorithm }: ChecksumPath,
+    { source, sizeBytes }: Content,
+    files: Map<string, ReceivedFile>,
+  ): Promise<Result<unknown, Refusal>> {
+    const { deployer, store } = this.#parts
+    const body = pieces(store.blobs, source)
+    const file = files.get(target.path)
+    if (file === undefined) {
+      const upload = await deployer.begin({ ...this.#request, path, sizeBytes })
+      return upload.ok ? upload.value.receive(body) : upload
     }
-    return ok(undefined)
+    const bytes = await readBody(body, CHECKSUM_FILE_BYTES_MAX)
+    if (!bytes.ok) return bytes
+    const given = parseChecksumFile(checksumText(bytes.value), algorithm)
+    if (!given.ok) return invalid(given.error.detail)
+    const actual = await checksumOf(store.blobs, file.content.source, file.content.sums, algorithm)
+    if (!actual.ok) return actual
+    if (actual.value !== given.value) {
+      const detail = `The ${algorithm} of ${target.path} is ${actual.value}, not ${given.value}.`
+      return err(refusal('mismatch', `${detail} Nothing was stored.`))
+    }
+    files.set(target.path, { ...file, checksums: { ...file.checksums, [algorithm]: given.value } })
+    return actual
   }
 
   /** Releases the files that were not stored. Call it once, however the form has ended. */
@@ -111,9 +138,7 @@ export class ComponentUpload {
     if (!groupId || !artifactId || !version) return ok(undefined)
     const path = pathOf({ groupId, artifactId, version, extension: 'pom' })
     if (!path.ok) return path
-    const { repository } = this.#request
-    const denied = checkDeploy(this.#principal, repository, path.value)
-    return denied ? err(denied) : checkVersionPolicy(repository, parseLayout(path.value))
+    return this.#parts.admission.check(this.#request, parseLayout(path.value))
   }
 
   /** The files by their paths, in the order in which they are stored. */
@@ -195,15 +220,6 @@ type Project = Pick<Coordinates, 'groupId' | 'artifactId' | 'version'>
 
 type Asset = { readonly name: string; readonly content: Content; readonly kind: FileKind }
 
-/**
- * A file or a checksum with the function that stores it; a file of a SNAPSHOT goes into the given
- * build.
- */
-type PendingFile = Omit<Asset, 'kind'> & {
-  readonly isFile: boolean
-  readonly store: (build?: string) => Promise<Result<Stored, Refusal>>
-}
-
 const PROJECT = ['groupId', 'artifactId', 'version'] as const
 
 const FILE = /^maven2\.asset\d*$/
@@ -219,10 +235,7 @@ function isPom({ kind: { extension, classifier } }: Asset): boolean {
   return extension === 'pom' && classifier === undefined
 }
 
-/**
- * The POM comes last. A checksum comes after its file; before it, it would be compared with the
- * previous build of a SNAPSHOT.
- */
+/** The POM comes last, since it makes the version visible. A checksum comes after its file. */
 function compareTurns(a: Asset, b: Asset): number {
   return turnOf(a.kind) - turnOf(b.kind)
 }
@@ -246,8 +259,4 @@ function pathOf(coordinates: Project & FileKind): Result<string, Refusal> {
   const { kind } = layout.kind === 'checksum' ? layout.target : layout
   if (kind === 'artifact' && !extension.startsWith('.')) return ok(path)
   return invalid(`"${extension}" is not an extension. Write it like jar or tar.gz.`)
-}
-
-function about(name: string, { kind, detail }: Refusal): Refusal {
-  return refusal(kind, `${name}: ${detail}`)
 }

@@ -1,17 +1,18 @@
 import { err, ok, type Result } from '../../../base/result.ts'
 import { isStoredAsNamed, parseLayout } from '../../model/layout.ts'
-import type { Refusal } from '../../model/refusal.ts'
-import { checkVersionPolicy } from '../../repositories/repository.ts'
-import { pieces } from '../../store/content.ts'
+import { invalid, type Refusal } from '../../model/refusal.ts'
 import { notConditional } from '../../store/precondition.ts'
+import type { EarlySums } from '../../store/record.ts'
 import { ChecksumUpload } from './checksum-upload.ts'
+import { commitFiles } from './commit.ts'
 import { checkFileName } from './file-name.ts'
 import { FileUpload } from './file-upload.ts'
 import { MetadataUpload } from './metadata-upload.ts'
+import type { PendingFile } from './pending-file.ts'
 import { type Content, receiveBody } from './request-body.ts'
 import type { DeployerParts, Stored, Upload, UploadRequest } from './upload.ts'
 
-/** Puts artifacts into hosted repositories, one upload at a time. */
+/** Puts artifacts into hosted repositories. */
 export class Deployer {
   readonly #parts: DeployerParts
 
@@ -22,10 +23,8 @@ export class Deployer {
   /** Refuses whatever can be refused without the body, so that the client need not send it. */
   async begin(request: UploadRequest): Promise<Result<Upload, Refusal>> {
     const layout = parseLayout(request.path)
-    const allowed = checkVersionPolicy(request.repository, layout)
+    const allowed = this.#parts.admission.check(request, layout)
     if (!allowed.ok) return allowed
-    const blocked = this.#parts.blocks.check(layout)
-    if (blocked !== undefined) return err(blocked)
     if (request.precondition !== undefined && !isStoredAsNamed(layout)) return err(notConditional())
     switch (layout.kind) {
       case 'checksum':
@@ -42,7 +41,7 @@ export class Deployer {
   }
 
   /**
-   * Takes in a body whose path is not known yet. It is invisible until `beginTaken` has stored it.
+   * Takes in a body whose path is not known yet. It is invisible until `storeAll` has stored it.
    */
   receiveBody(body: AsyncIterable<Uint8Array>): Promise<Result<Content, Refusal>> {
     const { store, uploadBytesMax } = this.#parts
@@ -50,24 +49,39 @@ export class Deployer {
   }
 
   /**
-   * Decides on such a body as `begin` does, and returns a function that stores the file; call it at
-   * most once. A file with a literal SNAPSHOT name goes into the build with this version, unless
-   * that build has such a file.
+   * Stores such bodies as files of one version: none, if a rule refuses one. Files with a literal
+   * SNAPSHOT name become one build. What is not stored is released.
    */
-  async beginTaken(
-    request: Pick<UploadRequest, 'repository' | 'path' | 'publisher' | 'from' | 'kind' | 'history'>,
-    content: Content,
-  ): Promise<Result<(build?: string) => Promise<Result<Stored, Refusal>>, Refusal>> {
-    const { sizeBytes, sums, source } = content
-    const begun = await this.begin({ ...request, sizeBytes, sha256: sums.sha256 })
-    if (!begun.ok) return begun
-    const upload = begun.value
-    if (upload instanceof FileUpload) return ok((build) => upload.commit(content, build))
-    const { store } = this.#parts
-    return ok(async () => {
-      const stored = await upload.receive(pieces(store.blobs, source))
-      await store.release(content)
-      return stored
-    })
+  async storeAll(files: readonly ReceivedFile[]): Promise<Result<readonly Stored[], Refusal>> {
+    const pending: PendingFile[] = []
+    for (const { request, content, checksums, name } of files) {
+      const begun = await this.begin({
+        ...request,
+        sizeBytes: content.sizeBytes,
+        sha256: content.sums.sha256,
+      })
+      if (begun.ok && begun.value instanceof FileUpload) {
+        pending.push(begun.value.pending(content, checksums))
+        continue
+      }
+      await Promise.all(files.map((file) => this.#parts.store.release(file.content)))
+      return begun.ok
+        ? invalid(`${request.path} is made by the server itself.`)
+        : err(about(name, begun.error))
+    }
+    return commitFiles(this.#parts, pending)
   }
+}
+
+export type ReceivedFile = {
+  readonly request: Pick<UploadRequest, 'repository' | 'path' | 'actor' | 'kind' | 'history'>
+  readonly content: Content
+  /** What a refusal calls it, such as its field in a form. */
+  readonly name?: string
+  /** Checksums that came with it, and match. */
+  readonly checksums?: EarlySums
+}
+
+export function about(name: string | undefined, why: Refusal): Refusal {
+  return name === undefined ? why : { ...why, detail: `${name}: ${why.detail}` }
 }

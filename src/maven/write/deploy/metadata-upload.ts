@@ -11,6 +11,7 @@ import { isFinished, timestampedVersion } from '../../model/metadata/snapshot-bu
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { isSnapshot, sortVersions } from '../../model/version.ts'
 import type { XmlRefusal } from '../../model/xml.ts'
+import { metadataLimitOf } from '../../policy/access/writable.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import { completeKey, encodeMark } from '../../store/record.ts'
 import { readMetadataBody } from './metadata-body.ts'
@@ -71,7 +72,8 @@ export class MetadataUpload implements Upload {
     if (layout.level.kind === 'version') {
       return this.#finish(facts.value, layout.level.baseVersion, hint)
     }
-    const { limitedTo } = this.#request
+    const { principal } = this.#request.actor
+    const limitedTo = principal && metadataLimitOf(principal, repository, layout.path)
     for (const named of limitedTo === 'artifact' ? [] : hint.plugins) {
       // The name is for people only.
       const { name: _name, ...nameless } = named

@@ -1,14 +1,15 @@
 /**
  * Which stored files may be replaced. A release never changes once its version is complete: when a
- * client's metadata has named it, or, since some clients send none, when nothing has come for an
- * hour. Until then its publisher may send rebuilt files, for instance after an interrupted deploy.
+ * client's metadata has named it, or, since some clients send none, when somebody else has
+ * downloaded it or nothing has come for an hour. Until then its publisher may send rebuilt files,
+ * for instance after an interrupted deploy.
  */
 import type { MapOperation } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { FileFact, VersionMark } from '../../model/file-fact.ts'
 import type { ArtifactPath, OtherPath } from '../../model/layout.ts'
 import { isImmutable } from '../../model/media-type.ts'
-import { isNamed, newestTimeMs } from '../../model/metadata/metadata.ts'
+import { isComplete, isNamed, newestTimeMs } from '../../model/metadata/metadata.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import { completeKey, type FileRecord, isQuarantined } from '../../store/record.ts'
@@ -48,12 +49,13 @@ export async function checkReplacement(
   request: UploadOf<ArtifactPath | OtherPath>,
   existing: FileRecord,
 ): Promise<Result<readonly MapOperation[], Refusal>> {
-  const { layout, publisher, repository } = request
-  const isOwn = existing.publisher === publisher
+  const { layout, actor, repository } = request
+  const isOwn = existing.publisher === actor.name
   if (isQuarantined(existing)) return isOwn ? ok([]) : refuse(request, OF_ANOTHER)
   if (!isImmutable(layout)) return ok([])
   if (layout.kind === 'other') {
-    if (!isRecent(existing, [], store.nowMs())) return refuse(request, COMPLETE)
+    if (existing.isDownloaded || !isRecent(existing, [], store.nowMs()))
+      return refuse(request, COMPLETE)
     return isOwn ? ok([]) : refuse(request, OF_ANOTHER)
   }
   if (layout.snapshot !== undefined) return refuse(request, BUILD)
@@ -67,10 +69,19 @@ export async function checkReplacement(
   if (!known.ok) return known
   const files = known.value.files.filter((file) => file.baseVersion === baseVersion)
   const { mark, condition } = marked.value
-  const isUnderWay = isRecent(existing, files, store.nowMs()) && !isNamed(files, mark)
+  const isUnderWay =
+    isRecent(existing, files, store.nowMs()) && !isNamed(files, mark) && !isInUse(files)
   if (!isUnderWay) return refuse(request, COMPLETE)
   if (!isOwn) return refuse(request, OF_ANOTHER)
   return ok([{ kind: 'check', sortKey: completeKey(artifactDirectory, baseVersion), condition }])
+}
+
+/**
+ * Whether a release has its POM and main file, and somebody else than its publisher has got one.
+ */
+export function isInUse(files: readonly FileFact[]): boolean {
+  const readable = files.filter(({ quarantined }) => !quarantined)
+  return isComplete(readable) && readable.some(({ isDownloaded }) => isDownloaded)
 }
 
 /** Whether the file's deploy may still be under way. `files` are all files of its version. */

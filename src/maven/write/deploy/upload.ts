@@ -2,33 +2,26 @@
 import type { FileHistory } from '../../../api-types/import.ts'
 import type { Digest } from '../../../base/ids.ts'
 import type { Result } from '../../../base/result.ts'
-import type { AuditRecorder } from '../../../slice/index.ts'
 import type { FileKind } from '../../model/coordinates.ts'
 import type { LayoutPath } from '../../model/layout.ts'
 import type { Refusal } from '../../model/refusal.ts'
-import type { Blocks } from '../../policy/blocks/blocks.ts'
-import type { DownloadCounter } from '../../policy/usage/download-counter.ts'
-import type { Quotas } from '../../repositories/quotas.ts'
 import type { HostedRepository } from '../../repositories/repository.ts'
 import type { FactSource } from '../../store/facts.ts'
 import type { Precondition } from '../../store/precondition.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
+import type { Admission, AdmissionRequest } from '../admission.ts'
+import type { Actor, WayIn } from '../entry-points.ts'
 import type { Remover } from '../trash/remover.ts'
 
 export type DeployerParts = {
   readonly store: ArtifactStore
   readonly facts: FactSource
   readonly tree: Tree
-  readonly blocks: Blocks
-  readonly quotas: Quotas
-  readonly downloads: Pick<DownloadCounter, 'noteUse'>
+  readonly admission: Admission
   readonly remover: Remover
   /** The largest artifact accepted, in bytes. */
   readonly uploadBytesMax: number
-  readonly audit: Pick<AuditRecorder, 'enqueue'>
-  /** What writes the records of files, if not `store` itself. */
-  readonly writes?: Pick<ArtifactStore, 'write'>
 }
 
 export type UploadRequest = {
@@ -36,10 +29,9 @@ export type UploadRequest = {
   readonly path: string
   /** Undefined when the client does not know. */
   readonly sizeBytes: number | undefined
-  /** The principal's name. */
-  readonly publisher: string
-  /** The client's address. What a node stores for itself has none, and is not audited. */
-  readonly from?: string | undefined
+  readonly actor: Actor<WayIn>
+  /** What writes the record of the file, if not the store itself. */
+  readonly writer?: AdmissionRequest['writer']
   /** What another server has recorded of the file. Only a file that is new here keeps it. */
   readonly history?: FileHistory | undefined
   /** Classifier and extension, if the client names them besides the path. */
@@ -48,8 +40,6 @@ export type UploadRequest = {
   readonly sha256?: Digest
   /** The condition on the file that the upload replaces. */
   readonly precondition?: Precondition | undefined
-  /** With this metadata the publisher may only name plugins, or only complete versions. */
-  readonly limitedTo?: 'group' | 'artifact' | undefined
 }
 
 /** An upload for which everything is decided that needs no body. */

@@ -1,50 +1,52 @@
 import { err, ok, type Result } from '../../../base/result.ts'
-import type { AuditEvent } from '../../../slice/index.ts'
 import { type ArtifactFacts, isMainFile } from '../../model/file-fact.ts'
-import { isStoredAsNamed, parseLayout } from '../../model/layout.ts'
+import { type ArtifactPath, isStoredAsNamed, parseLayout } from '../../model/layout.ts'
 import { SnapshotBuilds, type SnapshotDirectory } from '../../model/metadata/snapshot-builds.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { type ArtifactSelector, parentOf } from '../../model/selector.ts'
 import type { HostedRepository, Member } from '../../repositories/repository.ts'
-import { artifactChange } from '../../store/artifact-change.ts'
-import { addAmounts, NOTHING } from '../../store/entry-move.ts'
+import { readEntries } from '../../store/entry-move.ts'
 import type { FactSource } from '../../store/facts.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import { checkPrecondition, notConditional, type Precondition } from '../../store/precondition.ts'
 import { completeKey, decodeRecord } from '../../store/record.ts'
-import type { Entry } from '../../store/store.ts'
+import type { ArtifactStore, Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
-import type { ChangedFiles } from '../../store/version-audit.ts'
 import {
   directoriesIn,
   firstOf,
   forEachOf,
+  looseFilesOf,
   type Stream,
   type VersionFiles,
   versionsIn,
 } from '../../store/walk.ts'
-import { type DiscardParts, discard, type Removed, readEntries } from './discard.ts'
-import type { Deletion } from './trash-index.ts'
+import { serverActor } from '../entry-points.ts'
+import {
+  addRemoved,
+  NOTHING_REMOVED,
+  newRemovalCause,
+  type Removal,
+  type RemovalCause,
+  type Removed,
+} from '../removal.ts'
 
-export type RemoverParts = DiscardParts & {
-  readonly facts: FactSource
-  /** Called for files that were deleted for good, since the disks had no room for the trash. */
-  readonly onTrashSkipped: (files: ChangedFiles) => void
+export type RemoverParts = {
+  readonly store: ArtifactStore
   readonly tree: Tree
-  /** Gets the files of surplus builds. A deploy is under way, so it must not wait for a write. */
-  readonly onPruned: (event: Pick<AuditEvent, 'subject' | 'artifact'>) => void
+  readonly facts: FactSource
+  readonly removal: Removal
 }
 
 export type RemoveOptions = {
-  /** Under which the files go to the trash. Without one they are deleted for good. */
-  readonly deletion?: Deletion | undefined
+  readonly cause: RemovalCause
   /** Only a single file can have one. */
   readonly precondition?: Precondition | undefined
   /** Called after each version. */
-  readonly onRemoved?: ((removed: ChangedFiles) => Promise<void>) | undefined
+  readonly onRemoved?: (() => void) | undefined
 }
 
-/** Removes files from repositories, into the trash or for good. */
+/** Finds the records and marks that a path or coordinates name, and passes them to `Removal`. */
 export class Remover {
   readonly #parts: RemoverParts
 
@@ -76,7 +78,7 @@ export class Remover {
       const allowed = precondition && checkPrecondition(precondition, decodeRecord(file.value))
       if (allowed?.ok === false) return allowed
       const version = layout.kind === 'artifact' ? layout.baseVersion : undefined
-      return this.#removeSome(
+      return this.removeFiles(
         repository,
         layout.artifactDirectory,
         { version, files: [file] },
@@ -93,12 +95,35 @@ export class Remover {
   /** Removes one or all versions of an artifact, but no group whose directory lies below it. */
   async removeArtifact(
     repository: Member,
-    { artifactDirectory, version, path }: ArtifactSelector,
+    {
+      artifactDirectory,
+      version,
+      path,
+    }: Pick<ArtifactSelector, 'artifactDirectory' | 'version' | 'path'>,
     options: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
     const versions = versionsIn(this.#parts.store, repository.name, artifactDirectory, version)
     const removed = await this.removeVersions(repository, artifactDirectory, versions, options)
     return orNotFound(removed, repository, path)
+  }
+
+  /** Removes the release that a file belongs to, or its one build of a SNAPSHOT. */
+  async removeBuild(
+    repository: Member,
+    layout: ArtifactPath,
+    options: RemoveOptions,
+  ): Promise<Result<Removed, Refusal>> {
+    const { artifactDirectory, baseVersion: version, directory: path, fileVersion } = layout
+    if (options.precondition !== undefined) return err(notConditional())
+    if (layout.snapshot === undefined) {
+      return this.removeArtifact(repository, { artifactDirectory, version, path }, options)
+    }
+    const all = await firstOf(
+      versionsIn(this.#parts.store, repository.name, artifactDirectory, version),
+    )
+    if (!all.ok) return all
+    const files = all.value?.files.filter((file) => fileVersionsOf([file]).has(fileVersion)) ?? []
+    return this.removeFiles(repository, artifactDirectory, { version, files }, options)
   }
 
   /**
@@ -152,13 +177,9 @@ export class Remover {
     const paths = surplus.map(({ path }) => path)
     const files = await readEntries(store, partitionKeyOf(name, artifactDirectory), paths)
     if (!files.ok || files.value.length === 0) return
-    const onRemoved = async () => {
-      for (const { sortKey: path } of files.value) {
-        this.#parts.onPruned(artifactChange({ change: 'deleted', repository: name, path }))
-      }
-    }
+    const cause = newRemovalCause(store, serverActor('surplus'))
     const builds = { version: of.baseVersion, files: files.value }
-    await this.#removeSome(repository, artifactDirectory, builds, { onRemoved })
+    await this.removeFiles(repository, artifactDirectory, builds, { cause })
   }
 
   async #removeDirectory(
@@ -198,7 +219,7 @@ export class Remover {
       if (version !== undefined) onVersion?.(version)
       const path = version === undefined ? artifactDirectory : `${artifactDirectory}/${version}`
       const marked = version === undefined ? [] : [version, ...fileVersionsOf(files)]
-      const removed = await this.#discard(
+      const removed = await this.#removeSelection(
         repository,
         { artifactDirectory, version, path, files, marked },
         options,
@@ -211,8 +232,11 @@ export class Remover {
     return forgotten.ok ? ok(total) : forgotten
   }
 
-  /** Removes some files of a version, with the marks that cease to be true without them. */
-  async #removeSome(
+  /**
+   * Removes some files of a version, with the marks that cease to be true without them. The trash
+   * lists them under the first one, unless they are all that the version has.
+   */
+  async removeFiles(
     repository: Member,
     artifactDirectory: string,
     { version, files }: VersionFiles,
@@ -223,8 +247,12 @@ export class Remover {
     const gone = new Set(files.map(({ sortKey }) => sortKey))
     const named = version === undefined ? [] : [version, ...fileVersionsOf(files)]
     const marked = named.filter((each) => becomesIncomplete(each, gone, facts.value))
-    const [path = artifactDirectory] = gone
-    const removed = await this.#discard(
+    const [first = artifactDirectory] = gone
+    const staying = facts.value.files.filter(
+      (it) => it.baseVersion === version && !gone.has(it.path),
+    )
+    const path = gone.size > 1 && staying.length === 0 ? parentOf(first) : first
+    const removed = await this.#removeSelection(
       repository,
       { artifactDirectory, version, path, files, marked },
       options,
@@ -234,35 +262,25 @@ export class Remover {
     return forgotten.ok ? removed : forgotten
   }
 
-  async #discard(
+  async #removeSelection(
     repository: Member,
-    { artifactDirectory, version, path, files, marked }: Removal,
-    { deletion, precondition, onRemoved }: RemoveOptions,
+    { artifactDirectory, version, path, files, marked }: Selection,
+    { cause, precondition, onRemoved }: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
-    const { store, tree } = this.#parts
+    const { store, removal } = this.#parts
     const keys = [...new Set(marked)].map((each) => completeKey(artifactDirectory, each))
     const marks = await readEntries(store, partitionKeyOf(repository.name, artifactDirectory), keys)
     if (!marks.ok) return marks
-    const plugin = deletion ? await tree.plugin(repository.name, artifactDirectory) : ok(undefined)
-    if (!plugin.ok) return plugin
-    const removed = await discard(this.#parts, {
+    const removed = await removal.remove({
+      cause,
       repository,
       artifactDirectory,
+      version,
+      path,
       entries: [...files, ...marks.value],
-      trashAs: deletion && { deletion, version, path, plugin: plugin.value },
       precondition,
     })
-    if (removed.ok && removed.value.files > 0) {
-      const changed = {
-        ...removed.value,
-        repository: repository.name,
-        artifactDirectory,
-        version,
-        path,
-      }
-      await onRemoved?.(changed)
-      if (deletion !== undefined && changed.purgedFiles > 0) this.#parts.onTrashSkipped(changed)
-    }
+    if (removed.ok && removed.value.files > 0) onRemoved?.()
     return removed
   }
 
@@ -277,9 +295,12 @@ export class Remover {
     if (!marks.ok) return err(storeRefusal(marks.error))
     const left = await firstOf(versionsIn(store, repository.name, artifactDirectory))
     if (!left.ok || left.value !== undefined) return left.ok ? ok(undefined) : left
-    const removed = await discard(this.#parts, {
+    const removed = await this.#parts.removal.remove({
+      cause: newRemovalCause(store, serverActor('surplus')),
       repository,
       artifactDirectory,
+      version: undefined,
+      path: artifactDirectory,
       entries: marks.value.entries,
     })
     return removed.ok ? tree.removePlugin(repository.name, artifactDirectory) : removed
@@ -287,16 +308,10 @@ export class Remover {
 }
 
 /** `marked`: the versions and builds whose marks go with the files. */
-type Removal = VersionFiles & {
+type Selection = VersionFiles & {
   readonly artifactDirectory: string
   readonly path: string
   readonly marked: readonly string[]
-}
-
-export const NOTHING_REMOVED: Removed = { ...NOTHING, purgedFiles: 0 }
-
-export function addRemoved(a: Removed, b: Removed): Removed {
-  return { ...addAmounts(a, b), purgedFiles: a.purgedFiles + b.purgedFiles }
 }
 
 function orNotFound(
@@ -306,10 +321,6 @@ function orNotFound(
 ): Result<Removed, Refusal> {
   if (!removed.ok || removed.value.files > 0) return removed
   return err(refusal('not-found', `'${name}' has nothing at ${path}.`))
-}
-
-async function* looseFilesOf(versions: Stream<VersionFiles>): Stream<VersionFiles> {
-  for await (const each of versions) if (!each.ok || each.value.version === undefined) yield each
 }
 
 /** The versions in the names of the files, each once: those of a SNAPSHOT are its builds. */

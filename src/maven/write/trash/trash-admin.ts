@@ -19,12 +19,14 @@ import {
 import { forbidden, type Refusal, refusal } from '../../model/refusal.ts'
 import { parseSelector } from '../../model/selector.ts'
 import { artifactAt, groupIdOfDirectory } from '../../policy/access/group-id.ts'
-import { auditFiles, type ChangedFiles, describeAmount } from '../../store/version-audit.ts'
+import { describeAmount } from '../../store/entry-move.ts'
+import { clientActor } from '../entry-points.ts'
+import { newRemovalCause } from '../removal.ts'
 import { type DeleteParts, findRepositoryOf } from './delete-target.ts'
 import type { Remover } from './remover.ts'
 import { type ItemFilter, isSelected, type Trash } from './trash.ts'
 import { RETENTION_MS } from './trash-expiry.ts'
-import { itemName, newDeletion, type TrashItem } from './trash-index.ts'
+import { itemName, type TrashItem } from './trash-index.ts'
 
 type Parts = DeleteParts & { readonly remover: Remover; readonly trash: Trash }
 
@@ -42,26 +44,25 @@ export function trashMethods(parts: () => Parts): readonly AdminMethod[] {
 async function remove(
   parts: Parts,
   { target, repository: name, purge }: z.output<typeof deleteArtifacts.input>,
-  { principal, progress, audit }: AdminCall,
+  { principal, progress, from }: AdminCall,
 ) {
   const selector = parseSelector(target)
   if (!selector.ok) return selector
   const found = await findRepositoryOf(parts, principal, selector.value, name)
   if (!found.ok) return found
   const repository = found.value
-  const deletion = purge ? undefined : newDeletion(parts.store, principal.name, 'delete')
+  const cause = newRemovalCause(
+    parts.store,
+    clientActor(purge ? 'purge' : 'delete', principal, from),
+  )
   let done = 0
-  const onRemoved = (files: ChangedFiles) => {
-    progress({ message: 'deleting versions', done: ++done })
-    const note = deletion ? `deletion ${deletion.id}` : 'purged'
-    return auditFiles(audit, files, { change: 'deleted', note })
-  }
+  const onRemoved = () => progress({ message: 'deleting versions', done: ++done })
   const removed = await (selector.value.kind === 'artifact'
-    ? parts.remover.removeArtifact(repository, selector.value, { deletion, onRemoved })
-    : parts.remover.remove(repository, selector.value.path, { deletion, onRemoved }))
+    ? parts.remover.removeArtifact(repository, selector.value, { cause, onRemoved })
+    : parts.remover.remove(repository, selector.value.path, { cause, onRemoved }))
   if (!removed.ok) return removed
   const isInTrash = removed.value.purgedFiles < removed.value.files
-  const id = isInTrash ? deletion?.id : undefined
+  const id = isInTrash ? cause.deletion?.id : undefined
   return ok({ repository: repository.name, ...removed.value, deletion: id })
 }
 
@@ -78,17 +79,18 @@ async function list(parts: Parts, input: z.output<typeof listTrash.input>, call:
   return ok({ items, total: listed.value.total })
 }
 
-async function restore(parts: Parts, input: Filter, { principal, progress, audit }: AdminCall) {
+async function restore(parts: Parts, input: Filter, { principal, progress, from }: AdminCall) {
   if ((input.target ?? input.deletion) === undefined) {
     return err(refusal('invalid', 'Name what to restore, or a deletion: see aether trash.'))
   }
   const matches = filterOf(parts, input, principal, 'delete')
   if (!matches.ok) return matches
   let done = 0
-  const restored = await parts.trash.restore(matches.value, (item) => {
-    progress({ message: 'restoring', done: ++done })
-    return auditFiles(audit, item, { change: 'deployed', note: `deletion ${item.deletion.id}` })
-  })
+  const restored = await parts.trash.restore(
+    matches.value,
+    clientActor('restore', principal, from),
+    () => progress({ message: 'restoring', done: ++done }),
+  )
   if (!restored.ok) return restored
   if (restored.value === undefined) return err(notInTrash(input))
   const { deletionId, skipped, ...rest } = restored.value

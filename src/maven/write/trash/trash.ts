@@ -1,6 +1,7 @@
 import type { Digest } from '../../../base/ids.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
+import { parseLayout } from '../../model/layout.ts'
+import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { parentOf, type Selector } from '../../model/selector.ts'
 import type { Member, Repositories } from '../../repositories/repository.ts'
 import {
@@ -10,18 +11,22 @@ import {
   essentialsFirst,
   MOVES_PER_WRITE,
   type Move,
-  moveEntries,
+  moveOperations,
   NOTHING,
   recordIn,
+  releaseRemoved,
 } from '../../store/entry-move.ts'
 import { type PartitionKey, partitionKeyOf } from '../../store/partition-key.ts'
-import type { Entry } from '../../store/store.ts'
+import type { ArtifactStore, Entry } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import { forEachOf, type Stream } from '../../store/walk.ts'
-import type { DiscardParts } from './discard.ts'
+import type { Admission, AdmittedWrite } from '../admission.ts'
+import type { Actor } from '../entry-points.ts'
 import { dropItem, type IndexedItem, itemsIn, type TrashItem, trashPrefix } from './trash-index.ts'
 
-export type TrashParts = Pick<DiscardParts, 'store' | 'account'> & {
+export type TrashParts = {
+  readonly store: ArtifactStore
+  readonly admission: Admission
   readonly tree: Tree
   readonly repositories: Repositories
 }
@@ -47,7 +52,13 @@ const FREED_BYTES_MIN = 64 * 1_024
 const SKIPPED_MAX = 100
 
 /** Refusals of one item, after which the others are still restored. */
-const OF_ONE_ITEM: ReadonlySet<Refusal['kind']> = new Set(['exists', 'quota', 'not-found'])
+const OF_ONE_ITEM: ReadonlySet<Refusal['kind']> = new Set([
+  'exists',
+  'quota',
+  'policy',
+  'blocked',
+  'not-found',
+])
 
 /** Deleted files, until they are restored or purged. */
 export class Trash {
@@ -79,7 +90,8 @@ export class Trash {
    */
   async restore(
     matches: ItemFilter,
-    onRestored: (item: TrashItem) => Promise<void>,
+    actor: Actor<'restore'>,
+    onRestored: () => void,
   ): Promise<Result<Restored | undefined, Refusal>> {
     let deletionId: string | undefined
     let hasEarlier = false
@@ -95,10 +107,10 @@ export class Trash {
     const skipped: { item: TrashItem; reason: string }[] = []
     const done = await forEachOf(this.#items(matches, deletionId), async (indexed) => {
       const { item } = indexed
-      const restored = await this.#restoreItem(indexed)
+      const restored = await this.#restoreItem(indexed, actor)
       if (restored.ok && restored.value.files > 0) {
         total = withItem(total, restored.value)
-        await onRestored({ ...item, ...restored.value })
+        onRestored()
       }
       if (restored.ok || !OF_ONE_ITEM.has(restored.error.kind)) return restored
       if (++skippedItems <= SKIPPED_MAX) skipped.push({ item, reason: restored.error.detail })
@@ -184,7 +196,7 @@ export class Trash {
       const entries = await this.#entriesOf(indexed.item)
       if (!entries.ok) return entries
       const moves = entries.value.map((entry) => ({ entry, to: undefined }))
-      const moved = await this.#move(indexed.item, moves)
+      const moved = await this.#purgeEntries(indexed.item, moves)
       if (!moved.ok) return moved
       if (moves.length > 0) {
         total = withItem(total, amountIn(entries.value))
@@ -195,8 +207,11 @@ export class Trash {
     return done.ok ? ok(total) : done
   }
 
-  async #restoreItem(indexed: IndexedItem): Promise<Result<Amount, Refusal>> {
-    const { store, tree, account } = this.#parts
+  async #restoreItem(
+    indexed: IndexedItem,
+    actor: Actor<'restore'>,
+  ): Promise<Result<Amount, Refusal>> {
+    const { store, tree, admission } = this.#parts
     const { item } = indexed
     const repository = this.#repositoryOf(item)
     if (!repository.ok) return repository
@@ -204,15 +219,12 @@ export class Trash {
     if (!entries.ok) return entries
     const moves = await this.#movesBack(item, entries.value)
     if (!moves.ok) return moves
-    const added = amountIn(moves.value.flatMap(({ entry, to }) => (to === undefined ? [] : entry)))
-    const accounted = await account(repository.value, added)
-    if (!accounted.ok) return accounted
-    const moved = await this.#move(item, moves.value)
-    if (!moved.ok) {
-      await account(repository.value, { files: -added.files, bytes: -added.bytes })
-      return moved
-    }
-    if (item.plugin !== undefined && added.files > 0) {
+    const writes = batchesOf(item, moves.value).map((batch) => this.#writeBack(item, batch))
+    const summary = { ...item, ...amountIn(entries.value), note: `deletion ${item.deletion.id}` }
+    const admitted = await admission.admit({ actor, repository: repository.value, writes, summary })
+    if (!admitted.ok) return admitted
+    if (admitted.value === 'conflict') return FILE_CONTENDED
+    if (item.plugin !== undefined && writes.some(({ files }) => files.length > 0)) {
       const listed = await tree.addPlugin(
         item.repository,
         parentOf(item.artifactDirectory),
@@ -251,11 +263,28 @@ export class Trash {
     return ok(moves)
   }
 
-  async #move(item: TrashItem, moves: readonly Move[]): Promise<Result<void, Refusal>> {
-    const originalKey = ({ entry }: Move) => entry.sortKey.slice(trashPrefix(item).length)
-    for (const batch of essentialsFirst(moves, originalKey, MOVES_PER_WRITE).reverse()) {
-      const moved = await moveEntries(this.#parts.store, partitionKeyOfItem(item), batch)
-      if (!moved.ok) return err(storeRefusal(moved.error))
+  #writeBack(item: TrashItem, moves: readonly Move[]): AdmittedWrite {
+    const { store } = this.#parts
+    return {
+      artifactDirectory: item.artifactDirectory,
+      files: moves.flatMap(({ entry, to }) => {
+        const record = recordIn(entry)
+        return record && to !== undefined ? { layout: parseLayout(to), record } : []
+      }),
+      operations: () => moveOperations(store, partitionKeyOfItem(item), moves),
+      onRecorded: (outcome) => outcome === 'written' && releaseRemoved(store, moves),
+    }
+  }
+
+  async #purgeEntries(item: TrashItem, moves: readonly Move[]): Promise<Result<void, Refusal>> {
+    const { store } = this.#parts
+    const partitionKey = partitionKeyOfItem(item)
+    for (const batch of batchesOf(item, moves)) {
+      const operations = await moveOperations(store, partitionKey, batch)
+      if (!operations.ok) return operations
+      const written = await store.write(store.artifacts, partitionKey, operations.value)
+      if (!written.ok) return err(storeRefusal(written.error))
+      await releaseRemoved(store, batch)
     }
     return ok(undefined)
   }
@@ -285,4 +314,10 @@ function withItem(total: TrashTotal, amount: Amount): TrashTotal {
 
 function partitionKeyOfItem({ repository, artifactDirectory }: TrashItem): PartitionKey {
   return partitionKeyOf(repository, artifactDirectory)
+}
+
+/** The POM, the main file and the mark come last. */
+function batchesOf(item: TrashItem, moves: readonly Move[]): readonly (readonly Move[])[] {
+  const originalKey = ({ entry }: Move) => entry.sortKey.slice(trashPrefix(item).length)
+  return essentialsFirst(moves, originalKey, MOVES_PER_WRITE).reverse()
 }

@@ -81,20 +81,20 @@ test('cleans up artifacts that are published without POMs', async () => {
 })
 
 test('does not take a version for unused when counting began only lately', async () => {
-  const { cleanUp, pass, lifecycle, store } = await openWith('1', '2')
+  const { cleanUp, pass, store, ...core } = await openWith('1', '2')
   pass(365 * DAY_MINUTES)
-  await lifecycle.downloads.begin(store.nowMs())
+  await core.downloads.begin(store.nowMs())
   expect(await cleanUp({ keepUsed: '90d' })).toEqual([])
   pass(91 * DAY_MINUTES)
   expect(await cleanUp({ keepUsed: '90d' })).toEqual(['1'])
 })
 
 test('of several nodes one runs it each day, and again an hour after a failure', async () => {
-  const { store, lifecycle, pass } = await openLifecycle({ keepVersions: 1 })
+  const { store, pass, ...core } = await openLifecycle({ keepVersions: 1 })
   const outcomes = [{ ok: false, error: { detail: 'killed' } }]
   let runs = 0
   const run = async () => outcomes[runs++] ?? { ok: true }
-  const parts = { store, repositories: lifecycle.repositories, run, log: { warn() {} } }
+  const parts = { store, repositories: core.repositories, run, log: { warn() {} } }
   const nodes = [1, 2, 3].map(() => new CleanupSchedule(parts))
   const failing = []
   const runsAfter = async (minutes) => {
@@ -175,8 +175,8 @@ test('understands weeks and years, and warns that m is minutes', async () => {
 })
 
 test('does not run while the download counts cannot be written', async () => {
-  const { runCleanup, cleanUp, download, pass, disk, lifecycle } = await openWith('1', '2', '3')
-  await lifecycle.flushDownloads()
+  const { runCleanup, cleanUp, download, pass, disk, ...core } = await openWith('1', '2', '3')
+  await core.flushDownloads()
   pass(100 * DAY_MINUTES)
   const { capacityBytes } = disk
   disk.capacityBytes = 0
@@ -188,15 +188,11 @@ test('does not run while the download counts cannot be written', async () => {
 })
 
 test('takes nothing for unused while another node has counts that it could not write', async () => {
-  const { runCleanup, cleanUp, pass, disk, lifecycle, store, control } = await openWith(
-    '1',
-    '2',
-    '3',
-  )
-  await lifecycle.flushDownloads()
+  const { runCleanup, cleanUp, pass, disk, store, control, ...core } = await openWith('1', '2', '3')
+  await core.flushDownloads()
   pass(100 * DAY_MINUTES)
   const other = new DownloadCounter(
-    lifecycle.downloads,
+    core.downloads,
     store,
     new CountGaps({
       control: control,

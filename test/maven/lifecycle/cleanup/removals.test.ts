@@ -67,13 +67,13 @@ test('keeps what another repository needs, unless that has the version itself', 
 })
 
 test('keeps what is needed through a library of another server', async () => {
-  const { deployProjects, runCleanup, lifecycle } = await openLifecycle()
+  const { deployProjects, runCleanup, ...core } = await openLifecycle()
   await deployProjects({ 'g:api:1': {}, 'g:api:2': {}, 'g:api:3': {} })
   await deployProjects({ 'g:app:1': { dependencies: ['partner:lib:1'] } })
   const lib = { dependencies: ['g:api:1'], managed: ['g:api:2'] }
   await deployProjects({ 'partner:lib:1': lib }, 'staging')
   const settings = proxySettings({ url: 'https://partner.example' })
-  lifecycle.repositories.use([{ name: 'staging', settings, since: 1, revision: 1 }])
+  core.repositories.use([{ name: 'staging', settings, since: 1, revision: 1 }])
   expect(namesOf(unwrap(await runCleanup(RULES)).listed)).toEqual(['g:api:2'])
 })
 

@@ -14,14 +14,16 @@ function watchWrites(store) {
   store.onWritten = (partitionKey, operations, written) => {
     before(partitionKey, operations, written)
     const keys = operations.filter(({ kind }) => kind === 'put').map(({ sortKey }) => sortKey)
-    const names = keys.filter((key) => !key.startsWith('body:')).map((key) => key.split('/').at(-1))
+    const names = keys
+      .filter((key) => !/^(body|event):/.test(key))
+      .map((key) => key.split('/').at(-1))
     if (partitionKey.startsWith('r/')) writes.push(names)
   }
   return writes
 }
 
 test('a version appears in one write, final, and shares its bytes until both are gone', async () => {
-  const { deploy, admin, jar, put, store, hasBlob, audited } = await openLifecycle()
+  const { deploy, admin, jar, put, store, hasBlob, events } = await openLifecycle()
   await deploy(APP, { to, jar: large('a'), more: ['-sources.jar'] })
   const writes = watchWrites(store)
   expect((await admin('promote', promote(APP))).artifacts).toMatchObject([
@@ -30,7 +32,7 @@ test('a version appears in one write, final, and shares its bytes until both are
   expect(writes).toEqual([['app-1.0.pom', 'app-1.0.jar', 'app-1.0-sources.jar', 'complete:1.0']])
   expect(await put('com/acme/app/1.0/app-1.0.jar', 'other')).toBe('exists')
   expect((await admin('promote', promote(APP))).artifacts).toMatchObject([{ isNew: false }])
-  expect(audited).toHaveLength(1)
+  expect(events.filter(({ action }) => action === 'promote')).toHaveLength(1)
   await admin('delete', { target: APP, repository: 'staging', purge: true })
   expect(await jar(APP)).toBe(large('a'))
   await admin('delete', { target: APP, purge: true })

@@ -9,9 +9,9 @@ import {
 import { DAY_MINUTES, openLifecycle } from '../../lifecycle-fixture.ts'
 
 test('counts files and POMs by version and by day, with the most recent user first', async () => {
-  const { download, admin, pass, lifecycle } = await openLifecycle()
+  const { download, admin, pass, ...core } = await openLifecycle()
   for (const ending of ['.pom', '.module', '.jar', '.jar.asc']) download('g:a:1', 'bob', ending)
-  await lifecycle.flushDownloads()
+  await core.flushDownloads()
   pass(DAY_MINUTES)
   for (const name of ['g:a:1', 'g:a:1', 'g:a:10', 'g:other:1']) download(name, 'carol')
   expect(await admin('usage', { artifact: 'g:a:1' })).toMatchObject({
@@ -29,8 +29,8 @@ test('counts files and POMs by version and by day, with the most recent user fir
 })
 
 test('nodes that write at the same time lose no count', async () => {
-  const { admin, lifecycle, store } = await openLifecycle()
-  const nodes = [1, 2, 3].map(() => new DownloadCounter(lifecycle.downloads, store, lifecycle.gaps))
+  const { admin, store, ...core } = await openLifecycle()
+  const nodes = [1, 2, 3].map(() => new DownloadCounter(core.downloads, store, core.gaps))
   for (let version = 0; version < 100; version++) {
     const layout = parseLayout(`g/a/${version}/a-${version}.jar`)
     for (const [index, node] of nodes.entries()) node.count('r/g/a', layout, `ci${index}`, true)
@@ -41,11 +41,11 @@ test('nodes that write at the same time lose no count', async () => {
 })
 
 test('counts that a full disk refuses are written later, once', async () => {
-  const { download, admin, lifecycle, disk } = await openLifecycle()
+  const { download, admin, disk, ...core } = await openLifecycle()
   const { capacityBytes } = disk
   disk.capacityBytes = 0
   download('g:a:1')
-  await lifecycle.flushDownloads()
+  await core.flushDownloads()
   disk.capacityBytes = capacityBytes
   download('g:a:1')
   expect((await admin('usage', { artifact: 'g:a:1' })).entries).toMatchObject([{ downloads: 2 }])

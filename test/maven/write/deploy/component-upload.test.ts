@@ -88,12 +88,15 @@ async function versions(): Promise<readonly string[]> {
 }
 
 describe('a form', () => {
-  it('stores its files, and last the POM that it asks for', async () => {
+  it('stores its files and the POM that it asks for, in one write', async () => {
     const generate: Part = ['maven2.generate-pom', 'true']
+    let writes = 0
+    opened.store.onChanged = () => writes++
     expect(await send([...PROJECT, generate, ...JAR, ...SOURCES])).toBe('stored')
+    expect(writes).toBe(1)
     expect(await stored()).toEqual([
-      ['app-1.0.jar', 'jar'],
       ['app-1.0-sources.jar', 'sources'],
+      ['app-1.0.jar', 'jar'],
       ['app-1.0.pom', expect.stringContaining('<packaging>jar</packaging>')],
     ])
     expect(await versions()).toEqual(['1.0'])

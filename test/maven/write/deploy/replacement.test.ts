@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { openRepository } from '../../fixture.ts'
+import { deployerNamed, openRepository } from '../../fixture.ts'
 
 const JAR = 'com/acme/app/1.0/app-1.0.jar'
 const POM = 'com/acme/app/1.0/app-1.0.pom'
@@ -83,7 +83,12 @@ describe('a file of a release', () => {
 it('says how a release can be replaced after all', async () => {
   await opened.put(JAR, 'first')
   await opened.nameVersion('1.0')
-  const request = { repository: opened.repository, path: JAR, sizeBytes: 1, publisher: 'someone' }
+  const request = {
+    repository: opened.repository,
+    path: JAR,
+    sizeBytes: 1,
+    actor: deployerNamed('someone'),
+  }
   const begun = await opened.deployer.begin(request)
   expect(begun.ok ? '' : begun.error.detail).toBe(
     `'r' has ${JAR} with other bytes, and releases never change once they are complete. Deploy a new version. ` +

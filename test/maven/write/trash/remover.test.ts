@@ -44,7 +44,9 @@ describe('a repository that keeps two builds of a SNAPSHOT', () => {
 
   test('records each removed file in the audit log', async () => {
     for (let number = 1; number <= 3; number++) await deployBuild(number)
-    const events = opened.events.toSorted((a, b) => a.subject.localeCompare(b.subject))
+    const events = opened.events
+      .filter(({ action }) => action !== 'deploy')
+      .toSorted((a, b) => a.subject.localeCompare(b.subject))
     expect(events).toMatchObject(
       ['jar', 'pom'].map((extension) => ({
         action: 'clean-up',
@@ -102,7 +104,8 @@ test('a large directory is removed by a bounded number of writes at a time', asy
 })
 
 test('a DELETE that fails halfway leaves an audit entry for what it took', async () => {
-  const { store, put, lifecycle, audit, events, close } = await openRepository('release')
+  const opened = await openRepository('release')
+  const { store, put, events, close } = opened
   for (const name of ['a', 'b']) await put(`g/${name}/1/${name}-1.jar`, name)
   const write = store.write.bind(store)
   store.write = async (space, key, operations) =>
@@ -113,10 +116,10 @@ test('a DELETE that fails halfway leaves an audit entry for what it took', async
   const principal = createPrincipal({ name: 'alice', isAnonymous: false, permissions })
   const exchange = { principal, request: { headers: {}, socket: {} } }
   const target = { repository: 'r', path: 'g' }
-  const refused = await answerDelete({ ...lifecycle, audit }, exchange, target)
+  const refused = await answerDelete(opened, exchange, target)
   expect(refused).toMatchObject({ kind: 'unavailable' })
-  expect(events).toMatchObject([
-    { by: 'alice', subject: 'r/g', detail: expect.stringMatching(/^1 file.*interrupted$/) },
+  expect(events.filter(({ action }) => action === 'delete')).toMatchObject([
+    { by: 'alice', subject: 'r/g/a/1', artifact: { artifactId: 'a', version: '1' } },
   ])
   await close()
 })

@@ -1,8 +1,7 @@
 import { hash } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
-import { discard, readEntries } from '../../../../src/maven/write/trash/discard.ts'
+import { newRemovalCause } from '../../../../src/maven/write/removal.ts'
 import { TrashExpiry } from '../../../../src/maven/write/trash/trash-expiry.ts'
-import { newDeletion } from '../../../../src/maven/write/trash/trash-index.ts'
 import { DAY_MINUTES, large, openLifecycle } from '../../lifecycle-fixture.ts'
 
 const GiB = 2 ** 30
@@ -17,7 +16,7 @@ async function open() {
   const audited = []
   const warnings = []
   const expiry = new TrashExpiry({
-    trash: opened.lifecycle.trash,
+    trash: opened.trash,
     clock: { nowMs: () => store.nowMs(), reachedMs: () => store.nowMs() - cluster.behindMs },
     hosting: {
       freeSpace: async () => space,
@@ -117,13 +116,13 @@ describe('when disk space is short', () => {
   })
 
   test('a delete is refused rather than final while only one node is full', async () => {
-    const { deploy, store, disk, repository, jar } = await openLifecycle()
+    const { deploy, store, disk, repository, jar, startCore } = await openLifecycle()
     await deploy('g:a:1')
-    const entries = (await readEntries(store, 'r/g/a', ['g/a/1/a-1.jar'])).value
-    const trashAs = { deletion: newDeletion(store, 'alice', 'delete'), version: '1', path: 'g/a/1' }
+    const freeSpace = async () => ({ freeBytes: 50 * GiB, totalBytes: 100 * GiB })
+    const { remover } = startCore({ hosting: { freeSpace } })
+    const cause = newRemovalCause(store, { entryPoint: 'delete', name: 'alice' })
     disk.capacityBytes = 1
-    const parts = { store, account: async () => ({ ok: true }), isShortOfSpace: async () => false }
-    const removed = await discard(parts, { repository, artifactDirectory: 'g/a', entries, trashAs })
+    const removed = await remover.remove(repository, 'g/a/1', { cause })
     disk.capacityBytes = GiB
     expect(removed.error.kind).toBe('no-space')
     expect(await jar('g:a:1')).toBe('jar of g:a:1')

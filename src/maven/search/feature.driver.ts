@@ -1,49 +1,40 @@
 /** Connects what developers look things up with: search, browsing, details, Javadoc, badges. */
 
 import { randomBytes } from 'node:crypto'
-import { setImmediate, setTimeout } from 'node:timers/promises'
-import * as api from '../api-types/catalog.ts'
-import type { SearchResult } from '../api-types/repositories.ts'
-import type { Jobs } from '../base/jobs.ts'
-import { ok, type Result } from '../base/result.ts'
+import { setTimeout } from 'node:timers/promises'
+import * as api from '../../api-types/catalog.ts'
+import type { SearchResult } from '../../api-types/repositories.ts'
+import type { Jobs } from '../../base/jobs.ts'
+import { ok, type Result } from '../../base/result.ts'
 import {
   type AdminMethod,
   createPrincipal,
   defineAdminMethod,
-  type Exchange,
-  type HttpHandler,
   type InlineContext,
   type Principal,
-} from '../slice/index.ts'
-import { ContentsService } from './advisories/contents/contents-service.ts'
-import { inflate } from './advisories/contents/inflate.driver.ts'
-import { Inventories } from './advisories/contents/inventories.ts'
-import { sendBadge } from './http/badge.http.ts'
-import type { NexusSearchParts } from './http/component-search.http.ts'
-import { JarContentsHttp } from './http/jar-contents.http.ts'
-import { refuse } from './http/problem.http.ts'
-import type { Refusal } from './model/refusal.ts'
-import { type Scope, scopeOf } from './policy/access/scope.ts'
-import type { Blocks } from './policy/blocks/blocks.ts'
-import { JarReader } from './read/jar/stored-jar.ts'
-import { Tickets } from './read/jar/tickets.ts'
-import type { Reader } from './read/reader.ts'
-import type { Repositories } from './repositories/repository.ts'
-import { Catalog } from './search/catalog.ts'
+} from '../../slice/index.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { type Scope, scopeOf } from '../policy/access/scope.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
+import { JarReader } from '../read/jar/stored-jar.ts'
+import { Tickets } from '../read/jar/tickets.ts'
+import type { Reader } from '../read/reader.ts'
+import type { Repositories } from '../repositories/repository.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+import { Catalog } from './catalog.ts'
 import {
   type DetailsParts,
   describeArtifact,
   describeVersion,
   findVersion,
-} from './search/details/artifact-details.ts'
-import { browse } from './search/details/browse.ts'
-import { listDependents } from './search/details/dependents.ts'
-import { describePom } from './search/details/pom-details.ts'
-import { SEARCH_SPACE } from './search/index-store.ts'
-import { type SearchParts, search } from './search/search.ts'
-import { SearchIndex } from './search/search-index.ts'
-import type { ArtifactStore } from './store/store.ts'
-import type { Tree } from './store/tree.ts'
+} from './details/artifact-details.ts'
+import { browse } from './details/browse.ts'
+import { listDependents } from './details/dependents.ts'
+import { describePom } from './details/pom-details.ts'
+import { SEARCH_SPACE } from './index-store.ts'
+import { type SearchParts, search } from './search.ts'
+import { SearchIndex, type SearchIndexParts } from './search-index.ts'
 
 export type CatalogParts = {
   readonly context: InlineContext
@@ -52,9 +43,13 @@ export type CatalogParts = {
   readonly tree: Tree
   readonly repositories: Repositories
   readonly reader: Reader
-  readonly blocks: Blocks
+  readonly policy: DownloadPolicy
   readonly jobs: Jobs
   readonly sleep: (ms: number) => Promise<void>
+}
+
+type IndexFollower = Pick<SearchIndexParts, 'onIndexed' | 'onSwept'> & {
+  rebuild(isCancelled: () => boolean): Promise<Result<unknown, Refusal>>
 }
 
 /** What the method `search` has always answered with. */
@@ -62,14 +57,15 @@ const PLAIN_HITS_MAX = 30
 
 export class ArtifactCatalog {
   readonly index: SearchIndex
-  readonly contents: ContentsService
+  /** The index of contents, which follows this one. */
+  follower: IndexFollower | undefined
+  readonly jars: JarReader
   readonly search: SearchParts
   readonly details: DetailsParts
-  readonly nexus: Pick<NexusSearchParts, 'repositories' | 'search' | 'rootUrlOf'>
-  readonly #parts: CatalogParts & { readonly jars: JarReader }
+  readonly #parts: CatalogParts
 
   constructor(parts: CatalogParts) {
-    const { context, serverId, store, reader, repositories, blocks, jobs, sleep } = parts
+    const { context, store, reader, policy, sleep } = parts
     const { log, hosting } = context
     const space = context.map.space(SEARCH_SPACE)
     const tickets = new Tickets({
@@ -78,55 +74,29 @@ export class ArtifactCatalog {
       newKey: () => randomBytes(32).toString('hex'),
       nowMs: () => store.nowMs(),
     })
-    this.#parts = { ...parts, jars: new JarReader(store, sleep) }
+    this.#parts = parts
+    this.jars = new JarReader(store, sleep)
     this.index = new SearchIndex({
-      ...this.#parts,
+      ...parts,
+      jars: this.jars,
       space,
       log,
       isLoaded,
-      onIndexed: (changed) => this.contents.index.onIndexed(changed),
-      onSwept: () => this.contents.index.onSwept(),
+      onIndexed: async (changed) => this.follower?.onIndexed?.(changed),
+      onSwept: () => this.follower?.onSwept(),
     })
     const refresh = () => this.index.refresh()
     const catalog = new Catalog(space, sleep)
-    this.search = { store, space, blocks, refresh, catalog }
-    this.contents = new ContentsService({
-      store,
-      tree: parts.tree,
-      space,
-      serverId,
-      repositories,
-      reader,
-      catalog,
-      hosting,
-      jobs,
-      log,
-      sleep,
-      isLoaded,
-      refresh,
-      inventories: new Inventories(store, { inflate, pause: () => setImmediate() }),
-    })
-    this.details = { store, reader, blocks, tickets, hosting }
-    // A node of release 0.2.0 does not tell its address.
-    const rootUrlOf = context.rootUrlOf ?? (({ headers }) => `http://${headers.host}`)
-    this.nexus = { repositories, search: this.search, rootUrlOf }
+    this.search = { store, space, policy, refresh, catalog }
+    this.details = { store, reader, policy, tickets, hosting }
   }
 
   /** Indexing goes on until `close`. */
   open(): void {
-    const { http } = this.#parts.context
-    const contents = new JarContentsHttp({ ...this.#parts, tickets: this.details.tickets })
-    const answerContents = readOnly((exchange) => contents.answer(exchange))
-    const answerBadge = readOnly((exchange) => sendBadge(this.#parts, exchange))
-    http.mount('/javadoc/', answerContents)
-    http.mount('/sources/', answerContents)
-    http.mount('/badge/', answerBadge)
     this.index.open()
-    this.contents.index.open()
   }
 
   async close(): Promise<void> {
-    this.contents.index.close()
     await this.index.close()
   }
 
@@ -163,21 +133,10 @@ export class ArtifactCatalog {
 const PROBE_MS = 3
 const LOADED_SHARE = 0.8
 
-async function isLoaded(): Promise<boolean> {
+export async function isLoaded(): Promise<boolean> {
   const before = performance.eventLoopUtilization()
   await setTimeout(PROBE_MS, undefined, { ref: false })
   return performance.eventLoopUtilization(before).utilization > LOADED_SHARE
-}
-
-function readOnly(answer: (exchange: Exchange) => Promise<Refusal | undefined>): HttpHandler {
-  return async (exchange) => {
-    if (exchange.request.method !== 'GET' && exchange.request.method !== 'HEAD') {
-      const problem = { status: 405, title: 'Method not allowed', detail: 'This can only be read.' }
-      return exchange.refuse(problem, { Allow: 'GET, HEAD' })
-    }
-    const refused = await answer(exchange)
-    if (refused !== undefined) refuse(exchange, refused)
-  }
 }
 
 /** The getter is called for each request, since the service may be started again. */
@@ -226,7 +185,7 @@ export function catalogMethods(catalog: () => ArtifactCatalog): readonly AdminMe
       })
       if (!swept.ok) return swept
       progress({ message: 'reading the contents of hosted versions' })
-      const rebuilt = await catalog().contents.index.rebuild(() => signal.aborted)
+      const rebuilt = (await catalog().follower?.rebuild(() => signal.aborted)) ?? swept
       return rebuilt.ok ? ok({ artifacts: swept.value }) : rebuilt
     }),
   ]

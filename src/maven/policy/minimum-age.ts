@@ -2,11 +2,16 @@
 import { concurrently } from '../../base/concurrently.ts'
 import { parseDuration } from '../../base/quantity.ts'
 import { matchesArtifact } from '../model/artifact-pattern.ts'
-import { type ArtifactPath, type MetadataPath, parseLayout } from '../model/layout.ts'
+import {
+  type ArtifactPath,
+  type LayoutPath,
+  type MetadataPath,
+  parseLayout,
+} from '../model/layout.ts'
 import { type Metadata, parseTime, withoutVersions } from '../model/metadata/metadata.ts'
 import { checkPath } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { versionName } from '../model/selector.ts'
+import { parentOf, versionName } from '../model/selector.ts'
 import { isSnapshot, sortVersions } from '../model/version.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { partitionKeyOf } from '../store/partition-key.ts'
@@ -38,15 +43,21 @@ export class MinimumAge {
     this.#parts = parts
   }
 
+  /** Whether the file itself is too new. Then `check` decides. */
+  isYoung(proxy: ProxyRepository, file: FileTimes): boolean {
+    return proxy.minAge !== undefined && this.#isFresh(proxy, publishedMs(file))
+  }
+
   /** Why a file is withheld. It is as old as its version's POM, if that is older. */
   async check(
     proxy: ProxyRepository,
-    layout: ArtifactPath,
+    layout: LayoutPath,
     file: FileTimes,
   ): Promise<Refusal | undefined> {
-    const { artifactDirectory, baseVersion } = layout
+    const release = releaseOf(layout)
     const ownMs = publishedMs(file)
-    if (layout.snapshot !== undefined || !this.#isFresh(proxy, ownMs)) return undefined
+    if (release === undefined || !this.#isFresh(proxy, ownMs)) return undefined
+    const { artifactDirectory, baseVersion } = release
     if (isExempt(proxy, artifactDirectory, baseVersion)) return undefined
     const sinceMs = Math.min(
       ownMs,
@@ -110,6 +121,15 @@ export class MinimumAge {
     const record = found.ok ? found.value?.record : undefined
     return record && publishedMs(timesOf(record))
   }
+}
+
+/** The files of an sbt plugin are outside Maven's layout, but lie in the directory of a version. */
+function releaseOf(
+  layout: LayoutPath,
+): Pick<ArtifactPath, 'artifactDirectory' | 'baseVersion'> | undefined {
+  if (layout.kind === 'artifact') return layout.snapshot === undefined ? layout : undefined
+  if (layout.kind !== 'other' || !layout.version || isSnapshot(layout.version)) return undefined
+  return { artifactDirectory: parentOf(layout.artifactDirectory), baseVersion: layout.version }
 }
 
 function isExempt(

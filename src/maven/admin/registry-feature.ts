@@ -1,0 +1,88 @@
+import type { Result } from '../../base/result.ts'
+import type { Log } from '../../slice/index.ts'
+import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
+import { checkLimits } from '../lifecycle/cleanup/rule-limits.ts'
+import type { Refusal } from '../model/refusal.ts'
+import type { ArtifactSources } from '../proxy/artifact-sources.ts'
+import type { ProxyCache } from '../proxy/proxy-cache.ts'
+import type { Quotas } from '../repositories/quotas.ts'
+import {
+  RepositoryRegistry,
+  type RepositoryRegistryParts,
+  type SettingsHooks,
+} from '../repositories/repository-registry.ts'
+import { minVersionOf, type VersionGuard } from '../repositories/version-guard.ts'
+import { warningsOn } from '../repositories/warnings.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+
+type Parts = Pick<
+  RepositoryRegistryParts,
+  'control' | 'repositories' | 'newRequestId' | 'sleep'
+> & {
+  readonly store: ArtifactStore
+  readonly tree: Tree
+  readonly guard: VersionGuard
+  readonly quotas: Quotas
+  readonly advisories: AdvisoryStore
+  readonly proxies: ProxyCache
+  readonly sources: ArtifactSources
+  readonly log: Log
+}
+
+/** What the settings need of the build caches. */
+type Caches = Pick<SettingsHooks, 'figures'> & {
+  checkUnused(name: string): Promise<Result<void, Refusal>>
+}
+
+/** Follows the repositories in the control state, and connects what depends on their settings. */
+export function registryFeature(parts: Parts, caches: Caches) {
+  const { repositories, proxies, sources, log } = parts
+  const hooks = settingsHooks(parts, caches)
+  const registry = new RepositoryRegistry({
+    ...parts,
+    hooks,
+    refresh: (artifactDirectory) => proxies.forget(artifactDirectory),
+    anyIn: (repository) => sources.anyIn(repository),
+  })
+  return {
+    registry,
+    async open() {
+      await registry.open()
+      for (const [repository, settings] of Object.entries(repositories.settings)) {
+        for (const warning of hooks.warnings(settings)) log.warn({ repository }, warning)
+      }
+    },
+    close: () => registry.close(),
+  }
+}
+
+function settingsHooks(
+  { repositories, store, tree, guard, quotas, advisories }: Parts,
+  caches: Caches,
+): SettingsHooks {
+  const hosted = (name: string) => repositories.hosted().find((each) => each.name === name)
+  return {
+    apply: async (name, settings, write) => {
+      const isNewCache = settings?.type === 'cache' && !repositories.caches.has(name)
+      const unused = isNewCache ? await caches.checkUnused(name) : undefined
+      if (unused?.ok === false) return unused
+      const before = hosted(name)?.quota
+      const written = await guard.change(minVersionOf(settings), write)
+      const after = hosted(name)
+      if (written.ok && after?.quota && after.quota !== before) await quotas.recount(after)
+      return written
+    },
+    check: async (name) => {
+      const repository = hosted(name)
+      return repository === undefined ? [] : checkLimits(store, tree, repository)
+    },
+    warnings: (settings) => warningsOn(settings, advisories.records.set !== undefined),
+    figures: async (name) => {
+      if (repositories.caches.has(name)) return caches.figures(name)
+      const repository = hosted(name)
+      const used = repository?.quota ? await quotas.usedBytes(repository) : undefined
+      return used?.ok ? { usedBytes: used.value } : {}
+    },
+  }
+}

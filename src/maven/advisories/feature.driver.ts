@@ -1,0 +1,42 @@
+import { setImmediate } from 'node:timers/promises'
+import type { AuditRecorder, Hosting, InlineContext } from '../../slice/index.ts'
+import { type ArtifactCatalog, type CatalogParts, isLoaded } from '../search/feature.driver.ts'
+import { ContentsService } from './contents/contents-service.ts'
+import { inflate } from './contents/inflate.driver.ts'
+import { Inventories } from './contents/inventories.ts'
+import { Alerts } from './findings/alerts.ts'
+import { FindingWarnings } from './findings/warnings.ts'
+import type { AdvisoryStore } from './osv/advisory-store.ts'
+import { AdvisoryUpdates } from './osv/advisory-updates.ts'
+
+type Parts = CatalogParts &
+  Pick<InlineContext, 'log' | 'metrics'> & {
+    readonly hosting: Hosting | undefined
+    readonly advisories: AdvisoryStore
+    readonly audit: AuditRecorder
+  }
+
+/** Keeps the advisories current, reads what versions contain, and alerts where the two meet. */
+export function advisoriesFeature(parts: Parts, catalog: ArtifactCatalog) {
+  const updates = new AdvisoryUpdates(parts)
+  const contents = new ContentsService({
+    ...parts,
+    ...catalog.search,
+    isLoaded,
+    inventories: new Inventories(parts.store, { inflate, pause: () => setImmediate() }),
+  })
+  catalog.follower = contents.index
+  const findings = { ...parts, contents }
+  return {
+    updates,
+    contents,
+    findings,
+    warnings: new FindingWarnings(findings),
+    open() {
+      updates.open()
+      contents.index.open()
+      new Alerts({ ...findings, update: updates.update }).open()
+    },
+    close: () => contents.index.close(),
+  }
+}

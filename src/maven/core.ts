@@ -1,0 +1,169 @@
+import { bytesToFree } from '../base/disk-shortage.ts'
+import type { Jobs } from '../base/jobs.ts'
+import type { AuditRecorder, InlineContext } from '../slice/index.ts'
+import { AdvisoryPolicy } from './advisories/osv/advisory-policy.ts'
+import { AdvisoryStore } from './advisories/osv/advisory-store.ts'
+import type { ArtifactPath } from './model/layout.ts'
+import { BlockStore } from './policy/blocks/block-store.ts'
+import { Blocks } from './policy/blocks/blocks.ts'
+import { DownloadPolicy } from './policy/download-policy.ts'
+import { MinimumAge } from './policy/minimum-age.ts'
+import { neededVersion } from './policy/needed-version.ts'
+import { CountGaps } from './policy/usage/count-gaps.ts'
+import { DownloadCounter } from './policy/usage/download-counter.ts'
+import { DownloadStore } from './policy/usage/download-store.ts'
+import { FirstDownloads } from './policy/usage/first-downloads.ts'
+import { ArtifactSources } from './proxy/artifact-sources.ts'
+import { CacheImport } from './proxy/cache-import.ts'
+import type { Decompress } from './proxy/content-encoding.ts'
+import { Ownership } from './proxy/ownership.ts'
+import { ProxyCache } from './proxy/proxy-cache.ts'
+import { ProxyStorage } from './proxy/proxy-storage.ts'
+import { Reader } from './read/reader.ts'
+import { Quotas } from './repositories/quotas.ts'
+import { type ProxyRepository, Repositories } from './repositories/repository.ts'
+import type { ArtifactSettings } from './repositories/settings.ts'
+import { VersionGuard } from './repositories/version-guard.ts'
+import { FactSource } from './store/facts.ts'
+import { ArtifactStore } from './store/store.ts'
+import { Tree } from './store/tree.ts'
+import { Accounting } from './write/accounting.ts'
+import { Admission } from './write/admission.ts'
+import { BundledLibrary } from './write/deploy/bundled-library.ts'
+import { Deployer } from './write/deploy/deployer.ts'
+import { Outbox } from './write/outbox.ts'
+import { Removal } from './write/removal.ts'
+import { Remover } from './write/trash/remover.ts'
+import { Trash } from './write/trash/trash.ts'
+
+/** What the repository needs of its process, besides the context. */
+export type Runtime = {
+  readonly jobs: Jobs
+  readonly sleep: (ms: number) => Promise<void>
+  readonly decompress: Decompress
+}
+
+/** A feature declares the parts of this that it uses, and gets the whole. */
+export type Core = ReturnType<typeof createCore>
+
+/** A node of release 0.2.0 gives its services no audit log. */
+const NO_AUDIT: AuditRecorder = { record: async () => {}, enqueue: () => {} }
+
+/** The stores, the download policy, admission and removal, and the reader. */
+export function createCore(context: InlineContext, runtime: Runtime) {
+  const stores = createStores(context, runtime)
+  const rules = createPolicy(stores, (proxy, layout) => reads.proxies.fetchFrom(proxy, layout))
+  const writes = createWrites({ ...stores, ...rules })
+  const reads: Reads = createReads({ ...stores, ...rules, ...writes })
+  return { ...stores, ...rules, ...writes, ...reads }
+}
+
+type Stores = ReturnType<typeof createStores>
+type Rules = ReturnType<typeof createPolicy>
+type Writes = ReturnType<typeof createWrites>
+type Reads = ReturnType<typeof createReads>
+
+function createStores(context: InlineContext, runtime: Runtime) {
+  const { control, map, blobs, log, metrics, hosting, remotes, audit = NO_AUDIT } = context
+  const { repositories, offline, uploadBytesMax, privateGroups } =
+    context.configuration as ArtifactSettings
+  const store = new ArtifactStore(context)
+  return {
+    ...runtime,
+    context,
+    control,
+    map,
+    blobs,
+    log,
+    metrics,
+    hosting,
+    remotes,
+    audit,
+    uploadBytesMax,
+    privateGroups,
+    serverId: context.newRequestId(),
+    newRequestId: () => context.newRequestId(),
+    // A node of release 0.2.0 cannot tell.
+    keepsHistory: async () => (await context.cluster?.supports('file-history')) === true,
+    repositories: new Repositories(repositories, offline),
+    store,
+    tree: new Tree(store),
+    facts: new FactSource(store),
+  }
+}
+
+function createPolicy(
+  stores: Stores,
+  fetch: (proxy: ProxyRepository, layout: ArtifactPath) => Promise<unknown>,
+) {
+  const { store, map, control, repositories, hosting, jobs, newRequestId, sleep } = stores
+  const blocks = new Blocks()
+  const blockStore = new BlockStore({ control, blocks, newRequestId, sleep })
+  const advisories = new AdvisoryStore(stores)
+  const downloads = new DownloadStore(store, map)
+  const gaps = new CountGaps({ control, newRequestId, nowMs: () => store.nowMs() })
+  const counter = new DownloadCounter(downloads, store, gaps)
+  const firstDownloads = new FirstDownloads(store, jobs)
+  return {
+    blocks,
+    blockStore,
+    advisories,
+    downloads,
+    gaps,
+    counter,
+    firstDownloads,
+    flushDownloads: () => counter.flush(),
+    guard: new VersionGuard({
+      hosting,
+      neededVersion: () => neededVersion(blockStore, repositories),
+    }),
+    ownership: new Ownership(stores),
+    policy: new DownloadPolicy({
+      repositories,
+      blocks,
+      counter,
+      firstDownloads,
+      advisoryRule: new AdvisoryPolicy(repositories, advisories),
+      minimumAge: new MinimumAge({ store, fetch }),
+    }),
+  }
+}
+
+function createWrites(parts: Stores & Rules) {
+  const { hosting } = parts
+  const quotas = new Quotas(parts)
+  const accounting = new Accounting(quotas, (proxy, change) => storage.add(proxy, change))
+  const outbox = new Outbox(parts)
+  const isShortOfSpace = async () =>
+    hosting === undefined || bytesToFree(await hosting.freeSpace()) > 0
+  const admission = new Admission({ ...parts, accounting, outbox })
+  const removal = new Removal({ ...parts, accounting, outbox, isShortOfSpace })
+  const remover = new Remover({ ...parts, removal })
+  const storage: ProxyStorage = new ProxyStorage({ ...parts, removal })
+  return {
+    quotas,
+    outbox,
+    admission,
+    remover,
+    storage,
+    trash: new Trash({ ...parts, admission }),
+    deployer: new Deployer({ ...parts, admission, remover }),
+    cacheImport: new CacheImport({ ...parts, admission }),
+  }
+}
+
+function createReads(parts: Stores & Rules & Writes) {
+  const count = parts.metrics.counter(
+    'aether_remote_requests_total',
+    'Requests to the servers of proxy repositories, by what became of them.',
+    ['repository', 'outcome'],
+  )
+  const proxies = new ProxyCache({ ...parts, count })
+  const library = parts.context.javaLibrary
+  const bundled = library && new BundledLibrary({ ...parts, library })
+  return {
+    proxies,
+    sources: new ArtifactSources(parts),
+    reader: new Reader({ ...parts, proxies, bundled }),
+  }
+}

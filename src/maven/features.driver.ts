@@ -1,0 +1,67 @@
+import { sleep, systemJobs } from '../base/system-clock.driver.ts'
+import type { InlineContext } from '../slice/index.ts'
+import { createBackend } from './admin/backend.ts'
+import { registryFeature } from './admin/registry-feature.ts'
+import { advisoriesFeature } from './advisories/feature.driver.ts'
+import { BuildCaches } from './build-cache/build-caches.ts'
+import { Mirror } from './bundles/mirror.ts'
+import { createCore } from './core.ts'
+import { JsonService } from './json-service.ts'
+import { cleanupFeature } from './lifecycle/cleanup/cleanup-feature.ts'
+import { mountAll } from './mounts.http.ts'
+import { usageFeature } from './policy/usage/usage-feature.ts'
+import { decompress } from './proxy/decompress.driver.ts'
+import { ArtifactCatalog } from './search/feature.driver.ts'
+import { ArtifactService } from './service.ts'
+import { OutboxRecovery } from './write/outbox-recovery.ts'
+import { trashFeature } from './write/trash/trash-feature.ts'
+
+/** Something with jobs, or with state to load or to write down. */
+type Feature = { open?(): unknown; close?(): unknown }
+
+export type Features = ReturnType<typeof createFeatures>
+
+/** One run of the service: its core, and a line for each feature. They open in this order. */
+export function createFeatures(context: InlineContext) {
+  const jobs = systemJobs((fields, message) => context.log.warn(fields, message))
+  context.metrics.jobs?.(() => jobs.statuses())
+  const core = createCore(context, { jobs, sleep, decompress })
+  const features: Feature[] = [core.blockStore, core.advisories, core.quotas, core.storage]
+  const add = <Added extends Feature>(feature: Added) => {
+    features.push(feature)
+    return feature
+  }
+
+  const caches = new BuildCaches(core)
+  const { registry } = add(registryFeature(core, caches))
+  const catalog = add(new ArtifactCatalog(core))
+  const advisories = add(advisoriesFeature(core, catalog))
+  const mirror = new Mirror({ ...core, update: advisories.updates.update })
+  const cleanup = add(cleanupFeature(core))
+  add(caches)
+  add(trashFeature(core, caches.eviction))
+  add(usageFeature(core))
+  const recovery = new OutboxRecovery(core)
+  const service = new ArtifactService(core)
+
+  return {
+    core,
+    registry,
+    catalog,
+    advisories,
+    cleanup,
+    service,
+    jsonService: new JsonService(service, core.repositories),
+    backend: createBackend({ ...core, registry, catalog, mirror }),
+    async open(): Promise<void> {
+      for (const feature of features) await feature.open?.()
+      recovery.open()
+      mountAll(core, { catalog, mirror, caches })
+    },
+    async close(): Promise<void> {
+      await Promise.all([jobs.close(), ...features.map((feature) => feature.close?.())])
+      // The outbox is empty only when nothing writes any more.
+      await Promise.all([core.proxies.close(), recovery.close()])
+    },
+  }
+}

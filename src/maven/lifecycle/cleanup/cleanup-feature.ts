@@ -1,0 +1,45 @@
+import type { Jobs } from '../../../base/jobs.ts'
+import { err, type Result } from '../../../base/result.ts'
+import type { Hosting } from '../../../slice/index.ts'
+import { type Refusal, storeRefusal } from '../../model/refusal.ts'
+import type { HostedRepository } from '../../repositories/repository.ts'
+import { OLD_NODE } from '../../repositories/version-guard.ts'
+import { serverActor } from '../../write/entry-points.ts'
+import { newRemovalCause } from '../../write/removal.ts'
+import { Cleanup, type CleanupParts } from './cleanup.ts'
+import { CleanupSchedule } from './cleanup-schedule.ts'
+
+type Parts = Omit<CleanupParts, 'artifactsInUse'> & {
+  readonly hosting: Hosting | undefined
+  readonly jobs: Jobs
+}
+
+/** New rules can be corrected for about this long before they take anything. */
+const INTERVAL_MS = 10 * 60_000
+
+/** Applies the clean-up rules on their schedule. */
+export function cleanupFeature(core: Parts) {
+  const { store, repositories, hosting, jobs } = core
+  const parts: CleanupParts = { ...core, artifactsInUse: () => artifactsInUse(hosting) }
+  const run = (repository: HostedRepository, isCancelled: () => boolean) => {
+    const cause = newRemovalCause(store, serverActor('cleanup'))
+    return new Cleanup(parts, { repository, cause, isScheduled: true, isCancelled }).run()
+  }
+  const schedule = new CleanupSchedule({ store, repositories, run })
+  const job = jobs.add({
+    name: 'clean-up',
+    intervalMs: INTERVAL_MS,
+    run: (signal) => schedule.poll(() => signal.aborted),
+    failure: 'a clean-up has stopped; it goes on within an hour',
+    backOff: 'none',
+  })
+  return { parts, open: () => job.start() }
+}
+
+async function artifactsInUse(
+  hosting: Hosting | undefined,
+): Promise<Result<readonly string[], Refusal>> {
+  const found = await hosting?.artifactsInUse()
+  if (found === undefined) return err(OLD_NODE)
+  return found.ok ? found : err(storeRefusal(found.error))
+}

@@ -1,0 +1,200 @@
+import { ok, type Result } from '../../base/result.ts'
+import type { Principal } from '../../slice/index.ts'
+import { endingOf } from '../model/coordinates.ts'
+import type { ArtifactFacts, FileFact } from '../model/file-fact.ts'
+import type { LayoutPath, MetadataPath } from '../model/layout.ts'
+import { isImmutable } from '../model/media-type.ts'
+import { type Metadata, withoutVersions } from '../model/metadata/metadata.ts'
+import type { Refusal } from '../model/refusal.ts'
+import type { ProxyRepository, Repositories, Repository } from '../repositories/repository.ts'
+import type { FoundFile } from '../store/found-file.ts'
+import { recordKeyOf } from '../store/partition-key.ts'
+import { timesOf } from '../store/published.ts'
+import { type FileRecord, isQuarantined, type Origin, type Sums } from '../store/record.ts'
+import type { AdvisoryRule } from './advisory-rule.ts'
+import type { Block, Blocks } from './blocks/blocks.ts'
+import type { MinimumAge } from './minimum-age.ts'
+import type { DownloadCounter } from './usage/download-counter.ts'
+import type { FirstDownloads } from './usage/first-downloads.ts'
+
+export type DownloadPolicyParts = {
+  readonly repositories: Repositories
+  readonly blocks: Blocks
+  readonly advisoryRule: AdvisoryRule
+  readonly minimumAge: MinimumAge
+  readonly counter: DownloadCounter
+  readonly firstDownloads: FirstDownloads
+}
+
+/** A file that is stored, or arrives from an upstream. */
+export type JudgedFile = {
+  /** The member that has it. */
+  readonly repository: string
+  readonly layout: LayoutPath
+  readonly record: Pick<FileRecord, 'timeMs'> & {
+    readonly sums: Partial<Sums>
+    readonly origin?: Pick<Origin, 'lastModified'>
+  }
+}
+
+export type Decision =
+  | { readonly kind: 'served' }
+  | { readonly kind: 'refused'; readonly refusal: Refusal }
+  /** The file is younger than `min_age`, but its version may be older. */
+  | { readonly kind: 'young'; readonly proxy: ProxyRepository }
+
+/** A request for a file on somebody's behalf. What the server reads for itself has none. */
+export type Use = {
+  readonly principal: Principal
+  /** The name in `aether usage`, if it says more than the principal's. */
+  readonly user?: string
+  /** False when no whole file is handed out, as for a HEAD. */
+  readonly isDownload: boolean
+}
+
+/** A block as readers are shown it. */
+export type Blocked = Pick<Block, 'target' | 'reason'> | undefined
+
+const SERVED: Decision = { kind: 'served' }
+
+/**
+ * What is served, shown and counted as used, for every way of reading. Rights come before it:
+ * `access` takes the members that a principal may not read out of a repository.
+ */
+export class DownloadPolicy {
+  readonly #parts: DownloadPolicyParts
+
+  constructor(parts: DownloadPolicyParts) {
+    this.#parts = parts
+  }
+
+  /** All rules on serving a file. It asks nobody, and most requests need nothing more. */
+  decide({ repository, layout, record }: JudgedFile): Decision {
+    const { repositories, advisoryRule, minimumAge } = this.#parts
+    const blocked = this.checkBlocks(layout, record.sums)
+    if (blocked !== undefined) return { kind: 'refused', refusal: blocked }
+    const member = record.origin && repositories.find(repository)
+    if (!member?.ok || member.value.type !== 'proxy') return SERVED
+    const proxy = member.value
+    const refusal = advisoryRule.check(repository, layout)
+    if (refusal !== undefined) return { kind: 'refused', refusal }
+    return minimumAge.isYoung(proxy, timesOf(record)) ? { kind: 'young', proxy } : SERVED
+  }
+
+  /** Why a file is not served. To learn the age of a young one, this may fetch its POM. */
+  async check(file: JudgedFile): Promise<Refusal | undefined> {
+    const decision = this.decide(file)
+    switch (decision.kind) {
+      case 'served':
+        return undefined
+      case 'refused':
+        return decision.refusal
+      case 'young':
+        return this.#parts.minimumAge.check(decision.proxy, file.layout, timesOf(file.record))
+    }
+  }
+
+  /** Whether these checksums are enough for a decision. An arriving file may lack some. */
+  canDecide(sums: Partial<Sums>): boolean {
+    return this.#parts.blocks.canClear(sums)
+  }
+
+  /** The rule that holds in every repository, for uploads too, and before a file is looked up. */
+  checkBlocks(layout: LayoutPath, sums?: Partial<Sums>): Refusal | undefined {
+    return this.#parts.blocks.check(layout, sums)
+  }
+
+  /** Why no proxy of the repository would serve a file, which is then not fetched either. */
+  checkBeforeFetch(repository: Repository, layout: LayoutPath): Refusal | undefined {
+    return this.#parts.advisoryRule.checkBeforeFetch(repository, layout)
+  }
+
+  /** Whether listings name a stored file. */
+  isShown({ layout, record }: JudgedFile & { readonly record: FileRecord }): boolean {
+    return !isQuarantined(record) && this.blockOnFile(layout, record.sums) === undefined
+  }
+
+  blockOnFile(layout: LayoutPath, sums: Partial<Sums>): Blocked {
+    return shown(this.#parts.blocks.onFile(layout, sums))
+  }
+
+  /** A release is also blocked by the checksum of one of its files. A SNAPSHOT has other builds. */
+  blockOnVersion(
+    artifactDirectory: string,
+    version: string,
+    files: readonly Partial<Sums>[],
+  ): Blocked {
+    const { blocks } = this.#parts
+    const named = blocks.onVersion(artifactDirectory, version)
+    if (named !== undefined || !blocks.hasChecksums || version.endsWith('SNAPSHOT'))
+      return shown(named)
+    return shown(files.map((sums) => blocks.onChecksum(sums)).find(Boolean))
+  }
+
+  /**
+   * An artifact's metadata without its blocked versions. Its files are read only if they matter.
+   */
+  async listedVersions(
+    artifactDirectory: string,
+    metadata: Metadata,
+    readFiles: () => Promise<Result<readonly FileFact[], Refusal>>,
+  ): Promise<Result<Metadata, Refusal>> {
+    const { blocks } = this.#parts
+    if (!blocks.mayConcern(artifactDirectory)) return ok(metadata)
+    const files = blocks.hasChecksums ? await readFiles() : ok([])
+    if (!files.ok) return files
+    const byVersion = Map.groupBy(files.value, ({ baseVersion }) => baseVersion)
+    const isBlocked = (version: string) =>
+      this.blockOnVersion(artifactDirectory, version, byVersion.get(version) ?? []) !== undefined
+    return ok(withoutVersions(metadata, isBlocked))
+  }
+
+  /**
+   * The facts without blocked builds, so that a SNAPSHOT means the newest one that is served. A
+   * file that no other build has stays, so that a client learns why it is refused.
+   */
+  listedBuilds(artifactDirectory: string, facts: ArtifactFacts): ArtifactFacts {
+    if (!this.#parts.blocks.mayConcern(artifactDirectory)) return facts
+    const builds = Map.groupBy(facts.files, ({ fileVersion }) => fileVersion)
+    const served = new Set(
+      [...builds].flatMap(([build, own]) =>
+        this.blockOnVersion(artifactDirectory, build, own) === undefined ? own : [],
+      ),
+    )
+    const kindOf = (file: FileFact) => file.baseVersion + endingOf(file)
+    const kinds = new Set([...served].map(kindOf))
+    const files = facts.files.filter((file) => served.has(file) || !kinds.has(kindOf(file)))
+    return files.length === facts.files.length ? facts : { files, marks: facts.marks }
+  }
+
+  /** An upstream's metadata without the versions that are too new. */
+  async listedByUpstream(
+    proxy: ProxyRepository,
+    layout: MetadataPath,
+    metadata: Metadata,
+  ): Promise<Metadata> {
+    if (proxy.minAge === undefined) return metadata
+    return this.#parts.minimumAge.filter(proxy, layout, metadata)
+  }
+
+  /** The same object until the blocks change, for those who remember decisions. */
+  get state(): object {
+    return this.#parts.blocks.all
+  }
+
+  /** Counts a request that gets a file. `found` is absent while the file arrives. */
+  countUse(use: Use, { repository, layout }: JudgedFile, found?: FoundFile): void {
+    const { counter, firstDownloads } = this.#parts
+    const { principal, user = principal.name, isDownload } = use
+    if (layout.kind === 'artifact') {
+      const { partitionKey } = found?.place ?? recordKeyOf(repository, layout)
+      counter.count(partitionKey, layout, user, isDownload)
+    }
+    if (isDownload && found?.isFinal === false && isImmutable(layout))
+      firstDownloads.note(found, principal)
+  }
+}
+
+function shown(block: Block | undefined): Blocked {
+  return block && { target: block.target, reason: block.reason }
+}

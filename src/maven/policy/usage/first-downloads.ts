@@ -1,0 +1,46 @@
+import type { Job, JobResult, Jobs } from '../../../base/jobs.ts'
+import type { Principal } from '../../../slice/index.ts'
+import type { FoundFile } from '../../store/found-file.ts'
+import type { ArtifactStore } from '../../store/store.ts'
+
+/** More mean that the store is down. These files are noted again at their next download. */
+const PENDING_MAX = 10_000
+
+/**
+ * Records that somebody else than its publisher has downloaded a file that could still be replaced.
+ * That completes a release whose client sends no metadata. No download waits for it.
+ */
+export class FirstDownloads {
+  readonly #store: ArtifactStore
+  readonly #job: Job
+  readonly #pending = new Map<string, FoundFile>()
+
+  constructor(store: ArtifactStore, jobs: Jobs) {
+    this.#store = store
+    this.#job = jobs.start({
+      name: 'first-downloads',
+      run: (signal) => this.flush(signal),
+      failure: 'a release that was downloaded becomes complete later',
+    })
+  }
+
+  note(found: FoundFile, { name }: Principal): void {
+    const { publisher, isDownloaded } = found.stored.record
+    if (isDownloaded || publisher === name || this.#pending.size >= PENDING_MAX) return
+    this.#pending.set(`${found.place.partitionKey} ${found.place.path}`, found)
+    this.#job.wake()
+  }
+
+  async flush(signal?: AbortSignal): Promise<JobResult> {
+    for (const [key, { place, stored }] of this.#pending) {
+      if (signal?.aborted) break
+      const written = await this.#store.changeFile(place, (record) => {
+        const isNews = !record.isDownloaded && record.sums.sha256 === stored.record.sums.sha256
+        return isNews ? { ...record, isDownloaded: true } : undefined
+      })
+      if (!written.ok) return written
+      this.#pending.delete(key)
+    }
+    return undefined
+  }
+}

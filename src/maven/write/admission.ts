@@ -1,0 +1,219 @@
+import { assert } from '../../base/assert.ts'
+import { type MapOperation, OPERATIONS_MAX } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { AuditEvent } from '../../slice/index.ts'
+import type { LayoutPath } from '../model/layout.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { checkDeploy } from '../policy/access/writable.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
+import type { DownloadCounter } from '../policy/usage/download-counter.ts'
+import { checkVersionPolicy, type Member } from '../repositories/repository.ts'
+import type { Source } from '../store/content.ts'
+import { type Amount, addAmounts, NOTHING } from '../store/entry-move.ts'
+import { partitionKeyOf, recordKeyOf } from '../store/partition-key.ts'
+import type { FileRecord, Sums } from '../store/record.ts'
+import { recordOperations } from '../store/record-operations.ts'
+import type { ArtifactStore, StoredFile } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+import type { Accounting } from './accounting.ts'
+import { type Actor, WAYS_IN, type WayIn } from './entry-points.ts'
+import { type ChangedFiles, fileEvent, versionEvent } from './events.ts'
+import type { AuditedWrite, Outbox } from './outbox.ts'
+
+export type AdmissionParts = {
+  readonly store: ArtifactStore
+  readonly tree: Tree
+  readonly policy: DownloadPolicy
+  readonly accounting: Accounting
+  readonly outbox: Outbox
+  readonly counter: Pick<DownloadCounter, 'noteUse'>
+}
+
+/** Who brings files into which repository. */
+export type Destination = { readonly actor: Actor<WayIn>; readonly repository: Member }
+
+export type NewFile = {
+  readonly layout: LayoutPath
+  readonly record: Pick<FileRecord, 'sizeBytes' | 'sums'>
+  readonly replaces?: FileRecord | undefined
+}
+
+/** One atomic write to the records of an artifact. */
+export type AdmittedWrite = {
+  readonly artifactDirectory: string
+  readonly files: readonly NewFile[]
+  /** Called right before the write, so that the bodies of one write are in memory at a time. */
+  readonly operations: () => Promise<Result<readonly MapOperation[], Refusal>>
+  /** Called unless the write has certainly not happened. Records may then refer to its blobs. */
+  readonly onRecorded?: (outcome: 'written' | 'unknown') => unknown
+}
+
+export type AdmissionRequest = Destination & {
+  /** In this order. The last one has what builds find the version by. */
+  readonly writes: readonly AdmittedWrite[]
+  /** For an entry point that audits whole versions. */
+  readonly summary?: ChangedFiles & { readonly note: string }
+  readonly writer?: AuditedWrite['writer']
+}
+
+/** `conflict`: a condition has failed. The caller may read the records, and try the rest again. */
+export type Admitted = Result<'written' | 'conflict', Refusal>
+
+/** Of one write; its events take the last operation. */
+export const ADMITTED_OPERATIONS_MAX = OPERATIONS_MAX - 1
+
+/** The one step by which files get into a repository, whichever the entry point. */
+export class Admission {
+  readonly #parts: AdmissionParts
+
+  constructor(parts: AdmissionParts) {
+    this.#parts = parts
+  }
+
+  /**
+   * Why a file may not come in: rights, version policy and blocks. `admit` checks the same, so this
+   * is only for refusing early, such as before a body is sent.
+   */
+  check(
+    { actor, repository }: Destination,
+    layout: LayoutPath,
+    sums?: Partial<Sums>,
+  ): Result<void, Refusal> {
+    const { needsDeployRight, obeysBlocks } = WAYS_IN[actor.entryPoint]
+    const denied = needsDeployRight ? checkDeploy(actor.principal, repository, layout) : undefined
+    if (denied !== undefined) return err(denied)
+    const allowed =
+      repository.type === 'hosted' ? checkVersionPolicy(repository, layout) : undefined
+    if (allowed?.ok === false) return allowed
+    const blocked = obeysBlocks ? this.#parts.policy.checkBlocks(layout, sums) : undefined
+    return blocked === undefined ? ok(undefined) : err(blocked)
+  }
+
+  /** As `check`, for the quota. */
+  checkRoom(repository: Member, bytes: number): Promise<Result<void, Refusal>> {
+    return this.#parts.accounting.check(repository, bytes)
+  }
+
+  /**
+   * Checks all files and reserves their quota before the first write, so no rule stops it midway.
+   */
+  async admit(request: AdmissionRequest): Promise<Admitted> {
+    const { accounting } = this.#parts
+    const { repository, writes } = request
+    for (const { layout, record } of writes.flatMap(({ files }) => files)) {
+      const allowed = this.check(request, layout, record.sums)
+      if (!allowed.ok) return allowed
+    }
+    const reserved = await accounting.reserve(repository, growthOf(writes))
+    if (!reserved.ok) return reserved
+    for (const [at, write] of writes.entries()) {
+      const operations = await this.#prepare(request, write)
+      const written = operations.ok
+        ? await this.#write(request, write, operations.value)
+        : operations
+      if (written.ok && written.value === 'written') continue
+      const untried = writes.slice(operations.ok ? at + 1 : at)
+      await accounting.settle(repository, NOTHING, growthOf(untried))
+      return written
+    }
+    return ok('written')
+  }
+
+  /** `admit` for one copy of an upstream's file. Its blob is released unless it may be recorded. */
+  async admitCopy(
+    destination: Destination,
+    { layout, record, source, existing }: Copy,
+  ): Promise<Admitted> {
+    const place = recordKeyOf(destination.repository.name, layout)
+    const write = {
+      artifactDirectory: layout.artifactDirectory,
+      files: [{ layout, record, replaces: existing?.record }],
+      operations: async () => ok(recordOperations(place, record, source, existing)),
+    }
+    const admitted = await this.admit({ ...destination, writes: [write] })
+    const mayBeRecorded = admitted.ok
+      ? admitted.value === 'written'
+      : admitted.error.kind === 'outcome-unknown'
+    if (!mayBeRecorded) await this.#parts.store.release(record)
+    return admitted
+  }
+
+  /** The directories are durable before the records, which could not be found without them. */
+  async #prepare(
+    { repository }: AdmissionRequest,
+    write: AdmittedWrite,
+  ): Promise<Result<readonly MapOperation[], Refusal>> {
+    const added = await this.#parts.tree.add(repository.name, write.artifactDirectory)
+    return added.ok ? write.operations() : added
+  }
+
+  async #write(
+    request: AdmissionRequest,
+    write: AdmittedWrite,
+    operations: readonly MapOperation[],
+  ): Promise<Admitted> {
+    const { store, outbox, accounting, counter } = this.#parts
+    const { repository, writer } = request
+    const partitionKey = partitionKeyOf(repository.name, write.artifactDirectory)
+    const settle = async (isWritten: boolean) => {
+      await accounting.settle(repository, isWritten ? changeOf(write) : NOTHING, growthOf([write]))
+      if (!isWritten) return
+      counter.noteUse(partitionKey)
+      for (const { replaces } of write.files) if (replaces) await store.release(replaces)
+    }
+    const events = eventsOf(request, write)
+    const written = await outbox.write({ partitionKey, operations, events, writer, settle })
+    if (written.ok) {
+      await write.onRecorded?.('written')
+      return ok('written')
+    }
+    if (written.error.kind === 'outcome-unknown') await write.onRecorded?.('unknown')
+    return written.error.kind === 'conflict' ? ok('conflict') : err(storeRefusal(written.error))
+  }
+}
+
+type Copy = {
+  readonly layout: LayoutPath
+  readonly record: FileRecord
+  readonly source: Source
+  readonly existing: StoredFile | undefined
+}
+
+function changeOf({ files }: AdmittedWrite): Amount {
+  return files
+    .map(({ record, replaces }) => ({
+      files: replaces === undefined ? 1 : 0,
+      bytes: record.sizeBytes - (replaces?.sizeBytes ?? 0),
+    }))
+    .reduce(addAmounts, NOTHING)
+}
+
+/** The bytes to reserve. What a write frees counts only when it has happened. */
+function growthOf(writes: readonly AdmittedWrite[]): number {
+  return writes.reduce((sum, write) => sum + Math.max(0, changeOf(write).bytes), 0)
+}
+
+function eventsOf(
+  { actor, repository, writes, summary }: AdmissionRequest,
+  write: AdmittedWrite,
+): readonly AuditEvent[] {
+  const { audit } = WAYS_IN[actor.entryPoint]
+  if (audit === undefined) return []
+  const [action, each] = audit
+  if (each === 'version') {
+    assert(summary !== undefined, `${actor.entryPoint} has no summary for the audit log`)
+    if (write !== writes.at(-1) || summary.files === 0) return []
+    return [versionEvent(actor, action, { ...summary, change: 'deployed' }, summary.note)]
+  }
+  return write.files.map(({ layout: { path }, record: { sums, sizeBytes }, replaces }) => {
+    const file = { repository: repository.name, path, sha256: sums.sha256, sizeBytes }
+    const event = fileEvent(
+      actor,
+      action,
+      { change: 'deployed', ...file },
+      replaces && 'replaces a file',
+    )
+    // Without `artifact` no webhook is sent: a copy is nobody's deploy.
+    return repository.type === 'hosted' ? event : { ...event, artifact: undefined }
+  })
+}

@@ -1,0 +1,101 @@
+/** Gives uploaded files of one version their records. */
+
+import type { MapOperation } from '../../../base/port.ts'
+import { ok, type Result } from '../../../base/result.ts'
+import { retryOnConflict } from '../../../base/retry-on-conflict.ts'
+import { FILE_CONTENDED, type Refusal } from '../../model/refusal.ts'
+import { ADMITTED_OPERATIONS_MAX, type AdmittedWrite } from '../admission.ts'
+import type { FilePlan, PendingFile } from './pending-file.ts'
+import type { DeployerParts, Stored } from './upload.ts'
+
+type Planned = Extract<FilePlan, { kind: 'write' }> & { readonly pending: PendingFile }
+
+/**
+ * Admits the files together, again until nothing that was read has changed. Some twenty take one
+ * write; of more, the last ones are written last. What is not stored is released.
+ */
+export async function commitFiles(
+  parts: DeployerParts,
+  files: readonly PendingFile[],
+): Promise<Result<readonly Stored[], Refusal>> {
+  const [first] = files
+  if (first === undefined) return ok([])
+  const { actor, repository, layout, writer } = first.request
+  const done = new Map<PendingFile, Stored>()
+  const admitted = await retryOnConflict(FILE_CONTENDED, async (conflicts) => {
+    const planned = await planAll(
+      files.filter((file) => !done.has(file)),
+      conflicts === 0,
+      done,
+    )
+    if (!planned.ok) return planned
+    if (planned.value === 'build-taken') return 'conflict'
+    const writes = batchesOf(planned.value).map((batch) =>
+      writeOf(layout.artifactDirectory, batch, done),
+    )
+    const written = await parts.admission.admit({ actor, repository, writes, writer })
+    return written.ok && written.value === 'conflict' ? 'conflict' : written
+  })
+  for (const file of files) await file.end()
+  if (!admitted.ok) return admitted
+  if (layout.kind === 'artifact' && layout.snapshot?.kind === 'literal') {
+    const { artifactDirectory, baseVersion, coordinates } = layout
+    await parts.remover.prune(repository, artifactDirectory, { ...coordinates, baseVersion })
+  }
+  return ok(files.flatMap((file) => done.get(file) ?? []))
+}
+
+/** Adds the files that need no write to `done`. */
+async function planAll(
+  files: readonly PendingFile[],
+  isFirst: boolean,
+  done: Map<PendingFile, Stored>,
+): Promise<Result<readonly Planned[] | 'build-taken', Refusal>> {
+  const planned: Planned[] = []
+  for (const pending of files) {
+    const earlier = planned[0]?.file.layout
+    const plan = await pending.plan(
+      isFirst,
+      earlier?.kind === 'artifact' ? earlier.fileVersion : undefined,
+    )
+    if (!plan.ok) return plan
+    if (plan.value.kind === 'build-taken') return ok('build-taken')
+    if (plan.value.kind === 'unchanged') done.set(pending, plan.value.stored)
+    else planned.push({ ...plan.value, pending })
+  }
+  return ok(planned)
+}
+
+function batchesOf(planned: readonly Planned[]): readonly (readonly Planned[])[] {
+  const batches: Planned[][] = []
+  for (const file of planned) {
+    const last = batches.at(-1)
+    if (last && operationsOf([...last, file]).length <= ADMITTED_OPERATIONS_MAX) last.push(file)
+    else batches.push([file])
+  }
+  return batches
+}
+
+/** Files that replace others have the same condition on their version's mark. */
+function operationsOf(batch: readonly Planned[]): readonly MapOperation[] {
+  const all = batch.flatMap(({ operations }) => operations)
+  return all.filter((it, at) => all.findIndex(({ sortKey }) => sortKey === it.sortKey) === at)
+}
+
+function writeOf(
+  artifactDirectory: string,
+  batch: readonly Planned[],
+  done: Map<PendingFile, Stored>,
+): AdmittedWrite {
+  return {
+    artifactDirectory,
+    files: batch.map(({ file }) => file),
+    operations: async () => ok(operationsOf(batch)),
+    onRecorded() {
+      for (const { pending, stored } of batch) {
+        pending.keepsBlob = true
+        done.set(pending, stored)
+      }
+    },
+  }
+}

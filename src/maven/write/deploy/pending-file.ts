@@ -1,0 +1,255 @@
+import type { Digest } from '../../../base/ids.ts'
+import type { MapOperation } from '../../../base/port.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { isSameVersion } from '../../../base/write-version.ts'
+import { CHECKSUM_ALGORITHMS, type ChecksumAlgorithm } from '../../model/checksum.ts'
+import { artifactPath } from '../../model/coordinates.ts'
+import { type ArtifactPath, type OtherPath, parseLayout } from '../../model/layout.ts'
+import { isImmutable } from '../../model/media-type.ts'
+import { isAmbiguous } from '../../model/metadata/file-kind.ts'
+import { newestTimeMs } from '../../model/metadata/metadata.ts'
+import { nextSnapshotBuild, timestampedVersion } from '../../model/metadata/snapshot-builds.ts'
+import { POM_BYTES_MAX, parsePom } from '../../model/pom.ts'
+import type { Refusal } from '../../model/refusal.ts'
+import { bytesOf, checksumOf } from '../../store/content.ts'
+import { partitionKeyOf, type RecordKey } from '../../store/partition-key.ts'
+import { checkPrecondition } from '../../store/precondition.ts'
+import { type EarlySums, earlySumsKey, type FileRecord, isQuarantined } from '../../store/record.ts'
+import { recordOperations } from '../../store/record-operations.ts'
+import type { ArtifactStore, HeldSums, StoredFile } from '../../store/store.ts'
+import type { NewFile } from '../admission.ts'
+import { importedFields } from './imported-fields.ts'
+import { checkReplacement, existsRefusal } from './replacement.ts'
+import type { Content } from './request-body.ts'
+import type { DeployerParts, Stored, UploadOf } from './upload.ts'
+
+type Received = {
+  readonly request: UploadOf<ArtifactPath | OtherPath>
+  /** The file at the path when the upload began. */
+  readonly before: StoredFile | undefined
+  readonly content: Content
+  /** Checksums that came with the body. */
+  readonly checksums: EarlySums | undefined
+}
+
+/** What to do with a file, by the records as they were read. */
+export type FilePlan =
+  | {
+      readonly kind: 'write'
+      readonly stored: Stored
+      readonly file: NewFile
+      readonly operations: readonly MapOperation[]
+    }
+  | { readonly kind: 'unchanged'; readonly stored: Stored }
+  /** Another upload of the literal SNAPSHOT name has got the same build meanwhile. */
+  | { readonly kind: 'build-taken' }
+
+/** The path under which a file is stored, and its time. */
+type Target = { readonly path: string; readonly timeMs: number }
+
+/** The state that a write was decided on. */
+type Decided = {
+  readonly existing: StoredFile | undefined
+  /** Conditions that its version is still not complete. */
+  readonly checks: readonly MapOperation[]
+  readonly held: HeldSums
+  readonly timeMs: number
+}
+
+const NO_EARLY_SUMS: HeldSums = { earlySums: {}, condition: 'absent' }
+
+/** A file whose body has arrived, until it has a record. */
+export class PendingFile {
+  readonly request: Received['request']
+  /** A record may refer to the content. */
+  keepsBlob = false
+  readonly #parts: DeployerParts
+  readonly #received: Received
+
+  constructor(parts: DeployerParts, received: Received) {
+    this.request = received.request
+    this.#parts = parts
+    this.#received = received
+  }
+
+  /** Releases the content unless it may be recorded. Call it once. */
+  async end(): Promise<void> {
+    if (!this.keepsBlob) await this.#parts.store.release(this.#received.content)
+  }
+
+  /**
+   * The operations hold only if nothing that was read has changed. A first attempt reads little,
+   * and relies on that. A literal SNAPSHOT name goes into `build`, if given.
+   */
+  async plan(isFirst: boolean, build: string | undefined): Promise<Result<FilePlan, Refusal>> {
+    const { store } = this.#parts
+    const { request, before, content } = this.#received
+    const target = await this.#target(build)
+    if (!target.ok) return target
+    const { path, timeMs } = target.value
+    const found =
+      isFirst && before === undefined ? ok(undefined) : await fileAt(store, request, path)
+    if (!found.ok) return found
+    const existing = found.value
+    if (path !== request.path && existing !== undefined) return ok({ kind: 'build-taken' })
+    const checks = await this.#replace(existing, content.sums.sha256)
+    if (!checks.ok) return checks
+    if (checks.value === 'unchanged')
+      return ok({ kind: 'unchanged', stored: { outcome: 'unchanged', path } })
+    const held = isFirst ? ok(NO_EARLY_SUMS) : await store.earlySums(placeOf(request, request.path))
+    if (!held.ok) return held
+    return this.#planWrite(placeOf(request, path), {
+      existing,
+      checks: checks.value,
+      held: held.value,
+      timeMs,
+    })
+  }
+
+  /**
+   * The conditions for replacing the existing file; `unchanged` if it is a release with the same
+   * bytes.
+   */
+  async #replace(
+    existing: StoredFile | undefined,
+    digest: Digest,
+  ): Promise<Result<readonly MapOperation[] | 'unchanged', Refusal>> {
+    if (existing === undefined) return ok([])
+    const { record, version } = existing
+    if (isImmutable(this.request.layout) && !isQuarantined(record)) {
+      if (record.sums.sha256 === digest) return ok('unchanged')
+      // A file that was not there when this upload began was uploaded at the same time. The first
+      // one wins.
+      const { before } = this.#received
+      const isFound = before !== undefined && isSameVersion(version, before.version)
+      if (!isFound) return err(existsRefusal(this.request, 'they came at the same time'))
+    }
+    return checkReplacement(this.#parts, this.request, record)
+  }
+
+  async #planWrite(
+    place: RecordKey,
+    { existing, checks, held, timeMs }: Decided,
+  ): Promise<Result<FilePlan, Refusal>> {
+    const { store } = this.#parts
+    const { content, checksums } = this.#received
+    const { path, actor, kind, layout, history } = this.request
+    const packaging = await this.#packagingOf(content)
+    const isCalled = kind !== undefined && isAmbiguous(kind) && isOfSnapshot(layout)
+    const checked = await this.#check(content, { ...held.earlySums, ...checksums })
+    if (!checked.ok) return checked
+    const record: FileRecord = {
+      sizeBytes: content.sizeBytes,
+      timeMs: existing === undefined ? timeMs : Math.max(store.nowMs(), existing.record.timeMs),
+      inline: content.source.kind === 'inline',
+      sums: content.sums,
+      ...checked.value,
+      publisher: actor.name,
+      ...(packaging === undefined ? {} : { packaging }),
+      ...(place.path === path ? {} : { assigned: true }),
+      ...(isCalled ? { kind } : {}),
+      ...(content.reference === undefined ? {} : { reference: content.reference }),
+      ...(history && existing === undefined && importedFields(history, store.nowMs())),
+    }
+    return ok({
+      kind: 'write',
+      stored: { outcome: existing === undefined ? 'created' : 'replaced', path: place.path },
+      file: {
+        layout: place.path === path ? layout : parseLayout(place.path),
+        record,
+        replaces: existing?.record,
+      },
+      operations: [
+        ...recordOperations(place, record, content.source, existing),
+        earlySumsOperation(path, held),
+        ...checks,
+      ],
+    })
+  }
+
+  /** Compares the content with the checksums that arrived before it. */
+  async #check(
+    content: Content,
+    earlySums: EarlySums,
+  ): Promise<Result<Pick<FileRecord, 'verified' | 'mismatched'>, Refusal>> {
+    const verified: ChecksumAlgorithm[] = []
+    const mismatched: ChecksumAlgorithm[] = []
+    for (const algorithm of CHECKSUM_ALGORITHMS) {
+      const claimed = earlySums[algorithm]
+      if (claimed === undefined) continue
+      const { blobs } = this.#parts.store
+      const actual = await checksumOf(blobs, content.source, content.sums, algorithm)
+      if (!actual.ok) return actual
+      if (actual.value === claimed) verified.push(algorithm)
+      else mismatched.push(algorithm)
+    }
+    return ok({ verified, mismatched })
+  }
+
+  /**
+   * The request's path and time. For a literal SNAPSHOT name, the path in `build`, or in a new
+   * build that is later than all others by any clock. No history dates a file in the future.
+   */
+  async #target(build: string | undefined): Promise<Result<Target, Refusal>> {
+    const { layout, repository, path, history } = this.request
+    const { facts, store } = this.#parts
+    const timeMs = Math.min(store.nowMs(), history?.deployedMs ?? Number.POSITIVE_INFINITY)
+    if (layout.kind !== 'artifact' || layout.snapshot?.kind !== 'literal') {
+      return ok({ path, timeMs })
+    }
+    const known = await facts.of(repository.name, layout.artifactDirectory)
+    if (!known.ok) return known
+    const { baseVersion, coordinates } = layout
+    const files = known.value.files.filter((file) => file.baseVersion === baseVersion)
+    const version = build ?? timestampedVersion(baseVersion, nextSnapshotBuild(files, timeMs))
+    return ok({
+      path: artifactPath({ ...coordinates, version }),
+      timeMs: Math.max(timeMs, newestTimeMs(files)),
+    })
+  }
+
+  /**
+   * What a POM says of its packaging; undefined for other files and for a POM that cannot be read.
+   */
+  async #packagingOf(content: Content): Promise<string | undefined> {
+    const { layout } = this.request
+    const isPom =
+      layout.kind === 'artifact' &&
+      layout.coordinates.extension === 'pom' &&
+      layout.coordinates.classifier === undefined
+    if (!isPom || content.sizeBytes > POM_BYTES_MAX) return undefined
+    const bytes = await bytesOf(this.#parts.store.blobs, content.source)
+    const pom = bytes.ok ? parsePom(bytes.value) : bytes
+    return pom.ok ? pom.value.packaging : undefined
+  }
+}
+
+/** Removes the checksums that were read, and fails if another one has arrived since. */
+function earlySumsOperation(path: string, { condition }: HeldSums): MapOperation {
+  const sortKey = earlySumsKey(path)
+  if (condition === 'absent') return { kind: 'check', sortKey, condition }
+  return { kind: 'delete', sortKey, condition }
+}
+
+/** The current file; refuses when the request's condition does not hold for it. */
+export async function fileAt(
+  store: ArtifactStore,
+  request: UploadOf<ArtifactPath | OtherPath>,
+  path: string,
+): Promise<Result<StoredFile | undefined, Refusal>> {
+  const found = await store.file(placeOf(request, path))
+  if (!found.ok || request.precondition === undefined) return found
+  const allowed = checkPrecondition(request.precondition, found.value?.record)
+  return allowed.ok ? found : allowed
+}
+
+function placeOf(request: UploadOf<ArtifactPath | OtherPath>, path: string): RecordKey {
+  return {
+    partitionKey: partitionKeyOf(request.repository.name, request.layout.artifactDirectory),
+    path,
+  }
+}
+
+function isOfSnapshot(layout: ArtifactPath | OtherPath): boolean {
+  return layout.kind === 'artifact' && layout.snapshot !== undefined
+}

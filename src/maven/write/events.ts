@@ -1,0 +1,47 @@
+/** What the audit log and the webhooks are told of a change. Pure. */
+
+import type { ArtifactChange, AuditEvent } from '../../slice/index.ts'
+import { parseLayout } from '../model/layout.ts'
+import { idsOf } from '../policy/access/scope.ts'
+import { type Amount, describeAmount } from '../store/entry-move.ts'
+import type { Actor } from './entry-points.ts'
+
+/** Files of one version, or outside Maven's layout. `path` is their directory, or the one file. */
+export type ChangedFiles = Amount & {
+  readonly repository: string
+  readonly artifactDirectory: string
+  readonly version?: string | undefined
+  readonly path: string
+}
+
+export function fileEvent(
+  actor: Actor,
+  action: string,
+  file: ArtifactChange,
+  detail?: string,
+): AuditEvent {
+  const layout = parseLayout(file.path)
+  const coordinates = layout.kind === 'artifact' ? layout.coordinates : {}
+  return {
+    by: actor.name,
+    from: actor.address,
+    action,
+    subject: `${file.repository}/${file.path}`,
+    detail,
+    artifact: { ...coordinates, ...file },
+  }
+}
+
+/** `note` says more, such as where the files came from. */
+export function versionEvent(
+  actor: Actor,
+  action: string,
+  changed: ChangedFiles & Pick<ArtifactChange, 'change'>,
+  note: string,
+): AuditEvent {
+  const { change, repository, artifactDirectory, version, path } = changed
+  const isVersion = path === `${artifactDirectory}/${version}`
+  const coordinates = isVersion ? { ...idsOf(artifactDirectory), version } : {}
+  const detail = `${describeAmount(changed)}, ${note}`
+  return fileEvent(actor, action, { change, repository, path, ...coordinates }, detail)
+}

@@ -1,0 +1,154 @@
+import type { Jobs } from '../../base/jobs.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { scanAll } from '../../base/scan.ts'
+import type { AuditRecorder, InlineContext } from '../../slice/index.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import type { Repositories } from '../repositories/repository.ts'
+import { type PartitionKey, partitionKeyOf } from '../store/partition-key.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+import { directoriesIn, forEachOf, pagesIn } from '../store/walk.ts'
+import { type Outbox, sourceOfServer } from './outbox.ts'
+import { decodeEvents, deleteEntries, OUTBOX_PREFIX, outboxPrefix } from './outbox-entry.ts'
+
+export type OutboxRecoveryParts = {
+  readonly context: Pick<InlineContext, 'cluster' | 'hosting'>
+  readonly store: ArtifactStore
+  readonly tree: Tree
+  readonly repositories: Repositories
+  readonly outbox: Outbox
+  readonly audit: AuditRecorder
+  readonly jobs: Jobs
+  readonly sleep: (ms: number) => Promise<void>
+}
+
+/**
+ * In the space `tree`: an entry for each source that runs, or has ended with events in the map. No
+ * repository's name has a colon.
+ */
+const SOURCES = 'outbox:'
+
+/** Nodes that start together answer each other by then. */
+const FIRST_RUN_MS = 3_000
+const INTERVAL_MS = 60_000
+
+/** A node without a majority stops after this time, and leaves its events to the next start. */
+const CLOSE_MS_MAX = 1_000
+
+const NOT_STORED = err(refusal('unavailable', 'The audit log takes no entries now.'))
+
+/**
+ * Publishes the events that a crashed node or a backup has left in the outbox. Two nodes at once
+ * are harmless, and so is taking a running node for dead: a stamp makes an event repeatable.
+ */
+export class OutboxRecovery {
+  readonly #parts: OutboxRecoveryParts
+
+  constructor(parts: OutboxRecoveryParts) {
+    this.#parts = parts
+  }
+
+  /** Its job runs until the owner of `jobs` closes it. */
+  open(): void {
+    let isRegistered = false
+    const job = this.#parts.jobs.add({
+      name: 'audit-recovery',
+      intervalMs: INTERVAL_MS,
+      run: (signal) => {
+        if (isRegistered) return this.recover(signal)
+        isRegistered = true
+        job.wake(FIRST_RUN_MS)
+        return this.#setListed(this.#parts.outbox.source, true)
+      },
+      failure: 'the changes of a node that has crashed reach the audit log later',
+    })
+    job.start(0)
+  }
+
+  /** Empties this node's outbox, which spares the next start a search of all artifacts. */
+  async close(): Promise<void> {
+    const { outbox, sleep } = this.#parts
+    const deadline = new AbortController()
+    const leave = async () => {
+      await outbox.drain(deadline.signal)
+      if (outbox.isEmpty && !deadline.signal.aborted) await this.#setListed(outbox.source, false)
+    }
+    await Promise.race([Promise.allSettled([leave()]), sleep(CLOSE_MS_MAX)])
+    deadline.abort()
+  }
+
+  async recover(signal: AbortSignal): Promise<Result<unknown, Refusal>> {
+    const { outbox } = this.#parts
+    const ended = await this.#endedSources()
+    if (!ended.ok) return ended
+    const { needsRecovery } = outbox
+    outbox.needsRecovery = false
+    const sources = needsRecovery ? [outbox.source, ...ended.value] : ended.value
+    const published = sources.length > 0 ? await this.#publishAll(sources, signal) : ok(undefined)
+    outbox.needsRecovery ||= needsRecovery && !published.ok
+    if (published.ok) await Promise.all(ended.value.map((it) => this.#setListed(it, false)))
+    return published
+  }
+
+  async #endedSources(): Promise<Result<readonly string[], Refusal>> {
+    const { store, outbox, context } = this.#parts
+    const listed = await scanAll(store.tree, SOURCES)
+    if (!listed.ok) return err(storeRefusal(listed.error))
+    const sources = new Set(listed.value.map(({ sortKey }) => sortKey))
+    // Another node may have taken this one for dead.
+    if (!sources.delete(outbox.source)) await this.#setListed(outbox.source, true)
+    // A node of release 0.2.0 cannot ask the others.
+    if (sources.size === 0 || context.hosting === undefined) return ok([...sources])
+    const restore = await context.hosting.restoreState()
+    if (!restore.ok) return err(storeRefusal(restore.error))
+    if (restore.value?.endsWith('running')) return ok([])
+    const { reports } = await context.cluster.indexerReports()
+    for (const { serverId } of reports) sources.delete(sourceOfServer(serverId))
+    return ok([...sources])
+  }
+
+  async #publishAll(
+    sources: readonly string[],
+    signal: AbortSignal,
+  ): Promise<Result<void, Refusal>> {
+    const { repositories, tree } = this.#parts
+    const prefixes = sources.map(outboxPrefix)
+    for (const { name } of [...repositories.hosted(), ...repositories.proxies()]) {
+      const done = await forEachOf(directoriesIn(tree, name, ''), (directory) =>
+        this.#publish(partitionKeyOf(name, directory), prefixes, signal),
+      )
+      if (!done.ok) return done
+    }
+    return ok(undefined)
+  }
+
+  async #publish(
+    partitionKey: PartitionKey,
+    prefixes: readonly string[],
+    signal: AbortSignal,
+  ): Promise<Result<void, Refusal>> {
+    const { store, audit, outbox } = this.#parts
+    for await (const page of pagesIn(store.artifacts, partitionKey, OUTBOX_PREFIX)) {
+      if (!page.ok) return page
+      const entries = page.value.filter(({ sortKey }) =>
+        prefixes.some((it) => sortKey.startsWith(it)),
+      )
+      if (entries.length === 0) continue
+      for (const { event, stamp } of entries.flatMap(({ value }) => decodeEvents(value))) {
+        audit.enqueue(event, stamp)
+      }
+      if (!(await outbox.confirm()) || outbox.needsRecovery) return NOT_STORED
+      const keys = entries.map(({ sortKey }) => ({ partitionKey, sortKey }))
+      if ((await deleteEntries(store, keys, signal)).length > 0) return NOT_STORED
+    }
+    return signal.aborted ? NOT_STORED : ok(undefined)
+  }
+
+  async #setListed(sortKey: string, isListed: boolean): Promise<Result<unknown, Refusal>> {
+    const { store } = this.#parts
+    const written = await store.write(store.tree, SOURCES, [
+      isListed ? { kind: 'put', sortKey, value: new Uint8Array() } : { kind: 'delete', sortKey },
+    ])
+    return written.ok ? written : err(storeRefusal(written.error))
+  }
+}

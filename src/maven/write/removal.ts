@@ -1,0 +1,276 @@
+import type { MapOperation } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
+import type { AuditEvent, AuditRecorder } from '../../slice/index.ts'
+import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { isSnapshot } from '../model/version.ts'
+import type { Member } from '../repositories/repository.ts'
+import {
+  type Amount,
+  addAmounts,
+  amountIn,
+  essentialsFirst,
+  MOVES_PER_WRITE,
+  moveOperations,
+  NOTHING,
+  readEntries,
+  recordIn,
+  releaseRemoved,
+} from '../store/entry-move.ts'
+import { partitionKeyOf } from '../store/partition-key.ts'
+import { checkPrecondition, type Precondition } from '../store/precondition.ts'
+import { isFileKey } from '../store/record.ts'
+import type { ArtifactStore, Entry } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+import type { Accounting } from './accounting.ts'
+import { type Actor, SERVER, WAYS_OUT, type WayOut } from './entry-points.ts'
+import { type ChangedFiles, fileEvent, versionEvent } from './events.ts'
+import type { Outbox } from './outbox.ts'
+import { putRemovalNote } from './removal-note.ts'
+import {
+  type Deletion,
+  dropItem,
+  type IndexedItem,
+  newDeletion,
+  putItem,
+  trashPrefix,
+} from './trash/trash-index.ts'
+
+export type RemovalParts = {
+  readonly store: ArtifactStore
+  readonly tree: Tree
+  readonly accounting: Accounting
+  readonly outbox: Outbox
+  readonly audit: Pick<AuditRecorder, 'enqueue'>
+  /** Whether the cluster as a whole is short of space, and not just one of its nodes. */
+  readonly isShortOfSpace: () => Promise<boolean>
+}
+
+/** One request to delete, or one run of a job. */
+export type RemovalCause = {
+  readonly actor: Actor<WayOut>
+  /** Under which the files go to the trash. Without one they are deleted for good. */
+  readonly deletion: Deletion | undefined
+}
+
+export type RemovalRequest = {
+  readonly cause: RemovalCause
+  readonly repository: Member
+  readonly artifactDirectory: string
+  readonly version: string | undefined
+  /** The directory, or the file if only that goes. */
+  readonly path: string
+  /** Records and marks as they were read. */
+  readonly entries: readonly Entry[]
+  /** These two are only for a single file. `further` goes into its write. */
+  readonly precondition?: Precondition | undefined
+  readonly further?: readonly MapOperation[]
+}
+
+/** `purgedFiles` of the files are not in the trash. */
+export type Removed = Amount & { readonly purgedFiles: number }
+
+export const NOTHING_REMOVED: Removed = { ...NOTHING, purgedFiles: 0 }
+
+export function addRemoved(a: Removed, b: Removed): Removed {
+  return { ...addAmounts(a, b), purgedFiles: a.purgedFiles + b.purgedFiles }
+}
+
+export function newRemovalCause(store: ArtifactStore, actor: Actor<WayOut>): RemovalCause {
+  const { trashAs } = WAYS_OUT[actor.entryPoint]
+  return { actor, deletion: trashAs && newDeletion(store, actor.name, trashAs) }
+}
+
+/** The entries of one write. */
+type Batch = {
+  readonly entries: readonly Entry[]
+  /** What precedes their sort keys in the trash. Undefined deletes them for good. */
+  readonly prefix: string | undefined
+  /** What later writes take. Only the first write with files has it, and tells of the whole. */
+  readonly rest: Amount | undefined
+  /** A full disk takes no write that adds anything, not even an event. */
+  readonly isDiskFull?: true
+}
+
+/** The one step by which files leave a repository, whichever the entry point. */
+export class Removal {
+  readonly #parts: RemovalParts
+
+  constructor(parts: RemovalParts) {
+    this.#parts = parts
+  }
+
+  /** Removes entries of one version. On full disks they skip the trash, which frees space. */
+  async remove(request: RemovalRequest): Promise<Result<Removed, Refusal>> {
+    const listed = await this.#listInTrash(request)
+    if (!listed.ok) return listed
+    const prefix = listed.value && trashPrefix(listed.value.item)
+    const batches = essentialsFirst(request.entries, ({ sortKey }) => sortKey, MOVES_PER_WRITE)
+    let removed = NOTHING_REMOVED
+    let trashed = NOTHING
+    let failure: Refusal | undefined
+    for (const [at, entries] of batches.entries()) {
+      const rest = removed.files === 0 ? amountIn(batches.slice(at + 1).flat()) : undefined
+      const done = await this.#removeBatch(request, { entries, prefix, rest })
+      if (!done.ok) {
+        failure = done.error
+        break
+      }
+      removed = addRemoved(removed, done.value)
+      if (done.value.purgedFiles === 0) trashed = addAmounts(trashed, done.value)
+    }
+    if (listed.value !== undefined) await this.#correctItem(listed.value, trashed, failure)
+    if (request.cause.deletion !== undefined && removed.purgedFiles > 0) {
+      const subject = `${request.repository.name}/${request.path}`
+      this.#parts.audit.enqueue({
+        by: SERVER,
+        action: 'purge',
+        subject,
+        detail: 'the disk is full',
+      })
+    }
+    return failure === undefined ? ok(removed) : err(failure)
+  }
+
+  /** Undefined when the files skip the trash. */
+  async #listInTrash(request: RemovalRequest): Promise<Result<IndexedItem | undefined, Refusal>> {
+    const { store, tree, isShortOfSpace } = this.#parts
+    const { deletion } = request.cause
+    if (deletion === undefined) return ok(undefined)
+    const plugin = await tree.plugin(request.repository.name, request.artifactDirectory)
+    if (!plugin.ok) return plugin
+    const item = {
+      ...changedBy(request, amountIn(request.entries)),
+      deletion,
+      plugin: plugin.value,
+    }
+    const listed = await putItem(store, item)
+    if (listed.ok) return ok({ item, indexVersion: listed.value.version })
+    const isFull = listed.error.kind === 'no-space' && (await isShortOfSpace())
+    return isFull ? ok(undefined) : err(storeRefusal(listed.error))
+  }
+
+  async #correctItem(listed: IndexedItem, trashed: Amount, failure: Refusal | undefined) {
+    const { store } = this.#parts
+    // A purge that came between the two writes has found no records and dropped the item.
+    if (trashed.files > 0) await putItem(store, { ...listed.item, ...trashed })
+    // An item without records would hide the deletion that has them from a restore.
+    else if (failure?.kind !== 'outcome-unknown') await dropItem(store, listed)
+  }
+
+  #removeBatch(request: RemovalRequest, first: Batch): Promise<Result<Removed, Refusal>> {
+    let batch = first
+    return retryOnConflict(FILE_CONTENDED, async () => {
+      const written = await this.#write(request, batch)
+      if (written.ok && written.value !== 'conflict') return ok(written.value)
+      const next = written.ok
+        ? await this.#readAgain(request, batch)
+        : await this.#forFullDisk(batch, written.error)
+      if (!next.ok) return next
+      batch = next.value
+      return 'conflict'
+    })
+  }
+
+  async #write(
+    request: RemovalRequest,
+    batch: Batch,
+  ): Promise<Result<Removed | 'conflict', Refusal>> {
+    const { store, outbox, accounting, audit } = this.#parts
+    const { repository, artifactDirectory, further = [] } = request
+    const { entries, prefix, isDiskFull } = batch
+    if (entries.length === 0) return ok(NOTHING_REMOVED)
+    const partitionKey = partitionKeyOf(repository.name, artifactDirectory)
+    const moves = entries.map((entry) => ({ entry, to: prefix && prefix + entry.sortKey }))
+    const moving = await moveOperations(store, partitionKey, moves)
+    if (!moving.ok) return moving
+    const { files, bytes } = amountIn(entries)
+    const events = eventsOf(request, batch)
+    const notes = isDiskFull || events.length === 0 ? [] : notesOf(request, store.nowMs())
+    const written = await outbox.write({
+      partitionKey,
+      operations: [...moving.value, ...further, ...notes],
+      events: isDiskFull ? [] : events,
+      settle: async (isWritten) => {
+        if (!isWritten) return
+        for (const event of isDiskFull ? events : []) audit.enqueue(event)
+        await releaseRemoved(store, moves)
+        await accounting.settle(repository, { files: -files, bytes: -bytes })
+      },
+    })
+    if (written.ok) return ok({ files, bytes, purgedFiles: prefix === undefined ? files : 0 })
+    return written.error.kind === 'conflict' ? ok('conflict') : err(storeRefusal(written.error))
+  }
+
+  /** The batch as a full disk takes it, if that is why it has failed. */
+  async #forFullDisk(batch: Batch, why: Refusal): Promise<Result<Batch, Refusal>> {
+    if (why.kind !== 'no-space' || batch.isDiskFull) return err(why)
+    if (batch.prefix !== undefined && !(await this.#parts.isShortOfSpace())) return err(why)
+    return ok({ ...batch, prefix: undefined, isDiskFull: true })
+  }
+
+  /** The batch with its current entries, if the reason for their removal still holds. */
+  async #readAgain(
+    { cause, repository, artifactDirectory, path, precondition }: RemovalRequest,
+    batch: Batch,
+  ): Promise<Result<Batch, Refusal>> {
+    const partitionKey = partitionKeyOf(repository.name, artifactDirectory)
+    const keys = batch.entries.map(({ sortKey }) => sortKey)
+    const current = await readEntries(this.#parts.store, partitionKey, keys)
+    if (!current.ok) return current
+    const { isDeliberate } = WAYS_OUT[cause.actor.entryPoint]
+    if (!isDeliberate && hasNewFile(current.value, batch.entries)) {
+      const detail = `${path} was deployed again during the clean-up. Run it again.`
+      return err(refusal('unavailable', detail))
+    }
+    const record = current.value.map(recordIn).find((each) => each !== undefined)
+    const allowed = precondition && checkPrecondition(precondition, record)
+    return allowed?.ok === false ? allowed : ok({ ...batch, entries: current.value })
+  }
+}
+
+/** Whether a file was stored again, or a copy was used, since `before` was read. */
+function hasNewFile(current: readonly Entry[], before: readonly Entry[]): boolean {
+  const lastMs = (entry: Entry) => {
+    const record = recordIn(entry)
+    return record?.usedMs ?? record?.timeMs
+  }
+  const times = new Map(before.map((entry) => [entry.sortKey, lastMs(entry)]))
+  return current.some((entry) => lastMs(entry) !== times.get(entry.sortKey))
+}
+
+function changedBy(
+  { repository, artifactDirectory, version, path }: RemovalRequest,
+  { files, bytes }: Amount,
+): ChangedFiles {
+  return { repository: repository.name, artifactDirectory, version, path, files, bytes }
+}
+
+function eventsOf(request: RemovalRequest, { entries, rest }: Batch): readonly AuditEvent[] {
+  const { actor, deletion } = request.cause
+  const { audit } = WAYS_OUT[actor.entryPoint]
+  const paths = entries.map(({ sortKey }) => sortKey).filter(isFileKey)
+  if (audit === undefined || paths.length === 0) return []
+  const [action, each] = audit
+  const change = 'deleted'
+  if (each === 'file') {
+    const repository = request.repository.name
+    return paths.map((path) =>
+      fileEvent(actor, action, { change, repository, path }, 'surplus build'),
+    )
+  }
+  if (rest === undefined) return []
+  const changed = changedBy(request, addAmounts(amountIn(entries), rest))
+  const note = deletion === undefined ? 'purged' : `deletion ${deletion.id}`
+  return [versionEvent(actor, action, { ...changed, change }, note)]
+}
+
+/** Copies and builds of SNAPSHOTs come and go, and need no note. */
+function notesOf(
+  { cause, repository, version = '', path }: RemovalRequest,
+  timeMs: number,
+): readonly MapOperation[] {
+  if (repository.type !== 'hosted' || isSnapshot(version)) return []
+  const { isDeliberate } = WAYS_OUT[cause.actor.entryPoint]
+  return [putRemovalNote(path, { isDeliberate, timeMs })]
+}
