@@ -3,6 +3,7 @@
  * the table of contents. Objects that the directory has already are not fetched again, which makes
  * a backup incremental, and lets it resume one that was interrupted.
  */
+import { shellWord } from '../base/shell-word.ts'
 import type { ObjectStore } from '../storage/s3-client/index.ts'
 import {
   type Backup,
@@ -101,7 +102,7 @@ async function write(
   if (previous !== undefined && previous.origin !== origin) {
     throw backupFailure(
       `${directory.path} holds the backups of another server`,
-      `Name another directory, or restore this server first: aether backup restore ${directory.path}`,
+      `Name another directory, or restore this server first: aether backup restore ${shellWord(directory.path)}`,
     )
   }
   const found = await BackupKey.read(keyFile)

@@ -1,6 +1,7 @@
 import { Command, CommanderError } from 'commander'
 import { DEFAULT_SERVER } from '../base/default-server.ts'
 import { err, ok, type Result } from '../base/result.ts'
+import { shellWord } from '../base/shell-word.ts'
 import { keptLogin, keptToken } from './client/kept-tokens.ts'
 import type { CliEnvironment, Outcome, Report, Session, StartFlags } from './client/session.ts'
 import { defineAccess } from './commands/access/command.ts'
@@ -307,7 +308,7 @@ function refuseRepository({ href, origin, pathname }: URL): Result<never, Failur
   return err(
     badUsage(
       `${href} is not a server: its address ends before /repository/`,
-      `Use --server ${origin}${prefix}, and name the repository with --repository ${name || '<name>'}.`,
+      `Use --server ${shellWord(origin + prefix)}, and name the repository with --repository ${name ? shellWord(name) : '<name>'}.`,
     ),
   )
 }

@@ -8,6 +8,7 @@ import {
   unpublishBucket,
 } from '../api-types/files.ts'
 import { err, ok } from '../base/result.ts'
+import { shellWord } from '../base/shell-word.ts'
 import { type AdminMethod, defineAdminMethod } from '../slice/index.ts'
 import { browse } from './browse.ts'
 import type { FileService } from './file-service.ts'
@@ -99,7 +100,7 @@ export function adminMethods(current: () => Administered | undefined): AdminMeth
       const added = await service.publicNames.add({ name, blueprint, bucket })
       if (added.ok) return ok({ name, url: `${endpoint()}/${name}/` })
       if (added.error.kind !== 'BucketAlreadyExists') return unavailable(added.error)
-      const next = `Choose another: aether files publish ${blueprint} ${bucket} --as NAME`
+      const next = `Choose another: aether files publish ${shellWord(blueprint)} ${shellWord(bucket)} --as NAME`
       return err({ kind: 'conflict', detail: added.error.detail, next })
     }),
 
@@ -169,7 +170,7 @@ function unknown(blueprint: string, known: Iterable<string>) {
 }
 
 function stillRequired(blueprint: string) {
-  const next = `To delete it with its data: aether blueprint delete ${blueprint} --data`
+  const next = `To delete it with its data: aether blueprint delete ${shellWord(blueprint)} --data`
   return err({ kind: 'conflict', detail: `${blueprint} still requires files.`, next })
 }
 

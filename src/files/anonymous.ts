@@ -1,5 +1,7 @@
 /** What is answered without a signature: CORS, and the download of public objects. */
+
 import { ok } from '../base/result.ts'
+import { shellWord } from '../base/shell-word.ts'
 import type { Reply, ReplyHeaders } from './operations/call.ts'
 import { downloadReply } from './operations/downloads.ts'
 import { corsHeaders, VARY } from './protocol/cors.ts'
@@ -44,7 +46,7 @@ export async function publicBucket(
   return refuse(
     'AccessDenied',
     `Requests must be signed, since no bucket has the public name '${name}'. To serve its ` +
-      `public-read objects, an administrator gives it one: aether files publish BLUEPRINT ${name}`,
+      `public-read objects, an administrator gives it one: aether files publish BLUEPRINT ${shellWord(name)}`,
   )
 }
 
@@ -94,7 +96,7 @@ export async function preflight(
   return refuse(
     'AccessForbidden',
     `No CORS rule of the bucket '${bucket}' allows this origin, method and headers. Set one: ` +
-      `aws s3api put-bucket-cors --bucket ${bucket} --cors-configuration file://cors.json`,
+      `aws s3api put-bucket-cors --bucket ${shellWord(bucket)} --cors-configuration file://cors.json`,
   )
 }
 

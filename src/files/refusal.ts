@@ -1,5 +1,6 @@
 import type { NoSpace, OutcomeUnknown, Unavailable } from '../base/port.ts'
 import { err, type Result } from '../base/result.ts'
+import { shellWord } from '../base/shell-word.ts'
 
 /** The error codes of S3 that this service answers with. */
 export type ErrorCode =
@@ -70,7 +71,7 @@ export function notImplemented(what: string): Outcome<never> {
 }
 
 export function noSuchBucket(bucket: string): Outcome<never> {
-  const detail = `This blueprint has no bucket '${bucket}'. Create it: aws s3 mb s3://${bucket}`
+  const detail = `This blueprint has no bucket '${bucket}'. Create it: aws s3 mb s3://${shellWord(bucket)}`
   return refuse('NoSuchBucket', detail)
 }
 

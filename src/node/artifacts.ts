@@ -1,6 +1,7 @@
 import { listPublicProxies } from '../api-types/repositories.ts'
 import { NO_PROXIES, type PublicProxies } from '../base/build-setup.ts'
 import { err, ok } from '../base/result.ts'
+import { shellWord } from '../base/shell-word.ts'
 import type { HostedSlice } from '../bootstrap/hosted-slice.driver.ts'
 import type { Artifacts } from '../platform/services/catalog.driver.ts'
 import { methodClient, type Principal, type RepositoryMethods } from '../slice/index.ts'
@@ -21,7 +22,7 @@ export function artifactsOf(slice: HostedSlice): Artifacts {
       const resolved = await methods[method](query)
       if (resolved.ok || !resolved.error.detail.endsWith(`has no method ${method}`)) return resolved
       return err({
-        detail: `${slice.name} is too old for that: aether infra upgrade ${slice.name}`,
+        detail: `${slice.name} is too old for that: aether infra upgrade ${shellWord(slice.name)}`,
       })
     },
     async advisoryWarnings(query) {

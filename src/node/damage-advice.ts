@@ -1,4 +1,5 @@
 import { AetherError, isDamage } from '../base/fault.ts'
+import { shellWord } from '../base/shell-word.ts'
 import { replacement } from '../cluster/index.ts'
 import type { Config } from './config/config.ts'
 
@@ -6,7 +7,7 @@ import type { Config } from './config/config.ts'
 export function withDamageAdvice(fault: unknown, { data, cluster }: Config): unknown {
   if (!isDamage(fault)) return fault
   const salvage = [
-    `  aether salvage <new directory> --data ${data}${cluster ? ' --config <file>' : ''}`,
+    `  aether salvage <new directory> --data ${shellWord(data)}${cluster ? ' --config <file>' : ''}`,
     'copies what is readable and lists what is lost. Or restore a backup: aether backup restore',
   ]
   const steps =
@@ -15,7 +16,7 @@ export function withDamageAdvice(fault: unknown, { data, cluster }: Config): unk
       : [replacement(cluster.id), 'If this node is the only member:', ...salvage]
   const next = [
     'Starting again does not help. Check the disk, and end the instances that still run:',
-    `  aether stop --data ${data}`,
+    `  aether stop --data ${shellWord(data)}`,
     ...steps,
   ].join('\n')
   const message = `the data directory ${data} is damaged: ${fault.message}`

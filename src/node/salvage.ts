@@ -1,7 +1,9 @@
 /** `aether salvage` on the data directory of a stopped node. */
+
 import { mkdir, realpath, rename, rm, rmdir } from 'node:fs/promises'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { AetherError } from '../base/fault.ts'
+import { shellWord } from '../base/shell-word.ts'
 import { type Salvage, type SalvageOptions, salvageDirectory } from '../cluster/salvage.driver.ts'
 import { hasRunningInstances, isRunning, readNode } from '../platform/agent/shutdown.process.ts'
 import { localDisk } from '../storage/disk.ts'
@@ -58,12 +60,12 @@ async function checkSource(from: string): Promise<void> {
   const node = readNode(from)
   if (node === undefined) return
   if (await isRunning(node)) {
-    const next = `Stop it first: aether stop --data ${from}`
+    const next = `Stop it first: aether stop --data ${shellWord(from)}`
     throw new AetherError('data-directory-in-use', `a node runs on ${from}`, next)
   }
   // They would write while their files are copied, and keep their ports from the new node.
   if (await hasRunningInstances(from)) {
-    const next = `Stop them first: aether stop --data ${from}`
+    const next = `Stop them first: aether stop --data ${shellWord(from)}`
     throw new AetherError('data-directory-in-use', `instances still run on ${from}`, next)
   }
 }

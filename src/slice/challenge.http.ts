@@ -1,3 +1,4 @@
+import { shellWord } from '../base/shell-word.ts'
 import { describePermission, type Permission, type Principal } from './principal.ts'
 import type { Problem } from './problem.ts'
 
@@ -29,5 +30,5 @@ export function challengeOf(
 /** How the instances of a blueprint get rights in the repository; nothing for other principals. */
 export function grantHint(instanceOf: string | undefined): string {
   if (instanceOf === undefined || instanceOf.startsWith('service.')) return ''
-  return ` The blueprint has to require artifact-repo, and needs a grant: aether grant blueprint:${instanceOf} <action>`
+  return ` The blueprint has to require artifact-repo, and needs a grant: aether grant blueprint:${shellWord(instanceOf)} <action>`
 }

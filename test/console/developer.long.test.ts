@@ -265,7 +265,7 @@ test('describes the API', async () => {
   const page = await open(reader, '/api')
   await page.getByLabel('Filter requests').fill('post me/tokens')
   await page.getByText('Create a personal token').click()
-  await see(page, `curl -X POST '${admin.url}/api/v1/me/tokens'`)
+  await see(page, `curl -X POST ${admin.url}/api/v1/me/tokens`)
   await see(page, 'role: "read" | "deploy" | "release" | "admin"')
   await checkPage(page, 'api-request')
 })

@@ -57,7 +57,7 @@ test('what was confirmed is there after a node has lost its power', { tags: ['ci
   })
   expect(await site.succeed('files list')).toMatch(/shop +uploads +\d+ +\d+ MB/)
   expect(await site.succeed('files stats shop')).toMatch(/shop .* 1\.0 GB/)
-  expect(await site.succeed('files key shop')).toContain("export AWS_ACCESS_KEY_ID='shop'")
+  expect(await site.succeed('files key shop')).toContain('export AWS_ACCESS_KEY_ID=shop\n')
   const metrics = async () => {
     const headers = site.arena.cluster.credentials
     return (await sendRequest(`${site.arena.node('n1').origin}/metrics`, { headers })).body

@@ -16,6 +16,15 @@ type Import = {
 /** A name with its place: a declaration, or a global or static method that is read. */
 type Named = { readonly name: string; readonly line: number }
 
+/** A `${…}` in a template, or a `{…}` in the text of an element. */
+type Insertion = {
+  /** The text that precedes it. Earlier insertions appear as their first name in `‹›`. */
+  readonly before: string
+  /** The source of each value that it can insert, apart from literals. */
+  readonly values: readonly string[]
+  readonly line: number
+}
+
 export type Facts = {
   readonly imports: readonly Import[]
   /** Top-level and nested declarations of functions, classes, types and variables. */
@@ -24,6 +33,7 @@ export type Facts = {
   readonly uses: readonly Named[]
   /** The lines with a spread of `this`, or of a literal into another literal. */
   readonly packedLines: readonly number[]
+  readonly insertions: readonly Insertion[]
 }
 
 /** Every TypeScript file under `folders` of the project, in order of path. */
@@ -59,6 +69,7 @@ const PARSED = new Map<string, Facts>()
 function readFacts(file: SourceFile): Facts {
   const found = { imports: [] as Import[], declared: [] as Named[], uses: [] as Named[] }
   const packedLines: number[] = []
+  const insertions: Insertion[] = []
   const bindings = new Set<string>()
   const lineStarts = [...file.text.matchAll(/^/gm)].map(({ index }) => index)
   const lineOf = (node: Node) => lineStarts.findLastIndex((start) => start <= node.start) + 1
@@ -67,6 +78,9 @@ function readFacts(file: SourceFile): Facts {
     const imported = importOf(node)
     if (imported !== undefined) found.imports.push({ ...imported, line: lineOf(node) })
     if (isPacked(node)) packedLines.push(lineOf(node))
+    for (const insertion of insertionsOf(node, file.text)) {
+      insertions.push({ ...insertion, line: lineOf(node) })
+    }
     for (const name of bindingsOf(node)) bindings.add(name)
     const declared = DECLARATIONS.has(node.type) ? nameOf(node['id']) : undefined
     if (declared !== undefined) found.declared.push({ name: declared, line: lineOf(node) })
@@ -78,10 +92,15 @@ function readFacts(file: SourceFile): Facts {
   for (const [, child] of childrenOf(program as unknown as Node)) visit(child, false)
 
   const isFree = (name: string) => !bindings.has(name.replace(/^new /, '').split(/[.(]/)[0] ?? '')
-  return { ...found, packedLines, uses: found.uses.filter((use) => isFree(use.name)) }
+  return { ...found, packedLines, insertions, uses: found.uses.filter((use) => isFree(use.name)) }
 }
 
-type Node = { readonly type: string; readonly start: number; readonly [key: string]: unknown }
+type Node = {
+  readonly type: string
+  readonly start: number
+  readonly end: number
+  readonly [key: string]: unknown
+}
 
 const DECLARATIONS = new Set([
   'FunctionDeclaration',
@@ -158,4 +177,46 @@ function useOf(node: Node): string | undefined {
     return `${nameOf(node['object'])}.${nameOf(node['property'])}`
   }
   return node.type === 'Identifier' ? nameOf(node) : undefined
+}
+
+function insertionsOf(node: Node, source: string): Omit<Insertion, 'line'>[] {
+  const textOf = ({ start, end }: Node) => source.slice(start, end)
+  let before = ''
+  return (piecesOf(node) ?? []).flatMap((piece) => {
+    if (typeof piece === 'string') {
+      before += piece
+      return []
+    }
+    const insertion = { before, values: valuesOf(piece).map(textOf) }
+    before += `‹${/\w+/.exec(textOf(piece))?.[0]}›`
+    return [insertion]
+  })
+}
+
+/** The literal texts and the expressions that `node` joins, or undefined if it is no text. */
+function piecesOf(node: Node): (string | Node)[] | undefined {
+  const inner = (child: Node) => piecesOf(child) ?? [child]
+  if (node.type === 'Literal') return [String(node['value'])]
+  if (node.type === 'JSXText') return [String(node['value']).replace(/\s+/g, ' ')]
+  if (node.type === 'JSXExpressionContainer') return inner(node['expression'] as Node)
+  if (node.type === 'JSXElement') {
+    const children = node['children'] as Node[]
+    return children.flatMap((child) => (child.type === 'JSXElement' ? ['\n'] : inner(child)))
+  }
+  if (node.type === 'BinaryExpression' && node['operator'] === '+') {
+    return [node['left'] as Node, node['right'] as Node].flatMap(inner)
+  }
+  if (node.type !== 'TemplateLiteral') return undefined
+  const expressions = node['expressions'] as Node[]
+  return (node['quasis'] as { value: { raw: string } }[]).flatMap(({ value }, index) => [
+    value.raw.replaceAll('\\n', '\n'),
+    ...expressions.slice(index, index + 1),
+  ])
+}
+
+function valuesOf(node: Node): Node[] {
+  if (node.type === 'ConditionalExpression') {
+    return [node['consequent'] as Node, node['alternate'] as Node].flatMap(valuesOf)
+  }
+  return piecesOf(node)?.filter(isNode).flatMap(valuesOf) ?? [node]
 }

@@ -56,16 +56,17 @@ export function warnOfUnusedOptions(program: Command, warn: (text: string) => vo
   watchRepeated(program, repeated)
   program.hook('preAction', (_program, command) => {
     const name = pathOf(command)
+    const fullName = `${program.name()} ${name}`
     const { server, token, repository = [] } = program.opts()
     const takes = TAKES_REPOSITORY.get(name)
     const isLocal = WITHOUT_SERVER.has(name)
     if (takes === 'one' && new Set(repository).size > 1) repeated.add('--repository')
     if (takes === undefined && repository.length > 0) {
-      warn(`--repository has no effect on aether ${name}`)
+      warn(`--repository has no effect on ${fullName}`)
     }
-    if (isLocal && server !== undefined) warn(`--server has no effect on aether ${name}`)
-    if (isLocal && token !== undefined) warn(`--token has no effect on aether ${name}`)
-    for (const flag of repeated) warn(`aether ${name} takes one ${flag}; only the last counts`)
+    if (isLocal && server !== undefined) warn(`--server has no effect on ${fullName}`)
+    if (isLocal && token !== undefined) warn(`--token has no effect on ${fullName}`)
+    for (const flag of repeated) warn(`${fullName} takes one ${flag}; only the last counts`)
   })
 }
 

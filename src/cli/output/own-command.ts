@@ -1,5 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
+import { shellWord } from '../../base/shell-word.ts'
 import { successor } from '../successor.ts'
 
 /**
@@ -18,5 +19,5 @@ export function ownCommand(launcher = successor().launcher, path = process.env['
     .map((directory) => join(directory, 'aether'))
     .find(existsSync)
   if (found !== undefined && realpathSync(found) === program) return 'aether'
-  return /^[\w@%+=:,./-]+$/.test(program) ? program : `'${program.replaceAll("'", `'\\''`)}'`
+  return shellWord(program)
 }

@@ -1,8 +1,10 @@
 /**
  * Reasons why a node can no longer be a member, each with the commands that bring the machine back.
  */
+
 import { AetherError } from '../../base/fault.ts'
 import type { NodeId } from '../../base/ids.ts'
+import { shellWord } from '../../base/shell-word.ts'
 
 /** The disk lacks promises that other nodes remember. */
 export function rolledBack(self: NodeId): AetherError {
@@ -38,7 +40,7 @@ export function removed(self: NodeId, cluster: string): AetherError {
 
 /** The commands for a member whose disk can no longer be used. */
 export function replacement(self: NodeId): string {
-  return `On another node run \`aether cluster remove ${self}\`.\n${readdition(self)}`
+  return `On another node run \`aether cluster remove ${shellWord(self)}\`.\n${readdition(self)}`
 }
 
 /** The commands for a node that is no longer a member. */
@@ -46,7 +48,7 @@ function readdition(self: NodeId): string {
   return [
     'Here end what still runs with `aether stop --data <directory>`, empty the data directory,',
     'set `join = true` in [cluster] and start; then on another node run',
-    `\`aether cluster add ${self}\`. The others give it what it needs.`,
+    `\`aether cluster add ${shellWord(self)}\`. The others give it what it needs.`,
     'With `auto_join` it is enough to empty the data directory and start.',
   ].join('\n')
 }

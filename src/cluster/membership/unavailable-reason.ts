@@ -1,4 +1,5 @@
 import type { NodeId } from '../../base/ids.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import type { MembershipSnapshot } from '../control/index.ts'
 import { quorum } from '../rabia/index.ts'
 import type { RefusalReason } from '../wire/index.ts'
@@ -35,8 +36,8 @@ export function unavailableReason(view: MemberView): string | undefined {
 export function explainFormation(awaited: readonly NodeId[], founders: number): string {
   const waits = `waits for ${listed(awaited)}: this node has an empty data directory, and forms a new cluster only when all founders have answered that they have none`
   if (founders - awaited.length < quorum(founders)) return waits
-  const without = awaited.map((id) => `--without ${id}`).join(' ')
-  return `${waits}. If it had data, stop it and mount its disk. Only if this cluster has never run, go on with \`aether cluster form ${without} --config <this node's settings>\` on this machine`
+  const quotedFlags = awaited.map((id) => `--without ${shellWord(id)}`).join(' ')
+  return `${waits}. If it had data, stop it and mount its disk. Only if this cluster has never run, go on with \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
 }
 
 export type MemberView = Pick<Observations, 'self' | 'connected'> & {
@@ -65,7 +66,7 @@ function explainStranding(
   absent: readonly NodeId[],
 ): string {
   const known = `${node}, which this node does not know, is at epoch ${epoch} of the members, this node at ${committed.epoch}`
-  const way = `run \`aether cluster remove ${self}\` on ${node}; here empty the data directory, set \`join = true\` in [cluster] and start; then run \`aether cluster add ${self}\` on ${node}`
+  const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}; here empty the data directory, set \`join = true\` in [cluster] and start; then run \`aether cluster add ${shellWord(self)}\` on ${node}`
   return `${known}: if ${listed(absent, 'or')} does not come back with the disk that it had, ${way}`
 }
 
@@ -83,14 +84,14 @@ function explainRefusals(nodes: readonly NodeId[], refusals: MemberView['refusal
 function explainJoining({ self, contacts, refusals, isAutoJoin }: MemberView): string {
   const reasons = [...refusals.values()]
   if (reasons.includes('other-incarnation') && isAutoJoin) {
-    return `the cluster has a member ${self} with another disk: mount that disk; only if it is lost, run \`aether cluster remove ${self}\` on another member, and this node takes its place`
+    return `the cluster has a member ${self} with another disk: mount that disk; only if it is lost, run \`aether cluster remove ${shellWord(self)}\` on another member, and this node takes its place`
   }
   if (reasons.includes('other-incarnation')) {
-    return `the cluster has a member ${self} with another disk: choose another id for this node; only if that member has lost its disk, run \`aether cluster remove ${self}\`, then \`aether cluster add ${self}\`, on another member`
+    return `the cluster has a member ${self} with another disk: choose another id for this node; only if that member has lost its disk, run \`aether cluster remove ${shellWord(self)}\`, then \`aether cluster add ${shellWord(self)}\`, on another member`
   }
   if (reasons.includes('not-a-member')) {
     if (isAutoJoin) return 'waits to be added, which members with a quorum and `auto_join` do'
-    return `waits to be added: run \`aether cluster add ${self}\` on ${listed([...refusals.keys()], 'or')}`
+    return `waits to be added: run \`aether cluster add ${shellWord(self)}\` on ${listed([...refusals.keys()], 'or')}`
   }
   const [refused] = refusals
   if (refused !== undefined) return `${refused[0]} ${REFUSALS[refused[1]]}`

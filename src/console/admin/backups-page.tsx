@@ -1,4 +1,5 @@
 import type { BackupStatus, getBackupStatus } from '../../api-types/backup-status.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { call } from '../api/client.ts'
 import { useLoad } from '../api/use-load.ts'
 import { CodeBlock } from '../components/code.tsx'
@@ -63,7 +64,7 @@ export function BackupsPage() {
               <CodeBlock
                 label="the commands"
                 text={[
-                  `aether backup create /mnt/backup --server ${NODE_URL}`,
+                  `aether backup create /mnt/backup --server ${shellWord(NODE_URL)}`,
                   'aether backup verify /mnt/backup',
                   'aether backup restore /mnt/backup --server <empty node>',
                 ].join('\n')}

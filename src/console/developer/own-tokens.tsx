@@ -7,6 +7,7 @@ import type {
   Token,
 } from '../../api-types/tokens.ts'
 import { type PublicProxies, setupSnippets } from '../../base/build-setup.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { describePermission } from '../../slice/principal.ts'
 import { call } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
@@ -228,7 +229,7 @@ function filesWith(token: string, proxies: PublicProxies) {
     {
       label: 'Shell',
       note: 'For Gradle and the aether command:',
-      text: `export AETHER_SERVER=${NODE_URL}\nexport AETHER_TOKEN=${token}`,
+      text: `export AETHER_SERVER=${shellWord(NODE_URL)}\nexport AETHER_TOKEN=${shellWord(token)}`,
     },
   ]
 }

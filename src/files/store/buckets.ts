@@ -1,5 +1,6 @@
 import { VALUE_BYTES_MAX } from '../../base/port.ts'
 import { ok } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { noSuchBucket, type Outcome, refuse } from '../refusal.ts'
 import { ALWAYS, allDone, type MayDelete, type Partition } from './partition.ts'
 import {
@@ -134,6 +135,6 @@ export class Buckets {
 }
 
 function notEmpty(name: string): Outcome<never> {
-  const detail = `The bucket is not empty. To delete all of it: aws s3 rb --force s3://${name}`
+  const detail = `The bucket is not empty. To delete all of it: aws s3 rb --force s3://${shellWord(name)}`
   return refuse('BucketNotEmpty', detail)
 }

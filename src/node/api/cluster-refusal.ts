@@ -1,5 +1,6 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import type {
   AddRefusal,
   DrainRefusal,
@@ -22,7 +23,7 @@ export function addRefusal(id: NodeId, refusal: AddRefusal): ApiRefusal {
       )
     }
     case 'already-member': {
-      const next = `If it has lost its disk: aether cluster remove ${id}, and add it then.`
+      const next = `If it has lost its disk: aether cluster remove ${shellWord(id)}, and add it then.`
       return conflict(refusal.kind, `${id} is a member already.`, next)
     }
     default:
@@ -49,12 +50,12 @@ export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
       const detail = `${id} may have the last copy of ${refusal.chunks} chunks.`
       const next =
         `Keep ${id} running, or start it, until aether cluster status shows further copies. ` +
-        `If its disk is gone for good: aether cluster remove ${id} --force.`
+        `If its disk is gone for good: aether cluster remove ${shellWord(id)} --force.`
       return conflict(refusal.kind, detail, next)
     }
     case 'would-lose-data': {
       const detail = `Without ${id}, ${refusal.partitions} partitions would have too few good copies to serve or be rebuilt.`
-      const next = `Start the members that are down and let them catch up, or move the data first: aether cluster drain ${id}. If their disks are gone for good: aether cluster remove ${id} --force.`
+      const next = `Start the members that are down and let them catch up, or move the data first: aether cluster drain ${shellWord(id)}. If their disks are gone for good: aether cluster remove ${shellWord(id)} --force.`
       return conflict(refusal.kind, detail, next)
     }
     default:
@@ -101,7 +102,7 @@ export function restartRefusal(
       return conflict(refusal.kind, `${id} is down.`, `Start it: aether start --config …`)
     case 'other-restart': {
       const { kind, node } = refusal
-      const next = `If it does not come back: start it, or aether cluster remove ${node}.`
+      const next = `If it does not come back: start it, or aether cluster remove ${shellWord(node)}.`
       return conflict(kind, `${node} was asked to restart and is not back yet.`, next)
     }
     default:

@@ -10,6 +10,7 @@ import {
 import { utf8 } from '../../base/bytes.ts'
 import { concurrently } from '../../base/concurrently.ts'
 import { type Digest, isDigest, type PartitionId } from '../../base/ids.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import {
   type BackupParts,
   BackupRefusal,
@@ -38,7 +39,7 @@ export class ClusterSource implements BackupSource {
       throw new BackupRefusal(
         'conflict',
         `This server has only a part of its data: the restore of ${restore.backup} is unfinished.`,
-        `Finish it: aether backup restore <directory> ${restore.backup}`,
+        `Finish it: aether backup restore <directory> ${shellWord(restore.backup)}`,
       )
     }
     const origin = await this.#origin()

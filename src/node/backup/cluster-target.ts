@@ -15,6 +15,7 @@ import type { Digest, PartitionId } from '../../base/ids.ts'
 import { JAVA_LIBRARY, LIBRARY_DEPLOY } from '../../base/java-library.ts'
 import { OPERATIONS_MAX, WRITE_BYTES_MAX } from '../../base/port.ts'
 import { err } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { LAST_USE_SPACE } from '../access/last-use.ts'
 import {
   type BackupParts,
@@ -122,7 +123,7 @@ export class ClusterTarget implements RestoreTarget {
     throw new BackupRefusal(
       'conflict',
       `This server has a part of another backup, ${restore.backup}.`,
-      `Finish that one: aether backup restore <directory> ${restore.backup}. Or: ${NEW_SERVER}`,
+      `Finish that one: aether backup restore <directory> ${shellWord(restore.backup)}. Or: ${NEW_SERVER}`,
     )
   }
 

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import * as z from 'zod'
+import { shellWord } from '../../base/shell-word.ts'
 import { errorMessage } from '../../base/text.ts'
 
 /** `token` is a function, so that it is in no dump of the settings. */
@@ -27,6 +28,6 @@ export const AdminTokenFile = z
       return refuse(errorMessage(cause))
     }
     return refuse(
-      `${path} needs a token of 32 to 512 ASCII characters without spaces: make one with \`(umask 077; openssl rand -hex 32 > ${path})\``,
+      `${path} needs a token of 32 to 512 ASCII characters without spaces: make one with \`(umask 077; openssl rand -hex 32 > ${shellWord(path)})\``,
     )
   })

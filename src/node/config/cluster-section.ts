@@ -4,6 +4,7 @@ import { dirname, resolve } from 'node:path'
 import * as z from 'zod'
 import type { NodeId } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { errorMessage } from '../../base/text.ts'
 import type { Peering } from '../../cluster/peering.driver.ts'
 import { BOTH_PURPOSES, parseAddress, SECRET_BYTES_MIN } from '../../cluster/wire/index.ts'
@@ -183,7 +184,7 @@ function readSecret(setting: string, path: string): Result<Uint8Array, string> {
   const secret = Buffer.from(file.value.toString('latin1').trimEnd(), 'latin1')
   if (secret.length >= SECRET_BYTES_MIN) return ok(secret)
   return err(
-    `the secret in ${path} has ${secret.length} bytes and needs ${SECRET_BYTES_MIN}: make one with \`(umask 077; openssl rand -hex 32 > ${path})\` and copy it to every node`,
+    `the secret in ${path} has ${secret.length} bytes and needs ${SECRET_BYTES_MIN}: make one with \`(umask 077; openssl rand -hex 32 > ${shellWord(path)})\` and copy it to every node`,
   )
 }
 

@@ -1,4 +1,5 @@
 import { err } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { callReleasedAdmin } from '../../compat/long-polls.http.ts'
 import type { PlatformCalls } from '../../platform/calls/calls.driver.ts'
 import type { Platform } from '../../platform/platform.driver.ts'
@@ -61,7 +62,7 @@ export class ServiceAdmin {
       return err({
         kind: 'not-found',
         detail: `${service} does not run, because no blueprint requires "${service}"`,
-        next: `Run aether infra install ${service}, and apply a blueprint with requires = ["${service}"].`,
+        next: `Run aether infra install ${shellWord(service)}, and apply a blueprint with requires = ["${service}"].`,
       })
     }
     if (platform.services.versionHere(service)?.descriptor !== undefined) {

@@ -5,6 +5,7 @@ import {
   setupSnippets,
 } from '../../base/build-setup.ts'
 import { DEFAULT_SERVER } from '../../base/default-server.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import type { Principal } from '../../slice/index.ts'
 
 export type Welcome = {
@@ -70,10 +71,10 @@ function centralCommand(homeUrl: string, command = 'aether'): string {
 }
 
 function serverFlag(homeUrl: string): string {
-  return homeUrl === DEFAULT_SERVER ? '' : ` --server ${homeUrl}`
+  return homeUrl === DEFAULT_SERVER ? '' : ` --server ${shellWord(homeUrl)}`
 }
 
 function uploadCommand(baseUrl: string, needsToken: boolean): string {
-  const user = needsToken ? ' -u "token:$AETHER_TOKEN"' : ''
-  return `Or:  curl${user} -T my-app.jar ${baseUrl}/repository/releases/…`
+  const quotedUser = needsToken ? '-u "token:$AETHER_TOKEN" ' : ''
+  return `Or:  curl ${quotedUser}-T my-app.jar ${shellWord(baseUrl)}/repository/releases/…`
 }

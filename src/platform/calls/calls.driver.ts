@@ -2,6 +2,7 @@ import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ChangeSignal } from '../../base/change-signal.ts'
 import type { NodeId } from '../../base/ids.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import type { PeerNetwork } from '../../cluster/wire/index.ts'
 import { callOneOf, type Target } from '../../slice/calls/attempts.driver.ts'
 import { cachedNowMs } from '../../slice/calls/cached-time.driver.ts'
@@ -190,7 +191,7 @@ export class PlatformCalls {
     if (!found.ok) return { ok: false, error: found.error, mayRepeat: true }
     const { blueprint, slice } = found.value
     const isService = blueprint === SERVICE_OWNER
-    const see = `see: aether ${isService ? `logs ${slice}` : `blueprint status ${blueprint}`}`
+    const see = `see: aether ${isService ? `logs ${shellWord(slice)}` : `blueprint status ${shellWord(blueprint)}`}`
     return unsent('no-instance', `no instance of ${slice} is healthy; ${see}`)
   }
 

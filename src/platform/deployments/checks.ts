@@ -1,4 +1,5 @@
 import { utf8 } from '../../base/bytes.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { type Principal, readSettings } from '../../slice/index.ts'
 import { type ServiceDescriptor, schemaOfSettings } from '../../slice/service/index.ts'
 import {
@@ -56,7 +57,7 @@ export function unknownSecrets(
   return slices.flatMap(secretsIn).flatMap(({ secret, setting, path }) => {
     const found = secrets.get(secret)
     if (found === undefined) {
-      const detail = `there is no secret "${secret}"; make it with: aether secret set ${secret}`
+      const detail = `there is no secret "${secret}"; make it with: aether secret set ${shellWord(secret)}`
       return [{ path, detail }]
     }
     const isBinary = found.record.base64 !== undefined

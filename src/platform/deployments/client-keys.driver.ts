@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import type { RequestId } from '../../base/ids.ts'
 import type { ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import {
   mixedCluster,
   type PlatformFeature,
@@ -57,7 +58,11 @@ export class ClientKeys {
       }
       if (previous !== undefined) {
         const detail = `the key of ${blueprint} is being changed already`
-        return err({ kind: 'conflict', detail, next: `aether ${service} retire-key ${blueprint}` })
+        return err({
+          kind: 'conflict',
+          detail,
+          next: `aether ${shellWord(service)} retire-key ${shellWord(blueprint)}`,
+        })
       }
       const slices = versionsIn(record).flatMap((version) => version.slices)
       const builds = [...slices, ...instancesOf(records, blueprint)].map(({ build }) => build)
@@ -71,7 +76,11 @@ export class ClientKeys {
     return this.#change(service, blueprint, (key, records) => {
       if (key.previous === undefined) {
         const detail = `${blueprint} has no old key`
-        return err({ kind: 'not-found', detail, next: `aether ${service} rotate-key ${blueprint}` })
+        return err({
+          kind: 'not-found',
+          detail,
+          next: `aether ${shellWord(service)} rotate-key ${shellWord(blueprint)}`,
+        })
       }
       const holders = holdersOf(key, records, blueprint)
       if (holders.length === 0 || isForced) return ok({ salt: key.salt })

@@ -1,6 +1,7 @@
 import type { RequestId } from '../../base/ids.ts'
 import type { BlobStore, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import { examineBlueprint } from '../blueprint/index.ts'
@@ -155,7 +156,7 @@ export class Deployments {
         revision === undefined
           ? `${name} has no earlier version`
           : `${name} has no revision ${revision}; there are ${kept.value.map((it) => it.revision).join(', ')}`
-      return err({ kind: 'not-found', detail, next: `aether blueprint history ${name}` })
+      return err({ kind: 'not-found', detail, next: `aether blueprint history ${shellWord(name)}` })
     }
     const faults = [...unknownSecrets(past, read.value), ...takenRoutes(past, read.value)]
     if (faults.length > 0) {
@@ -199,7 +200,7 @@ export class Deployments {
       const stateful = found.desired.slices.find(({ hasData }) => hasData)
       if (stateful === undefined || withData) return ok(undefined)
       const detail = `${stateful.name} has data, which would be deleted with ${name}`
-      const next = `aether blueprint delete ${name} --data, or apply it with fewer slices`
+      const next = `aether blueprint delete ${shellWord(name)} --data, or apply it with fewer slices`
       return err({ kind: 'conflict', detail, next })
     }
     const written = await this.#store.change(name, remove, cleanup)

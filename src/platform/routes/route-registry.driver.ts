@@ -3,6 +3,7 @@ import type { ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { Semaphore } from '../../base/semaphore.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { type RegisteredRoute, registeredRoutes } from '../blueprint/index.ts'
 import type { PlatformRefusal } from '../refusal.ts'
 import { ASSIGNMENTS, BLUEPRINTS, encodeRecord, ROUTE_OWNERS, ROUTES } from '../state/records.ts'
@@ -86,7 +87,7 @@ export class RouteRegistry {
       for (const route of routes) {
         const rival = rivalOf(route, { blueprint, slice }, owned)
         if (rival === undefined) continue
-        const next = `aether blueprint status ${rival.blueprint}`
+        const next = `aether blueprint status ${shellWord(rival.blueprint)}`
         return err({ kind: 'conflict', detail: rivalText(rival), next })
       }
       const written = await control.write(

@@ -7,6 +7,7 @@ import type { RequestId } from '../../base/ids.ts'
 import type { ControlStore, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { CONTENDED, retryOnConflict } from '../../base/retry-on-conflict.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import type { VersionRefusal } from '../../slice/index.ts'
 import { decodeRecord, PLATFORM, SERVICES, type ServiceRecord } from '../state/records.ts'
 
@@ -45,7 +46,10 @@ export async function setMinVersion(
     const older = [current, next].find((it) => it && version && compare(it.version, version) < 0)
     if (older !== undefined) {
       const why = `${service} ${older.version} runs on some nodes, and would ignore this`
-      return err({ kind: 'policy', detail: `${why}. Upgrade it: aether infra upgrade ${service}` })
+      return err({
+        kind: 'policy',
+        detail: `${why}. Upgrade it: aether infra upgrade ${shellWord(service)}`,
+      })
     }
     if (known.value === version) return ok(undefined)
     const value = JSON.stringify(version)

@@ -1,6 +1,7 @@
 import type { Outage, Service } from '../../api-types/services.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { SliceState } from '../../slice/index.ts'
 import type { ServiceDescriptor } from '../../slice/service/index.ts'
@@ -126,7 +127,7 @@ export class Services {
       if (found === undefined) return err(await this.#missing(service, available.value))
       if (range !== undefined && !catalog.satisfies(found.version, range)) {
         const detail = `'${service}' has version ${found.version}, but ${range} is required`
-        return err({ kind: 'invalid', detail, next: `aether infra upgrade ${service}` })
+        return err({ kind: 'invalid', detail, next: `aether infra upgrade ${shellWord(service)}` })
       }
       if (service === inside) continue
       const current = state.records.services.get(service)?.record.current
@@ -362,6 +363,6 @@ Available services in infrastructure repository:
 ${list}
 
 To add ${name} service:
-  aether infra install ${name}`,
+  aether infra install ${shellWord(name)}`,
   }
 }

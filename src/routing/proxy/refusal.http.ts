@@ -1,5 +1,6 @@
 import type { ServerResponse } from 'node:http'
 import { showBytes } from '../../base/quantity.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import type { Route } from '../../slice/route-table/index.ts'
 import type { ForwardOutcome } from '../upstream/connection.tcp.ts'
 import type { CallRefusal } from './call-request.ts'
@@ -70,7 +71,7 @@ export function refuseUnserved(response: ServerResponse, { blueprint, slice }: R
   const detail =
     blueprint === ''
       ? `Nothing answers at ${slice} of this machine.`
-      : `No instance of ${slice} can take requests now. See: aether blueprint status ${blueprint}`
+      : `No instance of ${slice} can take requests now. See: aether blueprint status ${shellWord(blueprint)}`
   refuse(response, 503, detail, { 'Retry-After': '1' })
 }
 

@@ -65,7 +65,7 @@ test('a copy and its running original stop each other, until the lease of the co
   expect(await everHeld(12, original, copy)).toEqual([false, false])
   expect(copy.failure).toContain('a copy of this data, or its original')
   expect(await everHeld(12, original)).toEqual([false])
-  provider.objects.delete(/aws s3 rm 's3:\/\/bucket\/(.*)'/.exec(original.failure)[1])
+  provider.objects.delete(/aws s3 rm s3:\/\/bucket\/(\S*)/.exec(original.failure)[1])
   expect(await everHeld(12, original)).toEqual([true])
 })
 

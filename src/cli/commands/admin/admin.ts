@@ -9,6 +9,7 @@ import {
 import { parseJson } from '../../../base/json.ts'
 import { nearest } from '../../../base/nearest.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import type { JsonSchema } from '../../../slice/index.ts'
 import { callAdmin, callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -47,7 +48,7 @@ export async function callMethod(call: MethodCall, session: Session): Outcome {
   const info = listed.value.methods.find(({ name }) => name === method)
   if (info === undefined) {
     const meant = nearest(method, names)
-    const next = meant ? `Did you mean ${meant}?` : `List them: aether admin ${service}`
+    const next = meant ? `Did you mean ${meant}?` : `List them: aether admin ${shellWord(service)}`
     return err(badUsage(`${service} has no admin method "${method}"`, next))
   }
   if (info.streams !== undefined) {

@@ -17,6 +17,7 @@ import {
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { utf8 } from '../../../base/bytes.ts'
 import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { callAdmin, callRepository } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -47,11 +48,15 @@ export async function list(flags: ListFlags, session: Session): Outcome {
   const [worst] = findings
   const lines = [
     ...(worst ? [plainTable(headings, rows)] : []),
-    ...(total > rows.length ? [`and ${total - rows.length} more: --limit ${total}`] : []),
+    ...(total > rows.length
+      ? [`and ${total - rows.length} more: --limit ${shellWord(total)}`]
+      : []),
     `${countsText(total, dismissed)}.`,
     ...doubts.map(plain),
     describeSet(advisories, Date.now()),
-    ...(worst ? [`See how they get it: aether affected ${commonName(worst.advisory)}`] : []),
+    ...(worst
+      ? [`See how they get it: aether affected ${shellWord(commonName(worst.advisory))}`]
+      : []),
   ]
   return ok({ data: listed.value, text: lines.join('\n') })
 }

@@ -2,6 +2,7 @@ import { type Created, createBackup } from '../../../backup/create.driver.ts'
 import { countUnreadable } from '../../../backup/index.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { requireOutsideStore } from '../../../node/backup/outside-store.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, refused } from '../../output/failure.ts'
@@ -73,7 +74,7 @@ function describe(created: Created, directory: string, keyFile: string): string[
   if (damage !== undefined) {
     lines.push(
       `No space was freed, since ${damage.file} of an older backup is ${damage.problem}.`,
-      `See which: aether backup verify ${directory}`,
+      `See which: aether backup verify ${shellWord(directory)}`,
     )
   }
   return lines

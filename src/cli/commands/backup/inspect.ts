@@ -1,9 +1,11 @@
 /** `aether backup list` and `verify`, which only read the directory. */
+
 import { countUnreadable } from '../../../backup/index.ts'
 import { BackupKey } from '../../../backup/key.disk.ts'
 import { BackupVerifier, type Verified } from '../../../backup/verify.driver.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { refused } from '../../output/failure.ts'
 import { plainTable } from '../../output/table.ts'
@@ -69,7 +71,7 @@ export function verify(
     if (damage.length > 0 || backups.some((backup) => countUnreadable(backup) > 0)) {
       const next =
         damage.length > 0
-          ? `Replace the damaged files from a copy. Or delete them: aether backup create ${directory.path} then fetches again what the server still has.`
+          ? `Replace the damaged files from a copy. Or delete them: aether backup create ${shellWord(directory.path)} then fetches again what the server still has.`
           : 'Deploy the same files again or delete them, and take another backup.'
       const failure = refused(
         `not all backups in ${directory.path} are whole`,
@@ -79,7 +81,7 @@ export function verify(
     }
     if (keyFlag !== undefined && backups.some(({ isKeyChecked }) => !isKeyChecked)) {
       const problem = key === undefined ? 'does not exist' : 'is not the key of these backups'
-      const next = `See which key they need: aether backup list ${directory.path}`
+      const next = `See which key they need: aether backup list ${shellWord(directory.path)}`
       return err({ ...refused(`${keyFile} ${problem}`, next), lines, data })
     }
     return ok({ data, text: [...lines, `${showBytes(data.checkedBytes)} checked.`].join('\n') })

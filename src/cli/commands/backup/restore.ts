@@ -9,6 +9,7 @@ import { BackupKey } from '../../../backup/key.disk.ts'
 import { BackupRestore } from '../../../backup/restore.driver.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage, refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
@@ -77,7 +78,8 @@ async function chooseBackup(directory: BackupDirectory, id: string | undefined):
   if (backup.ok) return backup.value
   throw backupFailure(
     `${backup.error.file} in ${directory.path} is ${backup.error.problem}`,
-    archiveAdvice([backup.error]) ?? `Name another backup of aether backup list ${directory.path}`,
+    archiveAdvice([backup.error]) ??
+      `Name another backup of aether backup list ${shellWord(directory.path)}`,
   )
 }
 

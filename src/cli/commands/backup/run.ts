@@ -1,10 +1,12 @@
 /** What the backup commands share: their files, their progress line and their failures. */
+
 import { resolve } from 'node:path'
 import type { BackupDirectory, Damage } from '../../../backup/directory.driver.ts'
 import { backupFailure, type OnProgress, type Unreadable } from '../../../backup/index.ts'
 import { openBackups } from '../../../backup/open.driver.ts'
 import { AetherError } from '../../../base/fault.ts'
 import { err } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { userFile } from '../../client/kept-tokens.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { fileFailure, refused } from '../../output/failure.ts'
@@ -56,14 +58,14 @@ export async function chooseBackups(
   if (ids.length === 0) {
     throw backupFailure(
       `there is no complete backup in ${directory.path}`,
-      `Make one, or finish one that was interrupted: aether backup create ${directory.path}`,
+      `Make one, or finish one that was interrupted: aether backup create ${shellWord(directory.path)}`,
     )
   }
   if (id === undefined) return ids
   if (ids.includes(id)) return [id]
   throw backupFailure(
     `there is no backup ${id} in ${directory.path}; the newest is ${ids.at(-1)}`,
-    `See all: aether backup list ${directory.path}`,
+    `See all: aether backup list ${shellWord(directory.path)}`,
   )
 }
 

@@ -14,6 +14,7 @@ import {
   type SliceChange,
 } from '../../../api-types/blueprints.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -214,7 +215,10 @@ function describe(status: BlueprintStatus): string {
   if (urls.length > 0) lines.push('', ...urls.map(plain))
   lines.push(...superfluousText(status.superfluous))
   if (canary !== undefined) {
-    lines.push('', `Next: aether blueprint promote ${name}, or aether blueprint rollback ${name}.`)
+    lines.push(
+      '',
+      `Next: aether blueprint promote ${shellWord(name)}, or aether blueprint rollback ${shellWord(name)}.`,
+    )
   }
   return lines.join('\n')
 }

@@ -1,5 +1,6 @@
 import type { BlueprintStatus } from '../../../api-types/blueprints.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
 
@@ -24,7 +25,7 @@ export class RolloutWait {
     if (hasFailed && (state !== 'changing' || isStalled)) return err(failed(status))
     const [broken] = status.failedServices ?? []
     if (broken !== undefined) {
-      const next = `See what it says: aether logs ${broken}`
+      const next = `See what it says: aether logs ${shellWord(broken)}`
       return err(refused(`${broken} does not start, and ${name} needs it`, next))
     }
     const isCanary = canary?.revision === revision
@@ -75,7 +76,7 @@ function failed({ name, failure, revision, state }: BlueprintStatus): Failure {
   const back = state === 'healthy' ? 'keeps running' : 'is restored, but not healthy'
   const next =
     state === 'failed'
-      ? `See aether logs ${name}.`
+      ? `See aether logs ${shellWord(name)}.`
       : `The version before it ${back}, as revision ${revision}.`
   const lacksClass = log.some((line) => /NoClassDefFoundError|ClassNotFoundException/.test(line))
   return {
@@ -99,7 +100,7 @@ function stalled({ name, instances, waitingFor }: BlueprintStatus, revision: num
   return {
     ...refused(
       `${name} revision ${revision} is not healthy and makes no progress`,
-      `It stays applied. Watch it with aether blueprint status ${name}, or go back with aether blueprint rollback ${name}.`,
+      `It stays applied. Watch it with aether blueprint status ${shellWord(name)}, or go back with aether blueprint rollback ${shellWord(name)}.`,
     ),
     lines: [...lines, ...waitingFor.map((service) => plain(`  ${service} is not running`))],
   }

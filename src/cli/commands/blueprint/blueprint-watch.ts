@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type BlueprintStatus, getBlueprint } from '../../../api-types/blueprints.ts'
 import { err, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../client/api.ts'
 import type { Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
@@ -74,7 +75,7 @@ function isAway({ kind, statusCode = 0 }: Failure): boolean {
 
 /** The node that was asked is gone; what it was asked for is not. */
 function goesOn(name: string, revision: number, failure: Failure): Failure {
-  const next = `Revision ${revision} of ${name} is applied, and the other nodes go on with it. Ask one: aether blueprint status ${name} --server <url>`
+  const next = `Revision ${revision} of ${name} is applied, and the other nodes go on with it. Ask one: aether blueprint status ${shellWord(name)} --server <url>`
   return { ...failure, next }
 }
 

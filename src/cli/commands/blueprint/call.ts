@@ -2,6 +2,7 @@ import { text } from 'node:stream/consumers'
 import { callMethod } from '../../../api-types/calls.ts'
 import { parseJson } from '../../../base/json.ts'
 import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { targetOf } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage } from '../../output/failure.ts'
@@ -18,7 +19,7 @@ export async function call(
 ): Outcome {
   const input = given === '-' ? await text(environment.stdin) : given
   if (input !== undefined && parseJson(input) === undefined) {
-    const example = `An example: aether call ${service} ${method} '{"item":"book"}'`
+    const example = `An example: aether call ${shellWord(service)} ${shellWord(method)} '{"item":"book"}'`
     return err(badUsage(`the input is not JSON: ${input.slice(0, SHOWN_MAX)}`, example))
   }
   const target = targetOf(callMethod, { params: { method: `${service}/${method}` } })

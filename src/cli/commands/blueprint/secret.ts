@@ -4,6 +4,7 @@ import { Writable } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
 import * as api from '../../../api-types/secrets.ts'
 import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { badUsage } from '../../output/failure.ts'
@@ -21,7 +22,10 @@ export async function setSecret(name: string, { server, environment }: Session):
       : secretIn(await buffer(stdin))
   if (value.length === 0) {
     return err(
-      badUsage('there was no value', `Type it, or hand it in: aether secret set ${name} < file`),
+      badUsage(
+        'there was no value',
+        `Type it, or hand it in: aether secret set ${shellWord(name)} < file`,
+      ),
     )
   }
   const set = await callApi(server, api.setSecret, { params: { name }, body: value })

@@ -1,6 +1,7 @@
 import { createServer } from 'node:net'
 import { relative } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { errorMessage } from '../../../base/text.ts'
 import { keepToken } from '../../client/kept-tokens.ts'
 import type { CliEnvironment } from '../../client/session.ts'
@@ -69,7 +70,7 @@ class TrialRun {
     if (this.#isStopping) return end.code === 0
     this.#environment.stderr.write(
       `aether: ${node.id} has ended with ${describe(end)}, the others go on\n` +
-        `  Start it again: ${ownCommand()} start --config ${shortest(node.config)}\n`,
+        `  Start it again: ${ownCommand()} start --config ${shellWord(shortest(node.config))}\n`,
     )
     return true
   }
@@ -126,22 +127,22 @@ function welcome(
   token: string | undefined,
   planned: number,
 ): string {
-  const [first] = nodes
+  const quotedUrl = nodes[0] ? shellWord(nodes[0].url) : '<url>'
   const aether = ownCommand()
-  const tokenLines = [
+  const tokenLines = (secret: string) => [
     '',
     'The token of the administrator, shown this once and kept only as a digest:',
-    `    export AETHER_TOKEN=${token}`,
+    `    export AETHER_TOKEN=${shellWord(secret)}`,
   ]
   return [
     `${nodes.length} of ${planned} nodes are up:`,
     ...nodes.map(({ id, url }) => `    ${id}  ${url}`),
-    ...(token === undefined ? [] : tokenLines),
+    ...(token === undefined ? [] : tokenLines(token)),
     '',
     'From another terminal:',
-    `    ${aether} cluster status --server ${first?.url}`,
-    `    ${aether} deploy my-app.jar --server ${first?.url}`,
-    `    curl ${first?.url}/        what to paste into pom.xml, settings.xml and build.gradle`,
+    `    ${aether} cluster status --server ${quotedUrl}`,
+    `    ${aether} deploy my-app.jar --server ${quotedUrl}`,
+    `    curl ${quotedUrl}/        what to paste into pom.xml, settings.xml and build.gradle`,
     '',
     'Every node has all artifacts: deploy to any of them, resolve from any other.',
     'Ctrl-C stops all; the same command starts them again with their data.',

@@ -1,5 +1,6 @@
 import type { ClusterStatus } from '../../../api-types/cluster.ts'
 import { weakness } from '../../../api-types/cluster-strength.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { roughDuration } from '../../output/duration.ts'
 import { table } from '../../output/table.ts'
 import { describeClocks } from './clocks.ts'
@@ -61,23 +62,24 @@ function adviseOnAbsent({ members, waiting, hasQuorum }: ClusterStatus): string[
     .filter(({ state, isConnected }) => !isConnected && (state === 'down' || !hasQuorum))
     .filter(({ id, isDiskStalled }) => !isDiskStalled && waiting.every((node) => node.id !== id))
     .map(({ id }) => id)
-  if (absent.length === 0) return []
+  const last = absent.at(-1)
+  if (last === undefined) return []
   return [
     '',
     `Start ${absent.join(' and ')} again; in Kubernetes, restore the number of replicas.`,
-    `To shrink the cluster, drain a node while it runs: aether cluster drain ${absent.at(-1)}`,
-    ...(hasQuorum ? [`Only if its disk is lost: aether cluster remove ${absent.at(-1)}`] : []),
+    `To shrink the cluster, drain a node while it runs: aether cluster drain ${shellWord(last)}`,
+    ...(hasQuorum ? [`Only if its disk is lost: aether cluster remove ${shellWord(last)}`] : []),
   ]
 }
 
 function adviseOnWaiting({ id, address }: WaitingNode, { members }: ClusterStatus): string[] {
   if (members.every((member) => member.id !== id)) {
-    return ['', `${id} at ${address} waits to be added: aether cluster add ${id}`]
+    return ['', `${id} at ${address} waits to be added: aether cluster add ${shellWord(id)}`]
   }
   return [
     '',
     `${id} at ${address} asks to join with another disk than the member ${id} has.`,
-    `Only if the disk of that member is lost: aether cluster remove ${id}`,
+    `Only if the disk of that member is lost: aether cluster remove ${shellWord(id)}`,
   ]
 }
 

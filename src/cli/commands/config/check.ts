@@ -1,7 +1,9 @@
 /** Finds what a server would refuse of a plan, before any of it is applied. Pure. */
+
 import * as z from 'zod/mini'
 import { addWebhook } from '../../../api-types/webhooks.ts'
 import { suggestNear } from '../../../base/nearest.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { faultOfRepository } from '../../../maven/index.ts'
 import { faultOfGrant, faultOfTrustRule } from '../../../node/access/rule-faults.ts'
 import {
@@ -125,7 +127,7 @@ export class PlanCheck {
   #unknownSubject(subject: string): string | undefined {
     const [, kind, name = ''] = /^(token|trust):(.*)/.exec(subject) ?? []
     if (kind === 'token' && !this.#state.tokens.has(name)) {
-      return `there is no token ${name}; create it first: aether token create ${name}`
+      return `there is no token ${name}; create it first: aether token create ${shellWord(name)}`
     }
     if (kind !== 'trust' || this.#file.pathOf('trust', name) !== undefined) return undefined
     if (!this.#state.trust.has(name)) return `there is no trust rule ${name}`

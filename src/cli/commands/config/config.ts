@@ -1,7 +1,9 @@
 /** `aether config export`, `plan` and `apply`: one more client of the management API. */
+
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { TomlFile } from '../../../base/toml.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -42,7 +44,7 @@ export async function configPlan(path: string, flags: ConfigFlags, session: Sess
   const shown = await showChanges(plan.value, session)
   if (!shown.ok) return shown
   const changes = shown.value
-  const apply = `aether config apply ${path}${prune ? ' --prune' : ''}`
+  const apply = `aether config apply ${shellWord(path)}${prune ? ' --prune' : ''}`
   const summary =
     changes.length === 0
       ? `The server matches ${path}.`

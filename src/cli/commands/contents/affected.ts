@@ -8,6 +8,7 @@ import {
 } from '../../../api-types/contents-text.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -73,7 +74,7 @@ function hostedOf({ hosted, totalArtifacts, next, coverage }: Affected): string 
     plainTable(['artifact', 'versions', 'repository', 'library', 'how'], rows),
   ]
   if (next !== undefined)
-    lines.push(`These are the first ${next}. See all: --limit ${totalArtifacts}`)
+    lines.push(`These are the first ${next}. See all: --limit ${shellWord(totalArtifacts)}`)
   return lines.join('\n')
 }
 

@@ -1,4 +1,5 @@
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { type Coordinates, formatCoordinates, parseCoordinates } from '../../../maven/index.ts'
 import { badUsage, type Failure, refused } from '../../output/failure.ts'
 import type { EmbeddedProject } from './jar.ts'
@@ -103,7 +104,7 @@ function chooseProject(
     return err(
       badUsage(
         `the jar holds the Maven project ${only.groupId}:${only.artifactId} and is named after another`,
-        `Add --artifact ${only.artifactId} if it is that; otherwise --group, --artifact and --version.`,
+        `Add --artifact ${shellWord(only.artifactId)} if it is that; otherwise --group, --artifact and --version.`,
       ),
     )
   }

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { basename, resolve as resolvePath } from 'node:path'
 import { utf8 } from '../../../base/bytes.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import {
   artifactPath,
   baseVersionOf,
@@ -72,7 +73,7 @@ export async function deployService(
   const text = [
     `${artifact} ${version} is stored in ${repository} of ${session.server.url}`,
     `Blueprints can use it with: requires = ["${artifact}"]`,
-    `A version that runs stays until: aether infra upgrade ${artifact}, or aether cluster rolling-restart`,
+    `A version that runs stays until: aether infra upgrade ${shellWord(artifact)}, or aether cluster rolling-restart`,
   ]
   return ok({ ...stored.value, text: text.join('\n') })
 }
@@ -192,7 +193,7 @@ async function checkMainFile(
   return err(
     refused(
       `${file} describes a ${packaging}, and ${repository} has none for it`,
-      `Deploy both: aether deploy ${basename(path)} --pom ${file}. If there is no ${packaging}, the packaging has to be pom.`,
+      `Deploy both: aether deploy ${shellWord(basename(path))} --pom ${shellWord(file)}. If there is no ${packaging}, the packaging has to be pom.`,
     ),
   )
 }

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import {
   artifactPath,
   childrenOf,
@@ -94,7 +95,7 @@ async function checkReferences(
       versionsIn(await read(`${groupId.replaceAll('.', '/')}/${artifactId}/${METADATA_FILE}`)),
   }).of(pom.gav)
   const [fault] = effective?.faults ?? []
-  const other = `name a POM that stands alone: aether deploy ${pom.file} --pom <file>`
+  const other = `name a POM that stands alone: aether deploy ${shellWord(pom.file)} --pom <file>`
   if (fault !== undefined && failure !== undefined) {
     const reason = `its parents and BOMs could not be checked (${failure.message})`
     return { reason, next: `Make sure that they are deployed, or ${other}` }

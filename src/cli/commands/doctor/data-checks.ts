@@ -1,6 +1,8 @@
 /** Whether data would survive: backups, copies, clocks, disks, limits and versions. */
+
 import { weakness } from '../../../api-types/cluster-strength.ts'
 import { showBytes } from '../../../base/quantity.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { roughDuration } from '../../output/duration.ts'
 import { describeClocks } from '../cluster/clocks.ts'
 import { failuresOf } from '../storage/status.ts'
@@ -39,7 +41,7 @@ export function checkBackup(facts: Facts): Finding[] {
     const findings = schedules.flatMap(({ node, directory, failure }) =>
       failure === undefined
         ? []
-        : problem(`${node}: ${failure}`, `aether backup verify ${directory}`),
+        : problem(`${node}: ${failure}`, `aether backup verify ${shellWord(directory)}`),
     )
     const diagnosed = facts.diagnostics.ok ? facts.diagnostics.value.nodes : []
     for (const { node, backup } of diagnosed) {
@@ -67,7 +69,7 @@ export function checkBackupKey(facts: Facts): Finding[] {
   const findings = onEachNode(facts, ({ node, backup }) => {
     if (backup === undefined) return []
     const { directory, keyFile, keyId, isKeyInData } = backup
-    const verify = `aether backup verify ${directory} --key ${keyFile}`
+    const verify = `aether backup verify ${shellWord(directory)} --key ${shellWord(keyFile)}`
     if (isKeyInData) {
       const next = `move it, set key_file in [backup], ${THEN_RESTART}`
       return problem(`${keyFile} would be lost with the data directory`, next)
@@ -163,7 +165,7 @@ export function checkLimits(facts: Facts): Finding[] {
 function unlimited(repositories: readonly { readonly name: string }[], flag: string): Finding[] {
   if (repositories.length === 0) return []
   const names = repositories.map(({ name }) => name).join(', ')
-  const next = `for each: aether repo set <name> ${flag} <size>`
+  const next = `for each: aether repo set <name> ${shellWord(flag)} <size>`
   return [warning(`these can grow until the disks are full: ${names}`, next)]
 }
 
@@ -186,12 +188,13 @@ export function checkVersions({ diagnostics, services }: Facts): Finding[] {
   })
   const ofServices = given(services, (listed) =>
     listed.services.flatMap(({ name, version, newer, failure, state }) => {
-      if (state === 'FAILED') return problem(`${name} ${version} has failed`, `aether logs ${name}`)
+      if (state === 'FAILED')
+        return problem(`${name} ${version} has failed`, `aether logs ${shellWord(name)}`)
       if (newer === undefined) return []
       const tried = failure?.version === newer ? `, but did not start on ${failure.node}` : ''
       return warning(
         `${name} is at ${version}, and ${newer} is there${tried}`,
-        `aether infra upgrade ${name}`,
+        `aether infra upgrade ${shellWord(name)}`,
       )
     }),
   )

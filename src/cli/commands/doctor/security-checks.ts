@@ -1,4 +1,5 @@
 /** Who can read and change things: TLS, keys, anonymous access, tokens. */
+import { shellWord } from '../../../base/shell-word.ts'
 import { isSameName } from '../../../slice/index.ts'
 import { roughDuration } from '../../output/duration.ts'
 import { describeEncryption, describeSecretChange } from '../cluster/keys.ts'
@@ -76,7 +77,9 @@ export function checkEncryption({ cluster }: Facts): Finding[] {
 export function checkKeys(facts: Facts): Finding[] {
   const { cluster, diagnostics } = facts
   const findings = onEachNode(facts, ({ openKeyFiles }) =>
-    openKeyFiles.map((file) => problem(`other users may read ${file}`, `chmod 600 ${file}`)),
+    openKeyFiles.map((file) =>
+      problem(`other users may read ${file}`, `chmod 600 ${shellWord(file)}`),
+    ),
   )
   const secret = cluster.ok ? cluster.value.keys?.secret : undefined
   const change = secret && describeSecretChange(secret)
@@ -89,7 +92,10 @@ export function checkKeys(facts: Facts): Finding[] {
   }
   for (const name of diagnostics.ok ? diagnostics.value.oldS3Keys : []) {
     findings.push(
-      warning(`the old S3 key of ${name} still works`, `aether files retire-key ${name}`),
+      warning(
+        `the old S3 key of ${name} still works`,
+        `aether files retire-key ${shellWord(name)}`,
+      ),
     )
   }
   return orGood(

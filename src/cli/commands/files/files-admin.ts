@@ -8,6 +8,7 @@ import {
 import { retireS3Key, rotateS3Key } from '../../../api-types/s3-keys.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { callAdmin, callApi } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { plain } from '../../output/plain.ts'
@@ -62,7 +63,7 @@ export async function filesKey(blueprint: string, session: Session): Outcome {
     AWS_SECRET_ACCESS_KEY: key.value.secretAccessKey,
   }
   const lines = Object.entries(variables).map(([name, value]) => {
-    return `export ${name}='${plain(value).replaceAll("'", "'\\''")}'`
+    return `export ${name}=${shellWord(plain(value))}`
   })
   return ok({ data: key.value, text: lines.join('\n') })
 }
@@ -74,8 +75,8 @@ export async function filesRotateKey(name: string, { server }: Session): Outcome
   const text = [
     `${name} has a new key, and the old one still works. Next:`,
     `  give it to the instances:     aether blueprint apply <file of ${name}>`,
-    `  give it to other clients:     aether files key ${name}`,
-    `  then end the old one:         aether files retire-key ${name}`,
+    `  give it to other clients:     aether files key ${shellWord(name)}`,
+    `  then end the old one:         aether files retire-key ${shellWord(name)}`,
   ]
   return ok({ data: rotated.value, text: text.map(plain).join('\n') })
 }
@@ -105,7 +106,7 @@ export async function filesPublish(
   if (!published.ok) return published
   const text = [
     `Objects of ${bucket} with the ACL public-read are served at ${published.value.url}<key>`,
-    `To upload one: aws s3 cp --acl public-read FILE s3://${bucket}/`,
+    `To upload one: aws s3 cp --acl public-read FILE s3://${shellWord(bucket)}/`,
   ]
   return ok({ data: published.value, text: text.map(plain).join('\n') })
 }

@@ -1,5 +1,6 @@
 import { listRepositories } from '../../../api-types/repositories.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { callRepository } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
@@ -75,7 +76,7 @@ export async function importFrom(from: string, flags: ImportFlags, session: Sess
 }
 
 function oldDatesIn(repository: string): string {
-  const preview = `aether repo cleanup ${repository} --dry-run`
+  const preview = `aether repo cleanup ${shellWord(repository)} --dry-run`
   return `The clean-up rules of ${repository} go by the old dates of imported files. See what they take: ${preview}`
 }
 

@@ -1,4 +1,5 @@
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import type { Report, Session } from '../../client/session.ts'
 import type { Failure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
@@ -112,10 +113,8 @@ export class ImportReport {
 
   /** This import as it is typed. */
   #command(): string {
-    const from = this.#from
-    const quoted = /^[\w./:-]+$/.test(from) ? from : `'${from.replaceAll("'", "'\\''")}'`
     const { repository } = this.#session
-    return `aether import ${quoted}${repository === undefined ? '' : ` --repository ${repository}`}`
+    return `aether import ${shellWord(this.#from)}${repository === undefined ? '' : ` --repository ${shellWord(repository)}`}`
   }
 
   #miss(place: string, { missing: why, next }: Extract<Taken, { missing: string }>): void {

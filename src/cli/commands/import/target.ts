@@ -1,4 +1,5 @@
 import type { Repository } from '../../../api-types/repositories.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { isSnapshot, parseLayout, repositoryNameFor } from '../../../maven/index.ts'
 import type { Remote, SourceFile } from './source.ts'
 
@@ -76,7 +77,7 @@ export class Targets {
       return { missing: `${repository} is a group here`, next: OF_MEMBERS }
     return {
       missing: `the server has no repository ${repository}`,
-      next: `Add it with aether repo add ${ownName} --type hosted, or with --url <its address> if it is a copy of another server.`,
+      next: `Add it with aether repo add ${shellWord(ownName)} --type hosted, or with --url <its address> if it is a copy of another server.`,
     }
   }
 
@@ -99,7 +100,7 @@ export class Targets {
     const address = url ?? (plain === 'central' ? undefined : '<its address>')
     return {
       missing: `they are copies from ${remote}, which the server does not know`,
-      next: `aether repo add ${plain}${address === undefined ? '' : ` --url ${address}`}, or name the right one with --repository.`,
+      next: `aether repo add ${shellWord(plain)}${address === undefined ? '' : ` --url ${shellWord(address)}`}, or name the right one with --repository.`,
     }
   }
 }

@@ -2,6 +2,7 @@ import { resolve } from 'node:path'
 import { describeOutage } from '../../../api-types/cluster-strength.ts'
 import * as api from '../../../api-types/services.ts'
 import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { VERSION } from '../../../node/program-version.ts'
 import { SERVICE_GROUP } from '../../../slice/index.ts'
 import { readServiceJar, readSliceJar } from '../../../slice/jar.disk.ts'
@@ -33,7 +34,8 @@ export async function listServices(session: Session): Outcome {
   if (services.some(({ newer }) => newer !== undefined)) {
     notes.push('Newer versions run after: aether infra upgrade [name]')
   }
-  for (const name of installable) notes.push(`There is also ${name}: aether infra install ${name}`)
+  for (const name of installable)
+    notes.push(`There is also ${name}: aether infra install ${shellWord(name)}`)
   const table = plainTable(['service', 'version', 'state', 'newer'], rows)
   const text = [table, ...(notes.length > 0 ? ['', ...notes] : [])].join('\n')
   return ok({ data: answer.value, text })
@@ -51,7 +53,7 @@ export async function install(nameOrJar: string, session: Session): Outcome {
   const text =
     newer === undefined
       ? `${name} ${version} is installed. Blueprints can require it.`
-      : `${name} ${newer} is installed, and ${version} runs until: aether infra upgrade ${name}`
+      : `${name} ${newer} is installed, and ${version} runs until: aether infra upgrade ${shellWord(name)}`
   return ok({ data: answer.value, text })
 }
 

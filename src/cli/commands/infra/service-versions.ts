@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { listServices, type Service, upgradeService } from '../../../api-types/services.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../client/api.ts'
 import type { Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
@@ -41,7 +42,9 @@ export async function changeVersion(
     if (performance.now() - startMs > (next.nodes.length + 1) * NODE_TIMEOUT_MS) {
       const done = next.nodes.join(', ') || 'no node'
       const message = `gave up waiting for ${name} ${to}, which runs on ${done} so far`
-      return err(refused(message, `The upgrade goes on: aether infra list, aether logs ${name}`))
+      return err(
+        refused(message, `The upgrade goes on: aether infra list, aether logs ${shellWord(name)}`),
+      )
     }
     await sleep(POLL_MS)
   }
@@ -59,8 +62,8 @@ export async function findChange(
   const { failure } = found
   if (failure?.version !== to) return ok(found)
   const { node, reason } = failure
-  const log = isInside ? `the log of ${node}` : `aether logs ${name}`
-  const next = `${node} runs ${from} again; ${log} says more. When it is mended: aether infra upgrade ${name}`
+  const log = isInside ? `the log of ${node}` : `aether logs ${shellWord(name)}`
+  const next = `${node} runs ${from} again; ${log} says more. When it is mended: aether infra upgrade ${shellWord(name)}`
   return err(refused(`${name} ${to} does not start on ${node}: ${reason}`, next))
 }
 

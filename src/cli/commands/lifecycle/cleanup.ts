@@ -3,6 +3,7 @@ import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { TRASH_DAYS } from '../../../api-types/trash-retention.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -40,7 +41,9 @@ export async function cleanup(request: CleanupRequest, session: Session): Outcom
       : `Moved ${taken} of ${repository} to the trash, and kept ${kept}.`,
   )
   if (deletion !== undefined) {
-    lines.push(`To undo it within ${TRASH_DAYS} days: aether trash restore --deletion ${deletion}`)
+    lines.push(
+      `To undo it within ${TRASH_DAYS} days: aether trash restore --deletion ${shellWord(deletion)}`,
+    )
   }
   return ok({ data: done.value, text: lines.join('\n') })
 }

@@ -2,6 +2,7 @@ import { promote } from '../../../api-types/lifecycle.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -29,11 +30,12 @@ export async function promoteBuild(
     const amount = `${showCount(files, 'file')}, ${showBytes(bytes)}`
     return `  ${artifact} (${amount})${isNew ? '' : ` is in ${to} already`}`
   })
-  if (leftBehind.length > 0) {
+  const [firstLeft] = leftBehind
+  if (firstLeft !== undefined) {
     lines.push(
       `These are needed too, but stay in ${from}, and ${to} lacks them:`,
       ...leftBehind.map(({ artifact, reason }) => `  ${artifact} (${reason})`),
-      `Promote each: aether promote ${leftBehind[0]?.artifact} --from ${from} --to ${to}`,
+      `Promote each: aether promote ${shellWord(firstLeft.artifact)} --from ${shellWord(from)} --to ${shellWord(to)}`,
     )
   }
   const head = `${dryRun ? 'Would promote' : 'Promoted'} from ${from} to ${to}:`

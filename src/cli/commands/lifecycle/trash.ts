@@ -8,6 +8,7 @@ import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { TRASH_DAYS } from '../../../api-types/trash-retention.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { callAdmin } from '../../client/api.ts'
 import { warnUnlessHosted } from '../../client/hosted-repository.ts'
@@ -34,7 +35,7 @@ export async function remove(target: string, purge: true | undefined, session: S
     lines.push(`The disk is full, so ${showCount(purgedFiles, 'file')} did not go to the trash.`)
   }
   if (deletion !== undefined)
-    lines.push(`To undo it within ${TRASH_DAYS} days: aether trash restore ${target}`)
+    lines.push(`To undo it within ${TRASH_DAYS} days: aether trash restore ${shellWord(target)}`)
   return ok({ data: deleted.value, text: lines.map(plain).join('\n') })
 }
 
@@ -83,7 +84,8 @@ export async function restore(
   const lines = [`Restored ${showCount(items, 'item')}: ${showAmount(restored.value)}.`]
   if (skippedItems > 0) lines.push(`Still in the trash: ${showCount(skippedItems, 'item')}.`)
   lines.push(...skipped.map(({ name, reason }) => `  ${name}: ${reason}`))
-  if (hasEarlier) lines.push(`Earlier deletions have more of it: aether trash list ${target}`)
+  if (hasEarlier && target !== undefined)
+    lines.push(`Earlier deletions have more of it: aether trash list ${shellWord(target)}`)
   const text = lines.map(plain).join('\n')
   return ok({ data: restored.value, text, exitCode: skippedItems > 0 ? 1 : 0 })
 }

@@ -1,6 +1,8 @@
 /** The repositories of Artifactory and Reposilite. Their rights and rules stay out. */
+
 import * as z from 'zod/mini'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { hasRules } from '../../../maven/index.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import type { RepositoryEntry } from '../config/configuration.ts'
@@ -66,7 +68,7 @@ async function repositoriesOf(server: OtherServer): Promise<Result<readonly Seen
     return ok(seen)
   }
   if (isRefused) return err(refused(`${server.url} does not list its repositories`, SIGN_IN))
-  const next = `Artifactory's address ends with /artifactory. For the files of any other server: aether import ${server.url}`
+  const next = `Artifactory's address ends with /artifactory. For the files of any other server: aether import ${shellWord(server.url)}`
   return err(refused(`${server.url} is no Nexus 3, Artifactory or Reposilite`, next))
 }
 

@@ -1,5 +1,7 @@
 /** `aether migrate`: plan, ask, configure, copy and compare; only then the clean-up rules. */
+
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { hasRules } from '../../../maven/index.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -187,7 +189,7 @@ async function confirmCleanup(path: string, session: Session): Promise<Result<Cl
   if (!shown.ok) return shown
   say(session, ['', ...linesOf(shown.value)])
   if (!(await askYesNo('Set these clean-up rules?', session.environment))) {
-    const text = `The clean-up rules are not set. Confirm them in the next run, or: aether config apply ${path}`
+    const text = `The clean-up rules are not set. Confirm them in the next run, or: aether config apply ${shellWord(path)}`
     return ok({ state: 'waiting', text })
   }
   const applied = await applyChanges(changes, session)

@@ -1,5 +1,7 @@
 /** Who gets the rights of a Nexus here: groups for its roles, tokens for its local users. */
+
 import type { Grant } from '../../../api-types/grants.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { normalUserName } from '../../../node/access/users/identity-provider.ts'
 import { isForArtifact, type Permission } from '../../../slice/index.ts'
 import { plain } from '../../output/plain.ts'
@@ -133,17 +135,20 @@ function tokenNameOf(userId: string, taken: Set<string>): string {
 
 /** A token's role has to be on something, so it is on one of the places, and grants add the rest. */
 function commandsFor(token: string, permissions: readonly Permission[]): readonly string[] {
-  const place = (permission: Permission) => {
-    const { repository, groupId } = permission
+  const quotedPlace = (permission: Permission) => {
+    const { repository = '', groupId } = permission
     const limit = isForArtifact(permission) ? '--artifact' : '--group'
-    return `--repository ${repository}${groupId === undefined ? '' : ` ${limit} ${groupId}`}`
+    return `--repository ${shellWord(repository)}${groupId === undefined ? '' : ` ${limit} ${shellWord(groupId)}`}`
   }
   const first = permissions.find((each) => !isForArtifact(each))
   if (first === undefined) return []
   const role = first.action === 'read' ? 'read' : 'deploy'
   const others = permissions.filter((each) => each !== first || each.action !== role)
   return [
-    `aether token create ${token} --role ${role} ${place(first)}`,
-    ...others.map((each) => `aether grant token:${token} ${each.action} ${place(each)}`),
+    `aether token create ${shellWord(token)} --role ${shellWord(role)} ${quotedPlace(first)}`,
+    ...others.map(
+      (each) =>
+        `aether grant token:${shellWord(token)} ${shellWord(each.action)} ${quotedPlace(each)}`,
+    ),
   ]
 }

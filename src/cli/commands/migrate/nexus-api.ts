@@ -1,6 +1,8 @@
 /** The configuration of a Nexus 3 as its REST API gives it: only the fields that are translated. */
+
 import * as z from 'zod/mini'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 import { jsonIn, type OtherServer, SIGN_IN } from './other-server.ts'
 
@@ -139,6 +141,6 @@ export async function readNexus(server: OtherServer): Promise<Result<Nexus, Fail
   if (nexus.success) return ok(nexus.data)
   const [name, ...field] = nexus.error.issues[0]?.path ?? []
   const what = `${NEXUS_PATHS[name as keyof Nexus]} ${field.join('.')}`.trim()
-  const next = `Its files can still be copied: aether import ${server.url}`
+  const next = `Its files can still be copied: aether import ${shellWord(server.url)}`
   return err(refused(`${server.url} does not answer ${what} as Nexus 3.71 does`, next))
 }

@@ -1,8 +1,10 @@
 /** The files that a migration leaves for its administrator. */
+
 import { hash } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import type { Session } from '../../client/session.ts'
 import { type Failure, fileFailure } from '../../output/failure.ts'
 import { plain } from '../../output/plain.ts'
@@ -33,12 +35,12 @@ export async function writeFiles(
     '# Makes a token with the rights of each local user of Nexus. Keep those that are still needed.',
     '# To keep the password of a CI account instead: aether token create --help',
     'set -e',
-    `export AETHER_SERVER='${server.url.replaceAll("'", '%27')}'`,
+    `export AETHER_SERVER=${shellWord(server.url)}`,
     ...tokenCommands,
   ]
   const tokens = await writeUnlessEdited(script, `${lines.join('\n')}\n`, environment.cwd)
   if (!tokens.ok) return tokens
-  const users = `Local users have no counterpart. After the migration, make their tokens: sh ${script}`
+  const users = `Local users have no counterpart. After the migration, make their tokens: sh ${shellWord(script)}`
   return ok([configuration.value, `${tokens.value} ${users}`])
 }
 

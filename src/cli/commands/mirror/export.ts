@@ -9,6 +9,7 @@ import {
 } from '../../../api-types/mirror.ts'
 import { utf8 } from '../../../base/bytes.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import {
   ADVISORIES,
   Frame,
@@ -192,7 +193,7 @@ async function knownSite(name: string, session: Session): Promise<Result<string,
   const names = sites.value.map((site) => site.name)
   if (names.includes(name)) return ok(name)
   const known = names.length === 0 ? '' : `; there are ${names.join(', ')}`
-  const next = `Record a build for it: aether mirror record ${name} -- mvn verify`
+  const next = `Record a build for it: aether mirror record ${shellWord(name)} -- mvn verify`
   return err(refused(`there is no site ${name}${known}`, next))
 }
 
@@ -203,7 +204,7 @@ function reportOf(
   gone: ReadonlySet<string>,
 ): string {
   if (parts.length === 0) {
-    return `${site} was sent all that is noted for it. To send it again: aether mirror export --for ${site} --again -o ${output}`
+    return `${site} was sent all that is noted for it. To send it again: aether mirror export --for ${shellWord(site)} --again -o ${shellWord(output)}`
   }
   const lines = parts.map(({ path, sizeBytes, ...part }) => {
     const withdrawn = part.withdrawn === 0 ? '' : `, ${part.withdrawn} withdrawn`
@@ -212,16 +213,19 @@ function reportOf(
   })
   const signer = parts.at(-1)?.signer
   const trust =
-    signer === undefined ? [] : [`Before the first import: aether mirror trust ${signer}`]
-  const zips = join(output, '*.zip')
+    signer === undefined
+      ? []
+      : [`Before the first import: aether mirror trust ${shellWord(signer)}`]
+  // The star is left to the shell.
+  const quotedZips = `${shellWord(join(output, '.'))}/*.zip`
   const unsigned = [
     'The parts are not signed, since the server has no key yet. Sign them with one of your own:',
-    `  aether mirror key mirror.key && aether mirror approve ${zips} --key mirror.key`,
+    `  aether mirror key mirror.key && aether mirror approve ${quotedZips} --key mirror.key`,
   ]
   const missing = [...gone].map((name) => `  ${name}`)
   return [
     ...lines,
-    `${files} files for ${site}. There: aether mirror import ${zips}`,
+    `${files} files for ${site}. There: aether mirror import ${quotedZips}`,
     ...(parts.every(({ isSigned }) => isSigned) ? trust : unsigned),
     ...(missing.length === 0 ? [] : ['Nobody has these any more:', ...missing]),
   ].join('\n')

@@ -6,6 +6,7 @@ import {
 } from '../../../api-types/mirror.ts'
 import { addRepository, changeRepository } from '../../../api-types/repositories.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { ADVISORIES, frameHead, inBlocks, nameOf, SET } from '../../../bundle-format/index.ts'
 import { callRepository, repositoryUrl } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -73,7 +74,7 @@ export async function importParts(
     lines.push(`${withdrawn.length} files were withdrawn since and left out.`)
   if (lacking !== undefined) lines.push(lacking)
   for (const name of new Set(parts.flatMap((part) => part.online))) {
-    const remedy = `aether repo set ${name} --offline`
+    const remedy = `aether repo set ${shellWord(name)} --offline`
     lines.push(`${name} still asks its upstream. If that cannot be reached from here: ${remedy}`)
   }
   lines.push(`Builds resolve through ${session.server.url}/repository/public`)

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { endRecording, startRecording } from '../../../api-types/mirror.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { callRepository } from '../../client/api.ts'
 import { Server } from '../../client/server.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -88,14 +89,14 @@ async function recordPlugins(
   const notes: string[] = []
   for (const name of USUAL_PLUGINS) {
     if (await resolves([name])) continue
-    notes.push(`The plugin for mvn ${name} is not recorded: Maven could not resolve it.`)
+    notes.push(`The plugin for mvn ${shellWord(name)} is not recorded: Maven could not resolve it.`)
   }
   return notes
 }
 
 /** What to do when files were noted for the site. */
 export function nextOf(site: string): string {
-  return `Next: aether mirror export --for ${site} -o <directory>`
+  return `Next: aether mirror export --for ${shellWord(site)} -o <directory>`
 }
 
 /**

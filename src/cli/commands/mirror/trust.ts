@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { getSigningKey, listTrustedKeys, trustKey } from '../../../api-types/mirror.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { decodeUserText } from '../../../base/user-text.ts'
 import { readPublicKey } from '../../../bundle-format/index.ts'
 import { callRepository } from '../../client/api.ts'
@@ -14,7 +15,7 @@ export async function serverKey({ server, json, environment }: Session): Outcome
   if (!read.ok) return read
   const { publicKey } = read.value
   if (!json) {
-    const next = `Inside: aether mirror trust ${publicKey}`
+    const next = `Inside: aether mirror trust ${shellWord(publicKey)}`
     environment.stderr.write(`The public key of ${server.url}. ${next}\n`)
   }
   return ok({ data: read.value, text: publicKey })

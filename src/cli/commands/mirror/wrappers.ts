@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
+import { shellWord } from '../../../base/shell-word.ts'
 import { checkPath } from '../../../maven/index.ts'
 import type { Server } from '../../client/server.ts'
 import { parseProperties } from '../../input/properties.ts'
@@ -81,7 +82,7 @@ async function recordGradle(
     const setting = `distributionUrl=${INSIDE}/${place.name}/${place.path}`
     return `The Gradle of gradlew is recorded. Inside, ${GRADLE} needs ${setting}`
   }
-  const add = `aether repo add gradle --url ${plain.slice(0, plain.lastIndexOf('/'))}`
+  const add = `aether repo add gradle --url ${shellWord(plain.slice(0, plain.lastIndexOf('/')))}`
   return `The Gradle of gradlew is not recorded: no repository has ${plain}. Record again after: ${add}`
 }
 

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { stopNode } from '../../../api-types/node.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import {
   STOP_TIMEOUT_MS,
   type StopFailure,
@@ -108,7 +109,7 @@ function explain(failure: StopFailure): Failure {
     case 'still-running':
       return refused(
         `the node has not stopped after ${STOP_TIMEOUT_MS / 1_000} s`,
-        `On its machine: kill -KILL ${failure.pid}, then aether stop --data <directory>.`,
+        `On its machine: kill -KILL ${shellWord(failure.pid)}, then aether stop --data <directory>.`,
       )
   }
 }

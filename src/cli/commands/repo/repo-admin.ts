@@ -11,6 +11,7 @@ import { customSettings, flagOf, type Setting } from '../../../api-types/reposit
 import { buildCacheSnippets } from '../../../base/build-cache-setup.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { callRepository } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { findCentral } from '../../local-tools/maven-central.ts'
@@ -28,7 +29,7 @@ export async function repoAdd(name: string, flags: RepoFlags, session: Session):
   const { server, environment } = session
   const type = flags.type ?? impliedType(flags)
   if (type === 'cache' && !flags.size) {
-    const next = `aether repo add ${name} --type cache --size 50GB`
+    const next = `aether repo add ${shellWord(name)} --type cache --size 50GB`
     return err(badUsage(`the size of ${name} is missing`, next))
   }
   const url = await addressOf(name, type, flags, session)
@@ -80,7 +81,9 @@ export async function repoSet(
   warnOf([changed.value], session)
   const lines = [tableOf([changed.value])]
   if (CLEANUP_RULES.some((rule) => settings.value[rule])) {
-    lines.push(`The nodes clean it up once a day. To do that now: aether repo cleanup ${name}`)
+    lines.push(
+      `The nodes clean it up once a day. To do that now: aether repo cleanup ${shellWord(name)}`,
+    )
   }
   return ok({ data: changed.value, text: lines.join('\n') })
 }
@@ -155,7 +158,7 @@ async function addressOf(
 ): Promise<Result<{ readonly url?: string }, Failure>> {
   if (url !== undefined || type !== 'proxy') return ok({})
   if (name !== 'central') {
-    const next = `aether repo add ${name} --url <address of the Maven repository>, or --type hosted for one of your own`
+    const next = `aether repo add ${shellWord(name)} --url <address of the Maven repository>, or --type hosted for one of your own`
     return err(badUsage(`the address of ${name} is missing`, next))
   }
   const found = await findCentral(environment.env, server.url)
@@ -187,8 +190,8 @@ function textOfCache(name: string, url: string): string {
   )
   const rights = [
     'Whoever may write to it can put code into the builds of others. Let CI write, and others read:',
-    `  aether token create cache-ci --role deploy --repository ${name}`,
-    `  aether grant authenticated read --repository ${name}`,
+    `  aether token create cache-ci --role deploy --repository ${shellWord(name)}`,
+    `  aether grant authenticated read --repository ${shellWord(name)}`,
     'On loopback, requests without a token may write too, unless the setting hosts is set.',
   ]
   return [`Added the build cache ${name}.`, ...snippets, rights.join('\n')].join('\n\n')

@@ -1,4 +1,5 @@
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { isSnapshot, parseVersionRange, type VersionRange } from '../../../maven/index.ts'
 import type { Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
@@ -29,7 +30,7 @@ export async function chooseVersion(
     if (version === undefined) {
       const failure = refused(
         `${groupId}:${artifactId} has no version for ${wanted} in the repository ${repository} of ${session.server.url}`,
-        `List the versions: aether versions ${groupId}:${artifactId}`,
+        `List the versions: aether versions ${shellWord(`${groupId}:${artifactId}`)}`,
       )
       return err(await missing(repository, session, failure))
     }

@@ -6,6 +6,7 @@ import { Transform, type Writable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { RequestError } from 'got'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import {
   artifactPath,
   formatCoordinates,
@@ -50,7 +51,7 @@ export async function resolve(
     const { groupId, artifactId } = coordinates.value
     const failure = refused(
       `${text} is not in the repository ${repository} of ${session.server.url}`,
-      `See what there is: aether versions ${groupId}:${artifactId}`,
+      `See what there is: aether versions ${shellWord(`${groupId}:${artifactId}`)}`,
     )
     return err(await missing(repository, session, failure))
   }

@@ -1,3 +1,4 @@
+import { shellWord } from '../../../base/shell-word.ts'
 import type { Outcome, Report, Session } from '../../client/session.ts'
 import { plain } from '../../output/plain.ts'
 import { listRoutes } from '../route/route-admin.ts'
@@ -34,7 +35,7 @@ export async function applyWithWorkingRoute(choice: RouteChoice, session: Sessio
   const moved = await apply(found)
   const note = moved.ok
     ? `${name} lives below ${found}/, so that is its route, with the prefix kept`
-    : `${name} lives below ${found}/, which cannot be its route. Give it a host: --route ${name}.example`
+    : `${name} lives below ${found}/, which cannot be its route. Give it a host: --route ${shellWord(name)}.example`
   if (!session.json) session.environment.stderr.write(`note: ${plain(note)}\n`)
   return moved.ok ? moved : applied
 }

@@ -1,6 +1,7 @@
 import { basename } from 'node:path'
 import { stringify } from 'smol-toml'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import {
   parseBlueprint,
   parseSliceArtifact,
@@ -68,7 +69,7 @@ export async function run(
   // The line numbers refer to a generated file that the user has not seen.
   const lines = applied.error.lines?.map((line) => line.replace(/^ {2}line \d+: /, '  '))
   const isElsewhere = !isFile && lines?.some((line) => line.includes('store it with'))
-  const download = `Only what was deployed here runs. For a program of another server: aether resolve ${given} -o ${name}.jar && aether run ${name}.jar`
+  const download = `Only what was deployed here runs. For a program of another server: aether resolve ${shellWord(given)} -o ${shellWord(name)}.jar && aether run ${shellWord(name)}.jar`
   return err({ ...applied.error, lines, ...(isElsewhere && { next: download }) })
 }
 

@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { type CheckedFiles, checkSalvagedFiles } from '../../../maven/index.ts'
 import { salvageNode } from '../../../node/salvage.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -33,7 +34,7 @@ export async function salvage(target: string, flags: SalvageFlags, session: Sess
       describeLosses(losses, SHOWN_MAX),
       '',
       `${from} is unchanged, and the whole report is in ${report}.`,
-      `Start the node on the copy, with its other settings as before: aether start --data ${to}`,
+      `Start the node on the copy, with its other settings as before: aether start --data ${shellWord(to)}`,
     ]
     return ok({ data: { from, to, ...losses }, text: text.join('\n') })
   } catch (error) {

@@ -8,6 +8,7 @@ import {
   type Message,
   type Plugin,
 } from 'esbuild'
+import { shellWord } from '../../../base/shell-word.ts'
 import type { SliceProject } from './project.ts'
 
 /**
@@ -103,7 +104,7 @@ export async function describeMessages(
 function withAdvice(message: Message, folder: string): Message {
   const { location, text } = message
   const name = /^Could not resolve "((?:@[^/"]+\/)?[^./"][^/"]*)/.exec(text)?.[1]
-  const advice = { location: null, text: `Install it: npm install ${name}` }
+  const advice = { location: null, text: `Install it: npm install ${shellWord(name ?? '')}` }
   const isHere = location === null || relative('', folder) === ''
   const file = isHere ? location?.file : join(relative('', folder), location.file)
   return {

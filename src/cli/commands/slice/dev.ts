@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { DEFAULT_SERVER } from '../../../base/default-server.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { SERVICE_GROUP } from '../../../slice/index.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
@@ -46,7 +47,7 @@ export async function developSlices(
   const service = own.value.filter(isModule).find(({ groupId }) => groupId === SERVICE_GROUP)
   if (service !== undefined) {
     const { artifactId, version } = service
-    const next = `Run: aether slice build, then aether infra install ${artifactId}-${version}.jar`
+    const next = `Run: aether slice build, then aether infra install ${shellWord(artifactId)}-${shellWord(version)}.jar`
     return err(refused(`${artifactId} is a service, which no blueprint can run as a slice`, next))
   }
   const readBlueprint = () => {
@@ -286,8 +287,8 @@ class Development {
   #welcome({ urls }: { readonly urls: readonly string[] }): void {
     const { url } = this.#session.server
     const [slice] = this.#blueprint.projects
-    const server = url === DEFAULT_SERVER ? '' : ` --server ${url}`
-    const call = `${ownCommand()} call ${slice?.artifactId} <method> '<json>'${server}`
+    const quotedServer = url === DEFAULT_SERVER ? '' : ` --server ${shellWord(url)}`
+    const call = `${ownCommand()} call ${slice ? shellWord(slice.artifactId) : '<slice>'} <method> '<json>'${quotedServer}`
     const debuggers = this.#blueprint.debugPorts.map(
       ({ slice, port }) => `a debugger attaches to ${slice} at 127.0.0.1:${port}`,
     )

@@ -1,4 +1,5 @@
 import { JAVA_LIBRARY } from '../../../base/java-library.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { gradleFiles } from './gradle-template.ts'
 
 export type JavaTemplate = {
@@ -244,8 +245,8 @@ A slice for Aether.
 \`\`\`sh
 ${test.padEnd(27)} # needs JDK ${JAVA_LIBRARY.javaLeast} or newer
 aether slice dev            # runs it on this machine, again after each change
-curl --json '{"item":"book"}' http://127.0.0.1:8000/api/${name}
-aether call ${name} placeOrder '{"item":"book"}'
+curl --json '{"item":"book"}' http://127.0.0.1:8000/api/${shellWord(name)}
+aether call ${shellWord(name)} placeOrder '{"item":"book"}'
 ${deploy} && aether blueprint apply orders.toml
 \`\`\`
 

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import type { CliEnvironment, Outcome } from '../../client/session.ts'
 import { badUsage, fileFailure, refused } from '../../output/failure.ts'
 import { packProgram } from '../../own-package.ts'
@@ -55,7 +56,7 @@ export async function newProject(
     return err(fileFailure(path, error))
   }
   const steps = [
-    ...(folder === cwd ? [] : [`cd ${path}`]),
+    ...(folder === cwd ? [] : [`cd ${shellWord(path)}`]),
     project.testCommand,
     'aether slice dev        # runs it, again after each change',
   ]

@@ -1,3 +1,5 @@
+import { shellWord } from '../../../base/shell-word.ts'
+
 /** The files of a new project, by their paths. `program` is the package of this program in it. */
 export function projectFiles(name: string, program: string): Readonly<Record<string, string>> {
   const method = name
@@ -102,10 +104,10 @@ A slice for Aether.
 \`\`\`sh
 npm install && npm test     # needs Node 20 or newer
 npm run dev                 # runs it on this machine, again after each change
-curl --json '{"item":"book"}' http://127.0.0.1:8000/api/${name}
-npm run aether call ${name} ${method} '{"item":"book"}'
+curl --json '{"item":"book"}' http://127.0.0.1:8000/api/${shellWord(name)}
+npm run aether call ${shellWord(name)} ${shellWord(method)} '{"item":"book"}'
 npm run build               # makes ${name}-1.0.0.jar
-npm run aether deploy ${name}-1.0.0.jar
+npm run aether deploy ${shellWord(name)}-1.0.0.jar
 \`\`\`
 
 \`${program}\` is Aether itself, which npm installs from there: keep it under version control, and renew it with \`aether slice update\`. The registry of npm has another program of that name.

@@ -7,8 +7,10 @@
  * chooses a new one, so a copy and its original soon differ. Both write their own and then list all:
  * at least one sees the other, and no conditional write is needed.
  */
+
 import { hash, randomUUID } from 'node:crypto'
 import type { Revision } from '../../../base/port.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { SingleFlight } from '../../../base/single-flight.ts'
 import type { ObjectStore, StoredObject } from '../../../storage/s3-client/index.ts'
 import type { Report } from '../../report.ts'
@@ -129,7 +131,7 @@ export class DeletionLease {
     if (rival === undefined) return undefined
     const url = `${store.url}/${rival.key}`
     const time = new Date(rival.modifiedMs).toISOString()
-    return `a copy of this data, or its original, has used the same store (lease of ${time}). Stop the copy for good. Then wait ${EXPIRY_DAYS} days, or run: aws s3 rm '${url}'`
+    return `a copy of this data, or its original, has used the same store (lease of ${time}). Stop the copy for good. Then wait ${EXPIRY_DAYS} days, or run: aws s3 rm ${shellWord(url)}`
   }
 
   async #read(): Promise<Leases> {

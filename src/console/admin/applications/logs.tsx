@@ -1,5 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { BlueprintStatus } from '../../../api-types/blueprints.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { Button } from '../../components/button.tsx'
 import { Empty, ProblemNotice, Spinner } from '../../components/feedback.tsx'
 import { Field, Select } from '../../components/form.tsx'
@@ -54,7 +55,7 @@ export function Logs({ status: { name, instances } }: { readonly status: Bluepri
       {lines?.length === LINES_MAX && (
         <p class="faint small">
           The last {showNumber(LINES_MAX)} lines. For more:{' '}
-          <code>aether logs {name} --lines 10000</code>
+          <code>aether logs {shellWord(name)} --lines 10000</code>
         </p>
       )}
     </Card>

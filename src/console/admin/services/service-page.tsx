@@ -1,5 +1,6 @@
 import { Link } from 'wouter-preact'
 import type { Service } from '../../../api-types/services.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
 import { Card, Page } from '../../components/page.tsx'
@@ -74,7 +75,7 @@ function Panels({ service: { name, version, isInside } }: { readonly service: Se
   ) : (
     <Empty title="It has no panels">
       A service declares them in its <code>service.toml</code>. Its admin methods:{' '}
-      <code>aether admin {name}</code>
+      <code>aether admin {shellWord(name)}</code>
     </Empty>
   )
   return (

@@ -1,3 +1,5 @@
+import { shellWord } from '../../../base/shell-word.ts'
+
 /** Reads the node's OpenAPI document, and writes its schemas the way TypeScript would. */
 
 export type Schema = {
@@ -97,9 +99,9 @@ export function curlOf(
   const url = `${baseUrl}${path.replace(/\{(\w+)\}/g, '<$1>')}${query && `?${query}`}`
   const [mediaType] = Object.keys(requestBody?.content ?? {})
   const lines = [
-    `curl ${method === 'GET' ? '' : `-X ${method} `}'${url}'`,
+    `curl ${method === 'GET' ? '' : `-X ${shellWord(method)} `}${shellWord(url)}`,
     '-H "Authorization: Bearer $AETHER_TOKEN"',
   ]
-  if (mediaType) lines.push(`-H 'Content-Type: ${mediaType}' --data-binary @request`)
+  if (mediaType) lines.push(`-H ${shellWord(`Content-Type: ${mediaType}`)} --data-binary @request`)
   return lines.join(' \\\n  ')
 }

@@ -1,5 +1,7 @@
 /** Whether a trust rule names whose jobs it means. A public CI service issues tokens to anyone. */
+
 import type { TrustRule } from '../../../api-types/trust.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 
 /** A value without `*`: `acme*` also matches `acme-evil`. */
 const WHOLE = /^[^*]+$/
@@ -109,11 +111,12 @@ export function whyOpenToStrangers({ issuer, claims }: TrustRule): string | unde
     return Object.hasOwn(known.identifying, name) && known.identifying[name]?.test(pattern) === true
   }
   if (Object.entries(claims).some(isIdentifying)) return undefined
-  const example =
-    known?.example ?? 'repository=acme/shop (GitHub) or project_path=acme/shop (GitLab)'
+  const quotedExample = known
+    ? shellWord(known.example)
+    : 'repository=acme/shop (GitHub) or project_path=acme/shop (GitLab)'
   return (
     'every job of the issuer with such claims, perhaps of strangers. Add a claim that names your ' +
-    `project or its owner in full, such as --claim ${example}`
+    `project or its owner in full, such as --claim ${quotedExample}`
   )
 }
 

@@ -2,8 +2,10 @@
  * A service keeps its version when the nodes are upgraded, so a command of the new release may ask
  * it for a method or a field that it lacks. These refusals say what to do about that.
  */
+
 import { adminMethodPath } from '../../../api-types/admin.ts'
 import { API_ROOT } from '../../../api-types/endpoint.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import type { ApiRefusal } from '../api-refusal.ts'
 
 /** A service whose running version is older than the one that came with the node. */
@@ -28,7 +30,7 @@ export function withUnknownPathAdvice(
   if (named !== undefined && problem.status === 404) {
     const { name, running, bundled } = named
     const detail = `${name} ${running} has no method ${path.slice(prefixOf(name).length)}.`
-    const next = `${bundled} came with the nodes. To run it: aether infra upgrade ${name}`
+    const next = `${bundled} came with the nodes. To run it: aether infra upgrade ${shellWord(name)}`
     return { problem: { ...problem, detail, next } }
   }
   const isOfService = path.startsWith(`${API_ROOT}/services/`)
@@ -47,6 +49,6 @@ function withAdvice(refusal: ApiRefusal, service: OutdatedService | undefined): 
   const { problem } = refusal
   if (service === undefined || problem.next !== undefined) return refusal
   const { name, running, bundled } = service
-  const next = `${name} still runs ${running}. If this is new in ${bundled}: aether infra upgrade ${name}`
+  const next = `${name} still runs ${running}. If this is new in ${bundled}: aether infra upgrade ${shellWord(name)}`
   return { ...refusal, problem: { ...problem, next } }
 }

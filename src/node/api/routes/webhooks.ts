@@ -7,6 +7,7 @@ import {
   testWebhook,
 } from '../../../api-types/webhooks.ts'
 import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import type { Webhook } from '../../audit/webhook.ts'
 import { WEBHOOKS_MAX, type WebhookRefusal, type Webhooks } from '../../audit/webhooks.ts'
 import { type ApiRefusal, conflict, notFound, unanswered } from '../api-refusal.ts'
@@ -46,7 +47,7 @@ function withoutSecrets<T extends Webhook>({ url, secret: _secret, ...rest }: T)
 function refusalOf(refusal: WebhookRefusal): ApiRefusal {
   switch (refusal.kind) {
     case 'exists': {
-      const next = `Choose another name, or remove it first: aether webhook remove ${refusal.name}`
+      const next = `Choose another name, or remove it first: aether webhook remove ${shellWord(refusal.name)}`
       return conflict(refusal.kind, `The webhook '${refusal.name}' exists already.`, next)
     }
     case 'too-many':

@@ -6,6 +6,7 @@ import {
   revokeToken,
 } from '../../../../api-types/tokens.ts'
 import { err, ok } from '../../../../base/result.ts'
+import { shellWord } from '../../../../base/shell-word.ts'
 import type { NoAnswer } from '../../../access/control-table.ts'
 import { hashPassword } from '../../../access/kept-passwords.ts'
 import { isRestricted, showToken } from '../../../access/token.ts'
@@ -54,7 +55,13 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
       const other = tokens.all.find((each) => each.userName === userName)?.name
       if (other !== undefined) {
         const detail = `The token '${other}' keeps a password of ${userName} already.`
-        return err(conflict('name-taken', detail, `Revoke it first: aether token revoke ${other}`))
+        return err(
+          conflict(
+            'name-taken',
+            detail,
+            `Revoke it first: aether token revoke ${shellWord(other)}`,
+          ),
+        )
       }
       const created = await tokens.create(token, await hashPassword(password))
       if (!created.ok) return err(notCreated(name, created.error))
@@ -88,7 +95,7 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
 
 function notCreated(name: string, error: NameTaken | NoAnswer): ApiRefusal {
   if (error.kind !== 'name-taken') return unanswered(error, SEE_TOKENS)
-  const next = `Choose another name, or revoke that one first: aether token revoke ${name}`
+  const next = `Choose another name, or revoke that one first: aether token revoke ${shellWord(name)}`
   return conflict(error.kind, `The token '${name}' exists already.`, next)
 }
 

@@ -6,6 +6,7 @@ import {
   removeTrustRule,
 } from '../../../../api-types/trust.ts'
 import { err, ok } from '../../../../base/result.ts'
+import { shellWord } from '../../../../base/shell-word.ts'
 import { tokenOf } from '../../../access/credential.ts'
 import { faultOfTrustRule } from '../../../access/rule-faults.ts'
 import { warningOn } from '../../../access/trust/open-rules.ts'
@@ -36,7 +37,7 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
       if (!added.ok) return err(unanswered(added.error, SEE_RULES))
       const { name, issuer, claims } = rule
       if (!added.value) {
-        const next = `Choose another name, or remove that one first: aether trust remove ${name}`
+        const next = `Choose another name, or remove that one first: aether trust remove ${shellWord(name)}`
         return err(conflict('name-taken', `The trust rule '${name}' exists already.`, next))
       }
       const detail = `${describeRole(rule)}, for jobs of ${issuer} with ${JSON.stringify(claims)}`
