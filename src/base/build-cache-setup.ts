@@ -32,7 +32,7 @@ export function buildCacheSnippets(url: string) {
     ),
     mavenCacheConfig: snippet(
       '.mvn/maven-build-cache-config.xml',
-      'for Maven, so that a build without tests does not pass for one with them',
+      'for Maven, which would otherwise skip deploys, and tests that have never passed',
       cacheConfigLines(),
     ),
     mavenConfig: snippet(
@@ -52,24 +52,52 @@ export function buildCacheSnippets(url: string) {
   }
 }
 
-/** The extension ignores the command line, except for the parameters that it is told to compare. */
+/**
+ * After a hit the extension skips every plugin, also those whose result is not in the cache: the
+ * ones that publish, and the one that writes the POM to be published.
+ */
+const ALWAYS_RUN = [
+  'maven-install-plugin',
+  'maven-deploy-plugin',
+  'nexus-staging-maven-plugin',
+  'central-publishing-maven-plugin',
+  'flatten-maven-plugin',
+]
+
+/** By default the version is no part of an entry's key, and a release gets its snapshot's jar. */
+const VERSION_IN_KEY = '<projectVersioning calculateProjectVersionChecksum="true"/>'
+
 function cacheConfigLines(): readonly string[] {
-  const plugins = [
-    ...testPluginLines('surefire', 'test', ['skip', 'skipTests']),
-    ...testPluginLines('failsafe', 'integration-test', ['skip', 'skipTests', 'skipITs']),
-  ]
-  const reconcile = element('reconcile', element('plugins', plugins))
-  return element('cache', element('executionControl', reconcile))
+  const alwaysRun = ALWAYS_RUN.map((plugin) => `<plugin artifactId="${plugin}"/>`)
+  return element('cache', [
+    ...element('configuration', [VERSION_IN_KEY]),
+    ...element('executionControl', [
+      ...element('runAlways', element('plugins', alwaysRun)),
+      ...element('reconcile', element('plugins', comparedParameterLines())),
+    ]),
+  ])
 }
 
-function testPluginLines(name: string, goal: string, skips: readonly string[]): readonly string[] {
-  const reconciles = element('reconciles', [
-    ...skips.map((skip) => `<reconcile propertyName="${skip}" skipValue="true"/>`),
-    '<reconcile propertyName="test"/>',
-  ])
+/** The extension ignores the command line, except for the parameters that it is told to compare. */
+function comparedParameterLines(): readonly string[] {
+  // A build with a lenient parameter may use the entry of a strict build, but not the reverse.
+  const lenient = (name: string) => `<reconcile propertyName="${name}" skipValue="true"/>`
+  const selection = [lenient('skip'), lenient('skipTests'), '<reconcile propertyName="test"/>']
+  return [
+    ...testPluginLines('surefire', 'test', [...selection, lenient('testFailureIgnore')]),
+    ...testPluginLines('failsafe', 'integration-test', [...selection, lenient('skipITs')]),
+    ...testPluginLines('failsafe', 'verify', [lenient('testFailureIgnore')]),
+  ]
+}
+
+function testPluginLines(
+  name: string,
+  goal: string,
+  reconciles: readonly string[],
+): readonly string[] {
   return [
     `<plugin artifactId="maven-${name}-plugin" goal="${goal}">`,
-    ...reconciles.map((line) => `  ${line}`),
+    ...element('reconciles', reconciles).map((line) => `  ${line}`),
     '</plugin>',
   ]
 }

@@ -1,5 +1,5 @@
 /** Real builds of several modules with Gradle and Maven, set up as `aether repo add` says. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ClusterFixture } from '../fixture/cluster.ts'
@@ -8,7 +8,16 @@ import { temporaryDirectory } from '../fixture/server.ts'
 import { hex, noise } from '../maven/protocol/client.ts'
 import { Actor } from '../node/access/fixture.ts'
 import { GRADLE_OPTS } from './gradle.ts'
-import { dependency, isInstalled, Maven, missingMaven, PLUGIN_CACHE, run } from './maven.ts'
+import {
+  dependency,
+  GROUP,
+  GROUP_PATH,
+  isInstalled,
+  Maven,
+  missingMaven,
+  PLUGIN_CACHE,
+  run,
+} from './maven.ts'
 
 const NODES = ['n1', 'n2', 'n3']
 const MODULES = ['core', 'service', 'web', 'app']
@@ -16,6 +25,18 @@ const MAVEN = '3.9.16'
 const CACHE_BYTES = 4 * 2 ** 20
 const SOON = { timeout: 60_000, interval: 50 }
 const BUILDS = { timeout: 900_000 }
+
+const FLATTEN = `<plugin>
+  <groupId>org.codehaus.mojo</groupId><artifactId>flatten-maven-plugin</artifactId><version>1.6.0</version>
+  <executions><execution><phase>process-resources</phase><goals><goal>flatten</goal></goals></execution></executions>
+</plugin>`
+const FAILSAFE = `<plugin>
+  <artifactId>maven-failsafe-plugin</artifactId><version>3.5.4</version>
+  <executions><execution><goals><goal>integration-test</goal><goal>verify</goal></goals></execution></executions>
+</plugin>`
+const JUNIT = `<dependencies><dependency>
+  <groupId>junit</groupId><artifactId>junit</artifactId><version>4.13.2</version>
+</dependency></dependencies>`
 
 const missing =
   missingMaven() ?? (isInstalled('which', 'gradle-current') ? undefined : 'there is no Gradle')
@@ -102,10 +123,24 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
       return [`${module}/pom.xml`, pom(module, { body })]
     })
     const modules = MODULES.map((module) => `<module>${module}</module>`).join('')
-    const project = maven.project({
+    const files = {
       ...sources(revision),
       ...Object.fromEntries(poms),
       'pom.xml': pom('parent', { packaging: 'pom', body: `<modules>${modules}</modules>` }),
+    }
+    const { code, output, project } = await runMaven(files, who, [...options, 'package'])
+    expect(code, output).toBe(0)
+    expect(output).not.toMatch(/Unable to save|Cannot (restore|download).*\.jar|\[ERROR\]/)
+    expect(readFileSync(join(project, 'app/target/app-1.0.jar')).length).toBeGreaterThan(65_536)
+    const restored = output.match(/Skipping plugin execution \(cached\): compiler:compile/g)
+    const compiled = output.match(/Compiling 1 source file/g)
+    return { compiled: compiled?.length ?? 0, restored: restored?.length ?? 0 }
+  }
+
+  /** Runs Maven in a clean checkout with the pasted files, and without a local cache. */
+  async function runMaven(files: Record<string, string>, who: Actor, options: string[]) {
+    const project = maven.project({
+      ...files,
       ...Object.fromEntries(Object.entries(pasted).filter(([file]) => file.startsWith('.mvn/'))),
     })
     const home = join(project, 'home')
@@ -117,20 +152,13 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
     const flags = [
       ...['-B', '-s', join(home, 'settings.xml'), `-Dmaven.repo.local=${PLUGIN_CACHE}`],
       `-Dmaven.build.cache.location=${join(home, 'build-cache')}`,
-      ...(who === ci ? ['-Dmaven.build.cache.remote.save.enabled=true'] : []),
+      ...(who !== developer ? ['-Dmaven.build.cache.remote.save.enabled=true'] : []),
       ...options,
     ]
     const mvn = join(directory, `maven-${MAVEN}`, `apache-maven-${MAVEN}`, 'bin/mvn')
     const env = { MAVEN_OPTS: GRADLE_OPTS, AETHER_TOKEN: who.token }
-    const { code, output } = await withLock('maven-plugins', () =>
-      run(mvn, [...flags, 'package'], { cwd: project, env }),
-    )
-    expect(code, output).toBe(0)
-    expect(output).not.toMatch(/Unable to save|Cannot (restore|download).*\.jar|\[ERROR\]/)
-    expect(readFileSync(join(project, 'app/target/app-1.0.jar')).length).toBeGreaterThan(65_536)
-    const restored = output.match(/Skipping plugin execution \(cached\): compiler:compile/g)
-    const compiled = output.match(/Compiling 1 source file/g)
-    return { compiled: compiled?.length ?? 0, restored: restored?.length ?? 0 }
+    const ran = await withLock('maven-plugins', () => run(mvn, flags, { cwd: project, env }))
+    return { ...ran, project }
   }
 
   const ALL = { compiled: MODULES.length, restored: 0 }
@@ -147,6 +175,77 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
     expect(await mavenBuild('untested', ci)).toEqual(ALL)
     expect(await mavenBuild('untested', developer, '-DskipTests')).toEqual(NOTHING)
   })
+
+  /** A project of one module, whose version is given on the command line. */
+  function library(artifactId: string, plugin = '', body = '') {
+    const build = `<build><plugins>${plugin}</plugins></build>`
+    const pom = maven.pom({
+      artifactId,
+      version: `\${revision}`,
+      url: admin.url,
+      body: build + body,
+    })
+    return { 'pom.xml': pom, 'src/main/java/A.java': 'class A {}' }
+  }
+
+  async function succeed(files: Record<string, string>, ...options: string[]) {
+    const { code, output } = await runMaven(files, admin, options)
+    expect(code, output).toBe(0)
+    return output
+  }
+
+  /** Checks that release 1.0 is on the server, with its class and its own version. */
+  async function expectReleased(artifactId: string) {
+    const url = `${admin.url}/repository/releases/${GROUP_PATH}/${artifactId}/1.0/${artifactId}-1.0`
+    const request = { headers: cluster.credentials }
+    const jar = await fetch(`${url}.jar`, request)
+    expect(jar.status).toBe(200)
+    const cwd = maven.project({ 'released.jar': await jar.bytes() })
+    await run('jar', ['xf', 'released.jar'], { cwd })
+    const properties = join(cwd, 'META-INF/maven', GROUP, artifactId, 'pom.properties')
+    expect(readFileSync(properties, 'utf8')).toMatch(/^version=1\.0$/m)
+    expect(existsSync(join(cwd, 'A.class'))).toBe(true)
+    expect(await (await fetch(`${url}.pom`, request)).text()).toContain('<version>1.0</version>')
+  }
+
+  it('lets Maven deploy a release with its own jar after the snapshot', BUILDS, async () => {
+    const files = library('released', FLATTEN)
+    await succeed(files, '-Drevision=1.0-SNAPSHOT', 'deploy')
+    await succeed(files, '-Drevision=1.0', 'deploy')
+    await expectReleased('released')
+  })
+
+  it('lets Maven install and deploy a module that it has restored', BUILDS, async () => {
+    const files = library('restored', FLATTEN)
+    const installed = join(PLUGIN_CACHE, GROUP_PATH, 'restored')
+    await succeed(files, '-Drevision=1.0', '-Dmaven.deploy.skip=true', 'deploy')
+    rmSync(installed, { recursive: true })
+    expect(await succeed(files, '-Drevision=1.0', 'deploy')).toContain('(cached): compiler:compile')
+    expect(existsSync(join(installed, '1.0/restored-1.0.jar'))).toBe(true)
+    await expectReleased('restored')
+  })
+
+  it('lets Maven deploy the classes after a build that has made no jar', BUILDS, async () => {
+    const files = library('tested', FLATTEN)
+    await succeed(files, '-Drevision=1.0', 'test')
+    await succeed(files, '-Drevision=1.0', 'deploy')
+    await expectReleased('tested')
+  })
+
+  it.each(['ATest', 'AIT'])(
+    'lets Maven fail %s after a build that ignored it',
+    BUILDS,
+    async (name) => {
+      const files = {
+        ...library(`ignored-${name}`, FAILSAFE, JUNIT),
+        [`src/test/java/${name}.java`]: `public class ${name} { @org.junit.Test public void fails() { assert false; } }`,
+      }
+      await succeed(files, '-Drevision=1.0', '-Dmaven.test.failure.ignore=true', 'verify')
+      const { code, output } = await runMaven(files, developer, ['-Drevision=1.0', 'verify'])
+      expect(code).toBe(1)
+      expect(output).toContain('There are test failures')
+    },
+  )
 
   describe.each([
     { tool: 'Gradle', build: gradleBuild, victim: 'n2' },
