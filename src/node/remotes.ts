@@ -8,6 +8,7 @@ import { errorMessage } from '../base/text.ts'
 import type { Remote, RemoteAnswer, RemoteFailure, Remotes } from '../slice/index.ts'
 import { isExemptFromProxy } from './no-proxy.ts'
 import { RedirectGate } from './redirect-gate.ts'
+import { TunnelAgent } from './tunnel-agent.ts'
 
 /** A public repository counts the connections of an address; more would not make a build faster. */
 const CONNECTIONS_MAX = 20
@@ -21,10 +22,23 @@ const ANSWER_MS_MAX = 10_000
  */
 const IDLE_MS_MAX = 20_000
 
+/**
+ * For a free connection and all redirects, on top of the time for the answer. It is long because
+ * large files of a healthy remote may occupy all connections.
+ */
+const QUEUE_MS_MAX = 2 * 60_000
+
+/**
+ * A body that brings less than this would never end. The time is long because virus scanners send
+ * single bytes while they check a file.
+ */
+const PROGRESS_MIN = { bytes: 64 * 1_024, withinMs: 10 * 60_000 }
+
 const REDIRECTS_MAX = 5
 
 /** The page of an error is shorter, and a new connection takes longer than to read this much. */
 const DISCARDED_BYTES_MAX = 64 * 1_024
+const DISCARD_MS_MAX = 5_000
 
 /** The remotes as a node reaches them. Connections are kept and belong to one remote each. */
 export class HttpRemotes implements Remotes {
@@ -51,6 +65,11 @@ export class HttpRemotes implements Remotes {
     const stream = connections.value.stream(url, {
       headers: { ...headers, ...authorization.value },
     })
+    const waitMs = QUEUE_MS_MAX + (remote.timeoutMs ?? ANSWER_MS_MAX)
+    const deadline = setTimeout(() => {
+      const message = `no connection was free, or no answer came, within the timeout of ${waitMs / 1_000} s`
+      stream.destroy(new RequestError(message, {}, stream))
+    }, waitMs).unref()
     try {
       const response = await responseOf(stream)
       const { statusCode, headers } = response
@@ -60,13 +79,15 @@ export class HttpRemotes implements Remotes {
         headers: Object.fromEntries(
           Object.entries(headers).map(([name, value]) => [name, [value].flat()[0]]),
         ),
-        body: stream,
+        body: whileAdvancing(stream),
         discard: () => discard(stream, response),
       })
     } catch (cause) {
       stream.destroy()
       if (!(cause instanceof RequestError)) throw cause
       return noAnswer(reasonOf(cause))
+    } finally {
+      clearTimeout(deadline)
     }
   }
 
@@ -80,7 +101,10 @@ export class HttpRemotes implements Remotes {
     if (!authority.ok) return authority
     const proxies = httpProxiesOf(httpProxy, process.env)
     if (!proxies.ok) return proxies
-    const connections = connectionsTo(remote, proxies.value, this.#version, authority.value)
+    // Requests that begin together must share their connections, or the limit does not hold.
+    const connections =
+      this.#connections.get(key) ??
+      connectionsTo(remote, proxies.value, this.#version, authority.value)
     this.#connections.set(key, connections)
     return ok(connections)
   }
@@ -99,7 +123,10 @@ function connectionsTo(
   const secure = authority === undefined ? {} : { secureContext: authority }
   const agentsWith = (options: AgentOptions) => ({
     http: new HttpAgent(options),
-    https: new HttpsAgent({ ...options, ...secure }),
+    // Node ignores a proxy of another protocol, such as SOCKS.
+    https: /^https?:\/\//.test(options.proxyEnv?.HTTPS_PROXY ?? '')
+      ? new TunnelAgent({ ...options, ...secure }, timeoutMs)
+      : new HttpsAgent({ ...options, ...secure }),
   })
   const direct = agentsWith(limits)
   const proxied = proxyHosts.length === 0 ? direct : agentsWith({ ...limits, proxyEnv })
@@ -165,6 +192,26 @@ async function authorityOf(
   }
 }
 
+/** Throws when `body` falls below `PROGRESS_MIN`. The time that its reader takes does not count. */
+async function* whileAdvancing(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let receivedBytes = 0
+  let waitedMs = 0
+  let askedMs = performance.now()
+  for await (const piece of body) {
+    receivedBytes += piece.length
+    waitedMs += performance.now() - askedMs
+    if (receivedBytes >= PROGRESS_MIN.bytes) {
+      receivedBytes = 0
+      waitedMs = 0
+    } else if (waitedMs > PROGRESS_MIN.withinMs) {
+      const seconds = PROGRESS_MIN.withinMs / 1_000
+      throw new Error(`only ${receivedBytes} bytes came within the timeout of ${seconds} s`)
+    }
+    yield piece
+    askedMs = performance.now()
+  }
+}
+
 /** Reads a short rest, so that the connection can be used again, and closes it for a long one. */
 function discard(stream: Request, response: Response): void {
   let discardedBytes = 0
@@ -172,6 +219,9 @@ function discard(stream: Request, response: Response): void {
     discardedBytes += piece.length
     if (discardedBytes > DISCARDED_BYTES_MAX) response.destroy()
   })
+  if (response.complete || response.destroyed) return
+  const deadline = setTimeout(() => response.destroy(), DISCARD_MS_MAX).unref()
+  response.once('close', () => clearTimeout(deadline))
 }
 
 /** The answer once its head is there. Later failures reach the reader of the body. */

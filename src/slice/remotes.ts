@@ -40,7 +40,7 @@ export type Remote = {
   readonly certificateAuthority?: string | undefined
   /** The URL of the HTTP proxy on the way there, instead of that of the usual variables. */
   readonly httpProxy?: string | undefined
-  /** How long to wait for an answer, without its body. */
+  /** How long to wait for an answer without its body, and for the tunnel of an HTTP proxy. */
   readonly timeoutMs?: number | undefined
 }
 
@@ -50,7 +50,7 @@ export type RemoteAnswer = {
   readonly redirectedTo?: string | undefined
   /** By their names in lowercase. */
   readonly headers: Readonly<Record<string, string | undefined>>
-  /** As it is sent. Throws when it ends before its time. Read it, or call `discard`. */
+  /** As it is sent. Throws when it ends early or stalls. Read it, or call `discard`. */
   readonly body: AsyncIterable<Uint8Array>
   /** Reads no more of the body. */
   discard(): void
