@@ -8,8 +8,16 @@ const FAILURES_MAX = 3
  */
 const BLOCKED = { firstMs: 10_000, maxMs: 10 * 60_000 }
 
-/** For an upstream that asks for fewer requests without saying how long. */
-const REST_MS = 10_000
+/**
+ * For an upstream that asks for fewer requests without saying how long. The pause doubles, since
+ * public repositories lengthen the ban of those who keep asking.
+ */
+const REST = { firstMs: 10_000, maxMs: 10 * 60_000 }
+
+/** The least pause once the one that the upstream has named has proved too short. */
+const REPEATED_REST = { firstMs: 1_000, maxMs: REST.maxMs }
+
+/** A mistaken `Retry-After` must not switch an upstream off for days. */
 const REST_MS_MAX = 60 * 60_000
 
 /** Whether an upstream accepts requests now. `rests`: it asked for a pause. */
@@ -25,6 +33,8 @@ export class UpstreamHealth {
   #failures = 0
   #blocked: Pause | undefined
   #rest: Pause | undefined
+  /** The rests without a success between them. */
+  #rests = 0
 
   /**
    * After a block one request probes the upstream; until it is answered, the others are still
@@ -48,7 +58,9 @@ export class UpstreamHealth {
     return { kind: 'blocked', waitMs: leftOf(this.#blocked, nowMs) }
   }
 
-  succeed(): void {
+  succeed(nowMs: number): void {
+    // A request that was sent before the rest does not show that the limit has ended.
+    if (leftOf(this.#rest, nowMs) === 0) this.#rests = 0
     this.#failures = 0
     this.#blocked = undefined
   }
@@ -65,11 +77,20 @@ export class UpstreamHealth {
   }
 
   /** The upstream asked for a pause. Returns how long it gets no requests. */
-  rest(nowMs: number, wantedMs = REST_MS): number {
-    const ms = Math.min(wantedMs, REST_MS_MAX)
+  rest(nowMs: number, wantedMs?: number): number {
+    const leftMs = leftOf(this.#rest, nowMs)
+    // The requests that were under way together count once.
+    if (leftMs === 0) this.#rests += 1
+    const ms = Math.max(leftMs, restMsOf(this.#rests, wantedMs))
     this.#rest = { sinceMs: nowMs, ms }
     return ms
   }
+}
+
+function restMsOf(rests: number, wantedMs: number | undefined): number {
+  if (wantedMs === undefined) return backOffMs(REST, rests)
+  const leastMs = rests > 1 ? backOffMs(REPEATED_REST, rests - 1) : 0
+  return Math.min(Math.max(wantedMs, leastMs), REST_MS_MAX)
 }
 
 type Pause = { readonly sinceMs: number; readonly ms: number }

@@ -51,7 +51,8 @@ const ERRORS_MAX = 10
 /** The outcome of a body: stored, or a fault. Those of the upstream and of the file are retried. */
 export type Taken = Result<void, Fault>
 export type Fault =
-  | { readonly by: 'upstream'; readonly reason: string }
+  /** Without `status` its answer did not come, or not to its end. */
+  | { readonly by: 'upstream'; readonly reason: string; readonly status?: number }
   /** The server works, but what it sends is not the file. `remedy` is a sentence. */
   | { readonly by: 'file'; readonly reason: string; readonly remedy?: string }
   | { readonly by: 'us'; readonly refusal: Refusal }
@@ -91,6 +92,8 @@ export class Upstream {
   /** The probe that may lift a new block. Requests wait for it. */
   #diagnosis: Promise<void> | undefined
   #isDiagnosing = false
+  /** The latest attempt got no answer, or only a part of one. */
+  #isSilent = false
 
   constructor(parts: UpstreamParts, proxy: ProxyRepository) {
     this.#parts = parts
@@ -100,7 +103,10 @@ export class Upstream {
 
   /** Since this node started, or the settings of the repository changed. */
   get state(): UpstreamState {
-    const admission = this.#health.state(this.#nowMs())
+    const health = this.#health.state(this.#nowMs())
+    // A silent upstream is not shown as working, though it takes more failures to pause requests.
+    const admission: Admission =
+      health.kind === 'open' && this.#isSilent ? { kind: 'blocked', waitMs: 0 } : health
     return { admission, requests: { ...this.#requests }, errors: this.#errors }
   }
 
@@ -108,7 +114,8 @@ export class Upstream {
   async fetch(request: UpstreamRequest, take: Take): Promise<Result<Fetched, Refusal>> {
     let waitedMs = 0
     let last: Retry | undefined
-    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    let attempts = 0
+    while (attempts < ATTEMPTS_MAX) {
       await this.#diagnosis
       const admission = this.#health.admit(this.#nowMs())
       if (admission.kind === 'blocked') break
@@ -117,7 +124,10 @@ export class Upstream {
         last = { reason: this.#lastReason(), ...last, restMs: admission.waitMs }
         if (waitedMs > WAIT_MS_MAX) break
         await this.#parts.sleep(admission.waitMs)
+        // The answer to another request may have lengthened the rest meanwhile.
+        continue
       }
+      attempts += 1
       const tried = await this.#try(request, take)
       if ('final' in tried) return tried.final
       last = tried
@@ -146,10 +156,12 @@ export class Upstream {
     if (ABSENT.has(status)) return ok(undefined)
     if (isRateLimit(answer)) this.#rest(answer)
     else if (DENIED.has(status)) {
-      const isAbsent = this.#meansAbsent(status) || (await probe(get, [request.path])) === 'serves'
+      const isAbsent =
+        this.#meansAbsent(status) ||
+        (await probe(this.#probeGetter(request), [request.path])) === 'serves'
       if (isAbsent) return ok(undefined)
     }
-    return err({ by: 'upstream', reason: `it answers ${status} for ${path}` })
+    return err({ by: 'upstream', reason: `it answers ${status} for ${path}`, status })
   }
 
   count(outcome: UpstreamOutcome): void {
@@ -162,6 +174,7 @@ export class Upstream {
     const { path, conditions } = request
     const get = this.#getter(request)
     const answered = await get(path, conditions)
+    this.#isSilent = !answered.ok
     if (!answered.ok) {
       this.#onlyFailing = null
       return this.#failed(request, answered.error.reason)
@@ -192,7 +205,10 @@ export class Upstream {
     const fault = taken.error
     if (fault.by === 'us') return { final: err(fault.refusal) }
     this.#known.remove(request.path)
-    if (fault.by === 'upstream') return this.#failed(request, fault.reason)
+    if (fault.by === 'upstream') {
+      this.#isSilent = fault.status === undefined
+      return this.#failed(request, fault.reason)
+    }
     this.count('failed')
     this.#succeeded()
     return { ...fault, reason: this.#note(request.path, fault.reason) }
@@ -229,7 +245,16 @@ export class Upstream {
   }
 
   async #probe(request: UpstreamRequest, denial?: RemoteAnswer): Promise<ProbeOutcome> {
-    return probe(this.#getter(request), await this.#known.except(request.path), denial)
+    return probe(this.#probeGetter(request), await this.#known.except(request.path), denial)
+  }
+
+  /** A probe's outcome leaves out the pause that the upstream has asked for, so it is noted here. */
+  #probeGetter(request: UpstreamRequest): Get {
+    return async (path, headers) => {
+      const answered = await this.#getter(request)(path, headers)
+      if (answered.ok && isRateLimit(answered.value)) this.#rest(answered.value)
+      return answered
+    }
   }
 
   #getter({ headers }: UpstreamRequest): Get {
@@ -243,7 +268,7 @@ export class Upstream {
   }
 
   #succeeded(): void {
-    this.#health.succeed()
+    this.#health.succeed(this.#nowMs())
     this.#onlyFailing = undefined
   }
 
@@ -275,7 +300,8 @@ export class Upstream {
     const outcome = await this.#probe(request).catch(() => 'fails')
     this.#isDiagnosing = false
     if (outcome === 'serves' || (outcome === 'unknown' && this.#onlyFailing !== null)) {
-      this.#health.succeed()
+      this.#health.succeed(this.#nowMs())
+      if (outcome === 'serves') this.#isSilent = false
     } else if (reason !== undefined) {
       const { name, url } = this.#proxy
       const message = 'an upstream keeps failing and gets no requests for a while'

@@ -119,6 +119,33 @@ test.each([
   expect((await proxy.status())[0]?.state).toBe('resting')
 })
 
+test('the pause grows while the upstream goes on limiting the rate', async () => {
+  const proxy = await openWithKnownFile({ status: 429 })
+  for (let i = 0; i < 5; i++) expect(await proxy.get(MISSING)).toBe('unavailable')
+  expect(proxy.asked()).toHaveLength(3)
+  expect((await proxy.status())[0]).toMatchObject({ state: 'resting', waitMs: 40_000 })
+})
+
+test('the pause that a probe is told holds for all requests', async () => {
+  const proxy = await openWithKnownFile({ status: 403 })
+  proxy.remotes.answer(KNOWN, { status: 429, headers: { 'Retry-After': '600' } })
+  expect(await proxy.get(MISSING)).toBe('unavailable')
+  expect((await proxy.status())[0]).toMatchObject({ state: 'resting', waitMs: 600_000 })
+})
+
+test.each([
+  ['no answer', 'blocked', { fault: 'no-answer' }],
+  ['half an answer', 'blocked', { ...file(POM), fault: 'cut' }],
+  ['500 for one file', 'ok', { status: 500 }],
+] as const)('after %s the state is %s, and the next request is sent', async (_, state, reply) => {
+  const proxy = await openWithKnownFile(reply)
+  expect(await proxy.get(MISSING)).toBe('unavailable')
+  expect((await proxy.status())[0]?.state).toBe(state)
+  proxy.remotes.answer(MISSING, file(POM))
+  expect(await proxy.get(MISSING)).toBe(POM)
+  expect((await proxy.status())[0]?.state).toBe('ok')
+})
+
 test('a file is not stored unverified while its checksum is rate limited', async () => {
   const proxy = await open()
   proxy.remotes.answer(KNOWN, { body: POM })
