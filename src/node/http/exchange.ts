@@ -8,6 +8,8 @@ export class HttpExchange implements Exchange {
   readonly response: ServerResponse
   /** Nobody, until the request has been authenticated. */
   principal: Principal = NOBODY
+  /** What the request was refused with. */
+  problem: Problem | undefined
   readonly #startMs = performance.now()
   #bodyHeldBack: boolean
   #requestId: string | undefined
@@ -42,6 +44,7 @@ export class HttpExchange implements Exchange {
 
   refuse(problem: Problem, headers: Readonly<Record<string, string>> = {}): void {
     const { requestId, bodyHeldBack } = this
+    this.problem = problem
     refuse(this.request, this.response, problem, { requestId, bodyHeldBack, headers })
   }
 

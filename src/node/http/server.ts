@@ -36,8 +36,6 @@ const DRAIN_MS = 30_000
  */
 const SETTLE_MS = 5_000
 
-/** RFC 4918 §11.5: Insufficient Storage. */
-const DISK_FULL = 507
 const WARNING_PAUSE_MS = 60_000
 
 export type HttpParts = {
@@ -324,9 +322,16 @@ export class HttpServer {
     // The 503 with which a starting node answers its load balancer is no error of a build.
     if (!request.url?.startsWith('/health/')) metrics.history.record(status, durationMs, Date.now())
     if (!this.#server.listening) this.#server.closeIdleConnections()
-    if (status === DISK_FULL) this.#warnOfFullDisk()
+    if (isForFullDisk(exchange)) this.#warnOfFullDisk()
     if (requestLog !== undefined) logRequest(requestLog, exchange, status, durationMs)
   }
+}
+
+/** The status does not tell, since a quota has 507 too. The repository's problems have no `kind`. */
+function isForFullDisk({ problem }: HttpExchange): boolean {
+  return (
+    problem !== undefined && (problem.kind === 'no-space' || problem.title.startsWith('Disk full'))
+  )
 }
 
 /** Other protocols are offers that a server may ignore, such as HTTP/2 without TLS. */

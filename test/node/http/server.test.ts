@@ -2,10 +2,12 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { pino } from 'pino'
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { refuse } from '../../../src/maven/http/problem.http.ts'
 import { Authenticator } from '../../../src/node/access/authenticator.ts'
 import { digestOf } from '../../../src/node/access/credential.ts'
 import { Guard } from '../../../src/node/access/guard.ts'
+import { adminRefusal } from '../../../src/node/api/admin/admin-refusal.ts'
 import { HttpServer } from '../../../src/node/http/server.ts'
 import { NodeMetrics } from '../../../src/node/metrics/metrics.ts'
 import { FRAME_PROTOCOL } from '../../../src/slice/calls/index.ts'
@@ -18,13 +20,15 @@ const TOKENS = ['alice', 'bob'].map((name) => ({ name, role: 'admin', sha256: di
 
 let http: HttpServer
 let port: number
+let warnings: string[]
 
 beforeEach(async () => {
+  warnings = []
   http = new HttpServer({
     guard: new Guard('127.0.0.1', []),
     authenticator: new Authenticator('all'),
     metrics: new NodeMetrics('1'),
-    logger: pino({ level: 'silent' }),
+    logger: pino({ level: 'warn' }, { write: (line) => warnings.push(JSON.parse(line).msg) }),
     tls: undefined,
     idleMs: 620_000,
     pathPrefix: '',
@@ -166,4 +170,28 @@ test('keeps a connection for longer between two requests than within one', async
   last.request.socket.emit('timeout')
   last.request.socket.emit('timeout')
   expect(last.request.socket.destroyed).toBe(true)
+})
+
+describe.each([
+  ['the repository', refuse],
+  [
+    'an admin method',
+    (exchange, why) => exchange.refuse(adminRefusal(why, exchange.principal).problem),
+  ],
+])('507 from %s', (_, answer) => {
+  test.each([
+    { kind: 'quota', logged: [] },
+    {
+      kind: 'no-space',
+      logged: ['the disk is full: uploads are refused until there is space again'],
+    },
+  ])('for $kind logs $logged', async ({ kind, logged }) => {
+    const next = nextRequest()
+    const response = fetch(`http://127.0.0.1:${port}/busy/`)
+    const exchange = await next
+    answer(exchange, { kind, detail: 'It does not fit.', summary: '1 of 1 GB' })
+    await once(exchange.response, 'close')
+    expect((await response).status).toBe(507)
+    expect(warnings).toEqual(logged)
+  })
 })
