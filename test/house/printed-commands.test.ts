@@ -32,9 +32,7 @@ function unquotedValues(files: readonly SourceFile[]): string[] {
 /** The function itself, and the line `aether 1.0.0`, which only looks like a command. */
 const EXEMPT = new Set(['src/base/shell-word.ts', 'src/cli/version.ts'])
 
-const sources = readSources('src')
-  .filter(({ path }) => !path.startsWith('src/maven/'))
-  .filter(({ path }) => !EXEMPT.has(path))
+const sources = readSources('src').filter(({ path }) => !EXEMPT.has(path))
 
 test('every value in a printed command goes through shellWord', () => {
   expect(unquotedValues(sources)).toEqual([])

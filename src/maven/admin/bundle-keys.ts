@@ -1,5 +1,6 @@
 import type { ControlOperation, OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { readSigningKey, type SigningKey } from '../../bundle-format/index.ts'
 import type { AdminRefusal, InlineContext } from '../../slice/index.ts'
 
@@ -108,6 +109,6 @@ function unanswered({ kind, reason }: Unavailable | OutcomeUnknown): AdminRefusa
 
 function unusable(name: string, why: string, path: string): AdminRefusal {
   const detail = `The node cannot sign with ${name}: ${why}.`
-  const next = `Make a key for signing_key in [mirror]: aether mirror key ${path}`
+  const next = `Make a key for signing_key in [mirror]: aether mirror key ${shellWord(path)}`
   return { status: 500, title: 'Signing key unusable', detail, next }
 }

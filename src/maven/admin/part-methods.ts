@@ -2,6 +2,7 @@ import * as z from 'zod/mini'
 import * as api from '../../api-types/mirror.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import {
   Frame,
   frameHead,
@@ -128,7 +129,7 @@ function untrusted(signers: readonly string[], trusted: readonly string[]): Admi
   const remedy =
     signer === undefined
       ? 'Write it anew outside: aether mirror export --for <site> --again -o <directory>'
-      : `If aether mirror key prints this key outside: aether mirror trust ${signer}`
+      : `If aether mirror key prints this key outside: aether mirror trust ${shellWord(signer)}`
   const next = `${remedy} (or take this part in as it is, with --allow-untrusted)`
   return { status: 403, title: 'Not signed by a trusted key', kind: 'untrusted', detail, next }
 }

@@ -4,6 +4,7 @@ import {
   type UpstreamSummaries,
   type UpstreamSummary,
 } from '../../api-types/repositories.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import type { UpstreamReports } from '../../slice/index.ts'
 
 const Report = z.array(UpstreamStatus)
@@ -70,7 +71,7 @@ function adviceOn(
   [newest]: UpstreamSummary['errors'],
   nowMs: number,
 ): string | undefined {
-  const set = `aether repo set ${name}`
+  const set = `aether repo set ${shellWord(name)}`
   if (state === 'offline') {
     return `It is set offline. To ask it again: ${set} --no-offline, or --all for all repositories.`
   }

@@ -2,10 +2,15 @@ import { boundedMap } from '../../base/bounded-map.ts'
 import { text, utf8 } from '../../base/bytes.ts'
 import type { Digest, RequestId } from '../../base/ids.ts'
 import { Mutex } from '../../base/mutex.ts'
-import type { DistributedMap, MapOperation, MapSpace } from '../../base/port.ts'
-import { OPERATIONS_MAX } from '../../base/port.ts'
+import {
+  type DistributedMap,
+  type MapOperation,
+  type MapSpace,
+  OPERATIONS_MAX,
+} from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { scanPages } from '../../base/scan.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 
 export type SiteStoreParts = {
@@ -147,7 +152,7 @@ export class SiteStore {
   async #unknown(site: string): Promise<Result<never, Refusal>> {
     const names = await this.names()
     const known = names.ok && names.value.length > 0 ? `There are ${names.value.join(', ')}. ` : ''
-    const detail = `There is no site '${site}'. ${known}Record a build for it: aether mirror record ${site} -- mvn verify`
+    const detail = `There is no site '${site}'. ${known}Record a build for it: aether mirror record ${shellWord(site)} -- mvn verify`
     return err(refusal('not-found', detail))
   }
 }

@@ -1,6 +1,7 @@
 /** Keeps versions out that an upstream has only just published, as most malicious ones are. */
 import { concurrently } from '../../base/concurrently.ts'
 import { parseDuration } from '../../base/quantity.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { matchesArtifact } from '../model/artifact-pattern.ts'
 import {
   type ArtifactPath,
@@ -67,7 +68,7 @@ export class MinimumAge {
     const from = new Date(sinceMs + minAgeMs(proxy)).toISOString().slice(0, 16).replace('T', ' ')
     const rule = `'${proxy.name}' serves only versions that are ${proxy.minAge} old`
     const name = versionName(artifactDirectory, baseVersion)
-    const next = `For an urgent fix: aether repo set ${proxy.name} --min-age-exempt ${name}`
+    const next = `For an urgent fix: aether repo set ${shellWord(proxy.name)} --min-age-exempt ${shellWord(name)}`
     const detail = `Too new: ${rule}. ${name} is served from ${from} UTC. ${next}`
     return { kind: 'blocked', detail, summary: `too new, served from ${from} UTC` }
   }

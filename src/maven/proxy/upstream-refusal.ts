@@ -1,4 +1,6 @@
 /** The refusals for a failing upstream, with the command that mends it. */
+
+import { shellWord } from '../../base/shell-word.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { DENIED } from './upstream-status.ts'
@@ -31,7 +33,7 @@ export function withheld(proxy: ProxyRepository, status: number): Refusal {
 
 export function notFoundRemedy(proxy: ProxyRepository, status: number): string {
   const statuses = [...(proxy.notFoundStatuses ?? []), status].join(',')
-  const command = `aether repo set ${proxy.name} --not-found-statuses ${statuses}`
+  const command = `aether repo set ${shellWord(proxy.name)} --not-found-statuses ${shellWord(statuses)}`
   return `If that is its answer for missing files: ${command}`
 }
 
@@ -45,6 +47,6 @@ function adviceOn(proxy: ProxyRepository, status: number): readonly string[] {
   const { name, username, notFoundStatuses = [] } = proxy
   const advice = hasCredentials(proxy)
     ? `Check ${username === undefined ? 'its token' : `the password of ${username}`}.`
-    : `If it wants a password: aether repo set ${name} --username <name> --password.`
+    : `If it wants a password: aether repo set ${shellWord(name)} --username <name> --password.`
   return notFoundStatuses.includes(status) ? [advice] : [advice, notFoundRemedy(proxy, status)]
 }

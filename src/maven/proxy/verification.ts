@@ -1,6 +1,7 @@
 /** Decides whether what an upstream has sent is the file that was requested. */
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import type { RemoteAnswer } from '../../slice/index.ts'
 import { CHECKSUM_FILE_BYTES_MAX } from '../model/checksum.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
@@ -96,8 +97,8 @@ export async function verify(
   if (!invalid.ok) return err({ by: 'us', refusal: invalid.error })
   if (invalid.value === undefined) return ok(undefined)
   if (layout.kind === 'metadata') return err({ by: 'file', reason: invalid.value })
-  const override = shellWord(`${layout.path}=${received.content.sums.sha256}`)
-  const command = `aether repo set ${proxy.name} --checksum-overrides ${override}`
+  const override = `${layout.path}=${received.content.sums.sha256}`
+  const command = `aether repo set ${shellWord(proxy.name)} --checksum-overrides ${shellWord(override)}`
   const remedy = `If you have checked that the file is right: ${command}`
   return err({ by: 'file', reason: invalid.value, remedy })
 }
@@ -156,8 +157,3 @@ function isAnsweredAsPage(
 
 /** Two texts that begin with as many equal characters are the same page. */
 const SAME_LENGTH = 1_024
-
-/** Paths come from clients, and administrators paste the command into a shell. */
-function shellWord(text: string): string {
-  return /^[\w./+=@-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
-}

@@ -1,5 +1,6 @@
 import { showBytes } from '../../base/quantity.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { amountIn } from '../store/entry-move.ts'
 import { JsonEntry } from '../store/json-entry.ts'
@@ -149,7 +150,7 @@ function overQuota(
   bytes: number,
 ): Refusal {
   const state = `'${name}' holds ${showBytes(usedBytes)} of its quota of ${showBytes(quota)}`
-  const next = `Delete versions (aether delete), or raise it: aether repo set ${name} --quota <size>`
+  const next = `Delete versions (aether delete), or raise it: aether repo set ${shellWord(name)} --quota <size>`
   const detail = `${state}, and ${showBytes(bytes)} more do not fit. ${next}`
   return { kind: 'quota', detail, summary: state }
 }

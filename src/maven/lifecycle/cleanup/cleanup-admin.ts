@@ -1,6 +1,7 @@
 /** The admin method behind `aether repo cleanup` and `aether repo set --dry-run`. */
 import { cleanUp } from '../../../api-types/lifecycle.ts'
 import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
 import { refusal } from '../../model/refusal.ts'
 import { hasRules } from '../../repositories/cleanup-rules.ts'
@@ -21,7 +22,7 @@ export function cleanupMethod(
     const repository = await registry().preview(name, settings ?? {})
     if (!repository.ok) return repository
     if (!hasRules(repository.value)) {
-      const next = `aether repo set ${name} --keep-versions 5 --keep-used 90d --dry-run`
+      const next = `aether repo set ${shellWord(name)} --keep-versions 5 --keep-used 90d --dry-run`
       return err(refusal('invalid', `'${name}' has no clean-up rules. Try some: ${next}`))
     }
     const actor = clientActor('cleanup', principal, from)

@@ -1,6 +1,7 @@
 import { concurrently } from '../../../base/concurrently.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { retryOnConflict } from '../../../base/retry-on-conflict.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { listedVersions } from '../../model/metadata/metadata.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
@@ -97,7 +98,7 @@ export class Promotion {
     const found = await firstOf(versionsIn(store, from.name, artifactDirectory, version))
     if (!found.ok) return found
     if (found.value === undefined) {
-      const see = `aether versions ${name.slice(0, -version.length - 1)} --repository ${from.name}`
+      const see = `aether versions ${shellWord(name.slice(0, -version.length - 1))} --repository ${shellWord(from.name)}`
       return err(refusal('not-found', `'${from.name}' has no ${name}. See what it has: ${see}`))
     }
     const marked = await store.mark(

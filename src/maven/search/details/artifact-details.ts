@@ -1,6 +1,7 @@
 /** What the pages of an artifact and of a version show, from the records. */
 import type { ArtifactDetails, Deployment, VersionDetails } from '../../../api-types/catalog.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import type { Hosting } from '../../../slice/index.ts'
 import { isMainFile } from '../../model/file-fact.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
@@ -194,5 +195,8 @@ async function deploymentsOf(
 }
 
 function notHere(name: string): Refusal {
-  return refusal('not-found', `${name} is not here. To look for it: aether search ${name}`)
+  return refusal(
+    'not-found',
+    `${name} is not here. To look for it: aether search ${shellWord(name)}`,
+  )
 }

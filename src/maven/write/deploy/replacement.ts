@@ -6,6 +6,7 @@
  */
 import type { MapOperation } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import type { FileFact, VersionMark } from '../../model/file-fact.ts'
 import type { ArtifactPath, OtherPath } from '../../model/layout.ts'
 import { isImmutable } from '../../model/media-type.ts'
@@ -114,6 +115,6 @@ export function existsRefusal(
   const advice =
     why === BUILD
       ? 'Deploy it again, which makes a new one.'
-      : `Deploy a new version. If nobody uses this one, an administrator can delete it: aether delete ${directory} --repository ${name}`
+      : `Deploy a new version. If nobody uses this one, an administrator can delete it: aether delete ${shellWord(directory)} --repository ${shellWord(name)}`
   return refusal('exists', `'${name}' has ${layout.path} with other bytes, and ${why}. ${advice}`)
 }
