@@ -21,7 +21,7 @@ const REPEATED_REST = { firstMs: 1_000, maxMs: REST.maxMs }
 const REST_MS_MAX = 60 * 60_000
 
 /** Whether an upstream accepts requests now. `rests`: it asked for a pause. */
-export type Admission =
+export type Availability =
   | { readonly kind: 'open' }
   | { readonly kind: 'blocked' | 'rests'; readonly waitMs: number }
 
@@ -40,7 +40,7 @@ export class UpstreamHealth {
    * After a block one request probes the upstream; until it is answered, the others are still
    * refused.
    */
-  admit(nowMs: number): Admission {
+  admit(nowMs: number): Availability {
     const restMs = leftOf(this.#rest, nowMs)
     if (restMs > 0) return { kind: 'rests', waitMs: restMs }
     if (this.#blocked === undefined) return { kind: 'open' }
@@ -51,7 +51,7 @@ export class UpstreamHealth {
   }
 
   /** The same, without counting as a request; blocked until a probe succeeds. */
-  state(nowMs: number): Admission {
+  state(nowMs: number): Availability {
     const restMs = leftOf(this.#rest, nowMs)
     if (restMs > 0) return { kind: 'rests', waitMs: restMs }
     if (this.#blocked === undefined) return { kind: 'open' }

@@ -5,7 +5,7 @@ import type { Refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { KnownFiles, type KnownFilesParts } from './known-files.ts'
 import { resumedBody } from './resumed-body.ts'
-import { type Admission, UpstreamHealth } from './upstream-health.ts'
+import { type Availability, UpstreamHealth } from './upstream-health.ts'
 import { type Get, type ProbeOutcome, probe, startOf } from './upstream-probe.ts'
 import {
   hasCredentials,
@@ -39,7 +39,7 @@ export type UpstreamOutcome = Fetched | 'failed' | 'refused' | 'outdated'
 export type UpstreamError = { readonly timeMs: number; readonly reason: string }
 
 export type UpstreamState = {
-  readonly admission: Admission
+  readonly admission: Availability
   readonly requests: Readonly<Partial<Record<UpstreamOutcome, number>>>
   /** The latest first. */
   readonly errors: readonly UpstreamError[]
@@ -74,7 +74,9 @@ export type UpstreamRequest = {
 type Take = (answer: RemoteAnswer) => Promise<Taken>
 
 /** One attempt: a final outcome, or the reason for another attempt. */
-type Tried = { readonly final: Result<Fetched, Refusal> } | Retry
+type Tried = { readonly kind: 'final'; readonly result: Result<Fetched, Refusal> } | Again
+
+type Again = Retry & { readonly kind: 'retry' }
 
 /**
  * The server behind a `proxy` repository. Only its definite "not found" becomes `absent`. Every
@@ -105,7 +107,7 @@ export class Upstream {
   get state(): UpstreamState {
     const health = this.#health.state(this.#nowMs())
     // A silent upstream is not shown as working, though it takes more failures to pause requests.
-    const admission: Admission =
+    const admission: Availability =
       health.kind === 'open' && this.#isSilent ? { kind: 'blocked', waitMs: 0 } : health
     return { admission, requests: { ...this.#requests }, errors: this.#errors }
   }
@@ -129,7 +131,7 @@ export class Upstream {
       }
       attempts += 1
       const tried = await this.#try(request, take)
-      if ('final' in tried) return tried.final
+      if (tried.kind === 'final') return tried.result
       last = tried
     }
     return err(unavailable(this.#proxy, last ?? { reason: this.#lastReason() }))
@@ -203,7 +205,7 @@ export class Upstream {
   #received(request: UpstreamRequest, taken: Taken): Tried {
     if (taken.ok) return this.#decided('taken')
     const fault = taken.error
-    if (fault.by === 'us') return { final: err(fault.refusal) }
+    if (fault.by === 'us') return { kind: 'final', result: err(fault.refusal) }
     this.#known.remove(request.path)
     if (fault.by === 'upstream') {
       this.#isSilent = fault.status === undefined
@@ -211,7 +213,7 @@ export class Upstream {
     }
     this.count('failed')
     this.#succeeded()
-    return { ...fault, reason: this.#note(request.path, fault.reason) }
+    return { ...fault, kind: 'retry', reason: this.#note(request.path, fault.reason) }
   }
 
   /** Finds out whether 401 or 403 is about this file, or about all requests of this node. */
@@ -237,7 +239,7 @@ export class Upstream {
     if (outcome === 'refuses') return { ...this.#limited(path, answer), remedy }
     this.count('refused')
     const reason = this.#note(path, `it answers ${status}`)
-    return { final: err(unavailable(this.#proxy, { reason, remedy })) }
+    return { kind: 'final', result: err(unavailable(this.#proxy, { reason, remedy })) }
   }
 
   #meansAbsent(status: number): boolean {
@@ -248,7 +250,9 @@ export class Upstream {
     return probe(this.#probeGetter(request), await this.#known.except(request.path), denial)
   }
 
-  /** A probe's outcome leaves out the pause that the upstream has asked for, so it is noted here. */
+  /**
+   * A probe's outcome leaves out the pause that the upstream has asked for, so it is noted here.
+   */
   #probeGetter(request: UpstreamRequest): Get {
     return async (path, headers) => {
       const answered = await this.#getter(request)(path, headers)
@@ -264,7 +268,7 @@ export class Upstream {
   #decided(fetched: Fetched): Tried {
     this.count(fetched)
     this.#succeeded()
-    return { final: ok(fetched) }
+    return { kind: 'final', result: ok(fetched) }
   }
 
   #succeeded(): void {
@@ -272,17 +276,17 @@ export class Upstream {
     this.#onlyFailing = undefined
   }
 
-  #limited(path: string, answer: RemoteAnswer): Retry {
+  #limited(path: string, answer: RemoteAnswer): Again {
     this.count('refused')
     const reason = this.#note(path, `it wants fewer requests (${answer.status})`)
-    return { reason, restMs: this.#rest(answer) }
+    return { kind: 'retry', reason, restMs: this.#rest(answer) }
   }
 
   #rest(answer: RemoteAnswer): number {
     return this.#health.rest(this.#nowMs(), retryAfterMsOf(answer, this.#nowMs()))
   }
 
-  #failed(request: UpstreamRequest, reason: string): Retry {
+  #failed(request: UpstreamRequest, reason: string): Again {
     const { path } = request
     this.count('failed')
     this.#onlyFailing = this.#onlyFailing === undefined || this.#onlyFailing === path ? path : null
@@ -291,7 +295,7 @@ export class Upstream {
       const diagnosis = this.#diagnose(request, isNewBlock ? reason : undefined)
       if (isNewBlock) this.#diagnosis = diagnosis
     }
-    return { reason: this.#note(path, reason) }
+    return { kind: 'retry', reason: this.#note(path, reason) }
   }
 
   /** Lifts the block if only some files fail. Otherwise the reason of a new block is logged. */
@@ -312,7 +316,7 @@ export class Upstream {
   #refused(path: string, status: number): Tried {
     this.count('refused')
     this.#note(path, `it answers ${status}`)
-    return { final: err(withheld(this.#proxy, status)) }
+    return { kind: 'final', result: err(withheld(this.#proxy, status)) }
   }
 
   /** Returns the reason with its path. */
