@@ -37,8 +37,13 @@ export function deliver(
       },
       signal: AbortSignal.any([signal, timeout]),
     }
+    // A request that waits for the tunnel of an HTTP proxy does not report its abort.
+    options.signal.addEventListener('abort', () => fail(options.signal.reason), { once: true })
     try {
-      const agent = new (isSecure ? HttpsAgent : HttpAgent)({ proxyEnv: process.env })
+      const agent = new (isSecure ? HttpsAgent : HttpAgent)({
+        proxyEnv: process.env,
+        timeout: TIMEOUT_MS,
+      })
       const request = (isSecure ? httpsRequest : httpRequest)(url, { ...options, agent })
       request.on('error', fail)
       request.on('response', (response) => {
