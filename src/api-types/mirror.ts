@@ -88,6 +88,8 @@ export const Examined = z.object({
   refused: z.array(z.object({ name: z.string(), why: z.string() })),
   /** Files that a later part has withdrawn. */
   withdrawn: Texts,
+  /** Files of the server that the part withdraws, and so moves to the trash. */
+  removes: z.optional(Texts),
   /** Proxy and hosted repositories to add. */
   repositories: z.array(z.object({ name: z.string(), url: z.string() })),
   hosted: z.optional(Texts),

@@ -14,6 +14,7 @@ import { recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Admission } from '../write/admission.ts'
 import type { Deployer } from '../write/deploy/deployer.ts'
+import type { Outbox } from '../write/outbox.ts'
 import type { Remover } from '../write/trash/remover.ts'
 import { BundledAdvisories } from './bundled-advisories.ts'
 import { ImportedBundles } from './imported-bundles.ts'
@@ -23,6 +24,7 @@ import { PartImport } from './part-import.ts'
 import { SiteAnswers } from './site-answers.ts'
 import { SiteStore } from './site-store.ts'
 import { type UpstreamChecksumParts, upstreamChecksum } from './upstream-checksum.ts'
+import { WithdrawalImport } from './withdrawal-import.ts'
 
 type MirrorParts = Pick<InlineContext, 'map' | 'blobs' | 'newRequestId'> &
   UpstreamChecksumParts & {
@@ -30,6 +32,7 @@ type MirrorParts = Pick<InlineContext, 'map' | 'blobs' | 'newRequestId'> &
     readonly policy: DownloadPolicy
     readonly admission: Admission
     readonly remover: Remover
+    readonly outbox: Outbox
     readonly deployer: Deployer
     readonly cacheImport: CacheImport
     readonly store: ArtifactStore
@@ -77,6 +80,7 @@ export class Mirror {
       ...parts,
       advisories,
       importedBundles: this.#importedBundles,
+      withdrawals: new WithdrawalImport({ ...parts, importedBundles: this.#importedBundles }),
       metadata: new MetadataImport(parts),
     })
   }

@@ -12,7 +12,6 @@ import {
   type PluginName,
   renderSbom,
   renderSet,
-  type Withdrawn,
 } from '../../bundle-format/index.ts'
 import { PomAbout } from '../dependencies/pom-about.ts'
 import { artifactPath } from '../model/coordinates.ts'
@@ -25,11 +24,11 @@ import type { Reader } from '../read/reader.ts'
 import type { Repositories, Repository } from '../repositories/repository.ts'
 import { bytesOf, pieces } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
-import { recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { BundledAdvisories } from './bundled-advisories.ts'
 import type { Answers, SiteAnswers } from './site-answers.ts'
-import type { Sent, Site, SiteStore } from './site-store.ts'
+import { parseName, type Sent, type Site, type SiteStore } from './site-store.ts'
+import { withdrawalsFor } from './withdrawal-export.ts'
 
 type PartExportParts = {
   readonly sites: SiteStore
@@ -47,7 +46,7 @@ type PartExportParts = {
 const PART_BYTES_MAX = 1_024 * 1_024 * 1_024
 
 /**
- * Longer than it takes to write a part to a slow medium. A file that was deleted meanwhile ends the
+ * Longer than it takes to write a part to a slow medium. A copy that was evicted meanwhile ends the
  * export, and the next one knows.
  */
 const STOCK_AGE_MS_MAX = 10 * 60_000
@@ -114,7 +113,11 @@ export class PartExport {
     if (!answers.ok) return answers
     const hasAnswers = await this.#parts.answers.areSent(siteName, site.round, answers.value)
     if (!hasAnswers.ok) return hasAnswers
-    const withdrawn = await this.#withdrawn(site, new Set(present.map(({ file }) => nameOf(file))))
+    const withdrawn = await withdrawalsFor(
+      this.#parts,
+      site,
+      new Set(present.map(({ file }) => nameOf(file))),
+    )
     if (!withdrawn.ok) return withdrawn
     const lacking = present.filter(({ file }) => !has(site, nameOf(file), file.sha256))
     const hasFiles = lacking.length === 0 && withdrawn.value.length === 0 && hasAnswers.value
@@ -204,7 +207,8 @@ export class PartExport {
     const last = this.#lastStock
     const policyState = this.#parts.policy.state
     const isFresh = last?.policyState === policyState && timeMs - last.timeMs < STOCK_AGE_MS_MAX
-    if (isFresh && last.site === site && last.wanted === wanted.length) return ok(last)
+    const isSame = isFresh && last.site === site && last.wanted === wanted.length
+    if (isSame && (await this.#isCurrent(last))) return ok(last)
     const present = new Map<string, Present>()
     const gone: string[] = []
     const prefixes: PluginName[] = []
@@ -230,10 +234,10 @@ export class PartExport {
 
   /** A wanted file, or the prefixes of plugins in wanted metadata. */
   async #lookUp(name: string): Promise<Result<Present | Prefixes, Refusal>> {
-    const slash = name.indexOf('/')
-    const repository = this.#parts.repositories.find(name.slice(0, slash))
+    const wanted = parseName(name)
+    const repository = this.#parts.repositories.find(wanted.repository)
     if (!repository.ok) return repository
-    const layout = parseLayout(name.slice(slash + 1))
+    const layout = parseLayout(wanted.path)
     if (layout.kind === 'checksum') return ok({ kind: 'plugins', plugins: [] })
     if (layout.kind === 'metadata') return this.#prefixesIn(repository.value, layout)
     const found = await this.#parts.reader.file(repository.value, layout)
@@ -259,39 +263,13 @@ export class PartExport {
     })
   }
 
-  /**
-   * Files that the site was sent and that are blocked here, and releases that were deleted. Copies
-   * of upstreams and builds of SNAPSHOTs come and go.
-   */
-  async #withdrawn(
-    { sent, round }: Site,
-    present: ReadonlySet<string>,
-  ): Promise<Result<readonly Withdrawn[], Refusal>> {
-    const withdrawn: Withdrawn[] = []
-    for (const [name, known] of sent) {
-      if (present.has(name) || (known.isWithdrawn && known.round === round)) continue
-      const slash = name.indexOf('/')
-      const file = { repository: name.slice(0, slash), path: name.slice(slash + 1) }
-      const isWithdrawn = await this.#isWithdrawn(file.repository, file.path, known.sha256)
-      if (!isWithdrawn.ok) return isWithdrawn
-      if (isWithdrawn.value) withdrawn.push({ ...file, sha256: known.sha256 })
+  /** Whether no hosted file was deleted or replaced since it was looked up. */
+  async #isCurrent({ present }: Stock): Promise<boolean> {
+    for (const { file, found } of present.filter((it) => it.file.origin === undefined)) {
+      const stored = await this.#parts.store.file(found.place)
+      if (!stored.ok || stored.value?.record.sums.sha256 !== file.sha256) return false
     }
-    return ok(withdrawn)
-  }
-
-  async #isWithdrawn(
-    repository: string,
-    path: string,
-    sha256: Digest,
-  ): Promise<Result<boolean, Refusal>> {
-    const { repositories, store, policy } = this.#parts
-    const layout = parseLayout(path)
-    const found = await store.file(recordKeyOf(repository, layout))
-    if (!found.ok) return found
-    const sums = found.value?.record.sums
-    if (policy.checkBlocks(layout, sums?.sha256 === sha256 ? sums : { sha256 })) return ok(true)
-    const isBuild = layout.kind === 'artifact' && layout.snapshot !== undefined
-    return ok(sums === undefined && !isBuild && repositories.findHosted(repository).ok)
+    return true
   }
 
   /** The artifacts among the files: the main files, and POMs that have none here. */

@@ -1,12 +1,6 @@
 import { streamOf } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import {
-  type Frame,
-  type Manifest,
-  nameOf,
-  type PartFile,
-  type Withdrawn,
-} from '../../bundle-format/index.ts'
+import { type Frame, type Manifest, nameOf, type PartFile } from '../../bundle-format/index.ts'
 import { parseLayout } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { checkPath } from '../model/path.ts'
@@ -14,26 +8,27 @@ import { type Refusal, refusal } from '../model/refusal.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { type CacheImport, declareAbsent } from '../proxy/index.ts'
 import type { Repositories } from '../repositories/repository.ts'
-import { type RecordKey, recordKeyOf } from '../store/partition-key.ts'
+import { recordKeyOf } from '../store/partition-key.ts'
 import { INLINE_BODY_BYTES_MAX } from '../store/record.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import type { Admission } from '../write/admission.ts'
 import type { Deployer } from '../write/deploy/deployer.ts'
 import { interrupted } from '../write/deploy/request-body.ts'
 import { serverActor } from '../write/entry-points.ts'
-import { newRemovalCause } from '../write/removal.ts'
-import type { Remover } from '../write/trash/remover.ts'
+import type { Outbox } from '../write/outbox.ts'
 import type { AdvisoriesState, BundledAdvisories } from './bundled-advisories.ts'
 import type { ImportedBundles } from './imported-bundles.ts'
 import type { MetadataImport } from './metadata-import.ts'
 import { type NeededRepositories, neededRepositories } from './needed-repositories.ts'
+import type { WithdrawalImport } from './withdrawal-import.ts'
 
 type PartImportParts = {
   readonly repositories: Repositories
   readonly store: ArtifactStore
   readonly policy: DownloadPolicy
   readonly admission: Admission
-  readonly remover: Remover
+  readonly outbox: Outbox
+  readonly withdrawals: WithdrawalImport
   readonly metadata: MetadataImport
   readonly advisories: BundledAdvisories
   readonly deployer: Deployer
@@ -53,6 +48,8 @@ export type Examined = NeededRepositories & {
   readonly refused: readonly { readonly name: string; readonly why: string }[]
   /** Files that a later part has withdrawn. */
   readonly withdrawn: readonly string[]
+  /** Files here that this part moves to the trash. */
+  readonly removes: readonly string[]
   /** Of a part with advisories. */
   readonly advisories: AdvisoriesState | undefined
 }
@@ -114,7 +111,17 @@ export class PartImport {
     const needed = neededRepositories(files, this.#parts.repositories)
     const advisories = await this.#parts.advisories.examine(manifest)
     if (!advisories.ok) return advisories
-    return ok({ lacking, refused, withdrawn, wantsSet, advisories: advisories.value, ...needed })
+    const removes = await this.#parts.withdrawals.examine(manifest)
+    if (!removes.ok) return removes
+    return ok({
+      lacking,
+      refused,
+      withdrawn,
+      removes: removes.value,
+      wantsSet,
+      advisories: advisories.value,
+      ...needed,
+    })
   }
 
   /**
@@ -173,17 +180,10 @@ export class PartImport {
     if (!listed.ok) return listed
     const declared = await declareAbsent(this.#parts.store, manifest.absent ?? [])
     if (!declared.ok) return declared
-    if (manifest.withdrawn.length === 0) return ok(undefined)
-    const sets = await this.#parts.importedBundles.sets()
-    if (!sets.ok) return sets
-    const keyOf = (file: Withdrawn) => `${file.sha256} ${nameOf(file)}`
-    // A later part may have brought a file back.
-    const wanted = new Set([...sets.value.values()].flat().map(keyOf))
-    for (const withdrawn of manifest.withdrawn.filter((file) => !wanted.has(keyOf(file)))) {
-      const hidden = await this.#withdraw(withdrawn, manifest)
-      if (!hidden.ok) return hidden
-    }
-    return ok(undefined)
+    const actor = serverActor('withdrawal', BUNDLE_PUBLISHER + manifest.site)
+    const withdrawn = await this.#parts.withdrawals.take(manifest, actor)
+    await this.#parts.outbox.confirm()
+    return withdrawn
   }
 
   /**
@@ -212,7 +212,7 @@ export class PartImport {
       layout,
     )
     if (!allowed.ok) return allowed
-    const place = placeOf(file)
+    const place = recordKeyOf(file.repository, layout)
     // Most files of a part that is taken in again are known here.
     const known = store.known(place)
     if (known?.record.sums.sha256 === file.sha256) return ok(known)
@@ -262,25 +262,6 @@ export class PartImport {
     const request = { repository: hosted.value, path, actor, history }
     return deployer.storeAll([{ request, content: content.value }])
   }
-
-  /**
-   * Removes a file that was withdrawn where it came from, unless something newer has taken its
-   * place.
-   */
-  async #withdraw(file: Withdrawn, { site, createdMs }: Manifest): Promise<Result<void, Refusal>> {
-    const { importedBundles, store, repositories, remover } = this.#parts
-    const noted = await importedBundles.withdraw(file, createdMs)
-    if (!noted.ok) return noted
-    const place = placeOf(file)
-    const found = await store.file(place)
-    if (!found.ok) return found
-    if (found.value?.record.sums.sha256 !== file.sha256) return ok(undefined)
-    const repository = repositories.find(file.repository)
-    if (!repository.ok || repository.value.type === 'group') return ok(undefined)
-    const cause = newRemovalCause(store, serverActor('withdrawal', BUNDLE_PUBLISHER + site))
-    const removed = await remover.remove(repository.value, file.path, { cause })
-    return removed.ok ? ok(undefined) : removed
-  }
 }
 
 /** Refusals that concern one file; after any other one nothing else would work either. */
@@ -301,10 +282,6 @@ function refuse(
   detail: string,
 ): { readonly ok: false; readonly error: Refusal } {
   return { ok: false, error: refusal(kind, detail) }
-}
-
-function placeOf({ repository, path }: Pick<PartFile, 'repository' | 'path'>): RecordKey {
-  return recordKeyOf(repository, parseLayout(path))
 }
 
 type Body = {

@@ -215,3 +215,9 @@ export async function eachEntry(
   }
   return ok(undefined)
 }
+
+/** The two parts of a wanted or sent name. */
+export function parseName(name: string): { readonly repository: string; readonly path: string } {
+  const slash = name.indexOf('/')
+  return { repository: name.slice(0, slash), path: name.slice(slash + 1) }
+}

@@ -7,6 +7,7 @@ import {
 import { addRepository, changeRepository } from '../../../api-types/repositories.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { showCount } from '../../../base/text.ts'
 import { ADVISORIES, frameHead, inBlocks, nameOf, SET } from '../../../bundle-format/index.ts'
 import { callRepository, repositoryUrl } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -23,6 +24,8 @@ type Imported = {
   readonly taken: number
   readonly refused: Examined['refused']
   readonly withdrawn: readonly string[]
+  /** Files that were here, and that the part has moved to the trash. */
+  readonly removed: readonly string[]
   /** `proxy` repositories of its files that still ask their upstreams. */
   readonly online: readonly string[]
   /** Of a part with advisories: whether the server had them before. */
@@ -60,6 +63,7 @@ export async function importParts(
     const outcome = advisories ? OF_ADVISORIES[advisories] : `${files} files, ${taken} of them new`
     return `${path}  ${outcome}`
   })
+  lines.unshift(...removalLines(parts.flatMap((part) => part.removed)))
   const withdrawn = parts.flatMap((part) => part.withdrawn)
   const lacking = await stillMissing(session)
   const [first] = failures
@@ -79,6 +83,15 @@ export async function importParts(
   }
   lines.push(`Builds resolve through ${session.server.url}/repository/public`)
   return ok({ data: { parts }, text: lines.join('\n') })
+}
+
+function removalLines(names: readonly string[]): readonly string[] {
+  if (names.length === 0) return []
+  return [
+    `Withdrawn outside, and moved to the trash here: ${showCount(names.length, 'file')}`,
+    ...names.map((name) => `  ${plain(name)}`),
+    'If builds still need one: aether trash restore <group:artifact:version>',
+  ]
 }
 
 /** `aether mirror missing` */
@@ -104,7 +117,7 @@ async function importPart(
   const examine = () => callRepository(server, examinePart, {}, frameHead(head))
   const before = await examine()
   if (!before.ok) return err({ ...before.error, message: `${path}: ${before.error.message}` })
-  const { lacking, wantsSet, advisories, online = [] } = before.value
+  const { lacking, wantsSet, advisories, online = [], removes = [] } = before.value
   const prepared = await prepareRepositories(before.value, session)
   if (!prepared.ok) return prepared
   const wanted = { files: lacking, hasSet: wantsSet, hasAdvisories: advisories === 'lacking' }
@@ -124,6 +137,7 @@ async function importPart(
     site: manifest.site,
     ...counts,
     withdrawn,
+    removed: removes,
     refused: refusedFiles,
     online,
     advisories,

@@ -1,5 +1,7 @@
 import { parseDuration } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { neededBySites } from '../../bundles/site-needs.ts'
+import type { SiteStoreParts } from '../../bundles/site-store.ts'
 import type { Needed } from '../../dependencies/stored-needs.ts'
 import { parseCoordinates } from '../../model/coordinates.ts'
 import type { FileFact } from '../../model/file-fact.ts'
@@ -25,21 +27,16 @@ import { partitionKeyOf } from '../../store/partition-key.ts'
 import { decodeRecord, type FileRecord } from '../../store/record.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
-import {
-  directoriesIn,
-  firstOf,
-  type Stream,
-  type VersionFiles,
-  versionsIn,
-} from '../../store/walk.ts'
+import { directoriesIn, type Stream, type VersionFiles, versionsIn } from '../../store/walk.ts'
 import { isRecent } from '../../write/deploy/replacement.ts'
 import type { RemovalCause } from '../../write/removal.ts'
 import type { Remover } from '../../write/trash/remover.ts'
 import { Ranking } from './ranking.ts'
+import { isReleasedSnapshot } from './released-snapshot.ts'
 import { Removals } from './removals.ts'
 import { RuleLimits } from './rule-limits.ts'
 
-export type CleanupParts = {
+export type CleanupParts = SiteStoreParts & {
   readonly store: ArtifactStore
   readonly tree: Tree
   readonly repositories: Repositories
@@ -134,6 +131,9 @@ export class Cleanup {
 
   async run(): Promise<Result<CleanupReport, Refusal>> {
     const { repository } = this.#options
+    const sites = await neededBySites(this.#parts, repository.name)
+    if (!sites.ok) return sites
+    this.#removals.spare(sites.value)
     const counted = await this.#readCountedTimes()
     if (!counted.ok) return counted
     for await (const artifactDirectory of directoriesIn(this.#parts.tree, repository.name, '')) {
@@ -309,7 +309,7 @@ export class Cleanup {
       this.#isInUse(versionName(artifactDirectory, version)),
       this.#isDeploying(artifactDirectory, examined, ranking),
       keepUsed === undefined ? ok(undefined) : this.#parts.downloads.of(key),
-      dropReleasedSnapshots ? this.#isReleased(artifactDirectory, version) : ok(false),
+      dropReleasedSnapshots ? isReleasedSnapshot(this.#parts, key) : ok(false),
     ])
     if (!isInUse.ok) return isInUse
     if (!isDeploying.ok) return isDeploying
@@ -359,18 +359,6 @@ export class Cleanup {
     }
     const found = await this.#parts.store.mark(key, version)
     return found.ok ? ok(isNamed(files, found.value.mark)) : found
-  }
-
-  async #isReleased(artifactDirectory: string, version: string): Promise<Result<boolean, Refusal>> {
-    const { store, repositories } = this.#parts
-    if (!version.endsWith('-SNAPSHOT')) return ok(false)
-    const release = version.slice(0, -'-SNAPSHOT'.length)
-    for (const { name } of repositories.hosted()) {
-      const found = await firstOf(versionsIn(store, name, artifactDirectory, release))
-      if (!found.ok) return found
-      if (found.value !== undefined && isComplete(factsIn(found.value.files))) return ok(true)
-    }
-    return ok(false)
   }
 
   async #isInUse(name: string): Promise<Result<boolean, Refusal>> {

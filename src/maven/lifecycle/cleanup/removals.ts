@@ -40,6 +40,7 @@ export class Removals {
   readonly #stored: StoredNeeds
   readonly #byArtifact = new Map<string, Set<string>>()
   readonly #followed = new Set<string>()
+  #siteByVersion: ReadonlyMap<string, string> = new Map()
   #count = 0
   #isFull = false
   /** The first POM that could not be read completely. */
@@ -52,8 +53,19 @@ export class Removals {
     this.#stored = new StoredNeeds(parts)
   }
 
+  /** These versions stay, since closed sites need them. Call it before `add`. */
+  spare(siteByVersion: ReadonlyMap<string, string>): void {
+    this.#siteByVersion = siteByVersion
+  }
+
   /** Adds a version that no rule keeps. */
   add(artifactDirectory: string, version: string): void {
+    const artifact = versionName(artifactDirectory, version)
+    const site = this.#siteByVersion.get(artifact)
+    if (site !== undefined) {
+      this.#onNeeded({ artifact, reason: `recorded for the site ${site}` })
+      return
+    }
     this.#isFull ||= this.#count >= VERSIONS_MAX
     if (this.#isFull) return
     this.#byArtifact.set(

@@ -214,3 +214,16 @@ test('takes nothing for unused while another node has counts that it could not w
   await other.flush()
   expect(await cleanUp({ keepUsed: '90d' })).toEqual(['2'])
 })
+
+test('a SNAPSHOT stays while its release is blocked, or only in staging', async () => {
+  const { deploy, cleanUp, block, repositories } = await openLifecycle()
+  for (const version of ['1-SNAPSHOT', '2-SNAPSHOT', '3-SNAPSHOT', '4-SNAPSHOT', '1', '2'])
+    await deploy(`g:a:${version}`)
+  await deploy('g:a:3', { to: 'staging' })
+  block('g:a:2')
+  repositories.use([
+    { name: 'staging', settings: repositories.settings.staging },
+    { name: 'builds', settings: { type: 'group', members: ['r'] } },
+  ])
+  expect(await cleanUp({ dropReleasedSnapshots: true })).toEqual(['1-SNAPSHOT'])
+})

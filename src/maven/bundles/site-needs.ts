@@ -1,0 +1,31 @@
+import { ok, type Result } from '../../base/result.ts'
+import { parseLayout } from '../model/layout.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { versionName } from '../model/selector.ts'
+import { memberNamesOf, type Repositories } from '../repositories/repository.ts'
+import { parseName, SiteStore, type SiteStoreParts } from './site-store.ts'
+
+/** The versions that closed sites are recorded to need of a repository, as `g:a:v`, with a site. */
+export async function neededBySites(
+  parts: SiteStoreParts & { readonly repositories: Repositories },
+  hosted: string,
+): Promise<Result<ReadonlyMap<string, string>, Refusal>> {
+  const { repositories } = parts
+  const sites = new SiteStore(parts)
+  const names = await sites.names()
+  if (!names.ok) return names
+  const holders = new Set(
+    repositories.names().filter((name) => memberNamesOf(name, repositories.settings).has(hosted)),
+  )
+  const needed = new Map<string, string>()
+  for (const name of names.value) {
+    const site = await sites.read(name)
+    if (!site.ok) return site
+    for (const { repository, path } of site.value.wanted.map(parseName)) {
+      const layout = holders.has(repository) ? parseLayout(path) : undefined
+      if (layout?.kind !== 'artifact') continue
+      needed.set(versionName(layout.artifactDirectory, layout.baseVersion), name)
+    }
+  }
+  return ok(needed)
+}

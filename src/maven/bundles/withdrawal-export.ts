@@ -1,0 +1,78 @@
+/** Which files a bundle takes away from its site: only a block or a deliberate delete does that. */
+
+import { ok, type Result } from '../../base/result.ts'
+import { nameOf, type Withdrawn } from '../../bundle-format/index.ts'
+import { parseLayout } from '../model/layout.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { parentOf } from '../model/selector.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
+import type { Repositories } from '../repositories/repository.ts'
+import { recordKeyOf } from '../store/partition-key.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { wasRemovedDeliberately } from '../write/removal-note.ts'
+import { type Deletion, itemsIn } from '../write/trash/trash-index.ts'
+import { parseName, type Site } from './site-store.ts'
+
+export type WithdrawalExportParts = {
+  readonly repositories: Repositories
+  readonly store: ArtifactStore
+  readonly policy: DownloadPolicy
+}
+
+/**
+ * Of the files that the site was sent. `present` are the names of those that it is still served.
+ */
+export async function withdrawalsFor(
+  parts: WithdrawalExportParts,
+  { sent, round }: Site,
+  present: ReadonlySet<string>,
+): Promise<Result<readonly Withdrawn[], Refusal>> {
+  const withdrawn: Withdrawn[] = []
+  const unexplained: Withdrawn[] = []
+  for (const [name, known] of sent) {
+    if (present.has(name) || (known.isWithdrawn && known.round === round)) continue
+    const file = { ...parseName(name), sha256: known.sha256 }
+    const decided = await isWithdrawn(parts, file)
+    if (!decided.ok) return decided
+    if (decided.value ?? known.isWithdrawn) withdrawn.push(file)
+    else if (decided.value === undefined) unexplained.push(file)
+  }
+  const deleted = await deletedByTrash(parts.store, unexplained)
+  return deleted.ok ? ok([...withdrawn, ...deleted.value]) : deleted
+}
+
+/**
+ * Undefined for a release that is gone without a note. Copies and builds of SNAPSHOTs come and go.
+ */
+async function isWithdrawn(
+  { repositories, store, policy }: WithdrawalExportParts,
+  { repository, path, sha256 }: Withdrawn,
+): Promise<Result<boolean | undefined, Refusal>> {
+  const layout = parseLayout(path)
+  const place = recordKeyOf(repository, layout)
+  const found = await store.file(place)
+  if (!found.ok) return found
+  const sums = found.value?.record.sums
+  if (policy.checkBlocks(layout, sums?.sha256 === sha256 ? sums : { sha256 })) return ok(true)
+  const isBuild = layout.kind === 'artifact' && layout.snapshot !== undefined
+  if (sums !== undefined || isBuild || !repositories.findHosted(repository).ok) return ok(false)
+  return wasRemovedDeliberately(store, place)
+}
+
+/** An older `artifact-repo` leaves no note, but the trash has the cause for some days. */
+async function deletedByTrash(
+  store: ArtifactStore,
+  files: readonly Withdrawn[],
+): Promise<Result<readonly Withdrawn[], Refusal>> {
+  const byDirectory = Map.groupBy(files, (file) => parentOf(nameOf(file)))
+  const byName = Map.groupBy(files, nameOf)
+  const lastCause = new Map<Withdrawn, Deletion['cause']>()
+  for await (const found of files.length === 0 ? [] : itemsIn(store)) {
+    if (!found.ok) return found
+    const { item } = found.value
+    for (const file of byDirectory.get(nameOf(item)) ?? byName.get(nameOf(item)) ?? []) {
+      lastCause.set(file, item.deletion.cause)
+    }
+  }
+  return ok(files.filter((file) => lastCause.get(file) === 'delete'))
+}

@@ -1,0 +1,47 @@
+import { ok, type Result } from '../../../base/result.ts'
+import type { StoredVersion } from '../../dependencies/stored-needs.ts'
+import { isComplete } from '../../model/metadata/metadata.ts'
+import type { Refusal } from '../../model/refusal.ts'
+import type { DownloadPolicy } from '../../policy/download-policy.ts'
+import { hostedOf, type Repositories } from '../../repositories/repository.ts'
+import { factsIn } from '../../store/facts.ts'
+import type { ArtifactStore } from '../../store/store.ts'
+import { firstOf, versionsIn } from '../../store/walk.ts'
+
+type Parts = {
+  readonly store: ArtifactStore
+  readonly repositories: Repositories
+  readonly policy: DownloadPolicy
+}
+
+/**
+ * Whether builds that get a SNAPSHOT can get its release instead. A blocked release does not count,
+ * nor one in a staging repository, which shares no group with the SNAPSHOT.
+ */
+export async function isReleasedSnapshot(
+  { store, repositories, policy }: Parts,
+  { repository, artifactDirectory, version }: StoredVersion,
+): Promise<Result<boolean, Refusal>> {
+  if (!version.endsWith('-SNAPSHOT')) return ok(false)
+  const release = version.slice(0, -'-SNAPSHOT'.length)
+  for (const name of hostedBeside(repositories, repository)) {
+    const found = await firstOf(versionsIn(store, name, artifactDirectory, release))
+    if (!found.ok) return found
+    const files = factsIn(found.value?.files ?? []).filter(({ quarantined }) => !quarantined)
+    const block = policy.blockOnVersion(artifactDirectory, release, files)
+    if (isComplete(files) && block === undefined) return ok(true)
+  }
+  return ok(false)
+}
+
+/** All hosted repositories if this one is in no group, since builds then name several. */
+function hostedBeside(repositories: Repositories, repository: string): ReadonlySet<string> {
+  const groups = repositories
+    .all()
+    .filter(({ type }) => type === 'group')
+    .map(hostedOf)
+  const shared = groups.filter((members) => members.some(({ name }) => name === repository))
+  return new Set(
+    (shared.length > 0 ? shared.flat() : repositories.hosted()).map(({ name }) => name),
+  )
+}

@@ -1,0 +1,60 @@
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { pomOf } from '../../fixture.ts'
+import { Side } from './sides.ts'
+
+let outside: Side
+let inside: Side
+
+beforeAll(async () => {
+  ;[outside, inside] = await Promise.all([Side.start(), Side.start()])
+  await inside.json('repo', 'set', 'releases', '--quota', '1MB')
+})
+
+afterAll(() => Promise.all([outside.stop(), inside.stop()]))
+
+/** Deploys a release outside, and returns the paths of its jar and its POM. */
+async function release(name: string, version: string) {
+  const stem = `com/acme/${name}/${version}/${name}-${version}`
+  await outside.client.put(`releases/${stem}.jar`, 'jar')
+  await outside.client.put(`releases/${stem}.pom`, pomOf('com.acme', name, version))
+  return [`${stem}.jar`, `${stem}.pom`]
+}
+
+test('a deleted release goes to the trash inside, and is named, audited and off the quota', async () => {
+  const [jar, pom] = await release('app', '1')
+  await outside.record('plant', jar, pom)
+  await inside.import(await outside.export('plant'))
+  await outside.json('delete', 'com.acme:app:1')
+  await outside.json('trash', 'purge', 'com.acme:app:1')
+  const parts = await outside.export('plant')
+
+  const { stdout } = await inside.run(['mirror', 'import', '--allow-untrusted', ...parts])
+  expect(stdout).toMatch(/^Withdrawn outside, and moved to the trash here: 2 files\n +releases/)
+  const { entries } = await inside.json('audit', '--by', 'bundle for plant')
+  expect(entries.map(({ action }) => action)).toEqual(['delete', 'deploy', 'deploy'])
+  const { repositories } = await inside.json('repo', 'list')
+  expect(repositories).toContainEqual(expect.objectContaining({ name: 'releases', usedBytes: 0 }))
+
+  await inside.json('trash', 'restore', 'com.acme:app:1')
+  expect(await inside.import(parts)).toMatchObject({ parts: [{ removed: [] }] })
+  expect(await inside.get(jar)).toBe('jar')
+})
+
+test('a clean-up spares what a site needs, and withdraws nothing that it takes', async () => {
+  const [jar, pom] = await release('lib', '1')
+  await release('lib', '2')
+  await outside.record('lab', jar, pom)
+  await inside.import(await outside.export('lab'))
+  await outside.json('repo', 'set', 'releases', '--keep-versions', '1')
+  expect(await outside.json('repo', 'cleanup', 'releases')).toMatchObject({
+    versions: 0,
+    needed: [{ artifact: 'com.acme:lib:1', reason: 'recorded for the site lab' }],
+  })
+
+  // An earlier delete that was undone is no reason to withdraw either.
+  await outside.json('delete', 'com.acme:lib:1')
+  await outside.json('trash', 'restore', 'com.acme:lib:1')
+  await outside.json('repo', 'set', 'public', '--members', 'snapshots')
+  expect(await outside.json('repo', 'cleanup', 'releases')).toMatchObject({ versions: 1 })
+  expect(await outside.export('lab')).toEqual([])
+})
