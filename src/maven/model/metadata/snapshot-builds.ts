@@ -97,14 +97,14 @@ export class SnapshotBuilds {
   }
 
   /**
-   * The files of builds older than the newest `count` complete ones, except those that the metadata
+   * The files of builds older than the newest `count` publications, except those that the metadata
    * names or that newer builds inherit.
    */
   surplus(count: number): readonly FileFact[] {
-    const at = this.#offered.length - count
-    const oldest = this.#offered[at]
+    const kept = publicationsOf(this.#offered).at(-count) ?? []
+    const [oldest] = kept
     if (oldest === undefined) return []
-    const inherited = currentOf(this.#offered.slice(0, at + 1))
+    const inherited = currentOf(this.#offered.slice(0, this.#offered.indexOf(oldest) + kept.length))
     const used = [...this.#current.values(), ...inherited.values()].map(({ fact }) => fact)
     const older = this.#builds.slice(0, this.#builds.indexOf(oldest))
     return older.flatMap(({ files }) => files).filter((fact) => !used.includes(fact))
@@ -202,6 +202,28 @@ function buildsOf(facts: readonly FileFact[]): readonly Build[] {
       return [{ ...snapshot, version, files, isOfServer: files.some(isAssigned), since }]
     })
     .sort(compareBuilds)
+}
+
+/**
+ * A client's build is one publication. sbt, Ivy and curl send literal names, and each of their
+ * files is a build: their next publication begins when a kind of file comes again.
+ */
+function publicationsOf(builds: readonly Build[]): readonly (readonly Build[])[] {
+  const publications: Build[][] = []
+  const endings = new Set<string>()
+  for (const build of builds) {
+    const own = build.files.map(endingOf)
+    const last = publications.at(-1)
+    const continues =
+      build.isOfServer && last?.[0]?.isOfServer && !own.some((it) => endings.has(it))
+    if (continues) last.push(build)
+    else {
+      publications.push([build])
+      endings.clear()
+    }
+    for (const ending of own) endings.add(ending)
+  }
+  return publications
 }
 
 function compareBuilds(a: Build, b: Build): number {

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { answerDelete } from '../../../../src/maven/http/delete.http.ts'
 import { parseLayout } from '../../../../src/maven/model/layout.ts'
+import { newRemovalCause } from '../../../../src/maven/write/removal.ts'
 import { createPrincipal } from '../../../../src/slice/index.ts'
 import { openRepository } from '../../fixture.ts'
 
@@ -29,6 +30,21 @@ describe('a repository that keeps two builds of a SNAPSHOT', () => {
     if (!facts.ok) throw new Error(facts.error.kind)
     return facts.value.files.map(({ path }) => path.slice(DIRECTORY.length + 1)).sort()
   }
+
+  test('one build goes to the trash as one deletion', async () => {
+    const { remover, repository, store, trash } = opened
+    for (const number of [1, 2]) await deployBuild(number)
+    const all = await files()
+    const cause = newRemovalCause(store, { entryPoint: 'delete', name: 'alice' })
+    await remover.removeBuild(repository, parseLayout(`${DIRECTORY}/${all[0]}`), { cause })
+    expect(await files()).toEqual(all.slice(2))
+    await trash.restore(
+      () => true,
+      { entryPoint: 'restore', name: 'alice' },
+      () => {},
+    )
+    expect(await files()).toEqual(all)
+  })
 
   test('removes the oldest when another one is complete', async () => {
     for (let number = 1; number <= 3; number++) await deployBuild(number)
@@ -73,12 +89,13 @@ describe('a repository that keeps two builds of a SNAPSHOT', () => {
     }
     const left = await files()
     expect(left.map((name) => name.replace(/-\d{8}\.\d{6}/, ''))).toEqual([
+      'app-1.0-5.pom',
       'app-1.0-6.jar',
       'app-1.0-7.pom',
       'app-1.0-8.jar',
     ])
     // The older one has only a POM of its own.
-    const jar = parseLayout(`${DIRECTORY}/${left[1]?.replace('.pom', '.jar')}`)
+    const jar = parseLayout(`${DIRECTORY}/${left[2]?.replace('.pom', '.jar')}`)
     if (jar.kind !== 'artifact') throw new Error(jar.kind)
     expect(await opened.reader.file(opened.repository, jar)).toMatchObject({ ok: true })
   })
