@@ -129,6 +129,9 @@ export class Removal {
         detail: 'the disk is full',
       })
     }
+    // Every node shows a delete in the log once it is answered. A deploy that prunes does not wait.
+    if (WAYS_OUT[request.cause.actor.entryPoint].audit?.[1] === 'version')
+      await this.#parts.outbox.confirm()
     return failure === undefined ? ok(removed) : err(failure)
   }
 

@@ -58,12 +58,14 @@ test('deploys and deletes are in the audit log, checksums and repetitions are no
 
   const { entries } = await json('audit', '--subject', 'ORG/logged')
   expect(entries.map(({ by, from, action, subject }) => [by, from, action, subject])).toEqual([
-    ['admin', '127.0.0.1', 'delete', 'releases/org/logged'],
+    ['admin', '127.0.0.1', 'delete', 'releases/org/logged/form/1'],
+    ['admin', '127.0.0.1', 'delete', 'releases/org/logged/app/1.0'],
     ['admin', '127.0.0.1', 'deploy', 'releases/org/logged/form/1/form-1.zip'],
     ['admin', '127.0.0.1', 'deploy', 'releases/org/logged/app/1.0/app-1.0.jar'],
   ])
   const filtered = await run('audit', '--subject', 'org.logged:app:1.0', '--since', '1h')
   expect(filtered.stdout.trim().split('\n').slice(1)).toEqual([
+    expect.stringMatching(/delete .*app\/1.0/),
     expect.stringMatching(/app-1.0.jar$/),
   ])
   expect((await run('audit', '--until', '2020-01-01')).stdout).toBe('Nothing matches.\n')
@@ -94,7 +96,7 @@ test('a webhook gets signed messages of the deploys and deletes of its group', a
         by: 'admin',
       },
     },
-    { type: 'artifact.deleted', data: { path: 'com' } },
+    { type: 'artifact.deleted', data: { path: 'com/team/shop/app/1.0', version: '1.0' } },
   ])
   const shown = JSON.stringify([await json('webhook', 'list'), await json('audit')])
   expect(shown).toContain('webhook team')
@@ -226,7 +228,7 @@ test('builds go on while a receiver hangs', async () => {
   await until(() => expect(receiver.requests).toHaveLength(1))
   expect(await deploy('org/hung', '2')).toBe(201)
   expect(await send('DELETE', '/repository/releases/org/hung/')).toBe(204)
-  expect(await json('webhook', 'list')).toMatchObject({ webhooks: [{ name: 'hung', pending: 3 }] })
+  expect(await json('webhook', 'list')).toMatchObject({ webhooks: [{ name: 'hung', pending: 4 }] })
 })
 
 test('wrong names and addresses are refused with what to do', async () => {

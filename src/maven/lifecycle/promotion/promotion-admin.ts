@@ -17,6 +17,7 @@ import { artifactAt } from '../../policy/access/group-id.ts'
 import type { DownloadPolicy } from '../../policy/download-policy.ts'
 import type { HostedRepository, Repositories } from '../../repositories/repository.ts'
 import { clientActor } from '../../write/entry-points.ts'
+import type { Outbox } from '../../write/outbox.ts'
 import { leftBehind } from './left-behind.ts'
 import { type Build, findBuild } from './modules.ts'
 import { Promotion, type PromotionParts } from './promotion.ts'
@@ -24,6 +25,7 @@ import { Promotion, type PromotionParts } from './promotion.ts'
 type Parts = PromotionParts & {
   readonly repositories: Repositories
   readonly policy: DownloadPolicy
+  readonly outbox: Outbox
 }
 
 /** Sentences on the advisories for versions `g:a:v` of a repository. */
@@ -90,6 +92,7 @@ async function run(
     actor: clientActor('promotion', principal, address),
     onPromoted: () => progress({ message: 'promoting', done: ++done, total }),
   })
+  await parts.outbox.confirm()
   if (!promoted.ok) return promoted
   return ok({
     from: input.from,

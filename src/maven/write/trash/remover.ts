@@ -251,7 +251,8 @@ export class Remover {
     const staying = facts.value.files.filter(
       (it) => it.baseVersion === version && !gone.has(it.path),
     )
-    const path = gone.size > 1 && staying.length === 0 ? parentOf(first) : first
+    const path =
+      gone.size > 1 && version !== undefined && staying.length === 0 ? parentOf(first) : first
     const removed = await this.#removeSelection(
       repository,
       { artifactDirectory, version, path, files, marked },

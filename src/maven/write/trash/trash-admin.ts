@@ -21,6 +21,7 @@ import { parseSelector } from '../../model/selector.ts'
 import { artifactAt, groupIdOfDirectory } from '../../policy/access/group-id.ts'
 import { describeAmount } from '../../store/entry-move.ts'
 import { clientActor } from '../entry-points.ts'
+import type { Outbox } from '../outbox.ts'
 import { newRemovalCause } from '../removal.ts'
 import { type DeleteParts, findRepositoryOf } from './delete-target.ts'
 import type { Remover } from './remover.ts'
@@ -28,7 +29,11 @@ import { type ItemFilter, isSelected, type Trash } from './trash.ts'
 import { RETENTION_MS } from './trash-expiry.ts'
 import { itemName, type TrashItem } from './trash-index.ts'
 
-type Parts = DeleteParts & { readonly remover: Remover; readonly trash: Trash }
+type Parts = DeleteParts & {
+  readonly remover: Remover
+  readonly trash: Trash
+  readonly outbox: Outbox
+}
 
 type Filter = z.output<typeof restoreFromTrash.input>
 
@@ -91,6 +96,7 @@ async function restore(parts: Parts, input: Filter, { principal, progress, from 
     clientActor('restore', principal, from),
     () => progress({ message: 'restoring', done: ++done }),
   )
+  await parts.outbox.confirm()
   if (!restored.ok) return restored
   if (restored.value === undefined) return err(notInTrash(input))
   const { deletionId, skipped, ...rest } = restored.value
