@@ -31,9 +31,9 @@ import { directoriesIn, type Stream, type VersionFiles, versionsIn } from '../..
 import { isRecent } from '../../write/deploy/replacement.ts'
 import type { RemovalCause } from '../../write/removal.ts'
 import type { Remover } from '../../write/trash/remover.ts'
+import { Candidates } from './candidates.ts'
 import { Ranking } from './ranking.ts'
 import { isReleasedSnapshot } from './released-snapshot.ts'
-import { Removals } from './removals.ts'
 import { RuleLimits } from './rule-limits.ts'
 
 export type CleanupParts = SiteStoreParts & {
@@ -108,7 +108,7 @@ export class Cleanup {
   readonly #parts: CleanupParts
   readonly #options: CleanupOptions
   readonly #limits: RuleLimits
-  readonly #removals: Removals
+  readonly #candidates: Candidates
   readonly #listed: { artifact: string; bytes: number }[] = []
   readonly #needed: Needed[] = []
   #taken = NOTHING
@@ -124,7 +124,7 @@ export class Cleanup {
     this.#parts = parts
     this.#options = options
     this.#limits = new RuleLimits(options.repository)
-    this.#removals = new Removals(parts, options.repository.name, (needed) => {
+    this.#candidates = new Candidates(parts, options.repository.name, (needed) => {
       if (++this.#neededVersions <= LISTED_MAX) this.#needed.push(needed)
     })
   }
@@ -133,7 +133,7 @@ export class Cleanup {
     const { repository } = this.#options
     const sites = await neededBySites(this.#parts, repository.name)
     if (!sites.ok) return sites
-    this.#removals.spare(sites.value)
+    this.#candidates.spare(sites.value)
     const counted = await this.#readCountedTimes()
     if (!counted.ok) return counted
     for await (const artifactDirectory of directoriesIn(this.#parts.tree, repository.name, '')) {
@@ -144,7 +144,7 @@ export class Cleanup {
     }
     const kept = await this.#keepNeeded()
     if (!kept.ok) return kept
-    for (const artifactDirectory of this.#removals.artifactDirectories) {
+    for (const artifactDirectory of this.#candidates.artifactDirectories) {
       const taken = await this.#take(artifactDirectory)
       if (!taken.ok) return taken
     }
@@ -159,7 +159,7 @@ export class Cleanup {
         ...warningsOn(repository),
         ...this.#limits.warnings,
         ...this.#warningsOnCounts(),
-        ...this.#removals.warnings,
+        ...this.#candidates.warnings,
       ],
     })
   }
@@ -198,7 +198,7 @@ export class Cleanup {
         ? await this.#isRemovable(artifactDirectory, found.value, ranking.value)
         : ok(false)
       if (!goes.ok) return goes
-      if (goes.value) this.#removals.add(artifactDirectory, found.value.version)
+      if (goes.value) this.#candidates.add(artifactDirectory, found.value.version)
     }
     return ok(undefined)
   }
@@ -206,9 +206,9 @@ export class Cleanup {
   async #keepNeeded(): Promise<Result<void, Refusal>> {
     const { isCancelled, onProgress } = this.#options
     let done = 0
-    for await (const staying of this.#removals.staying()) {
+    for await (const staying of this.#candidates.staying()) {
       if (isCancelled()) return err(INTERRUPTED)
-      const kept = staying.ok ? await this.#removals.keepNeedsOf(staying.value) : staying
+      const kept = staying.ok ? await this.#candidates.keepNeedsOf(staying.value) : staying
       if (!kept.ok) return kept
       done += 1
       onProgress?.({ message: 'reading the POMs of versions that stay', done })
@@ -234,7 +234,7 @@ export class Cleanup {
     for await (const found of this.#versionsIn(artifactDirectory)) {
       if (!found.ok) return yield found
       const { version, files } = found.value
-      if (!this.#removals.has(artifactDirectory, version)) continue
+      if (!this.#candidates.has(artifactDirectory, version)) continue
       const goes = await this.#isRemovable(artifactDirectory, found.value, ranking)
       if (!goes.ok) return yield goes
       if (goes.value) {
@@ -243,7 +243,7 @@ export class Cleanup {
         yield found
         continue
       }
-      const kept = await this.#removals.keepNeedsOf({
+      const kept = await this.#candidates.keepNeedsOf({
         repository: repository.name,
         artifactDirectory,
         version,

@@ -16,7 +16,7 @@ import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import { directoriesIn, type Stream, versionsIn } from '../../store/walk.ts'
 
-type RemovalsParts = {
+type CandidatesParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
   readonly repositories: Repositories
@@ -33,8 +33,8 @@ const VERSIONS_MAX = 500_000
 const FOLLOWED_MAX = 100_000
 
 /** The versions that a clean-up takes from a repository: those that nothing needs that stays. */
-export class Removals {
-  readonly #parts: RemovalsParts
+export class Candidates {
+  readonly #parts: CandidatesParts
   readonly #repository: string
   readonly #onNeeded: (needed: Needed) => void
   readonly #stored: StoredNeeds
@@ -46,7 +46,7 @@ export class Removals {
   /** The first POM that could not be read completely. */
   #fault: string | undefined
 
-  constructor(parts: RemovalsParts, repository: string, onNeeded: (needed: Needed) => void) {
+  constructor(parts: CandidatesParts, repository: string, onNeeded: (needed: Needed) => void) {
     this.#parts = parts
     this.#repository = repository
     this.#onNeeded = onNeeded
