@@ -182,7 +182,7 @@ export type Service<S extends Slice> = {
 export type ArtifactRepo = {
   readonly methods: {
     readonly exists: Method<WantedArtifact, boolean>
-    /** Of `groupId:artifactId` in the hosted repositories, ascending. */
+    /** Of a hosted `groupId:artifactId`, ascending. Incomplete ones only if none is complete. */
     readonly versions: Method<WantedArtifact, readonly string[]>
     readonly resolve: Method<
       WantedArtifact,

@@ -6,6 +6,8 @@ import { AdvisoryStore } from './advisories/osv/advisory-store.ts'
 import type { ArtifactPath } from './model/layout.ts'
 import { BlockStore } from './policy/blocks/block-store.ts'
 import { Blocks } from './policy/blocks/blocks.ts'
+import { ClaimStore } from './policy/claims/claim-store.ts'
+import { Claims } from './policy/claims/claims.ts'
 import { DownloadPolicy } from './policy/download-policy.ts'
 import { MinimumAge } from './policy/minimum-age.ts'
 import { neededVersion } from './policy/needed-version.ts'
@@ -104,7 +106,11 @@ function createPolicy(
   const gaps = new CountGaps({ control, newRequestId, nowMs: () => store.nowMs() })
   const counter = new DownloadCounter(downloads, store, gaps)
   const firstDownloads = new FirstDownloads(store, jobs)
+  const claimStore = new ClaimStore(stores)
+  const claims = new Claims({ ...stores, claimStore })
   return {
+    claimStore,
+    claims,
     blocks,
     blockStore,
     advisories,
@@ -117,8 +123,9 @@ function createPolicy(
       hosting,
       neededVersion: () => neededVersion(blockStore, repositories),
     }),
-    ownership: new Ownership(stores),
+    ownership: new Ownership({ ...stores, claims }),
     policy: new DownloadPolicy({
+      privateGroups: stores.privateGroups,
       repositories,
       blocks,
       counter,

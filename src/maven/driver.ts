@@ -24,6 +24,7 @@ import { createFeatures, type Features } from './features.driver.ts'
 import { cleanupMethod } from './lifecycle/cleanup/cleanup-admin.ts'
 import { promotionMethod } from './lifecycle/promotion/promotion-admin.ts'
 import { blockMethods } from './policy/blocks/block-admin.ts'
+import { claimMethods } from './policy/claims/claim-admin.ts'
 import { usageMethod } from './policy/usage/usage-admin.ts'
 import { publicProxies } from './repositories/public-proxies.ts'
 import { settings } from './repositories/settings.ts'
@@ -62,6 +63,7 @@ export const slice = defineSlice({
     ...trashMethods(core),
     cleanupMethod(() => active().cleanup.parts, registry),
     ...blockMethods(core),
+    ...claimMethods(core, () => active().claimDerivation),
     promotionMethod(core, (versions, reader) => advisories().warnings.ofVersions(versions, reader)),
     usageMethod(core),
     ...catalogMethods(catalog),

@@ -9,6 +9,7 @@ import { createCore } from './core.ts'
 import { JsonService } from './json-service.ts'
 import { cleanupFeature } from './lifecycle/cleanup/cleanup-feature.ts'
 import { mountAll } from './mounts.http.ts'
+import { ClaimDerivation } from './policy/claims/claim-derivation.ts'
 import { usageFeature } from './policy/usage/usage-feature.ts'
 import { decompress } from './proxy/decompress.driver.ts'
 import { ArtifactCatalog } from './search/feature.driver.ts'
@@ -41,6 +42,7 @@ export function createFeatures(context: InlineContext) {
   add(caches)
   add(trashFeature(core, caches.eviction))
   add(usageFeature(core))
+  const claimDerivation = add(new ClaimDerivation(core))
   const recovery = new OutboxRecovery(core)
   const service = new ArtifactService(core)
 
@@ -50,6 +52,7 @@ export function createFeatures(context: InlineContext) {
     catalog,
     advisories,
     cleanup,
+    claimDerivation,
     service,
     jsonService: new JsonService(service, core.repositories),
     backend: createBackend({ ...core, registry, catalog, mirror }),

@@ -102,7 +102,7 @@ export class ArtifactService {
     return classPathOf(query, this.#parts)
   }
 
-  /** The versions in the metadata, or all `stored` ones, ascending in Maven's order. */
+  /** As `MetadataReader.versions`. */
   async versions(
     repository: string,
     groupId: string,
@@ -134,7 +134,7 @@ export class ArtifactService {
     if (!path.ok) return path
     const file = await this.#file(repository, path.value, { principal: caller, isDownload: false })
     if (file.ok) return ok(true)
-    return file.error.kind === 'not-found' ? ok(false) : file
+    return file.error.kind === 'not-found' || file.error.isAwaited ? ok(false) : file
   }
 
   async #file(name: string, path: ArtifactPath, use: Use): Promise<Result<FoundFile, Refusal>> {

@@ -16,6 +16,8 @@ export type Refusal = {
   readonly namesOtherRepository?: boolean
   /** What an offline upstream would answer if that other repository had nothing. */
   readonly ifUnknown?: Refusal | undefined
+  /** A version of our own is missing, and is `withheld` since a bundle may bring it. */
+  readonly isAwaited?: boolean
 }
 
 export type RefusalKind =

@@ -10,16 +10,18 @@ import type { ProxyRepository, Repositories, Repository } from '../repositories/
 import type { FoundFile } from '../store/found-file.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
 import { timesOf } from '../store/published.ts'
-import { type FileRecord, isQuarantined, type Origin, type Sums } from '../store/record.ts'
+import { type FileRecord, isQuarantined, type Sums } from '../store/record.ts'
 import type { AdvisoryRule } from './advisory-rule.ts'
 import type { Block, Blocks } from './blocks/blocks.ts'
 import type { MinimumAge } from './minimum-age.ts'
+import { type CopyRecord, coveringGroup, isFetched } from './private-groups.ts'
 import type { DownloadCounter } from './usage/download-counter.ts'
 import type { FirstDownloads } from './usage/first-downloads.ts'
 
 export type DownloadPolicyParts = {
   readonly repositories: Repositories
   readonly blocks: Blocks
+  readonly privateGroups: readonly string[]
   readonly advisoryRule: AdvisoryRule
   readonly minimumAge: MinimumAge
   readonly counter: DownloadCounter
@@ -31,10 +33,7 @@ export type JudgedFile = {
   /** The member that has it. */
   readonly repository: string
   readonly layout: LayoutPath
-  readonly record: Pick<FileRecord, 'timeMs'> & {
-    readonly sums: Partial<Sums>
-    readonly origin?: Pick<Origin, 'lastModified'>
-  }
+  readonly record: CopyRecord & { readonly sums: Partial<Sums> }
 }
 
 export type Decision =
@@ -76,6 +75,11 @@ export class DownloadPolicy {
     const member = record.origin && repositories.find(repository)
     if (!member?.ok || member.value.type !== 'proxy') return SERVED
     const proxy = member.value
+    const stopped = this.stopOnCopy(layout, record)
+    if (stopped !== undefined) {
+      const detail = `${layout.path} is not served: ${stopped.reason}.`
+      return { kind: 'refused', refusal: { kind: 'withheld', detail } }
+    }
     const refusal = advisoryRule.check(repository, layout)
     if (refusal !== undefined) return { kind: 'refused', refusal }
     return minimumAge.isYoung(proxy, timesOf(record)) ? { kind: 'young', proxy } : SERVED
@@ -111,7 +115,19 @@ export class DownloadPolicy {
 
   /** Whether listings name a stored file. */
   isShown({ layout, record }: JudgedFile & { readonly record: FileRecord }): boolean {
+    if (this.stopOnCopy(layout, record) !== undefined) return false
     return !isQuarantined(record) && this.blockOnFile(layout, record.sums) === undefined
+  }
+
+  /** Why `private_groups` stops a copy. Readers pass over it, since a later member may have ours. */
+  stopOnCopy({ artifactDirectory }: LayoutPath, record: CopyRecord): Blocked {
+    if (!isFetched(record)) return undefined
+    const target = coveringGroup(this.#parts.privateGroups, artifactDirectory)
+    if (target === undefined) return undefined
+    return {
+      target,
+      reason: `it came from an upstream, and ${target} is one of the private_groups`,
+    }
   }
 
   blockOnFile(layout: LayoutPath, sums: Partial<Sums>): Blocked {

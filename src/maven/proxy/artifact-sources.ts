@@ -37,7 +37,7 @@ export type Source = {
   readonly through: string
   /** Why no build gets it. */
   readonly blocked?: { readonly target: string; readonly reason: string } | undefined
-  /** Why its jar is refused by advisory. */
+  /** Why its jar is refused by advisory, or its copy by `private_groups`. */
   readonly refused?: string | undefined
   /** The member that has it. `url` is that of the upstream from which it was fetched. */
   readonly found?: {
@@ -128,6 +128,7 @@ export class ArtifactSources {
       asked: verdict.value.asked.filter((proxy) => !proxy.offline).map(({ name }) => name),
       spared: [...spared, ...resting],
     }
+    let stopped: string | undefined
     for (const member of membersOf(repository)) {
       const known = await facts.of(member.name, layout.artifactDirectory)
       if (!known.ok) return known
@@ -137,6 +138,11 @@ export class ArtifactSources {
       const stored = await this.#parts.store.file(place)
       if (!stored.ok) return stored
       if (stored.value === undefined) continue
+      const stop = policy.stopOnCopy(layout, stored.value.record)
+      if (stop !== undefined) {
+        stopped = `The copy in ${member.name} is not served: ${stop.reason}.`
+        continue
+      }
       const { publisher, timeMs, origin } = stored.value.record
       const url = origin === undefined ? {} : { url: origin.url }
       const files = known.value.files.filter(({ fileVersion }) => fileVersion === version)
@@ -148,7 +154,7 @@ export class ArtifactSources {
         found: { repository: member.name, publisher, timeMs, ...url },
       })
     }
-    return ok({ ...source, refused: policy.checkBeforeFetch(repository, jar)?.detail })
+    return ok({ ...source, refused: stopped ?? policy.checkBeforeFetch(repository, jar)?.detail })
   }
 
   /**

@@ -10,6 +10,7 @@ import {
 import { isImmutable } from '../model/media-type.ts'
 import { METADATA_BYTES_MAX, parseMetadataHint } from '../model/metadata/metadata-hint.ts'
 import { FILE_CONTENDED, type Refusal, refusal } from '../model/refusal.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 import { bytesOf } from '../store/content.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
@@ -28,6 +29,7 @@ type CacheImportParts = {
   readonly repositories: Repositories
   readonly store: ArtifactStore
   readonly admission: Admission
+  readonly policy: DownloadPolicy
   readonly uploadBytesMax: number
 }
 
@@ -55,6 +57,8 @@ type CacheImportRequest = {
   readonly proxy: ProxyRepository
   readonly layout: ArtifactPath | MetadataPath | OtherPath
   readonly existing: StoredFile | undefined
+  /** `private_groups` stops the existing copy, until this import vouches for its bytes. */
+  readonly isStopped: boolean
   readonly origin: Origin
   readonly history: FileHistory | undefined
 }
@@ -83,7 +87,8 @@ export class CacheImport {
     const { layout, existing, origin } = begun.value
     const { path } = file
     const isKept = existing && !isImmutable(layout) && !isNewer(origin, existing.record)
-    if (isKept || isSame(existing, file.sums)) return ok({ outcome: 'unchanged', path })
+    const isThere = isKept || isSame(existing, file.sums)
+    if (isThere && !begun.value.isStopped) return ok({ outcome: 'unchanged', path })
     const { store, uploadBytesMax } = this.#parts
     const isMetadata = layout.kind === 'metadata'
     const maxBytes = isMetadata ? METADATA_BYTES_MAX : uploadBytesMax
@@ -126,17 +131,25 @@ export class CacheImport {
     if (!existing.ok) return existing
     const lastModified = history?.deployedMs && new Date(history.deployedMs).toUTCString()
     const known = { url: proxy.url, checkedMs: 0, ...(lastModified && { lastModified }), ...origin }
-    return ok({ proxy, layout, existing: existing.value, origin: known, history })
+    const stop = existing.value && this.#parts.policy.stopOnCopy(layout, existing.value.record)
+    return ok({
+      proxy,
+      layout,
+      existing: existing.value,
+      isStopped: Boolean(stop),
+      origin: known,
+      history,
+    })
   }
 
   /** False when the repository has these bytes already. Refuses those that it must not get. */
   async #isNew(
-    { proxy, layout, existing }: CacheImportRequest,
+    { proxy, layout, existing, isStopped }: CacheImportRequest,
     content: Content,
     expected: AnnouncedSums,
   ): Promise<Result<boolean, Refusal>> {
     const { path } = layout
-    if (existing?.record.sums.sha256 === content.sums.sha256) return ok(false)
+    if (existing?.record.sums.sha256 === content.sums.sha256) return ok(isStopped)
     if (existing !== undefined && isImmutable(layout)) {
       const from = existing.record.origin?.url ?? proxy.url
       const detail = `'${proxy.name}' has ${path} with other bytes, from ${from}.`
@@ -162,6 +175,7 @@ export class CacheImport {
       sums,
       mismatched: [],
       origin,
+      isBrought: true,
       verified: CHECKSUM_ALGORITHMS.filter((algorithm) => expected[algorithm] !== undefined),
       inline: source.kind === 'inline',
       publisher: proxy.name,

@@ -41,9 +41,9 @@ export class OfflineAnswers {
     if (!known.ok) return known
     const files = known.value.files.filter(({ baseVersion }) => baseVersion === layout.baseVersion)
     if (files.length > 0) return ok(files.some(({ path }) => path === layout.path))
-    const absent = await this.#parts.store.mirror.get(ABSENT, layout.path)
-    if (!absent.ok) return err(storeRefusal(absent.error))
-    if (absent.value !== undefined) return ok(false)
+    const isAbsent = await isDeclaredAbsent(this.#parts.store, layout.path)
+    if (!isAbsent.ok) return isAbsent
+    if (isAbsent.value) return ok(false)
     const { groupId, artifactId, version } = layout.coordinates
     const detail = `'${name}' is offline and has no files of ${groupId}:${artifactId}:${version}.`
     return err(refusal('withheld', detail))
@@ -101,6 +101,14 @@ export class OfflineAnswers {
     if (!pom.ok) return ok(undefined)
     return ok(pom.value.relocation === undefined ? pom.value.packaging : 'pom')
   }
+}
+
+export async function isDeclaredAbsent(
+  store: ArtifactStore,
+  path: string,
+): Promise<Result<boolean, Refusal>> {
+  const found = await store.mirror.get(ABSENT, path)
+  return found.ok ? ok(found.value !== undefined) : err(storeRefusal(found.error))
 }
 
 /** From now on offline repositories answer 404 for these paths, unless they have the file. */

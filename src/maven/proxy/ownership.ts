@@ -1,16 +1,19 @@
 /** The guard against dependency confusion: our own groups are never fetched from an upstream. */
-import { boundedMap } from '../../base/bounded-map.ts'
+import { shareCommand } from '../../api-types/claims-text.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { holdsFor, isSharedWith } from '../policy/claims/claim-store.ts'
+import { targetAt, targetsCovering } from '../policy/claims/claim-target.ts'
+import type { Claims, FoundClaim } from '../policy/claims/claims.ts'
+import { coveringGroup } from '../policy/private-groups.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 import type { FactSource } from '../store/facts.ts'
-import type { Tree } from '../store/tree.ts'
 import { isBelow, reasonNotToAsk } from './upstream-policy.ts'
 
 type OwnershipParts = {
   readonly facts: FactSource
-  readonly tree: Tree
+  readonly claims: Claims
   readonly repositories: Repositories
   /** Each includes all groups below it. */
   readonly privateGroups: readonly string[]
@@ -39,12 +42,6 @@ export type Spared = {
   readonly remedy?: string | undefined
 }
 
-/** The most children of a group that are searched for an artifact of ours. */
-const LOOKUPS_MAX = 50
-
-/** Groups with files of upstreams that are remembered, since none ever loses its directory. */
-const SHARED_MAX = 10_000
-
 /**
  * Decides which artifacts are our own, and from which upstream the others come. Otherwise anyone
  * who publishes a higher version under the same name elsewhere would get into every build
@@ -52,7 +49,6 @@ const SHARED_MAX = 10_000
  */
 export class Ownership {
   readonly #parts: OwnershipParts
-  readonly #shared = boundedMap<string, true>(SHARED_MAX)
 
   constructor(parts: OwnershipParts) {
     this.#parts = parts
@@ -62,10 +58,10 @@ export class Ownership {
     proxies: readonly ProxyRepository[],
     layout: UpstreamPath,
   ): Promise<Result<Verdict, Refusal>> {
-    const claim = await this.#claimOn(layout)
-    if (!claim.ok) return claim
-    if (claim.value !== undefined) {
-      return ok(verdictOf(proxies, [], { reason: claim.value, remedy: DEPLOY_IT }))
+    const group = coveringGroup(this.#parts.privateGroups, layout.artifactDirectory)
+    if (group !== undefined) {
+      const reason = `${group} is one of the private_groups`
+      return ok(verdictOf(proxies, [], { reason, remedy: DEPLOY_IT }))
     }
     const spared: Spared[] = []
     const willing = proxies.filter((proxy) => {
@@ -85,69 +81,26 @@ export class Ownership {
   ): Promise<Result<Verdict, Refusal>> {
     const trusted = proxies.filter(({ allow }) => isBelow(allow, layout))
     const remedy = `${DEPLOY_IT} Or trust a server with this group: aether repo add <name> --url <its address> --allow <group>.`
-    const claim = await this.#groupClaimOn(layout)
-    if (!claim.ok) return claim
-    if (claim.value !== undefined) {
-      return ok(verdictOf(proxies, trusted, { reason: claim.value, remedy }))
+    const found = await this.#parts.claims.find(targetsCovering(layout))
+    if (!found.ok) return found
+    const shared = proxies.filter((it) => found.value.some(({ entry }) => isSharedWith(entry, it)))
+    const claim = found.value.find(({ target, entry }) => holdsFor(target, entry))
+    if (claim?.target.kind === 'group') {
+      return ok(claimedVerdict(proxies, [...shared, ...trusted], claim, layout))
+    }
+    if (claim !== undefined) {
+      const isOwn = shared.length === 0 ? ok(false) : await this.#isVersionDeployed(layout)
+      if (!isOwn.ok) return isOwn
+      if (isOwn.value) return ok(verdictOf(proxies, [], OWN_VERSION))
+      return ok(claimedVerdict(proxies, shared, claim, layout))
     }
     const sources = await this.#sourcesOf(proxies, layout)
     if (!sources.ok) return sources
     const [source] = sources.value
     if (source === undefined) return ok(verdictOf(proxies, proxies, { reason: '' }))
-    const asked = [...new Set([...sources.value, ...trusted])]
+    const asked = [...new Set([...sources.value, ...trusted, ...shared])]
     const reason = `this artifact comes from '${source.name}'`
     return ok({ ...verdictOf(proxies, asked, { reason, remedy }), isSourceKnown: true })
-  }
-
-  async #claimOn(layout: UpstreamPath): Promise<Result<string | undefined, Refusal>> {
-    const { privateGroups, repositories } = this.#parts
-    const group = privateGroups.find((each) => isBelow([each], layout))
-    if (group !== undefined) return ok(`${group} is one of the private_groups`)
-    const lookups = repositories.hosted().map(async ({ name }) => ({
-      name,
-      has: await this.#has(name, layout),
-    }))
-    for (const { name, has } of await Promise.all(lookups)) {
-      if (!has.ok) return has
-      if (has.value) return ok(`this artifact is deployed to '${name}'`)
-    }
-    return ok(undefined)
-  }
-
-  async #groupClaimOn(layout: UpstreamPath): Promise<Result<string | undefined, Refusal>> {
-    for (const group of groupDirectoriesOf(layout)) {
-      const claim = await this.#claimOnGroup(group)
-      if (!claim.ok || claim.value !== undefined) return claim
-    }
-    return ok(undefined)
-  }
-
-  /** A group is ours if artifacts of it were deployed and none were fetched. */
-  async #claimOnGroup(group: string): Promise<Result<string | undefined, Refusal>> {
-    if (this.#shared.has(group)) return ok(undefined)
-    const { repositories, tree } = this.#parts
-    for (const { name } of repositories.proxies()) {
-      const isFetched = await tree.has(name, group)
-      if (!isFetched.ok) return isFetched
-      if (!isFetched.value) continue
-      this.#shared.set(group, true)
-      return ok(undefined)
-    }
-    for (const { name } of repositories.hosted()) {
-      const isThere = await tree.has(name, group)
-      if (!isThere.ok) return isThere
-      if (!isThere.value) continue
-      const children = await tree.directories(name, group, LOOKUPS_MAX)
-      if (!children.ok) return children
-      for (const child of children.value) {
-        const known = await this.#parts.facts.of(name, `${group}/${child}`)
-        if (!known.ok) return known
-        if (known.value.files.length === 0) continue
-        const groupId = group.replaceAll('/', '.')
-        return ok(`artifacts of ${groupId} are deployed to '${name}', and none came from elsewhere`)
-      }
-    }
-    return ok(undefined)
   }
 
   /** The upstreams from which files of the artifact came before. */
@@ -165,51 +118,44 @@ export class Ownership {
     return ok(sources)
   }
 
-  /** Whether the path belongs to an artifact of this hosted repository. */
-  async #has(repository: string, layout: UpstreamPath): Promise<Result<boolean, Refusal>> {
-    const { artifactDirectory } = layout
-    if (layout.kind !== 'other') return this.#hasArtifact(repository, artifactDirectory)
-    // The file may lie beside an artifact's versions, or in one of them.
-    for (const directory of lastDirectoriesOf(artifactDirectory, 2)) {
-      const has = await this.#hasArtifact(repository, directory)
-      if (!has.ok || has.value) return has
+  /** A version of ours gets no further files from an upstream, even if its artifact is shared. */
+  async #isVersionDeployed(layout: UpstreamPath): Promise<Result<boolean, Refusal>> {
+    const named = layout.kind === 'metadata' ? layout.level : layout
+    if (named.kind !== 'artifact' && named.kind !== 'version') return ok(false)
+    for (const { name } of this.#parts.repositories.hosted()) {
+      const known = await this.#parts.facts.of(name, layout.artifactDirectory)
+      if (!known.ok) return known
+      if (known.value.files.some((file) => file.baseVersion === named.baseVersion)) return ok(true)
     }
-    const module = IVY_MODULE.exec(artifactDirectory)?.[1]
-    if (module === undefined) return ok(false)
-    const children = await this.#parts.tree.directories(repository, module, LOOKUPS_MAX)
-    return children.ok ? ok(children.value.some((name) => /^\d/.test(name))) : children
+    return ok(false)
   }
-
-  async #hasArtifact(
-    repository: string,
-    artifactDirectory: string,
-  ): Promise<Result<boolean, Refusal>> {
-    const isThere = await this.#parts.tree.has(repository, artifactDirectory)
-    if (!isThere.ok || !isThere.value) return isThere
-    const known = await this.#parts.facts.of(repository, artifactDirectory)
-    return known.ok ? ok(known.value.files.length > 0) : known
-  }
-}
-
-/** Ivy and sbt keep files below `organisation/module/version`, under names that Maven would not. */
-const IVY_MODULE = /^(.+\/.+)\/\d[^/]*(?:\/[^/]+)?$/
-
-/** The directories that may be the group of the path's artifact. */
-function groupDirectoriesOf({ kind, artifactDirectory }: UpstreamPath): readonly string[] {
-  // Outside Maven's layout a file may lie in a group, in an artifact or in a version.
-  return kind === 'other'
-    ? lastDirectoriesOf(artifactDirectory, 3)
-    : lastDirectoriesOf(artifactDirectory, 2).slice(1)
-}
-
-/** The directory and those above it, `count` at most and never the root. */
-function lastDirectoriesOf(directory: string, count: number): readonly string[] {
-  const names = directory === '' ? [] : directory.split('/')
-  const length = Math.min(count, names.length)
-  return Array.from({ length }, (_, up) => names.slice(0, names.length - up).join('/'))
 }
 
 const DEPLOY_IT = 'If you need this version, deploy it too.'
+
+const OWN_VERSION = {
+  reason: 'this version is deployed here',
+  remedy: 'If you need this file, deploy it too.',
+}
+
+function claimedVerdict(
+  proxies: readonly ProxyRepository[],
+  allowed: readonly ProxyRepository[],
+  { target, entry }: FoundClaim,
+  { kind, artifactDirectory }: UpstreamPath,
+): Verdict {
+  const what = target.kind === 'group' ? `the group ${target.name}` : target.name
+  const reason = `${what} is claimed: it was deployed to '${entry.repository}'`
+  // The advice opens no more than the build needs.
+  const { name } = kind === 'other' ? target : targetAt('artifact', artifactDirectory)
+  const spared = proxies
+    .filter((proxy) => !allowed.includes(proxy))
+    .map((proxy) => {
+      const remedy = `${DEPLOY_IT} Or, for a library of others: ${shareCommand(name, proxy.name)}`
+      return { proxy, reason, remedy }
+    })
+  return { asked: proxies.filter((it) => allowed.includes(it)), isSourceKnown: false, spared }
+}
 
 function verdictOf(
   proxies: readonly ProxyRepository[],

@@ -5,7 +5,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import type { ArtifactFacts } from '../model/file-fact.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { isImmutable, isPage, mediaTypeOf } from '../model/media-type.ts'
-import type { Metadata } from '../model/metadata/metadata.ts'
+import { type Metadata, storedMetadata } from '../model/metadata/metadata.ts'
 import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
 import type { SnapshotDirectory } from '../model/metadata/snapshot-builds.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
@@ -22,6 +22,7 @@ import type { FactSource } from '../store/facts.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import type { Sums } from '../store/record.ts'
 import { ABSENT, type ArrivingFile, type FetchOutcome, fetchOutcomeOf } from './arriving-file.ts'
+import { AwaitedVersions, type AwaitedVersionsParts } from './awaited-versions.ts'
 import { collectMetadata } from './metadata-sources.ts'
 import { OfflineAnswers } from './offline-answers.ts'
 import type { Ownership, Spared } from './ownership.ts'
@@ -35,12 +36,13 @@ import {
 import { reasonNotToAsk } from './upstream-policy.ts'
 import { UpstreamReport, type UpstreamStatus } from './upstream-report.ts'
 
-export type ProxyCacheParts = UpstreamCopiesParts & {
-  readonly facts: FactSource
-  readonly repositories: Repositories
-  readonly ownership: Ownership
-  readonly policy: DownloadPolicy
-}
+export type ProxyCacheParts = UpstreamCopiesParts &
+  AwaitedVersionsParts & {
+    readonly facts: FactSource
+    readonly repositories: Repositories
+    readonly ownership: Ownership
+    readonly policy: DownloadPolicy
+  }
 
 /** Parsed metadata that are kept, most of a few kilobytes. */
 const PARSED_MAX = 1_000
@@ -57,6 +59,7 @@ export class ProxyCache {
   readonly #copies: UpstreamCopies
   readonly #report: UpstreamReport
   readonly #offline: OfflineAnswers
+  readonly #awaited: AwaitedVersions
   readonly #parsed = boundedMap<string, Parsed>(PARSED_MAX)
   readonly #builds = new WeakMap<Metadata, ArtifactFacts>()
 
@@ -64,6 +67,7 @@ export class ProxyCache {
     this.#parts = parts
     this.#copies = new UpstreamCopies(parts)
     this.#offline = new OfflineAnswers(parts)
+    this.#awaited = new AwaitedVersions(parts)
     this.#report = new UpstreamReport(this.#copies, parts.storage)
   }
 
@@ -170,6 +174,28 @@ export class ProxyCache {
     })
   }
 
+  /** As `metadata`, but of the versions that have copies here. It asks no upstream. */
+  async metadataOfCopies(
+    repository: Repository,
+    layout: MetadataPath,
+  ): Promise<Result<readonly Metadata[], Refusal>> {
+    const { ownership, facts, policy } = this.#parts
+    const verdict = await ownership.judge(proxiesOf(repository), layout)
+    if (!verdict.ok) return verdict
+    const found: Metadata[] = []
+    for (const proxy of verdict.value.asked) {
+      const known = await facts.of(proxy.name, layout.artifactDirectory)
+      if (!known.ok) return known
+      const here = proxy.offline
+        ? await this.#metadataHere(proxy, layout)
+        : ok(storedMetadata(known.value.files))
+      if (!here.ok) return here
+      if (here.value === undefined) continue
+      found.push(await policy.listedByUpstream({ ...proxy, offline: true }, layout, here.value))
+    }
+    return ok(found)
+  }
+
   /**
    * The builds of a `-SNAPSHOT` version that the upstreams list, as if all their files were here.
    */
@@ -199,15 +225,13 @@ export class ProxyCache {
     ask: (proxy: ProxyRepository) => Promise<Result<FetchOutcome | Found, Refusal>>,
   ): Promise<Result<FetchOutcome | Found, Refusal>> {
     const all = proxiesOf(repository)
-    if (all.length === 0 && this.#parts.repositories.proxies().length === 0) {
-      return withoutUpstreams(repository, layout)
-    }
-    if (all.length === 0) return ABSENT
+    if (all.length === 0) return this.#unasked(repository, layout, [])
     const isFile = await this.#mayBeFile(repository, layout)
     if (!isFile.ok || !isFile.value) return fetchOutcomeOf(isFile)
     const verdict = await this.#parts.ownership.judge(all, layout)
     if (!verdict.ok) return verdict
     const { asked, spared } = verdict.value
+    if (asked.length === 0) return this.#unasked(repository, layout, spared)
     let lacking: Refusal | undefined
     for (const proxy of asked) {
       if (proxy.offline) {
@@ -222,11 +246,24 @@ export class ProxyCache {
     }
     if (lacking !== undefined) return err(lacking)
     // Nothing is said of those that are never asked for such a file, as long as somebody was asked.
-    const reason =
-      spared.find(({ remedy }) => remedy !== undefined) ?? (asked.length === 0 && spared[0])
-    if (!reason) return ABSENT
-    const ifUnknown = asked.length === 0 ? await this.#offlineRefusal(all, layout) : undefined
-    return err({ ...sparedRefusal(repository, layout, reason), ifUnknown })
+    const reason = spared.find(({ remedy }) => remedy !== undefined)
+    return reason === undefined ? ABSENT : err(sparedRefusal(repository, layout, reason))
+  }
+
+  /** The answer for a missing file for which no upstream is asked. */
+  async #unasked(
+    repository: Repository,
+    layout: ArtifactPath | OtherPath,
+    spared: readonly Spared[],
+  ): Promise<Result<FetchOutcome, Refusal>> {
+    const ifUnknown = await this.#offlineRefusal(proxiesOf(repository), layout)
+    const awaited =
+      layout.kind === 'artifact' && (await this.#awaited.check(repository, layout, ifUnknown))
+    if (awaited) return err(awaited)
+    const reason = spared.find(({ remedy }) => remedy !== undefined) ?? spared[0]
+    if (reason) return err({ ...sparedRefusal(repository, layout, reason), ifUnknown })
+    const hasUpstreams = this.#parts.repositories.proxies().length > 0
+    return hasUpstreams ? ABSENT : withoutUpstreams(repository, layout)
   }
 
   /** The refusal of the first offline upstream to be asked if the artifact were not ours. */

@@ -1,6 +1,6 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import type { ArtifactFacts, FileFact } from '../model/file-fact.ts'
-import { type LayoutPath, METADATA_FILE, type MetadataPath } from '../model/layout.ts'
+import { type LayoutPath, METADATA_FILE, type MetadataPath, parseLayout } from '../model/layout.ts'
 import {
   artifactMetadata,
   groupMetadata,
@@ -11,6 +11,7 @@ import {
 } from '../model/metadata/metadata.ts'
 import { renderMetadata } from '../model/metadata/metadata-xml.ts'
 import { SnapshotBuilds, type SnapshotDirectory } from '../model/metadata/snapshot-builds.ts'
+import { fitsXml, fittingXml } from '../model/metadata/xml-characters.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { ProxyCache } from '../proxy/index.ts'
@@ -36,6 +37,12 @@ export type ReaderParts = {
  * since 1970.
  */
 export type Generated = { readonly bytes: Uint8Array; readonly modifiedMs: number | undefined }
+
+/**
+ * `listed`: of an artifact that a hosted member lists. `stored`: also of one that has no complete
+ * version at all, such as reports without POMs. `any`: also of one that only proxies have.
+ */
+export type WantedVersions = 'listed' | 'stored' | 'any'
 
 /** Derives `maven-metadata.xml` from the records of all members, without blocked versions. */
 export class MetadataReader {
@@ -68,26 +75,38 @@ export class MetadataReader {
     return allowed.ok ? this.#render(repository, layout, allowed.value) : allowed
   }
 
-  /** The listed versions of an artifact, ascending; with `stored`, all that have any file. */
+  /**
+   * The versions in an artifact's metadata that have files here, ascending. Every API takes its
+   * newest version from these. It asks no upstream.
+   */
   async versions(
     repository: Repository,
     artifact: { readonly groupId: string; readonly artifactId: string },
-    which: 'listed' | 'stored',
+    which: WantedVersions,
   ): Promise<Result<readonly string[], Refusal>> {
     const directory = `${artifact.groupId.replaceAll('.', '/')}/${artifact.artifactId}`
-    if (this.#parts.bundled?.has(repository, `${directory}/${METADATA_FILE}`))
-      await this.#parts.bundled.supply()
-    const parts: Metadata[] = []
+    const layout = parseLayout(`${directory}/${METADATA_FILE}`)
+    if (this.#parts.bundled?.has(repository, layout.path)) await this.#parts.bundled.supply()
+    const listed: Metadata[] = []
+    const incomplete: Metadata[] = []
     for (const member of hostedOf(repository)) {
       const facts = await this.#parts.facts.of(member.name, directory)
       if (!facts.ok) return facts
       const { files, marks } = facts.value
-      const metadata =
-        which === 'listed' ? artifactMetadata(artifact, files, marks) : storedMetadata(files)
-      if (metadata !== undefined) parts.push(metadata)
+      const derive = () => artifactMetadata(artifact, files, marks)
+      const metadata = this.#artifacts.of(facts.value, directory, derive)
+      if (metadata !== undefined) listed.push(metadata)
+      else if (which !== 'listed') incomplete.push(storedMetadata(files))
     }
-    const allowed = await this.#unblocked(repository, directory, mergeMetadata(parts))
-    return allowed.ok ? ok(allowed.value?.versions ?? []) : allowed
+    const copies =
+      layout.kind === 'metadata' && (listed.length > 0 || which === 'any')
+        ? await this.#parts.proxies.metadataOfCopies(repository, layout)
+        : ok([])
+    if (!copies.ok) return copies
+    listed.push(...copies.value.filter(({ versions }) => versions.length > 0))
+    const merged = mergeMetadata(listed.length > 0 ? listed : incomplete)
+    const allowed = await this.#unblocked(repository, directory, merged)
+    return allowed.ok ? ok(allowed.value?.versions.filter(fitsXml) ?? []) : allowed
   }
 
   async #unblocked(
@@ -116,7 +135,9 @@ export class MetadataReader {
     if (metadata === undefined) return notFound(repository, layout)
     let generated = this.#rendered.get(metadata)
     if (generated === undefined) {
-      generated = { bytes: renderMetadata(metadata), modifiedMs: parseTime(metadata.lastUpdated) }
+      const fitting = fittingXml(metadata)
+      if (fitting === undefined) return notFound(repository, layout)
+      generated = { bytes: renderMetadata(fitting), modifiedMs: parseTime(metadata.lastUpdated) }
       this.#rendered.set(metadata, generated)
     }
     return ok(generated)
@@ -173,8 +194,9 @@ export class MetadataReader {
     }
     const own = parts.filter((part) => part !== undefined)
     const others = await this.#parts.proxies.metadata(repository, layout)
-    // Our own plugins are found by their prefixes while an upstream is down.
-    if (!others.ok && own.length === 0) return others
+    // Our own plugins are found by their prefixes while an upstream is down. A part of a shared
+    // artifact's versions would make builds choose the wrong one.
+    if (!others.ok && own.every(({ plugins }) => plugins.length === 0)) return others
     const found = [...own, ...withoutPrefixesOf(own, others.ok ? others.value : [])]
     return ok(found.length === 1 ? found[0] : mergeMetadata(found))
   }

@@ -21,7 +21,13 @@ import { type RecordKey, recordKeyOf } from '../store/partition-key.ts'
 import { isQuarantined } from '../store/record.ts'
 import type { StoredFile } from '../store/store.ts'
 import { isFinal } from '../write/deploy/replacement.ts'
-import { type Generated, MetadataReader, notFound, type ReaderParts } from './metadata-reader.ts'
+import {
+  type Generated,
+  MetadataReader,
+  notFound,
+  type ReaderParts,
+  type WantedVersions,
+} from './metadata-reader.ts'
 
 type FilePath = ArtifactPath | OtherPath
 
@@ -205,7 +211,7 @@ export class Reader {
   versions(
     repository: Repository,
     artifact: { readonly groupId: string; readonly artifactId: string },
-    which: 'listed' | 'stored' = 'listed',
+    which: WantedVersions = 'listed',
   ): Promise<Result<readonly string[], Refusal>> {
     return this.#metadata.versions(repository, artifact, which)
   }
@@ -253,6 +259,7 @@ export class Reader {
     if (!found.ok) return found
     const stored = found.value
     if (stored === undefined || isQuarantined(stored.record)) return ok(undefined)
+    if (this.#parts.policy.stopOnCopy(layout, stored.record)) return ok(undefined)
     const isFinal = this.#isFinal(place, layout, stored)
     return ok({ kind: 'stored', repository: member.name, place, stored, isFinal })
   }
@@ -277,6 +284,7 @@ export class Reader {
     const place = recordKeyOf(member.name, layout)
     const stored = this.#parts.store.known(place)
     if (stored === undefined || isQuarantined(stored.record)) return undefined
+    if (this.#parts.policy.stopOnCopy(layout, stored.record)) return undefined
     if (!this.#isFinal(place, layout, stored)) return undefined
     return { kind: 'stored', repository: member.name, place, stored, isFinal: true }
   }

@@ -72,7 +72,7 @@ export function latestOf(versions: Iterable<string>): string | undefined {
   return sorted.findLast((version) => !isSnapshot(version)) ?? sorted.at(-1)
 }
 
-/** As `latestOf`, but a blocked version only if all are. */
+/** What stands for an artifact of which builds are offered no version: a blocked one if all are. */
 export function latestUsable(
   policy: DownloadPolicy,
   versions: ReadonlyMap<string, readonly VersionFile[]>,
@@ -85,11 +85,13 @@ export function latestUsable(
 export function blockOnVersion(policy: DownloadPolicy, files: readonly VersionFile[]): Blocked {
   const layout = files[0]?.layout
   const sums = files.map(({ stored }) => stored.record.sums)
-  return layout && policy.blockOnVersion(layout.artifactDirectory, layout.baseVersion, sums)
+  const stops = files.map((file) => policy.stopOnCopy(file.layout, file.stored.record))
+  const block = layout && policy.blockOnVersion(layout.artifactDirectory, layout.baseVersion, sums)
+  return block ?? (stops.includes(undefined) ? undefined : stops[0])
 }
 
 export function blockOnFile(policy: DownloadPolicy, { layout, stored }: VersionFile): Blocked {
-  return policy.blockOnFile(layout, stored.record.sums)
+  return policy.blockOnFile(layout, stored.record.sums) ?? policy.stopOnCopy(layout, stored.record)
 }
 
 /** The newest build of a SNAPSHOT first. Within a build the order stays. */

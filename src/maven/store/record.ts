@@ -63,6 +63,8 @@ export type FileRecord = {
   readonly kind?: FileKind
   /** Where it was fetched, for a file that nobody deployed. */
   readonly origin?: Origin
+  /** An administrator or a bundle has brought this copy of an upstream's file. */
+  readonly isBrought?: true
   /**
    * When a client last got such a file, to within some hours; absent until the first time after
    * that.

@@ -3,8 +3,10 @@ import { type MapOperation, OPERATIONS_MAX } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { AuditEvent } from '../../slice/index.ts'
 import type { LayoutPath } from '../model/layout.ts'
-import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { fitsXml } from '../model/metadata/xml-characters.ts'
+import { invalid, type Refusal, storeRefusal } from '../model/refusal.ts'
 import { checkDeploy } from '../policy/access/writable.ts'
+import type { Claims } from '../policy/claims/claims.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { DownloadCounter } from '../policy/usage/download-counter.ts'
 import { checkVersionPolicy, type Member } from '../repositories/repository.ts'
@@ -23,6 +25,7 @@ import type { AuditedWrite, Outbox } from './outbox.ts'
 export type AdmissionParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
+  readonly claims: Claims
   readonly policy: DownloadPolicy
   readonly accounting: Accounting
   readonly outbox: Outbox
@@ -82,6 +85,9 @@ export class Admission {
     const { needsDeployRight, obeysBlocks } = WAYS_IN[actor.entryPoint]
     const denied = needsDeployRight ? checkDeploy(actor.principal, repository, layout) : undefined
     if (denied !== undefined) return err(denied)
+    if (layout.kind === 'artifact' && !fitsXml(layout.path)) {
+      return invalid('Coordinates cannot have U+FFFE or U+FFFF, which XML does not allow.')
+    }
     const allowed =
       repository.type === 'hosted' ? checkVersionPolicy(repository, layout) : undefined
     if (allowed?.ok === false) return allowed
@@ -138,13 +144,19 @@ export class Admission {
     return admitted
   }
 
-  /** The directories are durable before the records, which could not be found without them. */
+  /** Directories and claims are durable first: no record may be unlisted or unprotected. */
   async #prepare(
-    { repository }: AdmissionRequest,
+    { actor, repository }: AdmissionRequest,
     write: AdmittedWrite,
   ): Promise<Result<readonly MapOperation[], Refusal>> {
-    const added = await this.#parts.tree.add(repository.name, write.artifactDirectory)
-    return added.ok ? write.operations() : added
+    const { tree, claims, store } = this.#parts
+    const own = repository.type === 'hosted' ? write.files.map(({ layout }) => layout) : []
+    const [added, claimed] = await Promise.all([
+      tree.add(repository.name, write.artifactDirectory),
+      claims.make(own, { repository: repository.name, by: actor.name, timeMs: store.nowMs() }),
+    ])
+    if (!added.ok) return added
+    return claimed.ok ? write.operations() : claimed
   }
 
   async #write(

@@ -158,15 +158,22 @@ export class ClusterTarget implements RestoreTarget {
 
 /**
  * A new cluster stores its bundled services in the repository `infra` and the Java library in
- * `releases`, counts downloads of that, and keeps an audit log.
+ * `releases`, claims both, counts downloads, and keeps an audit log.
  */
 function isWrittenByNodes(entry: Entry): boolean {
   const { space, partitionKey } = entry
   // These only tell what has happened to files.
   if (space === 'artifacts' && /^(?:event|removal):/.test(entry.sortKey)) return true
   if (space === 'artifacts') return partitionKey.startsWith('infra/') || isOfBundledLibrary(entry)
+  if (space === 'claims') return isClaimOfNodes(entry)
   if (space === LAST_USE_SPACE || space === 'downloads') return true
   return space === 'audit' || (space === 'platform' && partitionKey.startsWith('audit '))
+}
+
+function isClaimOfNodes({ sortKey, value }: Entry): boolean {
+  const { groupId, artifactId } = JAVA_LIBRARY
+  if (sortKey === groupId || sortKey === `${groupId}:${artifactId}`) return true
+  return (JSON.parse(text(value)) as { readonly repository: string }).repository === 'infra'
 }
 
 /** Keys with a colon are bodies, marks and trash. The others are the records of files. */

@@ -1,8 +1,10 @@
+import { Readable } from 'node:stream'
 import { afterAll, beforeEach, expect, test } from 'vitest'
 import {
   proxySettings,
   type RepositorySettings,
 } from '../../../src/maven/repositories/repository.ts'
+import { deployerNamed } from '../fixture.ts'
 import { file, metadataOf, openProxy } from './proxy-fixture.ts'
 
 const OWN = 'com/acme/app'
@@ -48,7 +50,15 @@ test('a group that was used before something was deployed to it is shared', asyn
   proxy.remotes.answer(pomOf(LIB, '1.0'), file(POM))
   proxy.remotes.answer(pomOf('org/lib/other', '1.0'), file(POM))
   await proxy.get(pomOf(LIB, '1.0'))
-  await proxy.put(pomOf('org/lib/patched', '1.0'), POM)
+  const repositories = { r: proxy.repository, central: proxySettings({ url: 'https://a.example' }) }
+  const { deployer } = proxy.startCore({ configuration: { repositories } })
+  const path = pomOf('org/lib/patched', '1.0')
+  const upload = await deployer.begin({
+    repository: proxy.repository,
+    path,
+    actor: deployerNamed('ci'),
+  })
+  await upload.value.receive(Readable.from([Buffer.from(POM)]))
   expect(await proxy.get(pomOf('org/lib/other', '1.0'))).toBe(POM)
   proxy.asked()
   expect(await proxy.get(pomOf('org/lib/patched', '2.0'))).toBe('not-found')

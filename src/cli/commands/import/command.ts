@@ -68,7 +68,8 @@ export async function importFrom(from: string, flags: ImportFlags, session: Sess
       if (stored && (keepAge ?? keepUsed) && report.hasNewFilesIn(name))
         report.warn(oldDatesIn(name))
     }
-    return report.end(failure, copies.hidden(), flags)
+    const unended = await copies.endClaims()
+    return report.end(failure ?? unended, copies.hidden(), flags)
   } finally {
     small.close()
     source.value.close?.()

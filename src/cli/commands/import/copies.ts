@@ -1,5 +1,7 @@
+import { removeClaim } from '../../../api-types/claims.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import { artifactPath, type Coordinates, encodePath, parseLayout } from '../../../maven/index.ts'
+import { callRepository } from '../../client/api.ts'
 import type { Server } from '../../client/server.ts'
 import type { Failure } from '../../output/failure.ts'
 import type { SourceFile } from './source.ts'
@@ -51,6 +53,8 @@ export class Copies {
   readonly #sources = new Map<string, Map<string, Promise<string | undefined>>>()
   readonly #published = new Map<string, string>()
   readonly #deployed = new Set<string>()
+  /** The directories of the artifacts and groups that have lost a twin, by their names. */
+  readonly #moved = new Map<string, string>()
   readonly #ownGroups = new Map<string, Promise<boolean>>()
 
   constructor(parts: CopiesParts) {
@@ -86,7 +90,28 @@ export class Copies {
     const { server } = this.#parts
     const found = await server.stat(server.urlOf(earlier.repository, file.path))
     if (!found.ok || found.value?.sha1 !== earlier.sha1) return found
+    const layout = parseLayout(file.path)
+    if (layout.kind === 'artifact') {
+      const { coordinates, artifactDirectory } = layout
+      this.#moved.set(nameOf(coordinates), artifactDirectory)
+      this.#moved.set(coordinates.groupId, coordinates.groupId.replaceAll('.', '/'))
+    }
     return server.ask('DELETE', `/repository/${earlier.repository}/${encodePath(file.path)}`)
+  }
+
+  /** Ends the claims that the twins have made, where no deployed file is left. */
+  async endClaims(): Promise<Failure | undefined> {
+    const { server, targets } = this.#parts
+    for (const [target, directory] of this.#moved) {
+      const found = await Promise.all(
+        targets.hosted().map((name) => server.stat(server.urlOf(name, `${directory}/`))),
+      )
+      if (found.some((each) => !each.ok || each.value !== undefined)) continue
+      const ended = await callRepository(server, removeClaim, { target })
+      // 404: it has no claim, or the server is older and stores none.
+      if (!ended.ok && ended.error.statusCode !== 404) return ended.error
+    }
+    return undefined
   }
 
   hidden(): Hidden {

@@ -1,0 +1,121 @@
+/** The admin methods behind `aether claim`. */
+import * as api from '../../../api-types/claims.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
+import { type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
+import { type Refusal, refusal } from '../../model/refusal.ts'
+import type { ProxyRepository } from '../../repositories/repository.ts'
+import { coveringGroup } from '../private-groups.ts'
+import type { ClaimDerivation } from './claim-derivation.ts'
+import { type ClaimParts, listClaims, listStoppedCopies } from './claim-list.ts'
+import { type ClaimEntry, isClaimed } from './claim-store.ts'
+import { type ClaimTarget, parseClaimTarget, withGroup } from './claim-target.ts'
+
+type Sharing = { readonly target: string; readonly upstream: string }
+
+export function claimMethods(
+  parts: () => ClaimParts,
+  derivation: () => ClaimDerivation,
+): readonly AdminMethod[] {
+  return [
+    defineAdminMethod(api.listClaims, async ({ target: name, after }, { principal }) => {
+      const target = name === undefined ? ok(undefined) : parseClaimTarget(name)
+      if (!target.ok) return target
+      const isComplete =
+        target.value?.kind === 'artifact' || (await derivation().catchUp(after === undefined))
+      const page = await listClaims(parts(), principal, target.value, after)
+      return page.ok ? ok({ ...page.value, isComplete }) : page
+    }),
+    defineAdminMethod(api.removeClaim, ({ target }) => removeClaim(parts(), target)),
+    defineAdminMethod(api.shareClaim, (input, { principal }) =>
+      share(parts(), input, principal.name),
+    ),
+    defineAdminMethod(api.unshareClaim, (input) => unshare(parts(), input)),
+    defineAdminMethod(api.listStoppedCopies, () => listStoppedCopies(parts())),
+  ]
+}
+
+export async function removeClaim(parts: ClaimParts, name: string) {
+  const found = await lookUp(parts, name)
+  if (!found.ok) return found
+  const { target, own, claimedGroup } = found.value
+  if (own === undefined || !isClaimed(own)) return notFound(name, 'has no claim of its own')
+  const ended: ClaimEntry = { ...own, kind: 'open', sharedWith: [] }
+  const written = await parts.claimStore.entry(target).update(() => ended)
+  if (!written.ok) return written
+  const privateGroup = coveringGroup(parts.privateGroups, target.directory)
+  return ok({ target: name, claimedGroup: claimedGroup?.target.name, privateGroup })
+}
+
+async function share(parts: ClaimParts, sharing: Sharing, by: string) {
+  const found = await lookUp(parts, sharing.target)
+  if (!found.ok) return found
+  const { target, own, claimedGroup } = found.value
+  const proxy = findSupplier(parts, target, sharing.upstream)
+  if (!proxy.ok) return proxy
+  const repository = (own ?? claimedGroup?.entry)?.repository
+  if (repository === undefined) return notFound(target.name, 'is not claimed')
+  const { name, url } = proxy.value
+  const timeMs = parts.store.nowMs()
+  const first: ClaimEntry = own ?? { kind: 'open', repository, by, timeMs, sharedWith: [] }
+  const written = await parts.claimStore.entry(target).update((entry = first) => ({
+    ...entry,
+    sharedWith: [...sharesWithout(entry, name), { name, url }],
+  }))
+  return written.ok ? ok(sharing) : written
+}
+
+async function unshare(parts: ClaimParts, sharing: Sharing) {
+  const { upstream } = sharing
+  const found = await lookUp(parts, sharing.target)
+  if (!found.ok) return found
+  const { target, own } = found.value
+  if (!own?.sharedWith.some(({ name }) => name === upstream)) {
+    return notFound(target.name, `is not itself shared with '${upstream}'`)
+  }
+  const written = await parts.claimStore
+    .entry(target)
+    .update((entry = own) => ({ ...entry, sharedWith: sharesWithout(entry, upstream) }))
+  return written.ok ? ok(sharing) : written
+}
+
+function sharesWithout({ sharedWith }: ClaimEntry, upstream: string) {
+  return sharedWith.filter(({ name }) => name !== upstream)
+}
+
+async function lookUp({ claims }: ClaimParts, name: string) {
+  const target = parseClaimTarget(name)
+  if (!target.ok) return target
+  const found = await claims.find(withGroup(target.value))
+  if (!found.ok) return found
+  return ok({
+    target: target.value,
+    own: found.value.find((it) => it.target.name === name)?.entry,
+    claimedGroup: found.value.find((it) => it.target.name !== name && isClaimed(it.entry)),
+  })
+}
+
+/** Refuses an upstream that a setting would still keep from being asked. */
+function findSupplier(
+  { repositories, privateGroups }: ClaimParts,
+  { name, directory: artifactDirectory }: ClaimTarget,
+  upstream: string,
+): Result<ProxyRepository, Refusal> {
+  const proxy = repositories.proxies().find((each) => each.name === upstream)
+  if (proxy === undefined) {
+    return err(refusal('not-found', `'${upstream}' is no proxy repository. See aether repo list.`))
+  }
+  const group = coveringGroup(privateGroups, artifactDirectory)
+  if (group !== undefined) {
+    const detail = `No upstream supplies ${name} while ${group} is in the setting private_groups.`
+    return err(refusal('policy', detail))
+  }
+  const isAllowed = proxy.allow.length === 0 || coveringGroup(proxy.allow, artifactDirectory)
+  if (isAllowed && !coveringGroup(proxy.deny, artifactDirectory)) return ok(proxy)
+  const next = `aether repo set ${shellWord(upstream)} ${isAllowed ? '--deny' : '--allow'} <groups>`
+  return err(refusal('policy', `The settings of '${upstream}' rule out ${name}. First: ${next}`))
+}
+
+function notFound(name: string, clause: string): Result<never, Refusal> {
+  return err(refusal('not-found', `${name} ${clause}. See aether claim list ${shellWord(name)}`))
+}

@@ -1,0 +1,98 @@
+import type { Job, Jobs } from '../../../base/jobs.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { Hosting } from '../../../slice/index.ts'
+import { parseLayout } from '../../model/layout.ts'
+import { type Refusal, storeRefusal } from '../../model/refusal.ts'
+import type { ArtifactKey } from '../../store/partition-key.ts'
+import { directoriesIn } from '../../store/walk.ts'
+import { causeOf, type EvidenceParts, firstFile } from './claim-evidence.ts'
+import type { Claims } from './claims.ts'
+
+type DerivationParts = EvidenceParts & {
+  readonly claims: Claims
+  readonly hosting: Hosting | undefined
+  readonly jobs: Jobs
+  readonly sleep: (ms: number) => Promise<void>
+}
+
+/** How soon the end of a restore is noticed, unless a list asks first. */
+const INTERVAL_MS = 60_000
+
+/** The pauses leave most of a node's time to builds. */
+const DIRECTORIES_PER_PAUSE = 20
+const PAUSE_MS = 50
+
+/** A list waits so long, which is enough for some hundred artifacts. */
+const WAIT_MS_MAX = 3_000
+
+/**
+ * Stores the claims of files that a 0.4.0 has taken, so that they are listed and outlast their
+ * files. It runs after a restore, and at each start: in a rolling upgrade, the last node to start
+ * sees all that the older ones have stored.
+ */
+export class ClaimDerivation {
+  readonly #parts: DerivationParts
+  readonly #job: Job
+  /** The state of the restore at the last complete run. */
+  #doneFor: string | undefined
+
+  constructor(parts: DerivationParts) {
+    this.#parts = parts
+    this.#job = parts.jobs.add({
+      name: 'claim-derivation',
+      intervalMs: INTERVAL_MS,
+      run: (signal) => this.run(signal),
+      failure: 'the claims of older deploys hold, but are listed later',
+    })
+  }
+
+  /** Its job runs until the owner of `jobs` closes it. */
+  open(): void {
+    this.#job.start(0)
+  }
+
+  /** Resolves with whether all claims are stored. */
+  async catchUp(mayWait: boolean): Promise<boolean> {
+    const state = await this.#restoreState()
+    if (!state.ok) return false
+    if (!mayWait) return state.value === this.#doneFor
+    if (state.value !== this.#doneFor) this.#job.wake(0)
+    for (let ms = 0; state.value !== this.#doneFor && ms < WAIT_MS_MAX; ms += PAUSE_MS) {
+      await this.#parts.sleep(PAUSE_MS)
+    }
+    return state.value === this.#doneFor
+  }
+
+  async run(signal: AbortSignal): Promise<Result<unknown, Refusal>> {
+    const { repositories, tree, sleep } = this.#parts
+    const state = await this.#restoreState()
+    if (!state.ok || state.value === this.#doneFor || state.value.endsWith('running')) return state
+    let count = 0
+    for (const { name: repository } of repositories.hosted()) {
+      for await (const directory of directoriesIn(tree, repository, '')) {
+        if (!directory.ok || signal.aborted) return directory
+        const derived = await this.#derive({ repository, artifactDirectory: directory.value })
+        if (!derived.ok) return derived
+        if (++count % DIRECTORIES_PER_PAUSE === 0) await sleep(PAUSE_MS)
+      }
+    }
+    this.#doneFor = state.value
+    return state
+  }
+
+  async #derive(key: ArtifactKey): Promise<Result<unknown, Refusal>> {
+    const { store, claims } = this.#parts
+    for (const kind of ['artifact', 'other'] as const) {
+      const file = await firstFile(store, key, kind)
+      if (!file.ok) return file
+      if (file.value === undefined) continue
+      return claims.derive(parseLayout(file.value.sortKey), causeOf(key.repository, file.value))
+    }
+    return ok(undefined)
+  }
+
+  async #restoreState(): Promise<Result<string, Refusal>> {
+    const state = (await this.#parts.hosting?.restoreState()) ?? ok(undefined)
+    return state.ok ? ok(state.value ?? 'none') : err(storeRefusal(state.error))
+  }
+}

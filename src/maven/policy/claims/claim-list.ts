@@ -1,0 +1,159 @@
+/** What `aether claim list` and `aether claim copies` show. */
+import type { Claim } from '../../../api-types/claims.ts'
+import { ok, type Result } from '../../../base/result.ts'
+import type { Principal } from '../../../slice/index.ts'
+import { parseLayout } from '../../model/layout.ts'
+import type { Refusal } from '../../model/refusal.ts'
+import type { ProxyRepository } from '../../repositories/repository.ts'
+import { decodeRecord } from '../../store/record.ts'
+import { directoriesIn, type Stream, versionsIn } from '../../store/walk.ts'
+import { coveringGroup, isFetched } from '../private-groups.ts'
+import { type EvidenceParts, hasCopies, isGroupFetched } from './claim-evidence.ts'
+import { type ClaimStore, isClaimed, isSharedWith } from './claim-store.ts'
+import { type ClaimTarget, targetNamed, withGroup } from './claim-target.ts'
+import type { Claims, FoundClaim } from './claims.ts'
+
+export type ClaimParts = EvidenceParts & {
+  readonly claims: Claims
+  readonly claimStore: ClaimStore
+  readonly privateGroups: readonly string[]
+}
+
+type StoppedCopy = { readonly repository: string; readonly path: string; readonly timeMs: number }
+
+/** Each takes some reads, and a page should come within a second. */
+const PAGE_CLAIMS = 500
+
+/** More than anybody reads. */
+const COPIES_MAX = 1_000
+
+/** A claim is shown to those who may read its target where the claim was made. */
+export async function listClaims(
+  parts: ClaimParts,
+  principal: Principal,
+  target: ClaimTarget | undefined,
+  after: string | undefined,
+): Promise<Result<{ claims: Claim[]; next: string | undefined }, Refusal>> {
+  const claims: Claim[] = []
+  for await (const found of claimsOn(parts, target, after)) {
+    if (!found.ok) return found
+    const [groupId, artifactId] = found.value.target.name.split(':')
+    const mayRead = (repository: string) =>
+      principal.may('read', { repository, groupId, artifactId })
+    if (!mayRead(found.value.entry.repository)) continue
+    const claim = await describe(parts, found.value, mayRead)
+    if (!claim.ok) return claim
+    if (claim.value.isClaimed || claim.value.sharedWith.length > 0) claims.push(claim.value)
+    if (claims.length === PAGE_CLAIMS) return ok({ claims, next: claim.value.target })
+  }
+  return ok({ claims, next: undefined })
+}
+
+async function* claimsOn(
+  { claims, claimStore }: ClaimParts,
+  wanted: ClaimTarget | undefined,
+  after: string | undefined,
+): Stream<FoundClaim> {
+  if (wanted?.kind === 'artifact') {
+    const found = await claims.find(withGroup(wanted))
+    return yield* found.ok ? found.value.map((each) => ok(each)) : [found]
+  }
+  const prefix = wanted?.name ?? ''
+  for await (const found of claimStore.entries(prefix, after)) {
+    if (!found.ok) return yield found
+    const [name, entry] = found.value
+    const isBelow = prefix === '' || /^(?:[.:]|$)/.test(name.slice(prefix.length))
+    if (isBelow) yield ok({ target: targetNamed(name), entry })
+  }
+}
+
+async function describe(
+  parts: ClaimParts,
+  { target, entry }: FoundClaim,
+  mayRead: (repository: string) => boolean,
+): Promise<Result<Claim, Refusal>> {
+  const hidden = await hiddenUpstreams(parts, { target, entry })
+  if (!hidden.ok) return hidden
+  const shared = parts.repositories.proxies().filter((proxy) => isSharedWith(entry, proxy))
+  return ok({
+    target: target.name,
+    kind: target.kind === 'group' ? 'group' : 'artifact',
+    isClaimed: isClaimed(entry),
+    repository: entry.repository,
+    by: entry.by,
+    timeMs: entry.timeMs,
+    sharedWith: shared.map(({ name }) => name).filter(mayRead),
+    hides: hidden.value.filter(mayRead),
+  })
+}
+
+/** Only copies tell: asking an upstream would send it the names of our own artifacts. */
+async function hiddenUpstreams(
+  parts: ClaimParts,
+  { target, entry }: FoundClaim,
+): Promise<Result<readonly string[], Refusal>> {
+  const { repositories, claims, privateGroups } = parts
+  const { directory: artifactDirectory } = target
+  if (entry.kind !== 'claimed') return ok([])
+  if (coveringGroup(privateGroups, artifactDirectory) !== undefined) return ok([])
+  const names: string[] = []
+  for (const proxy of repositories.proxies()) {
+    const has = await hasClaimedCopies(parts, proxy, target)
+    if (!has.ok) return has
+    if (!has.value) continue
+    const covering = await claims.find(withGroup(target))
+    if (!covering.ok) return covering
+    if (!covering.value.some((it) => isSharedWith(it.entry, proxy))) names.push(proxy.name)
+  }
+  return ok(names)
+}
+
+async function hasClaimedCopies(
+  parts: ClaimParts,
+  proxy: ProxyRepository,
+  target: ClaimTarget,
+): Promise<Result<boolean, Refusal>> {
+  const { kind, directory } = target
+  const mayHave = await parts.tree.has(proxy.name, directory)
+  if (!mayHave.ok || !mayHave.value) return mayHave
+  if (kind !== 'group')
+    return hasCopies(parts.store, { repository: proxy.name, artifactDirectory: directory })
+  return coveringGroup(proxy.allow, directory) ? ok(false) : isGroupFetched(parts, target, [proxy])
+}
+
+export async function listStoppedCopies(
+  parts: ClaimParts,
+): Promise<Result<{ copies: StoppedCopy[]; isComplete: boolean }, Refusal>> {
+  const groups = [...new Set(parts.privateGroups)]
+  const topmost = groups.filter((group) => !groups.some((above) => group.startsWith(`${above}.`)))
+  const streams = parts.repositories
+    .proxies()
+    .flatMap(({ name }) => topmost.map((group) => fetchedBelow(parts, name, targetNamed(group))))
+  const copies: StoppedCopy[] = []
+  for (const stream of streams) {
+    for await (const copy of stream) {
+      if (!copy.ok) return copy
+      if (copies.length === COPIES_MAX) return ok({ copies, isComplete: false })
+      copies.push(copy.value)
+    }
+  }
+  return ok({ copies, isComplete: true })
+}
+
+async function* fetchedBelow(
+  { store, tree }: ClaimParts,
+  repository: string,
+  group: ClaimTarget,
+): Stream<StoppedCopy> {
+  for await (const directory of directoriesIn(tree, repository, group.directory)) {
+    if (!directory.ok) return yield directory
+    for await (const version of versionsIn(store, repository, directory.value)) {
+      if (!version.ok) return yield version
+      yield* version.value.files.flatMap(({ sortKey: path, value }) => {
+        const record = decodeRecord(value)
+        const isStopped = isFetched(record) && parseLayout(path).kind !== 'metadata'
+        return isStopped ? ok({ repository, path, timeMs: record.timeMs }) : []
+      })
+    }
+  }
+}

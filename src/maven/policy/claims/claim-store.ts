@@ -1,0 +1,66 @@
+import { text } from '../../../base/bytes.ts'
+import type { DistributedMap, MapSpace } from '../../../base/port.ts'
+import { err, ok } from '../../../base/result.ts'
+import { scanPages } from '../../../base/scan.ts'
+import { storeRefusal } from '../../model/refusal.ts'
+import type { ProxyRepository } from '../../repositories/repository.ts'
+import { JsonEntry } from '../../store/json-entry.ts'
+import type { ArtifactStore } from '../../store/store.ts'
+import type { Stream } from '../../store/walk.ts'
+import type { ClaimTarget } from './claim-target.ts'
+
+/** The deploy that a claim goes back to. */
+export type ClaimCause = {
+  readonly repository: string
+  readonly by: string
+  readonly timeMs: number
+}
+
+/** An entry is never deleted, or its claim would be derived again. */
+export type ClaimEntry = ClaimCause & {
+  /**
+   * `claimed-module` holds only for files outside Maven's layout. `foreign` is a group that was
+   * fetched before its first deploy. `open` was ended or only shared, and a deploy claims it.
+   */
+  readonly kind: 'claimed' | 'claimed-module' | 'foreign' | 'open'
+  /** With the URL, so that another server under the same name inherits no trust. */
+  readonly sharedWith: readonly Pick<ProxyRepository, 'name' | 'url'>[]
+}
+
+/** One for all, so that claims are listed in order. Only first deploys write to it. */
+const PARTITION_KEY = 'claims'
+
+/** The space `claims`: an entry under the name of each target. */
+export class ClaimStore {
+  readonly #store: ArtifactStore
+  readonly #space: MapSpace
+
+  constructor({ store, map }: { readonly store: ArtifactStore; readonly map: DistributedMap }) {
+    this.#store = store
+    this.#space = map.space('claims')
+  }
+
+  entry({ name }: ClaimTarget): JsonEntry<ClaimEntry> {
+    return new JsonEntry(this.#store, this.#space, PARTITION_KEY, name)
+  }
+
+  async *entries(prefix: string, after?: string): Stream<readonly [name: string, ClaimEntry]> {
+    const options = after === undefined ? {} : { after }
+    for await (const page of scanPages(this.#space, PARTITION_KEY, prefix, options)) {
+      if (!page.ok) return yield err(storeRefusal(page.error))
+      for (const { sortKey, value } of page.value) yield ok([sortKey, JSON.parse(text(value))])
+    }
+  }
+}
+
+export function isClaimed(entry: ClaimEntry | undefined): boolean {
+  return entry?.kind === 'claimed' || entry?.kind === 'claimed-module'
+}
+
+export function holdsFor(target: ClaimTarget, entry: ClaimEntry | undefined): boolean {
+  return target.kind === 'module' ? isClaimed(entry) : entry?.kind === 'claimed'
+}
+
+export function isSharedWith({ sharedWith }: ClaimEntry, proxy: ProxyRepository): boolean {
+  return sharedWith.some(({ name, url }) => name === proxy.name && url === proxy.url)
+}

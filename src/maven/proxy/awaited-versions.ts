@@ -1,0 +1,100 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import type { ArtifactPath } from '../model/layout.ts'
+import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
+import { parentOf } from '../model/selector.ts'
+import { coveringGroup } from '../policy/private-groups.ts'
+import { hostedOf, membersOf, type Repository } from '../repositories/repository.ts'
+import { partitionKeyOf } from '../store/partition-key.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+import { wasRemovedDeliberately } from '../write/removal-note.ts'
+import { isDeclaredAbsent } from './offline-answers.ts'
+
+export type AwaitedVersionsParts = {
+  readonly store: ArtifactStore
+  readonly tree: Tree
+  readonly privateGroups: readonly string[]
+}
+
+/** The partition key in which `ImportedBundles` has an entry for each site. */
+const ARRIVALS = 'arrivals'
+
+/**
+ * On a server that takes in bundles, an unknown version of our own may come with the next one, and
+ * Maven would remember a 404 for a day. Only groups say so: publishers ask a hosted repository
+ * whether a version is free.
+ */
+export class AwaitedVersions {
+  readonly #parts: AwaitedVersionsParts
+  #takesBundles = false
+
+  constructor(parts: AwaitedVersionsParts) {
+    this.#parts = parts
+  }
+
+  /**
+   * The answer in place of a 404, for a file for which no upstream is asked. `offline` is what an
+   * offline member says of others' artifacts; the same words reveal no hidden one.
+   */
+  async check(
+    repository: Repository,
+    layout: ArtifactPath,
+    offline: Refusal | undefined,
+  ): Promise<Refusal | undefined> {
+    if (repository.type !== 'group') return undefined
+    const conditions = [
+      () => this.#hasTakenBundle(),
+      async () => (offline === undefined ? this.#isOwnGroup(repository, layout) : ok(true)),
+      () => this.#isUnknown(repository, layout),
+    ]
+    for (const condition of conditions) {
+      const holds = await condition()
+      if (!holds.ok) return holds.error
+      if (!holds.value) return undefined
+    }
+    const { groupId, artifactId, version } = layout.coordinates
+    const detail = `No bundle has brought ${groupId}:${artifactId}:${version} yet.`
+    const why = offline ?? refusal('withheld', detail)
+    return { ...why, isAwaited: why.kind === 'withheld' }
+  }
+
+  async #hasTakenBundle(): Promise<Result<boolean, Refusal>> {
+    if (this.#takesBundles) return ok(true)
+    const page = await this.#parts.store.mirror.scan(ARRIVALS, '', { limit: 1 })
+    if (!page.ok) return err(storeRefusal(page.error))
+    this.#takesBundles = page.value.entries.length > 0
+    return ok(this.#takesBundles)
+  }
+
+  /** Other groups stay a 404, so that a build goes on to its next repository. */
+  async #isOwnGroup(
+    repository: Repository,
+    { artifactDirectory }: ArtifactPath,
+  ): Promise<Result<boolean, Refusal>> {
+    const { tree, privateGroups } = this.#parts
+    for (const { name } of hostedOf(repository)) {
+      const has = await tree.has(name, parentOf(artifactDirectory))
+      if (!has.ok || has.value) return has
+    }
+    return ok(coveringGroup(privateGroups, artifactDirectory) !== undefined)
+  }
+
+  /** False for a version that is here or was withdrawn, and for a 404 of a recorded build. */
+  async #isUnknown(
+    repository: Repository,
+    { path, directory, artifactDirectory }: ArtifactPath,
+  ): Promise<Result<boolean, Refusal>> {
+    const { store } = this.#parts
+    for (const { name } of membersOf(repository)) {
+      const partitionKey = partitionKeyOf(name, artifactDirectory)
+      const page = await store.artifacts.scan(partitionKey, `${directory}/`, { limit: 1 })
+      if (!page.ok) return err(storeRefusal(page.error))
+      if (page.value.entries.length > 0) return ok(false)
+      const isWithdrawn = await wasRemovedDeliberately(store, { partitionKey, path })
+      if (!isWithdrawn.ok) return isWithdrawn
+      if (isWithdrawn.value) return ok(false)
+    }
+    const isAbsent = await isDeclaredAbsent(store, path)
+    return isAbsent.ok ? ok(!isAbsent.value) : isAbsent
+  }
+}
