@@ -160,7 +160,7 @@ export type Deployment = Infer<typeof Deployment>
 
 export const ArtifactDetails = z.object({
   ...Ids,
-  /** The highest release that is not blocked, or else the highest version. */
+  /** The highest stored release that the metadata lists, or else the highest version. */
   latest: z.string(),
   repositories: Texts,
   /** In Maven's order, the highest first. */

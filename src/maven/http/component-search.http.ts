@@ -68,7 +68,7 @@ async function redirect(
 ): Promise<Refusal | undefined> {
   const page = await findComponents(parts, scope, query)
   if (!page.ok) return page.error
-  const files = page.value.components.flatMap(({ matching }) => matching)
+  const files = page.value.components.flatMap((it) => (it.isUnlisted ? [] : it.matching))
   const [first] = files
   if (first === undefined) {
     return page.value.next === undefined

@@ -13,7 +13,7 @@ import type { JarReader } from '../read/jar/stored-jar.ts'
 import { contentsPath, type JarName, TICKET, type Tickets } from '../read/jar/tickets.ts'
 import type { Reader } from '../read/reader.ts'
 import { latestOf } from '../read/stored-versions.ts'
-import { hostedOf, type Repositories, type Repository } from '../repositories/repository.ts'
+import type { Repositories, Repository } from '../repositories/repository.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -135,8 +135,7 @@ export class JarContentsHttp {
     target: Target,
   ): Promise<Refusal | undefined> {
     const { jar } = target
-    const hosted = { type: 'group', name: repository.name, members: hostedOf(repository) } as const
-    const versions = await this.#parts.reader.versions(hosted, jar)
+    const versions = await this.#parts.reader.versions(repository, jar)
     if (!versions.ok) return versions.error
     const version = latestOf(versions.value.filter((each) => each !== LATEST))
     if (version !== undefined) {

@@ -87,7 +87,7 @@ export class ArtifactCatalog {
     })
     const refresh = () => this.index.refresh()
     const catalog = new Catalog(space, sleep)
-    this.search = { store, space, policy, refresh, catalog }
+    this.search = { store, reader, space, policy, refresh, catalog }
     this.details = { store, reader, policy, tickets, hosting }
   }
 

@@ -13,6 +13,7 @@ import {
   type VersionFile,
 } from '../read/stored-versions.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
+import { offeredVersions } from './newest-version.ts'
 import { fits, type NexusQuery } from './nexus-query.ts'
 import { rankByWords, withChecksum } from './ranking.ts'
 import { hasChecksum, type SearchParts } from './search.ts'
@@ -21,6 +22,8 @@ import { hasChecksum, type SearchParts } from './search.ts'
 export type Component = {
   readonly files: readonly VersionFile[]
   readonly matching: readonly VersionFile[]
+  /** The query asks for the newest, and the metadata does not list this version. */
+  readonly isUnlisted?: true
 }
 
 /** Where a page begins: at a batch of artifacts, after so many of its components. */
@@ -60,7 +63,8 @@ export async function findComponents(
   const components: Component[] = []
   for (const [count, [name, batch]] of batches.entries()) {
     if (count === ARTIFACTS_PER_PAGE_MAX) return ok({ components, next: [name, 0] })
-    const all = await componentsOf(parts, batch, query)
+    const found = await componentsOf(parts, batch, query)
+    const all = found.ok ? await inOrder(parts, scope, found.value, query) : found
     if (!all.ok) return all
     const start = name === first ? skipped : 0
     const end = start + PAGE_COMPONENTS - components.length
@@ -79,8 +83,7 @@ async function candidatesOf(
   query: NexusQuery,
 ): Promise<Result<readonly Candidate[], Refusal>> {
   const { groupId, artifactId, words, checksums } = query
-  const named = [query.version, query.baseVersion].find((it) => /^[^*/:]{1,255}$/.test(it))
-  const version = named && baseVersionOf(named)
+  const version = namedVersion(query)
   const isWhole = parseArtifactSelector(`${groupId}:${artifactId}`)
   if (isWhole.ok && isWhole.value.version === undefined && words.length === 0) {
     const { artifactDirectory, repositories } = scope.placesOf(artifactDirectoryOf(query))
@@ -119,6 +122,11 @@ async function candidatesOf(
   )
 }
 
+function namedVersion(query: NexusQuery): string | undefined {
+  const named = [query.version, query.baseVersion].find((it) => /^[^*/:]{1,255}$/.test(it))
+  return named && baseVersionOf(named)
+}
+
 function hasIds(query: NexusQuery, artifactDirectory: string): boolean {
   const { groupId, artifactId } = idsOf(artifactDirectory)
   return fits(query.groupId, groupId) && fits(query.artifactId, artifactId)
@@ -139,7 +147,7 @@ function batchOf(
   return names[sort].join(' ')
 }
 
-/** The highest version first, unless `direction` says otherwise. */
+/** The highest version first. */
 async function componentsOf(
   { store, policy }: SearchParts,
   batch: readonly Candidate[],
@@ -170,7 +178,31 @@ async function componentsOf(
     })
     .map(([, files]) => ({ files, matching: files.filter((file) => isMatching(file, query)) }))
     .filter(({ matching }) => matching.length > 0)
-  return ok(query.sort === 'version' && !query.isDescending ? components.reverse() : components)
+  return ok(components)
+}
+
+/** With `sort=version`, versions that the metadata does not list rank below all others. */
+async function inOrder(
+  { reader }: SearchParts,
+  scope: Scope,
+  descending: readonly Component[],
+  query: NexusQuery,
+): Promise<Result<readonly Component[], Refusal>> {
+  if (query.sort !== 'version') return ok(descending)
+  const isExact = namedVersion(query) !== undefined || query.checksums.length > 0
+  const files = isExact ? [] : descending.flatMap(({ matching }) => matching)
+  const unlisted = new Set<VersionFile | undefined>()
+  for (const [artifactDirectory, own] of Map.groupBy(files, (it) => it.layout.artifactDirectory)) {
+    const versions = await offeredVersions(reader, scope, scope.placesOf(artifactDirectory))
+    if (!versions.ok) return versions
+    const offered = new Set(versions.value)
+    for (const file of own) if (!offered.has(file.layout.baseVersion)) unlisted.add(file)
+  }
+  const { first = [], last = [] } = Object.groupBy(descending, ({ matching }) =>
+    unlisted.has(matching[0]) ? 'last' : 'first',
+  )
+  const ranked = [...first, ...last.map((each) => ({ ...each, isUnlisted: true }) as const)]
+  return ok(query.isDescending ? ranked : ranked.reverse())
 }
 
 function isMatching(file: VersionFile, query: NexusQuery): boolean {

@@ -8,10 +8,10 @@ import { parseArtifactSelector } from '../model/selector.ts'
 import { compareVersions } from '../model/version.ts'
 import { artifactDirectoryOf, idsOf, type Scope } from '../policy/access/scope.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
+import type { Reader } from '../read/reader.ts'
 import {
   blockOnFile,
   blockOnVersion,
-  latestOf,
   latestUsable,
   readVersions,
   type VersionFile,
@@ -21,6 +21,7 @@ import { pagesIn } from '../store/walk.ts'
 import type { Catalog, StoredCatalogEntry } from './catalog.ts'
 import { versionOfClass } from './class-list.ts'
 import { bucketOf, entryKey, versionKey } from './index-store.ts'
+import { newestVersion } from './newest-version.ts'
 import { parseQuery, type Query } from './query.ts'
 import {
   BestMatches,
@@ -33,6 +34,7 @@ import {
 
 export type SearchParts = {
   readonly store: ArtifactStore
+  readonly reader: Reader
   readonly space: MapSpace
   readonly catalog: Catalog
   readonly policy: DownloadPolicy
@@ -194,9 +196,9 @@ export function hasChecksum({ stored }: VersionFile, hex: string): boolean {
   return stored.record.sums.sha1 === hex || stored.record.sums.sha256 === hex
 }
 
-/** The version `named`, or else the latest. Reads all versions only if the catalog's is no good. */
+/** The version `named`, or else the newest. */
 async function chooseVersion(
-  { store, policy }: SearchParts,
+  { store, policy, reader }: SearchParts,
   scope: Scope,
   { match: { artifactDirectory }, lines }: Found,
   named: string | undefined,
@@ -204,15 +206,15 @@ async function chooseVersion(
   const all = scope.placesOf(artifactDirectory)
   const listed =
     lines.length === 0 ? all : { artifactDirectory, repositories: lines.map((it) => it.repository) }
-  for (const version of new Set([named, latestOf(lines.map(({ latest }) => latest))])) {
+  for (const choose of [async () => ok(named), () => newestVersion(reader, scope, listed)]) {
+    const chosen = await choose()
+    if (!chosen.ok) return chosen
+    const version = chosen.value
     if (version === undefined) continue
     const read = await readVersions(store, version === named ? all : listed, version)
     if (!read.ok) return read
     const files = read.value.get(version)
-    if (files === undefined) continue
-    if (version === named || blockOnVersion(policy, files) === undefined) {
-      return ok({ version, files })
-    }
+    if (files !== undefined) return ok({ version, files })
   }
   const versions = await readVersions(store, all)
   if (!versions.ok) return versions

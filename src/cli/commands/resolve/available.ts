@@ -1,10 +1,18 @@
+import { explainArtifact } from '../../../api-types/repositories.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { isSnapshot, parseMetadataHint, sortVersions } from '../../../maven/index.ts'
+import { callRepository } from '../../client/api.ts'
 import type { Session } from '../../client/session.ts'
 import { type Failure, refused } from '../../output/failure.ts'
 
 /** Directories that are read at a time. */
 const REQUESTS_AT_ONCE = 16
+
+type Available = {
+  readonly all: readonly string[]
+  /** The highest that fits, as builds choose it. An incomplete one only if no other fits. */
+  readonly newest: (fits: (version: string) => boolean) => Promise<string | undefined>
+}
 
 /**
  * The versions of an artifact that have files, ascending. The metadata leaves out versions without
@@ -15,7 +23,7 @@ export async function availableVersions(
   artifactId: string,
   repository: string,
   { server }: Session,
-): Promise<Result<readonly string[], Failure>> {
+): Promise<Result<Available, Failure>> {
   const directory = `${groupId.replaceAll('.', '/')}/${artifactId}`
   const url = server.urlOf(repository, `${directory}/maven-metadata.xml`)
   const bytes = await server.read(url)
@@ -25,6 +33,7 @@ export async function availableVersions(
     return err(refused(`${url} is no Maven metadata: ${metadata.error.detail}`))
   }
   const versions = new Set(metadata?.ok ? metadata.value.versions : [])
+  const inMetadata = sortVersions(versions)
   const listed = await namesIn(directory)
   if (!listed.ok) return listed
   const unsure: string[] = []
@@ -46,7 +55,21 @@ export async function availableVersions(
       }
     }
   }
-  return ok(sortVersions(versions))
+  const all = sortVersions(versions)
+  return ok({
+    all,
+    newest: async (fits) => inMetadata.findLast(fits) ?? highestDeployed(all.filter(fits)),
+  })
+
+  /** The listing also has copies that a claim or `min_age` keeps out of the metadata. */
+  async function highestDeployed(ascending: readonly string[]): Promise<string | undefined> {
+    for (const version of ascending.toReversed()) {
+      const artifact = `${groupId}:${artifactId}:${version}`
+      const source = await callRepository(server, explainArtifact, { artifact, repository })
+      if (!source.ok || source.value.found?.url === undefined) return version
+    }
+    return undefined
+  }
 
   /**
    * The names that a directory links to, subdirectories with a slash; empty for a missing

@@ -26,7 +26,7 @@ export async function chooseVersion(
     const [groupId = '', artifactId = ''] = parts
     const versions = await availableVersions(groupId, artifactId, repository, session)
     if (!versions.ok) return versions
-    const version = versions.value.findLast(fits)
+    const version = await versions.value.newest(fits)
     if (version === undefined) {
       const failure = refused(
         `${groupId}:${artifactId} has no version for ${wanted} in the repository ${repository} of ${session.server.url}`,

@@ -14,7 +14,7 @@ export async function versions(artifact: string, session: Session): Outcome {
   const repository = session.repository ?? 'public'
   const found = await availableVersions(groupId, artifactId, repository, session)
   if (!found.ok) return found
-  const ascending = found.value
+  const { all: ascending, newest } = found.value
   if (ascending.length === 0) {
     const failure = refused(
       `${artifact} has no versions in the repository ${repository} of ${session.server.url}`,
@@ -22,8 +22,8 @@ export async function versions(artifact: string, session: Session): Outcome {
     )
     return err(await missing(repository, session, failure))
   }
-  const latest = ascending.at(-1)
-  const release = ascending.findLast((version) => !isSnapshot(version))
+  const latest = await newest(() => true)
+  const release = await newest((version) => !isSnapshot(version))
   const lines = ascending.map((version) => {
     const marks = [version === release && 'release', version === latest && 'latest'].filter(Boolean)
     return marks.length === 0 ? version : `${version}  (${marks.join(', ')})`

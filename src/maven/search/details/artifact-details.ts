@@ -22,6 +22,7 @@ import {
   type VersionFile,
 } from '../../read/stored-versions.ts'
 import type { ArtifactStore } from '../../store/store.ts'
+import { newestVersion } from '../newest-version.ts'
 import { badgeVersion } from './badge-version.ts'
 import { type Paging, pageOf } from './paging.ts'
 
@@ -59,7 +60,10 @@ export async function describeArtifact(
   const { groupId, artifactId, artifactDirectory } = artifact.value
   const found = await readVersions(store, scope.placesOf(artifactDirectory))
   if (!found.ok) return found
-  const latest = latestUsable(policy, found.value)
+  const { repositories } = summaryOf([...found.value.values()].flat())
+  const newest = await newestVersion(parts.reader, scope, { artifactDirectory, repositories })
+  if (!newest.ok) return newest
+  const latest = newest.value ?? latestUsable(policy, found.value)
   if (latest === undefined) return err(notHere(request.artifact))
   const page = pageOf(sortVersions(found.value.keys()).reverse(), request)
   if (!page.ok) return page
@@ -69,7 +73,6 @@ export async function describeArtifact(
     const blocked = blockOnVersion(policy, all)
     return { version, repositories, files, bytes, ...provenanceOf(mainFileOf(all)), blocked }
   })
-  const { repositories } = summaryOf([...found.value.values()].flat())
   const deployments = await deploymentsOf(parts, scope, artifact.value, repositories)
   if (!deployments.ok) return deployments
   const badge = await badgeVersion(parts.reader, scope, artifact.value)

@@ -5,17 +5,13 @@ import type { Scope } from '../../policy/access/scope.ts'
 import type { Reader } from '../../read/reader.ts'
 import { latestOf } from '../../read/stored-versions.ts'
 
-/**
- * The latest version that builds can resolve from a hosted repository. Blocked ones do not count.
- */
+/** The latest version that builds can resolve, of an artifact that a hosted repository has. */
 export async function badgeVersion(
   reader: Reader,
   scope: Scope,
   artifact: ArtifactSelector,
 ): Promise<Result<string | undefined, Refusal>> {
-  const members = scope
-    .membersFor(artifact.artifactDirectory)
-    .filter(({ type }) => type === 'hosted')
-  const versions = await reader.versions({ type: 'group', name: 'hosted', members }, artifact)
+  const members = scope.membersFor(artifact.artifactDirectory)
+  const versions = await reader.versions({ type: 'group', name: 'all', members }, artifact)
   return versions.ok ? ok(latestOf(versions.value)) : versions
 }

@@ -18,6 +18,7 @@ import {
 import { decodeRecord, type FileRecord } from '../../store/record.ts'
 import { versionsIn } from '../../store/walk.ts'
 import type { StoredCatalogEntry } from '../catalog.ts'
+import { newestVersion } from '../newest-version.ts'
 import type { SearchParts } from '../search.ts'
 import { type Paging, pageOf } from './paging.ts'
 
@@ -47,7 +48,7 @@ export async function browse(
     ...withLooseFiles.map((line) => looseFilesOf(parts, line)),
   ])
   const below = lines.value.filter(({ artifactDirectory }) => artifactDirectory !== path)
-  const groups = [directoriesOf(below, base)]
+  const groups = [directoriesOf(scope, below, base)]
   for (const entries of read) {
     if (!entries.ok) return entries
     groups.push(entries.value)
@@ -58,11 +59,33 @@ export async function browse(
   }
   const page = pageOf(all, request)
   if (!page.ok) return page
-  const { items: entries, total, next } = page.value
-  return ok({ path, entries, total, next, isIndexing })
+  const { items, total, next } = page.value
+  const entries = await withNewestVersions(parts, scope, items)
+  return entries.ok ? ok({ path, entries: entries.value, total, next, isIndexing }) : entries
 }
 
-function directoriesOf(lines: readonly StoredCatalogEntry[], base: string): BrowseEntry[] {
+/** The catalog knows the highest version of an artifact, but not whether builds are offered it. */
+async function withNewestVersions(
+  { reader }: SearchParts,
+  scope: Scope,
+  page: readonly BrowseEntry[],
+): Promise<Result<BrowseEntry[], Refusal>> {
+  const entries: BrowseEntry[] = []
+  for (const entry of page) {
+    const places = { artifactDirectory: entry.path, repositories: entry.repositories }
+    const newest =
+      entry.kind === 'artifact' ? await newestVersion(reader, scope, places) : ok(undefined)
+    if (!newest.ok) return newest
+    entries.push(newest.value === undefined ? entry : { ...entry, version: newest.value })
+  }
+  return ok(entries)
+}
+
+function directoriesOf(
+  scope: Scope,
+  lines: readonly StoredCatalogEntry[],
+  base: string,
+): BrowseEntry[] {
   const byName = Map.groupBy(lines, ({ artifactDirectory }) => {
     const slash = artifactDirectory.indexOf('/', base.length)
     return artifactDirectory.slice(base.length, slash < 0 ? undefined : slash)
@@ -79,8 +102,13 @@ function directoriesOf(lines: readonly StoredCatalogEntry[], base: string): Brow
       updatedMs: below.reduce((latest, { updatedMs }) => Math.max(latest, updatedMs), 0),
       repositories: [...new Set(below.map(({ repository }) => repository))].sort(),
     }
+    // A proxy keeps its upstream's metadata beside the versions.
+    const isOfArtifact = (line: StoredCatalogEntry) =>
+      line.artifactDirectory === path &&
+      (line.versions > 0 ||
+        scope.membersFor(path).some((it) => it.name === line.repository && it.type === 'proxy'))
     // A directory that is both, as com/acme/shop with com.acme.shop:cart, must be entered.
-    if (own.length < below.length) {
+    if (own.length === 0 || !below.every(isOfArtifact)) {
       const count = new Set(artifacts.map(({ artifactDirectory }) => artifactDirectory)).size
       return { ...amounts, kind: 'directory', artifacts: count }
     }
