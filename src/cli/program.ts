@@ -11,6 +11,7 @@ import { defineAudit } from './commands/audit/command.ts'
 import { defineBackup } from './commands/backup/command.ts'
 import { definePlatform } from './commands/blueprint/blueprint.ts'
 import { defineCache } from './commands/cache/cache.ts'
+import { defineClaim } from './commands/claim/command.ts'
 import { defineCluster } from './commands/cluster/command.ts'
 import { defineConfig } from './commands/config/command.ts'
 import { defineContents } from './commands/contents/command.ts'
@@ -134,6 +135,7 @@ export function defineProgram(environment: CliEnvironment, exit: (code: number) 
   defineSearch(program, run)
   defineContents(program, run)
   defineLifecycle(program, run)
+  defineClaim(program, run)
   defineAdvisories(program, run)
   program
     .command('version')

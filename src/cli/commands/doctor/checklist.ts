@@ -1,3 +1,4 @@
+import { checkClaims, checkStoppedCopies } from './claim-checks.ts'
 import {
   checkBackup,
   checkBackupKey,
@@ -30,6 +31,8 @@ const CHECKLIST: Readonly<Record<string, Check>> = {
   'anonymous-access': checkAnonymousAccess,
   tokens: checkTokens,
   'private-groups': checkPrivateGroups,
+  'stopped-copies': checkStoppedCopies,
+  claims: checkClaims,
   backup: checkBackup,
   'backup-key': checkBackupKey,
   copies: checkCopies,

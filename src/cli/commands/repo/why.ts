@@ -39,7 +39,7 @@ export async function refresh(artifact: string, { server }: Session): Outcome {
 
 function textOf({ artifact, through, found, asked, spared }: ArtifactSource): readonly string[] {
   const lines = spared.map(({ repository, reason, remedy = '' }) =>
-    `${repository} is not asked, since ${reason}. ${found === undefined ? remedy : ''}`.trim(),
+    `${repository} is not asked, since ${reason}. ${found === undefined || found.url ? remedy : ''}`.trim(),
   )
   if (found === undefined) {
     const others =

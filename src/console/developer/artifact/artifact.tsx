@@ -8,6 +8,7 @@ import { href, NODE_URL, useQueryParameter } from '../../location.ts'
 import type { PageProps } from '../../page-route.ts'
 import { FindingsNotice } from '../advisories/findings-card.tsx'
 import { type ArtifactId, artifactHref, browseCrumbs } from '../links.ts'
+import { ClaimCard } from './claim-card.tsx'
 import { Contents } from './contents.tsx'
 import { Dependencies, Dependents } from './dependencies.tsx'
 import { useFindings } from './findings.tsx'
@@ -82,6 +83,7 @@ function Details({ shown, onChange }: DetailsProps) {
       {current === '' && <FindingsNotice findings={findings.open} href={`${own}?tab=findings`} />}
       <TabLinks label="Parts of the artifact" tabs={links} />
       {current === 'findings' ? findings.content : <Content shown={shown} />}
+      {current === 'versions' && <ClaimCard name={shown.name} />}
     </Page>
   )
 }
@@ -130,6 +132,7 @@ function NotHere({ id, version }: { readonly id: ArtifactId; readonly version: s
           It was never deployed or fetched, it was deleted, or you may not read it.
         </Empty>
       </Card>
+      <ClaimCard name={`${id.groupId}:${id.artifactId}`} />
     </Page>
   )
 }

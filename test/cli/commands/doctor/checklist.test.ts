@@ -15,6 +15,8 @@ const SOURCES = [
   'grants',
   'repositories',
   'jobs',
+  'claims',
+  'stoppedCopies',
 ]
 
 /** The findings of one check when the server has answered only `answers`. */

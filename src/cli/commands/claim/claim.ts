@@ -1,0 +1,96 @@
+import * as api from '../../../api-types/claims.ts'
+import { ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
+import { callRepository } from '../../client/api.ts'
+import type { Server } from '../../client/server.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plain } from '../../output/plain.ts'
+import { plainTable } from '../../output/table.ts'
+import { warn } from '../../output/warn.ts'
+import { showTime } from '../lifecycle/format.ts'
+
+/** Reads page after page, until it has `countMax` claims or more. */
+export async function readClaims(server: Server, target?: string, countMax = Infinity) {
+  const claims: api.Claim[] = []
+  let isComplete = true
+  let after: string | undefined
+  do {
+    const page = await callRepository(server, api.listClaims, { target, after })
+    if (!page.ok) return page
+    claims.push(...page.value.claims)
+    isComplete &&= page.value.isComplete
+    after = page.value.next
+  } while (after !== undefined && claims.length < countMax)
+  return ok({ claims, isComplete: isComplete && after === undefined })
+}
+
+/** `aether claim list com.acme` */
+export async function list(target: string | undefined, session: Session): Outcome {
+  const read = await readClaims(session.server, target)
+  if (!read.ok) return read
+  if (!read.value.isComplete) {
+    warn(session, 'older deploys are still being read: their claims hold, but may be missing here')
+  }
+  const rows = read.value.claims.map((it) => [
+    it.isClaimed ? it.target : `${it.target} (only shared)`,
+    it.repository,
+    showTime(it.timeMs),
+    it.by,
+    it.sharedWith.join(', '),
+    it.hides.join(', '),
+  ])
+  const head = ['target', 'deployed to', 'since (UTC)', 'by', 'shared with', 'hides']
+  const text = rows.length === 0 ? 'Nothing is claimed.' : plainTable(head, rows)
+  return ok({ data: read.value, text })
+}
+
+/** `aether claim share org.lib:lib --with central` */
+export async function share(target: string, upstream: string, { server }: Session): Outcome {
+  const shared = await callRepository(server, api.shareClaim, { target, upstream })
+  if (!shared.ok) return shared
+  const what = target.includes(':')
+    ? target
+    : `all artifacts of ${target}, even those deployed here`
+  const lines = [
+    `${upstream} may now supply versions of ${what}. Maven remembers what was missing: run it with -U.`,
+    `To undo it: aether claim unshare ${shellWord(target)} --with ${shellWord(upstream)}`,
+  ]
+  return ok({ data: shared.value, text: lines.map(plain).join('\n') })
+}
+
+/** `aether claim unshare org.lib:lib --with central` */
+export async function unshare(target: string, upstream: string, { server }: Session): Outcome {
+  const done = await callRepository(server, api.unshareClaim, { target, upstream })
+  if (!done.ok) return done
+  const text = `${target} is no longer shared with ${upstream}. Builds that name a fetched version still get it, unless you block it.`
+  return ok({ data: done.value, text: plain(text) })
+}
+
+/** `aether claim remove org.lib:lib` */
+export async function remove(target: string, { server }: Session): Outcome {
+  const removed = await callRepository(server, api.removeClaim, { target })
+  if (!removed.ok) return removed
+  const { claimedGroup, privateGroup } = removed.value
+  const lines = [`Ended the claim on ${target}. The next deploy can make it again.`]
+  if (!target.includes(':')) {
+    lines.push(`Its artifacts keep their own claims: aether claim list ${shellWord(target)}`)
+  }
+  if (claimedGroup !== undefined) {
+    lines.push(`The claim on its group still holds: aether claim remove ${shellWord(claimedGroup)}`)
+  }
+  if (privateGroup !== undefined) {
+    lines.push(`No upstream is asked for it while ${privateGroup} is one of the private_groups.`)
+  }
+  return ok({ data: removed.value, text: lines.map(plain).join('\n') })
+}
+
+/** `aether claim copies` */
+export async function copies(session: Session): Outcome {
+  const listed = await callRepository(session.server, api.listStoppedCopies, {})
+  if (!listed.ok) return listed
+  const rows = listed.value.copies.map((it) => [it.repository, it.path, showTime(it.timeMs)])
+  if (!listed.value.isComplete) warn(session, `these are only the first ${rows.length}`)
+  const table = plainTable(['repository', 'path', 'fetched (UTC)'], rows)
+  const text = rows.length === 0 ? 'No fetched file is in the private_groups.' : table
+  return ok({ data: listed.value, text })
+}
