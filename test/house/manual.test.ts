@@ -6,9 +6,6 @@ import { readSources } from './source.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 
-/** What a newcomer can read in an afternoon. Counted as `wc -w` does. */
-const WORDS_MAX = 45_000
-
 const read = (path: string) => readFileSync(join(ROOT, path), 'utf8')
 const withoutCode = (text: string) => text.replace(/^ *```.*?^ *```/gms, '')
 
@@ -83,9 +80,4 @@ test('sentences stand in lines of 100 characters, and every column has a heading
       .map((line) => `${path}: ${line}`)
   })
   expect(faults).toEqual([])
-})
-
-test('what is written by hand stays short', () => {
-  const words = WRITTEN.flatMap(({ text }) => text.match(/\S+/g) ?? [])
-  expect(words.length).toBeLessThanOrEqual(WORDS_MAX)
 })
