@@ -37,7 +37,8 @@ export type FileFact = {
    * the file's name.
    */
   readonly kind?: FileKind | undefined
-  /** As in its record. */
+  /** These two are as in its record. */
+  readonly isBrought?: boolean | undefined
   readonly isDownloaded?: boolean | undefined
   /** Absent for a file that is only known from an upstream's metadata. */
   readonly sha1?: string

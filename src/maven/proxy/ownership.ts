@@ -1,6 +1,7 @@
 /** The guard against dependency confusion: our own groups are never fetched from an upstream. */
 import { shareCommand } from '../../api-types/claims-text.ts'
 import { ok, type Result } from '../../base/result.ts'
+import type { FileFact } from '../model/file-fact.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { holdsFor, isSharedWith } from '../policy/claims/claim-store.ts'
@@ -86,7 +87,10 @@ export class Ownership {
     const shared = proxies.filter((it) => found.value.some(({ entry }) => isSharedWith(entry, it)))
     const claim = found.value.find(({ target, entry }) => holdsFor(target, entry))
     if (claim?.target.kind === 'group') {
-      return ok(claimedVerdict(proxies, [...shared, ...trusted], claim, layout))
+      // An import or a bundle has a group's hosted files and copies in any order.
+      const brought = await this.#sourcesOf(proxies, layout, ({ isBrought }) => isBrought === true)
+      if (!brought.ok) return brought
+      return ok(claimedVerdict(proxies, [...shared, ...trusted, ...brought.value], claim, layout))
     }
     if (claim !== undefined) {
       const isOwn = shared.length === 0 ? ok(false) : await this.#isVersionDeployed(layout)
@@ -94,7 +98,7 @@ export class Ownership {
       if (isOwn.value) return ok(verdictOf(proxies, [], OWN_VERSION))
       return ok(claimedVerdict(proxies, shared, claim, layout))
     }
-    const sources = await this.#sourcesOf(proxies, layout)
+    const sources = proxies.length < 2 ? ok([]) : await this.#sourcesOf(proxies, layout, () => true)
     if (!sources.ok) return sources
     const [source] = sources.value
     if (source === undefined) return ok(verdictOf(proxies, proxies, { reason: '' }))
@@ -107,13 +111,14 @@ export class Ownership {
   async #sourcesOf(
     proxies: readonly ProxyRepository[],
     { kind, artifactDirectory }: UpstreamPath,
+    counts: (file: FileFact) => boolean,
   ): Promise<Result<readonly ProxyRepository[], Refusal>> {
-    if (proxies.length < 2 || kind === 'other') return ok([])
+    if (kind === 'other') return ok([])
     const sources: ProxyRepository[] = []
     for (const proxy of proxies) {
       const known = await this.#parts.facts.of(proxy.name, artifactDirectory)
       if (!known.ok) return known
-      if (known.value.files.length > 0) sources.push(proxy)
+      if (known.value.files.some(counts)) sources.push(proxy)
     }
     return ok(sources)
   }

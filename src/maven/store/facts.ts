@@ -155,6 +155,7 @@ function factOf(path: string, record: FileRecord): FileFact | undefined {
     quarantined: isQuarantined(record),
     assigned: record.assigned,
     kind: record.kind,
+    isBrought: record.isBrought,
     isDownloaded: record.isDownloaded,
     sha1: record.sums.sha1,
     sha256: record.sums.sha256,

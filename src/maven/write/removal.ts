@@ -2,8 +2,11 @@ import type { MapOperation } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import type { AuditEvent, AuditRecorder } from '../../slice/index.ts'
+import { parseLayout } from '../model/layout.ts'
 import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
+import { causeOf } from '../policy/claims/claim-evidence.ts'
+import type { Claims } from '../policy/claims/claims.ts'
 import type { Member } from '../repositories/repository.ts'
 import {
   type Amount,
@@ -39,6 +42,7 @@ import {
 export type RemovalParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
+  readonly claims: Claims
   readonly accounting: Accounting
   readonly outbox: Outbox
   readonly audit: Pick<AuditRecorder, 'enqueue'>
@@ -102,6 +106,7 @@ export class Removal {
 
   /** Removes entries of one version. On full disks they skip the trash, which frees space. */
   async remove(request: RemovalRequest): Promise<Result<Removed, Refusal>> {
+    await this.#keepClaims(request)
     const listed = await this.#listInTrash(request)
     if (!listed.ok) return listed
     const prefix = listed.value && trashPrefix(listed.value.item)
@@ -133,6 +138,13 @@ export class Removal {
     if (WAYS_OUT[request.cause.actor.entryPoint].audit?.[1] === 'version')
       await this.#parts.outbox.confirm()
     return failure === undefined ? ok(removed) : err(failure)
+  }
+
+  /** The claims of a 0.4.0's files may not be stored yet. A full disk must not stop the removal. */
+  async #keepClaims({ repository, entries }: RemovalRequest): Promise<void> {
+    const file = entries.find(({ sortKey }) => isFileKey(sortKey))
+    if (file === undefined || repository.type !== 'hosted') return
+    await this.#parts.claims.derive(parseLayout(file.sortKey), causeOf(repository.name, file))
   }
 
   /** Undefined when the files skip the trash. */

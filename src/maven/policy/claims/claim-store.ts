@@ -44,6 +44,12 @@ export class ClaimStore {
     return new JsonEntry(this.#store, this.#space, PARTITION_KEY, name)
   }
 
+  /** From the local replica, without asking other nodes. It may be outdated. */
+  known({ name }: ClaimTarget): ClaimEntry | undefined {
+    const found = this.#space.peek(PARTITION_KEY, name)
+    return found && (JSON.parse(text(found.value)) as ClaimEntry)
+  }
+
   async *entries(prefix: string, after?: string): Stream<readonly [name: string, ClaimEntry]> {
     const options = after === undefined ? {} : { after }
     for await (const page of scanPages(this.#space, PARTITION_KEY, prefix, options)) {

@@ -66,8 +66,13 @@ export class Claims {
 
   async #claimAll(files: readonly LayoutPath[], cause: ClaimCause, isSettled: IsSettled) {
     const targets = new Map(files.flatMap(targetsClaimedBy).map((it) => [it.name, it]))
+    // No deploy waits for the partition of the claims. One that races with the end of its claim
+    // counts as the earlier of the two.
+    const unsettled = [...targets.values()].filter(
+      (it) => !isSettled(it, this.#parts.claimStore.known(it)),
+    )
     const claimed = await Promise.all(
-      [...targets.values()].map(async (target) => {
+      unsettled.map(async (target) => {
         const stored = await this.#parts.claimStore.entry(target).read()
         if (!stored.ok || isSettled(target, stored.value)) return stored
         const entry = await this.#newEntry(target, cause)

@@ -124,3 +124,16 @@ test('a version that XML cannot name is refused, and a stored one is not listed'
   for (const version of ['1', '2\uffff']) await storeAsOld('r', pom('com/acme/app', version))
   expect(await proxy.get('com/acme/app/maven-metadata.xml')).toContain('<latest>1</latest>')
 })
+
+test('the claim of a file of 0.4.0 outlasts a delete that comes before any derivation', async () => {
+  await storeAsOld('r', pom('com/acme/app', '1'))
+  await proxy.purge('com/acme/app')
+  expect(await fetched(pom('com/acme/app'))).toBe('not-found')
+})
+
+test('a copy that is imported after a patched sibling keeps its artifact with the upstream', async () => {
+  await proxy.put(pom('org/lib/patched', '1'), POM)
+  await storeAsOld('central', pom('org/lib/lib', '1'), { isBrought: true })
+  expect(await fetched(pom('org/lib/lib'))).toBe(POM)
+  expect(await fetched(pom('org/lib/other'))).toBe('not-found')
+})
