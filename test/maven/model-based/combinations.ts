@@ -1,0 +1,97 @@
+/** Sequences that try every request under each rule, where chance would need many rounds. */
+
+import { ARTIFACT, deploy, get, JAR, set, VERSION } from './steps.ts'
+import { AMPLE_QUOTA_BYTES, ARTIFACTS, type Step } from './universe.ts'
+
+const { artifact } = ARTIFACT
+const PURGE = { kind: 'delete', via: 'purge', ...VERSION }
+
+/** `releases` has the version, so that it can be promoted. */
+const SOURCE = deploy().map((step) => ({ ...step, repository: 'releases' }))
+
+const GRANTS = [
+  ['dev', { subject: 'token:dev', action: 'read', repository: 'releases' }],
+  ['dev', { subject: 'token:dev', action: 'deploy', repository: 'staging' }],
+  ['dev', { subject: 'token:dev', action: 'delete', groupId: artifact }],
+  ['dev', { subject: 'token:dev', action: 'delete', groupId: 'com.acme:lib' }],
+  ['dev', { subject: 'authenticated', action: 'delete' }],
+  ['ci', { subject: 'token:dev', action: 'delete' }],
+  ['anonymous', { subject: 'authenticated', action: 'read' }],
+  ['revoked', { subject: 'anonymous', action: 'read' }],
+]
+
+const UNBLOCK = { kind: 'unblockAll' }
+
+/** Each with the step that lifts it. */
+const RESTRICTIONS = [
+  [{ kind: 'block', artifact, version: '1.2' }, UNBLOCK],
+  [{ kind: 'block', artifact, version: '1.2', build: 'first' }, UNBLOCK],
+  [{ kind: 'block', artifact, below: '1.10' }, UNBLOCK],
+  [set('staging', { quota: 1 }), set('staging', { quota: AMPLE_QUOTA_BYTES })],
+  [set('staging', { versions: 'snapshot' }), set('staging', { versions: 'any' })],
+]
+
+export const COMBINATIONS: Record<string, Step[]> = {
+  rights: [
+    ...SOURCE,
+    ...GRANTS.flatMap(([by, grant]) => [
+      { kind: 'grant', grant },
+      ...deploy(),
+      ...reads(by),
+      ...['http', 'command', 'nexus'].flatMap((via) => [
+        { kind: 'delete', via, ...VERSION, by },
+        { kind: 'restore', ...VERSION, by },
+      ]),
+      { ...PURGE, via: 'command' },
+      ...writes(by),
+      { kind: 'revokeGrants', subject: grant.subject },
+    ]),
+  ],
+  'blocks, quotas and version policies': [
+    ...SOURCE,
+    ...RESTRICTIONS.flatMap(([restrict, lift]) => [
+      ...deploy(),
+      restrict,
+      ...reads('admin'),
+      { ...PURGE, via: 'command' },
+      ...writes('admin'),
+      { kind: 'callDeploy', ...JAR },
+      { kind: 'importBatch', ...JAR },
+      lift,
+    ]),
+  ],
+  claims: [
+    { kind: 'versions', by: 'admin', repository: 'public', artifact },
+    ...deploy(),
+    ...ARTIFACTS.map((artifact) => get(artifact, '1.10')),
+    set('central', { allow: ['com.acme'] }),
+    ...ARTIFACTS.map((artifact) => get(artifact, '2.0')),
+    set('central', { allow: [] }),
+    ...ARTIFACTS.map((artifact) => get(artifact, '1.2')),
+    ...reads('admin'),
+  ],
+  'the rule that a group which was fetched before is not claimed': [
+    get(artifact, '1.10'),
+    ...deploy(),
+    ...ARTIFACTS.map((artifact) => get(artifact, '2.0')),
+  ],
+}
+
+function reads(by: string): Step[] {
+  return ['staging', 'public'].flatMap((repository) => [
+    ...['GET', 'HEAD', 'sha1'].map((via) => ({ ...get(artifact), by, repository, via })),
+    { kind: 'versions', by, repository, artifact },
+    { kind: 'search', by, repository, artifact },
+    { kind: 'listing', ...VERSION, by, repository },
+  ])
+}
+
+/** Each finds the version absent. */
+function writes(by: string): Step[] {
+  return [
+    { kind: 'restore', ...VERSION, by },
+    { kind: 'put', ...JAR, by },
+    { kind: 'uploadForm', ...VERSION, by, build: 'first' },
+    { kind: 'promote', ...VERSION, by, repository: 'releases', to: 'staging' },
+  ].flatMap((step) => [step, PURGE])
+}

@@ -1,0 +1,64 @@
+/** What administrators decide. A restart, and a backup with its restore, change nothing. */
+import { blockTargetOf } from '../universe.ts'
+import { anyOf, type Outcome } from './outcome.ts'
+import type { Site } from './site.ts'
+
+export const ADMINISTRATION_RULES = {
+  block(site: Site, step) {
+    return audited(site, 'block', () => site.blocks.set(blockTargetOf(step), step))
+  },
+
+  unblockAll(site: Site) {
+    return done(() => {
+      for (const _ of site.blocks) site.log('admin', 'unblock')
+      site.blocks.clear()
+    })
+  },
+
+  grant(site: Site, { grant }) {
+    return audited(site, 'grant', () => site.grants.set(JSON.stringify(grant), grant))
+  },
+
+  revokeGrants(site: Site, { subject }) {
+    return done(() => dropGrants(site, subject))
+  },
+
+  /** A new token of the same name inherits no grants. */
+  replaceToken(site: Site, { name }) {
+    return done(() => dropGrants(site, `token:${name}`))
+  },
+
+  set(site: Site, { repository, settings }) {
+    return done(() => Object.assign(site.repositories[repository], structuredClone(settings)))
+  },
+
+  /** A hosted repository that stays empty. */
+  addRepository(site: Site, { name, joinsPublic }) {
+    if (name in site.repositories) return anyOf(409)
+    return done(() => {
+      site.repositories[name] = {}
+      if (joinsPublic) site.repositories.public.members.push(name)
+    })
+  },
+
+  restart(site: Site, { privateGroups = site.privateGroups }) {
+    return done(() => Object.assign(site, { privateGroups }))
+  },
+
+  backUpAndRestore: () => anyOf('done'),
+}
+
+function done(effect: () => unknown): Outcome[] {
+  return [{ answer: 'done', effect }]
+}
+
+function audited(site: Site, action: string, effect: () => unknown): Outcome[] {
+  return done(() => {
+    effect()
+    site.log('admin', action)
+  })
+}
+
+function dropGrants(site: Site, subject: string): void {
+  for (const [key, grant] of site.grants) if (grant.subject === subject) site.grants.delete(key)
+}

@@ -1,0 +1,67 @@
+/** What reaches a closed network, and what is withdrawn: docs/repository/air-gapped-networks.md. */
+import { addressOf, type File, IMPORTER, pathOf } from '../universe.ts'
+import { contentRefusals, isNew, replacedBy } from './admission.ts'
+import { recordedDownload } from './downloads.ts'
+import { discard } from './removal.ts'
+import type { Site } from './site.ts'
+
+export const BUNDLE_RULES = {
+  record(site: Site, step) {
+    return recordedDownload(site, step).map(({ answer, effect, file }) => ({
+      answer,
+      effect() {
+        effect?.()
+        site.recorded.set(pathOf(step), step)
+        if (file) site.needed.set(pathOf(step), file)
+      },
+    }))
+  },
+
+  /** Exports what the recorded builds would be served now, and imports it inside. */
+  carryBundle(outside: Site, _step, _answer, { inside }) {
+    const served = [...outside.needed.values()]
+      .flatMap((file) => recordedDownload(outside, file))
+      .filter(({ file }) => file)
+    const sent = served.map(({ file }) => file).filter((file) => !isAmong(outside.exported, file))
+    const withdrawn = outside.exported.filter(
+      (file) => isNew(outside, file) || outside.isBlocked(file),
+    )
+    const replaced = withdrawn.filter((old) =>
+      sent.some((file) => addressOf(file) === addressOf(old)),
+    )
+    const effect = () => {
+      for (const { effect } of served) effect()
+      outside.exported = [...outside.exported.filter((file) => !withdrawn.includes(file)), ...sent]
+      outside.bundles.push(sent)
+      discard(
+        inside,
+        inside.files.filter((file) => isAmong(withdrawn, file) && !isAmong(replaced, file)),
+        IMPORTER,
+        'delete',
+      )
+      importFiles(inside, sent)
+    }
+    return [{ answer: { exitCode: sent.every((file) => isTaken(inside, file)) ? 0 : 1 }, effect }]
+  },
+
+  /** The bundle before the last does not bring back what the last has withdrawn. */
+  importOlderBundle(_site, _step, _answer, { outside, inside }) {
+    const files = (outside.bundles.at(-2) ?? []).filter((file) => isAmong(outside.exported, file))
+    return [{ answer: 'done', effect: () => importFiles(inside, files) }]
+  },
+}
+
+function importFiles(inside: Site, files: File[]): void {
+  for (const file of files.filter((file) => isNew(inside, file) && isTaken(inside, file))) {
+    inside.store({ ...file, by: IMPORTER, complete: 'yes' })
+    inside.log(IMPORTER, 'deploy', addressOf(file))
+  }
+}
+
+function isTaken(inside: Site, file: File): boolean {
+  return contentRefusals(inside, [file]).length === 0 && replacedBy(inside, [file]).length === 0
+}
+
+function isAmong(files: File[], file: File): boolean {
+  return files.some((other) => addressOf(other) === addressOf(file) && other.build === file.build)
+}

@@ -1,0 +1,110 @@
+import {
+  AMPLE_QUOTA_BYTES,
+  EXTENSIONS,
+  type File,
+  groupOf,
+  HOSTED,
+  isAt,
+  type Place,
+  PROXY,
+  sizeOf,
+  VERSIONS,
+  versionOf,
+} from '../universe.ts'
+
+export type Stored = File & {
+  /** The publisher. A copy that a build has fetched has none. */
+  by?: string
+  /** `perhaps` where that depends on time, or the manual does not say. */
+  complete?: 'yes' | 'no' | 'perhaps'
+}
+
+/** All that a server remembers, by the manual. */
+export class Site {
+  readonly isClosed: boolean
+  readonly repositories = {
+    releases: { versions: 'release', quota: AMPLE_QUOTA_BYTES },
+    snapshots: { versions: 'snapshot', quota: AMPLE_QUOTA_BYTES },
+    staging: { versions: 'any', quota: AMPLE_QUOTA_BYTES },
+    central: { allow: [], offline: false },
+    team: { members: ['staging', PROXY] },
+    public: { members: [...HOSTED, PROXY] },
+  }
+  files: Stored[] = []
+  /** The files of each deletion, oldest first. */
+  trash: Stored[][] = []
+  privateGroups: string[] = []
+  readonly blocks = new Map()
+  readonly grants = new Map()
+  /** Artifacts and exact groupIds. */
+  readonly claims = new Set<string>()
+  readonly fetchedGroups = new Set<string>()
+  /** The artifacts whose metadata the proxy has fetched. */
+  readonly fetchedLists = new Set<string>()
+  /** By path: what recorded builds have asked for, and what they were served. */
+  readonly recorded = new Map<string, Place>()
+  readonly needed = new Map<string, File>()
+  /** The files of each bundle, and those of all bundles that were not withdrawn since. */
+  readonly bundles: File[][] = []
+  exported: File[] = []
+  readonly audit: string[] = []
+
+  constructor({ isClosed }) {
+    this.isClosed = isClosed
+    this.repositories.central.offline = isClosed
+  }
+
+  /** The hosted and proxy repositories behind a name, in order. */
+  membersOf(name: string): string[] {
+    const members = this.repositories[name].members?.flatMap((member) => this.membersOf(member))
+    return [...new Set(members ?? [name])]
+  }
+
+  filesAt(place: Place): Stored[] {
+    return this.files.filter((file) => isAt(file, place))
+  }
+
+  /** Whether the file's version has its POM and its jar. */
+  isWhole(file: File): boolean {
+    return this.filesAt(versionOf(file)).length === EXTENSIONS.length
+  }
+
+  isRecorded({ artifact, version }: Place): boolean {
+    return this.recorded.values().some((it) => it.artifact === artifact && it.version === version)
+  }
+
+  usedBytes(repository: string): number {
+    return sizeOf(this.files.filter((file) => file.repository === repository))
+  }
+
+  /** Without a build, whether the whole version is. */
+  isBlocked({ artifact, version, extension, build }: Partial<File>): boolean {
+    return this.blocks.values().some((block) => {
+      if (block.artifact !== artifact) return false
+      if (block.below) return VERSIONS.indexOf(version) < VERSIONS.indexOf(block.below)
+      if (block.build && (block.build !== build || extension !== 'jar')) return false
+      return block.version === undefined || block.version === version
+    })
+  }
+
+  /** A deploy claims its artifact, and its group unless an artifact of that was fetched before. */
+  store(file: Stored): void {
+    this.remove(this.filesAt(file))
+    this.files.push(file)
+    const groupId = groupOf(file.artifact)
+    if (file.repository === PROXY) {
+      this.fetchedGroups.add(groupId)
+      return
+    }
+    this.claims.add(file.artifact)
+    if (!this.fetchedGroups.has(groupId)) this.claims.add(groupId)
+  }
+
+  remove(files: readonly Stored[]): void {
+    this.files = this.files.filter((file) => !files.includes(file))
+  }
+
+  log(by: string, action: string, subject = ''): void {
+    this.audit.push(`${by} ${action} ${subject}`.trim())
+  }
+}

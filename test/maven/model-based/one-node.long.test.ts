@@ -1,0 +1,14 @@
+/** @module-tag ci */
+import { test } from 'vitest'
+import { rounds, seeds } from '../../fixture/seed.ts'
+import { expectAgreement } from './agreement.ts'
+import { COMBINATIONS } from './combinations.ts'
+import { sequenceOf } from './sequences.ts'
+
+test.each(Object.keys(COMBINATIONS))('every request obeys %s', (rules) =>
+  expectAgreement(COMBINATIONS[rules]),
+)
+
+test.each(seeds(rounds(4, 60)))('a node does what the model does in sequence %i', (seed) =>
+  expectAgreement(sequenceOf(seed)),
+)
