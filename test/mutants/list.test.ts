@@ -6,6 +6,7 @@ import { MUTANTS } from './list.ts'
 import { MOVE_MUTANTS } from './move-list.ts'
 import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
+import { REPOSITORY_MUTANTS } from './repository-list.ts'
 
 const ALL = [
   ...MUTANTS,
@@ -15,6 +16,7 @@ const ALL = [
   ...BLOB_MUTANTS,
   ...REMOVAL_MUTANTS,
   ...PLACEMENT_MUTANTS,
+  ...REPOSITORY_MUTANTS,
 ]
 
 test.each(ALL)('"$name" fits the sources', ({ edits }) => {

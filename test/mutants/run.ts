@@ -23,11 +23,12 @@ import { MOVE_MUTANTS } from './move-list.ts'
 import type { Mutant } from './mutant.ts'
 import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
+import { REPOSITORY_MUTANTS } from './repository-list.ts'
 import { judge, SURVIVED, type Verdict, verdictOfProperties, verdictOfTests } from './verdict.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const COPIED = [
-  ...['src', 'lib/slice', 'test', 'types'],
+  ...['src', 'lib/slice', 'test', 'types', 'bin', 'scripts', 'lib/java', 'LICENSE'],
   ...['package.json', 'tsconfig.json', 'vitest.config.ts'],
 ]
 const TYPE_CHECKED = [
@@ -44,13 +45,14 @@ const TYPE_CHECKED = [
 const TSCONFIG = {
   extends: './tsconfig.json',
   compilerOptions: { noUnusedLocals: false, noUnusedParameters: false },
-  include: TYPE_CHECKED,
+  include: [...TYPE_CHECKED, 'src/maven'],
 }
 
 /** The properties of consensus, of replicated partitions, and of their moves. */
 const CONSENSUS = 'test/mutants/properties.ts'
 const REPLICATION = 'test/mutants/replication-properties.ts'
 const MOVES = 'test/mutants/move-properties.ts'
+const REPOSITORY = 'test/mutants/repository-properties.ts'
 
 /** The tests that state a property of the protocol, for what the models, the soak and the simulation cannot see; cheap ones first. */
 const SCENARIOS = [
@@ -125,16 +127,17 @@ const OTHERS = [
 
 const pattern = new RegExp(process.argv[2] ?? '')
 
-const ALL = [...MUTANTS, ...OTHERS.flatMap(({ mutants }) => mutants)]
+const ALL = [...MUTANTS, ...REPOSITORY_MUTANTS, ...OTHERS.flatMap(({ mutants }) => mutants)]
 for (const { name, edits } of ALL) {
   for (const { file, find } of edits) {
     const occurrences = readFileSync(join(ROOT, file), 'utf8').split(find).length - 1
     if (occurrences !== 1) throw new Error(`${name}: ${occurrences} times in ${file}: ${find}`)
   }
 }
-const withoutMutant = await Promise.all(
-  [REPLICATION, MOVES, CONSENSUS].map((program) => tryProperties(ROOT, [program])),
-)
+const withoutMutant = await Promise.all([
+  ...[REPLICATION, MOVES, CONSENSUS].map((program) => tryProperties(ROOT, [program])),
+  tryModel(ROOT),
+])
 for (const found of withoutMutant) {
   // It would count as the death of every mutant.
   if (found.kind !== 'survived') throw new Error(`without a mutant: ${found.reason}`)
@@ -199,6 +202,7 @@ async function tryMutant(mutant: Mutant, directory: string): Promise<Verdict> {
 
 /** The cheap ones first. */
 function checksOf(mutant: Mutant, directory: string): (() => Promise<Verdict>)[] {
+  if (REPOSITORY_MUTANTS.includes(mutant)) return [() => tryModel(directory)]
   const other = OTHERS.find(({ mutants }) => mutants.includes(mutant))
   if (other === undefined) {
     const scope = mutant.edits.some(({ file }) => /slot|voterSet/.test(file)) ? 'slot' : 'log'
@@ -208,6 +212,13 @@ function checksOf(mutant: Mutant, directory: string): (() => Promise<Verdict>)[]
   const { program, tests } = other
   const scenarios = () => tryScenarios(tests, directory)
   return program ? [() => tryProperties(directory, [program]), scenarios] : [scenarios]
+}
+
+/** A node loads the repository from its jar, so that is built first. */
+async function tryModel(directory: string): Promise<Verdict> {
+  const { status } = await run(directory, ['scripts/build.ts', '--quiet'])
+  if (status !== 0) throw new Error(`${directory} cannot be built`)
+  return tryProperties(directory, [REPOSITORY])
 }
 
 async function tryProperties(directory: string, command: readonly string[]): Promise<Verdict> {

@@ -70,6 +70,20 @@ export const COMBINATIONS: Record<string, Step[]> = {
     ...ARTIFACTS.map((artifact) => get(artifact, '1.2')),
     ...reads('admin'),
   ],
+  'the end of a claim, and private groups': [
+    ...deploy(),
+    PURGE,
+    { kind: 'removeClaim', target: artifact },
+    get(artifact, '1.10'),
+    ...deploy(),
+    { kind: 'removeClaim', target: 'com.acme' },
+    get(artifact, '1.10'),
+    get('com.acme:lib'),
+    { kind: 'restart', how: 'stop', privateGroups: ['com.acme'] },
+    get('com.acme:lib'),
+    get('com.acme:lib', '2.0'),
+  ],
+
   'the rule that a group which was fetched before is not claimed': [
     get(artifact, '1.10'),
     ...deploy(),

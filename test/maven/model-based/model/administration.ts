@@ -15,6 +15,11 @@ export const ADMINISTRATION_RULES = {
     })
   },
 
+  removeClaim(site: Site, { target }) {
+    if (!site.claims.has(target)) return anyOf(404)
+    return audited(site, 'unclaim', () => site.claims.delete(target))
+  },
+
   grant(site: Site, { grant }) {
     return audited(site, 'grant', () => site.grants.set(JSON.stringify(grant), grant))
   },

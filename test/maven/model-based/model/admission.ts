@@ -1,8 +1,10 @@
 /** How files enter: docs/repository/repositories.md and blocks-and-promotion.md. */
+
 import { addressOf, EXTENSIONS, HOSTED, PROXY, SNAPSHOT, sizeOf, versionOf } from '../universe.ts'
 import { denials } from './access.ts'
 import { anyOf, type Outcome, unless, when } from './outcome.ts'
 import type { Site, Stored } from './site.ts'
+import { isStopped } from './upstream.ts'
 
 export const ADMISSION_RULES = {
   put(site: Site, step) {
@@ -53,8 +55,13 @@ export const ADMISSION_RULES = {
       ...when(site.isBlocked(file), 403),
       ...when(copy && copy.build !== file.build, 409),
     ]
-    const effect = () => site.store(file)
-    return unless(refusals, copy ? { answer: 200 } : { answer: 201, effect })
+    const effect = () => {
+      site.store(file)
+      site.log(file.by, 'import', addressOf(file))
+    }
+    // The same bytes turn a stopped copy into one that an administrator has brought.
+    const again = copy && isStopped(site, copy) ? { answer: 200, effect } : { answer: 200 }
+    return unless(refusals, copy ? again : { answer: 201, effect })
   },
 
   promote(site: Site, { to, ...step }) {

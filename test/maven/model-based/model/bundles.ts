@@ -1,5 +1,5 @@
 /** What reaches a closed network, and what is withdrawn: docs/repository/air-gapped-networks.md. */
-import { addressOf, type File, IMPORTER, pathOf } from '../universe.ts'
+import { addressOf, type File, IMPORTER, PROXY, pathOf } from '../universe.ts'
 import { contentRefusals, isNew, replacedBy } from './admission.ts'
 import { recordedDownload } from './downloads.ts'
 import { discard } from './removal.ts'
@@ -54,7 +54,7 @@ export const BUNDLE_RULES = {
 function importFiles(inside: Site, files: File[]): void {
   for (const file of files.filter((file) => isNew(inside, file) && isTaken(inside, file))) {
     inside.store({ ...file, by: IMPORTER, complete: 'yes' })
-    inside.log(IMPORTER, 'deploy', addressOf(file))
+    inside.log(IMPORTER, file.repository === PROXY ? 'import' : 'deploy', addressOf(file))
   }
 }
 

@@ -1,13 +1,14 @@
 /** What a proxy may ask for and serve: "Dependency confusion" in proxy-repositories.md. */
-import { groupOf, isInGroup } from '../universe.ts'
+import { groupOf, isInGroup, PROXY } from '../universe.ts'
 import type { Site, Stored } from './site.ts'
 
-/** A claim on an artifact and `private_groups` always hold; one on a group yields to `allow`. */
+/** A claim on an artifact and `private_groups` always hold; one on a group yields to `allow` and imports. */
 export function mayAskUpstream(site: Site, artifact: string): boolean {
   if (site.claims.has(artifact) || isPrivate(site, artifact)) return false
   const { allow } = site.repositories.central
   if (allow.length > 0) return allow.some((groupId) => isInGroup(artifact, groupId))
-  return !site.claims.has(groupOf(artifact))
+  const isBrought = site.filesAt({ repository: PROXY, artifact }).some(({ by }) => by !== undefined)
+  return isBrought || !site.claims.has(groupOf(artifact))
 }
 
 /** `private_groups` stops what builds have fetched, not what an administrator or a bundle brought. */

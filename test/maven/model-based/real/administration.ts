@@ -15,6 +15,11 @@ export const ADMINISTRATION = {
     for (const { target } of blocks) await server.api('POST', `${METHODS}/unblock`, { target })
   },
 
+  async removeClaim(server: Server, { target }) {
+    const { ok, status } = await server.call('admin', 'remove-claim', { target })
+    return ok ? 'done' : status
+  },
+
   async grant(server: Server, { grant }) {
     await server.api('POST', 'grants', grant)
   },

@@ -24,7 +24,8 @@ export async function realState(server: Server): Promise<string[]> {
 export async function realAudit(server: Server): Promise<string[]> {
   const { entries } = await server.api('GET', `audit?count=${AUDIT_COUNT_MAX}`)
   return entries.flatMap(({ by, action, subject, artifact }) => {
-    if (['block', 'unblock', 'grant'].includes(action)) return `${by} ${action}`
+    if (['block', 'unblock', 'grant', 'unclaim'].includes(action)) return `${by} ${action}`
+    if (action === 'import' && subject.startsWith(`${PROXY}/`)) return `${by} ${action} ${subject}`
     if (artifact === undefined) return []
     return `${by} ${action} ${action === 'deploy' ? subject : subject.replace(/\/[^/]*\.(jar|pom)$/, '')}`
   })
