@@ -16,6 +16,7 @@ const TICKET_KEY = 'tickets/key'
 
 const TOKENS = 'tokens/'
 const REPOSITORIES = 'repository/'
+const PUBLIC = 'repository/public'
 const SERVICES = 'platform/service/'
 const BLUEPRINTS = 'platform/blueprint/'
 
@@ -49,11 +50,16 @@ export function planControl(
   const taken = new Set([...saved, ...present].map(({ key }) => key))
   const writes: ControlOperation[][] = []
   const renamedTokens: { from: string; to: string }[] = []
+  const group = saved.find(({ key }) => key === PUBLIC)
   for (const record of saved.filter(({ key }) => isBackedUp(key)).sort(inWriteOrder)) {
     const { key } = record
     const value = restoredValue(record)
     if (value === undefined) continue
     const write: ControlOperation[] = [{ kind: 'put', key, value }]
+    // A repository that is newer than `public` is a member, were it only until the next write.
+    if (group !== undefined && isDecidedBy(group, record)) {
+      write.push({ kind: 'put', key: PUBLIC, value: restoredRepository(group.value) })
+    }
     const replaced = values.get(key)
     // The administrator who restores must not be locked out.
     if (key.startsWith(TOKENS) && replaced !== undefined && replaced !== value) {
@@ -73,19 +79,34 @@ function inWriteOrder(a: ControlRecord, b: ControlRecord): number {
   return rank(a) - rank(b) || addedAt(a) - addedAt(b)
 }
 
-/** The revision at which repositories were added is their order in the group `public`. */
+/**
+ * Releases before 0.5.0 do not list all members of `public`: it also has the repositories that were
+ * added after its last change, in that order.
+ */
 function addedAt({ key, value, revision }: ControlRecord): number {
-  const { since } = key.startsWith(REPOSITORIES) ? fieldsOf(value) : {}
+  const { since } = key.startsWith(REPOSITORIES) && key !== PUBLIC ? fieldsOf(value) : {}
   return typeof since === 'number' ? since : revision
+}
+
+/** Whether the record is a repository that is in `public` only if that lists it. */
+function isDecidedBy(group: ControlRecord, record: ControlRecord): boolean {
+  return (
+    record.key.startsWith(REPOSITORIES) && record !== group && addedAt(record) <= group.revision
+  )
+}
+
+/**
+ * A `since` of 0 is a decision about `public`. Any other is a revision of the old cluster, and the
+ * order of the writes takes its place.
+ */
+function restoredRepository(value: string): string {
+  const { since, ...settings } = fieldsOf(value)
+  return since === undefined || since === 0 ? value : JSON.stringify(settings)
 }
 
 /** Undefined for a record that is left out. */
 function restoredValue({ key, value }: ControlRecord): string | undefined {
-  if (key.startsWith(REPOSITORIES)) {
-    // A revision of the old cluster. The order of the writes takes its place.
-    const { since, ...settings } = fieldsOf(value)
-    return since === undefined ? value : JSON.stringify(settings)
-  }
+  if (key.startsWith(REPOSITORIES)) return restoredRepository(value)
   if (!key.startsWith(SERVICES)) return value
   // A change of the version that was under way names nodes of the old cluster.
   const { next, failure, ...service } = fieldsOf(value)
