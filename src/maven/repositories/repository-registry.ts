@@ -4,9 +4,25 @@ import type { RequestId } from '../../base/ids.ts'
 import { certificatesIn } from '../../base/pem.ts'
 import type { ControlOperation, ControlStore, Revision } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
-import type { HostedRepository, Repositories, RepositorySettings } from './repository.ts'
+import { isListStored, leavePublic, publicMembers, putPublic } from './public-members.ts'
+import {
+  type HostedRepository,
+  PUBLIC,
+  type Repositories,
+  type RepositorySettings,
+  withJoined,
+} from './repository.ts'
 import { checkAdded, complete, type GivenRepository } from './settings.ts'
+import {
+  DECIDED,
+  decodeRepositories,
+  putRepository,
+  repositoryKey,
+  type StoredRepositories,
+  type StoredRepository,
+} from './stored-repository.ts'
 
 export type RepositoryRegistryParts = {
   readonly control: ControlStore
@@ -39,19 +55,6 @@ export type SettingsHooks = {
 /** As somebody wrote a repository or a part of it. */
 type Given = Readonly<Record<string, unknown>>
 
-type Entry = {
-  readonly given: GivenRepository
-  readonly since: Revision
-  readonly revision: Revision
-}
-
-/**
- * Each repository has a key. The value has its settings as they were given, without the type for a
- * proxy one; nodes that know no other kind read the `url`. `since` is the revision at which it was
- * added, if it was changed later.
- */
-const PREFIX = 'repository/'
-
 /** Exists while no upstream may be asked for anything. */
 const OFFLINE = 'repository-offline'
 
@@ -79,10 +82,15 @@ export class RepositoryRegistry {
   }
 
   /** Resolves when the repositories are complete. They follow the control state until `close`. */
-  open(): Promise<void> {
-    return this.#follower.follow(WATCHED, async (change) => {
+  async open(): Promise<void> {
+    await this.#follower.follow(WATCHED, async (change) => {
       if (change?.key !== REFRESH) await this.#follower.answer(() => this.#read())
       else if (change.value !== undefined) this.#parts.refresh(change.value)
+    })
+    // If this fails, `public` has the same members, and the next start or command stores them.
+    await this.#writeWithPublic((stored) => {
+      const members = publicMembers(stored, this.#parts.repositories)
+      return ok(isListStored(members, stored) ? [] : [putPublic(members)])
     })
   }
 
@@ -112,12 +120,20 @@ export class RepositoryRegistry {
     const whole = { type: 'proxy', ...versions, ...given }
     const checked = checkAdded(name, whole, repositories.settings)
     if (!checked.ok) return err(refusal('invalid', checked.error))
-    // `public` takes in only what is newer than its list of members.
-    const since = joinsPublic === false ? (0 as Revision) : undefined
+    const typeOf = (each: string) =>
+      (each === name ? checked.value : repositories.settings[each])?.type
     const written = await this.#parts.hooks.apply(name, complete(checked.value), () =>
-      this.#write(put(name, checked.value, since), 'absent'),
+      this.#writeWithPublic((stored) => {
+        if (stored.has(name)) return err(taken(name))
+        const others = publicMembers(stored, repositories).filter((each) => each !== name)
+        return ok(
+          joinsPublic === false
+            ? [putRepository(name, checked.value, DECIDED), putPublic(others)]
+            : [putRepository(name, checked.value), putPublic(withJoined(others, [name], typeOf))],
+        )
+      }),
     )
-    if (!written.ok) return written.error.kind === 'exists' ? err(taken(name)) : written
+    if (!written.ok) return written
     return this.#found(name)
   }
 
@@ -130,8 +146,9 @@ export class RepositoryRegistry {
     const entry = read.value.get(name)
     const given = this.#changed(name, entry, changes)
     if (!given.ok) return given
+    const since = name === PUBLIC ? DECIDED : entry?.since
     const written = await this.#parts.hooks.apply(name, complete(given.value), () =>
-      this.#write(put(name, given.value, entry?.since), entry?.revision ?? 'absent'),
+      this.#write(putRepository(name, given.value, since), entry?.revision ?? 'absent'),
     )
     const changed = written.ok ? await this.#found(name) : written
     if (!changed.ok) return changed
@@ -165,7 +182,7 @@ export class RepositoryRegistry {
     const refused = this.#refuseChange(name, 'remove')
     if (refused !== undefined) return err(refused)
     const user = Object.entries(repositories.settings).find(
-      ([group, each]) => each.type === 'group' && group !== 'public' && each.members.includes(name),
+      ([group, each]) => each.type === 'group' && group !== PUBLIC && each.members.includes(name),
     )
     if (user !== undefined) {
       const detail = `'${name}' is a member of the group '${user[0]}': remove it there first.`
@@ -178,9 +195,13 @@ export class RepositoryRegistry {
       const detail = `'${name}' has artifacts, such as ${own.value}: delete them first.`
       return err(refusal('read-only', detail))
     }
-    const revision = read.value.get(name)?.revision ?? 'absent'
+    const revision = read.value.get(name)?.revision
     return this.#parts.hooks.apply(name, undefined, () =>
-      this.#write({ kind: 'delete', key: PREFIX + name }, revision),
+      this.#writeWithPublic((stored) => {
+        if (stored.get(name)?.revision !== revision) return JUST_CHANGED
+        const removal = { kind: 'delete', key: repositoryKey(name) } as const
+        return ok([removal, leavePublic(name, stored, repositories)])
+      }),
     )
   }
 
@@ -204,7 +225,7 @@ export class RepositoryRegistry {
 
   #changed(
     name: string,
-    entry: Entry | undefined,
+    entry: StoredRepository | undefined,
     changes: Given,
   ): Result<GivenRepository, Refusal> {
     const { settings } = this.#parts.repositories
@@ -239,12 +260,12 @@ export class RepositoryRegistry {
     const settings = repositories.settings[name]
     if (settings === undefined) return undefined
     const isDeclared = repositories.isDeclared(name)
-    const isAdded = !isDeclared && !repositories.isBuiltIn(name)
+    const isAdded = repositories.isAdded(name)
     const { type } = settings
     const isOffline = found.ok && found.value.type === 'proxy' && found.value.offline
     const isWithAll = isOffline && settings.type === 'proxy' && !settings.offline
     const offline = isWithAll ? { offline: true, isOfflineWithAll: true } : {}
-    // Members of `public` may have been removed; it has them again when they are added again.
+    // `public` may list what an older release has removed, or aether.toml no longer declares.
     const isThere = (member: string) => repositories.find(member).ok
     const members = settings.type === 'group' ? { members: settings.members.filter(isThere) } : {}
     const figures = await this.#parts.hooks.figures(name)
@@ -272,39 +293,62 @@ export class RepositoryRegistry {
     await this.#read()
     if (written.ok) return ok(undefined)
     if (written.error.kind !== 'conflict') return err(storeRefusal(written.error))
-    return err(refusal('exists', 'Somebody else has just changed it. Look at it, and try again.'))
+    return JUST_CHANGED
   }
 
-  /** Reads the added repositories, oldest first, and updates the repositories of this node. */
-  async #read(): Promise<Result<ReadonlyMap<string, Entry>, Refusal>> {
-    const listed = await this.#parts.control.list(WATCHED)
-    if (!listed.ok) return err(storeRefusal(listed.error))
-    const entries = listed.value
-      .filter(({ key }) => key.startsWith(PREFIX))
-      .map(({ key, value, revision }) => {
-        const { since = revision, ...given } = JSON.parse(value) as Given & { since?: Revision }
-        const entry = { given: { type: 'proxy', ...given } as GivenRepository, since, revision }
-        return [key.slice(PREFIX.length), entry] as const
+  /** One atomic write that includes `public`. It is planned again if one of its keys has changed. */
+  #writeWithPublic(
+    plan: (stored: StoredRepositories) => Result<readonly ControlOperation[], Refusal>,
+  ): Promise<Result<void, Refusal>> {
+    const { control, newRequestId } = this.#parts
+    return retryOnConflict(JUST_CHANGED, async (): Promise<Result<void, Refusal> | 'conflict'> => {
+      const before = await this.#read()
+      if (!before.ok) return before
+      const planned = plan(before.value)
+      if (!planned.ok) return planned
+      if (planned.value.length === 0) return ok(undefined)
+      const revisions = new Map(
+        [...before.value].map(([name, { revision }]) => [repositoryKey(name), revision]),
+      )
+      const preconditions = planned.value.map(({ key }) => ({
+        key,
+        revision: revisions.get(key) ?? ('absent' as const),
+      }))
+      const written = await control.write(planned.value, {
+        preconditions,
+        requestId: newRequestId(),
       })
-      .sort(([, a], [, b]) => a.since - b.since)
-    const added = entries.map(([name, { given, since, revision }]) => {
-      return { name, settings: complete(given), since, revision }
+      if (!written.ok)
+        return written.error.kind === 'conflict' ? 'conflict' : err(storeRefusal(written.error))
+      await this.#listAddedBetween(Math.max(0, ...revisions.values()), written.value)
+      return ok(undefined)
     })
+  }
+
+  /** No precondition notices a repository that an older release adds between a read and a write. */
+  async #listAddedBetween(readAt: number, writtenAt: Revision): Promise<void> {
+    const stored = await this.#read()
+    if (!stored.ok || stored.value.get(PUBLIC)?.revision !== writtenAt) return
+    const members = publicMembers(stored.value, this.#parts.repositories, readAt)
+    if (!isListStored(members, stored.value)) await this.#write(putPublic(members), writtenAt)
+  }
+
+  /** Reads the stored repositories, and updates those of this node. */
+  async #read(): Promise<Result<StoredRepositories, Refusal>> {
+    const { control, repositories } = this.#parts
+    const listed = await control.list(WATCHED)
+    if (!listed.ok) return err(storeRefusal(listed.error))
+    const stored = decodeRepositories(listed.value)
+    const added = [...stored].map(([name, { given }]) => ({ name, settings: complete(given) }))
     const isOffline = listed.value.some(({ key }) => key === OFFLINE)
-    this.#parts.repositories.use(added, isOffline)
-    return ok(new Map(entries))
+    repositories.use(added, isOffline, publicMembers(stored, repositories))
+    return ok(stored)
   }
 }
 
-function put(
-  name: string,
-  { type, ...given }: GivenRepository,
-  since?: Revision,
-): ControlOperation {
-  const kind = type === 'proxy' ? {} : { type }
-  const value = JSON.stringify({ ...kind, ...given, ...(since !== undefined && { since }) })
-  return { kind: 'put', key: PREFIX + name, value }
-}
+const JUST_CHANGED = err(
+  refusal('exists', 'Somebody else has just changed it. Look at it, and try again.'),
+)
 
 function taken(name: string): Refusal {
   return refusal('exists', `A repository '${name}' already exists.`)

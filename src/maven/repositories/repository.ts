@@ -1,5 +1,4 @@
 import { defaultMetadataMinutes, type SettingsOf } from '../../api-types/repository-settings.ts'
-import type { Revision } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Remote } from '../../slice/index.ts'
 import type { LayoutPath } from '../model/layout.ts'
@@ -90,11 +89,16 @@ export function proxySettings(
   }
 }
 
+/** The repository from which builds resolve. */
+export const PUBLIC = 'public'
+
+export const BUILT_IN_MEMBERS: readonly string[] = ['releases', 'snapshots']
+
 /** Every node has these. Commands may change them, unless they are declared otherwise. */
 export const BUILT_IN: RepositorySettings = {
   releases: { type: 'hosted', versions: 'release', adminOnly: false },
   snapshots: { type: 'hosted', versions: 'snapshot', adminOnly: false },
-  public: { type: 'group', members: ['releases', 'snapshots'] },
+  public: { type: 'group', members: BUILT_IN_MEMBERS },
   infra: { type: 'hosted', versions: 'any', adminOnly: true },
 }
 
@@ -102,9 +106,6 @@ export const BUILT_IN: RepositorySettings = {
 export type AddedRepository = {
   readonly name: string
   readonly settings: RepositorySettings[string]
-  /** When it was added, and when it was last changed, in revisions of the control state. */
-  readonly since: Revision
-  readonly revision: Revision
 }
 
 /**
@@ -128,16 +129,24 @@ export class Repositories {
     this.#caches = cachesIn(given)
   }
 
-  /** Has exactly these, in the order in which they were added, besides the given ones. */
-  use(added: readonly AddedRepository[], isOffline = false): void {
+  /**
+   * Has exactly these besides the given ones. `publicMembers` is the stored list of `public`; a
+   * declared `public` takes from it only the repositories that were added by command.
+   */
+  use(
+    added: readonly AddedRepository[],
+    isOffline = false,
+    publicMembers = BUILT_IN_MEMBERS,
+  ): void {
     const fresh = added.filter(({ name }) => !this.isDeclared(name))
     const changed = fresh.map((each) => [each.name, each.settings] as const)
     const settings = { ...this.#given, ...Object.fromEntries(changed) }
     const { [PUBLIC]: shown } = settings
     if (shown?.type === 'group') {
-      const listed = fresh.find(({ name }) => name === PUBLIC)?.revision ?? 0
-      const later = fresh.filter(({ name, since }) => since > listed && !this.isBuiltIn(name))
-      const members = withLater(shown.members, later, settings)
+      const joined = publicMembers.filter((name) => this.isAdded(name))
+      const members = this.isDeclared(PUBLIC)
+        ? withJoined(shown.members, joined, (name) => settings[name]?.type)
+        : publicMembers
       Object.assign(settings, { [PUBLIC]: { ...shown, members } })
     }
     this.#settings = settings
@@ -148,6 +157,11 @@ export class Repositories {
   /** Whether it is in the settings of this node, where alone it can be changed. */
   isDeclared(name: string): boolean {
     return Object.hasOwn(this.#given, name) && !this.isBuiltIn(name)
+  }
+
+  /** Whether a repository of this name is neither declared nor built in. */
+  isAdded(name: string): boolean {
+    return !Object.hasOwn(this.#given, name)
   }
 
   isBuiltIn(name: string): boolean {
@@ -220,23 +234,17 @@ export class Repositories {
 }
 
 /**
- * The repository from which builds resolve. What is added by command is in it without being named.
+ * Hosted repositories join before those of upstreams, which are asked last. Groups and build caches
+ * stay out.
  */
-const PUBLIC = 'public'
-
-/**
- * Hosted repositories come before those of upstreams, which are asked last. Groups are made of
- * the others, and stay out.
- */
-function withLater(
+export function withJoined(
   members: readonly string[],
-  later: readonly AddedRepository[],
-  all: RepositorySettings,
+  joining: readonly string[],
+  typeOf: (name: string) => RepositorySettings[string]['type'] | undefined,
 ): readonly string[] {
-  const fresh = later.filter(({ name }) => !members.includes(name))
-  const namesOf = (type: Repository['type']) =>
-    fresh.filter(({ settings }) => settings.type === type).map(({ name }) => name)
-  const firstProxy = members.findIndex((name) => all[name]?.type === 'proxy')
+  const namesOf = (type: Member['type']) =>
+    joining.filter((name) => !members.includes(name) && typeOf(name) === type)
+  const firstProxy = members.findIndex((name) => typeOf(name) === 'proxy')
   const end = firstProxy < 0 ? members.length : firstProxy
   const [own, others] = [members.slice(0, end), members.slice(end)]
   return [...own, ...namesOf('hosted'), ...others, ...namesOf('proxy')]

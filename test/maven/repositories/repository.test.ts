@@ -7,39 +7,16 @@ import {
   type RepositorySettings,
 } from '../../../src/maven/repositories/repository.ts'
 
-const HOSTED = { type: 'hosted', versions: 'any', adminOnly: false } as const
 const PROXY = proxySettings({ url: 'https://upstream.example' })
 
-/** Added in this order, `public` changed last of all or never. */
-function added(given: RepositorySettings, changed: Record<string, number> = {}): AddedRepository[] {
-  return Object.entries(given).map(([name, settings], at) => {
-    return { name, settings, since: at + 1, revision: changed[name] ?? at + 1 }
-  })
+function added(given: RepositorySettings): AddedRepository[] {
+  return Object.entries(given).map(([name, settings]) => ({ name, settings }))
 }
 
 function membersOf(repositories: Repositories, name = 'public'): readonly string[] {
   const found = repositories.find(name)
   return found.ok && found.value.type === 'group' ? found.value.members.map((it) => it.name) : []
 }
-
-test('has what is added in public: hosted repositories before those of other servers', () => {
-  const repositories = new Repositories(BUILT_IN)
-  const all = { type: 'group', members: ['libs'] } as const
-  repositories.use(added({ central: PROXY, libs: HOSTED, all, other: PROXY }))
-  expect(membersOf(repositories)).toEqual(['releases', 'snapshots', 'libs', 'central', 'other'])
-  repositories.use([])
-  expect(membersOf(repositories)).toEqual(['releases', 'snapshots'])
-})
-
-test('leaves out of public what its settings leave out, until something else is added', () => {
-  const repositories = new Repositories(BUILT_IN)
-  const shown = { type: 'group', members: ['other', 'releases'] } as const
-  const given = { central: PROXY, other: PROXY, public: shown, libs: HOSTED }
-  repositories.use(added(given))
-  expect(membersOf(repositories)).toEqual(['libs', 'other', 'releases'])
-  repositories.use(added(given, { public: 9 }))
-  expect(membersOf(repositories)).toEqual(['other', 'releases'])
-})
 
 test('has each repository of a group of groups once, where it comes first', () => {
   const repositories = new Repositories({

@@ -24,7 +24,11 @@ import { cleanup } from '../lifecycle/cleanup.ts'
 import { type RepoFlags, settingsOf } from './repo-settings.ts'
 
 /** `aether repo add central`: at the address that Maven on this machine uses, or at `--url`. */
-export async function repoAdd(name: string, flags: RepoFlags, session: Session): Outcome {
+export async function repoAdd(
+  name: string,
+  { public: joinsPublic = true, ...flags }: RepoFlags,
+  session: Session,
+): Outcome {
   if (!isName(name)) return err(notAName(name))
   const { server, environment } = session
   const type = flags.type ?? impliedType(flags)
@@ -38,11 +42,11 @@ export async function repoAdd(name: string, flags: RepoFlags, session: Session):
   if (!settings.ok) return settings
   const given = Object.entries(settings.value).filter(([, value]) => value !== null)
   const kind = type === 'proxy' ? {} : { type }
-  const body = { name, ...Object.fromEntries(given), ...kind }
+  const body = { name, ...Object.fromEntries(given), ...kind, ...(!joinsPublic && { joinsPublic }) }
   const added = await callRepository(server, addRepository, body)
   if (!added.ok) return added
   warnOf([added.value], session)
-  return ok({ data: added.value, text: textOfAdded(added.value, server.url) })
+  return ok({ data: added.value, text: textOfAdded(added.value, server.url, joinsPublic) })
 }
 
 function impliedType({ members, size }: RepoFlags): string {
@@ -168,10 +172,12 @@ async function addressOf(
 function textOfAdded(
   { name, type, url = '', deployed }: Repository & { deployed?: Deployed | undefined },
   server: string,
+  joinsPublic: boolean,
 ): string {
   const builds = `${server}/repository`
   if (type === 'cache') return textOfCache(name, `${builds}/${name}`)
   if (type === 'group') return `Added ${name}. Builds resolve from ${builds}/${name}.`
+  if (!joinsPublic) return `Added ${name} at ${builds}/${name}. It is not in public.`
   if (type === 'proxy') {
     const text = `Added ${name} (${plain(url)}). Builds use it through ${builds}/public.`
     const setup = `So that they no longer ask that server themselves, renew their settings: ${server}/`

@@ -14,6 +14,7 @@ import { readSecret } from '../blueprint/secret.ts'
 export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> & {
   readonly all?: true
   readonly dryRun?: true
+  readonly public?: boolean
   readonly type?: string
   readonly url?: string
   readonly offline?: boolean

@@ -17,6 +17,7 @@ export function defineRepo(
       'add a repository: one of another server, whose files are fetched when builds request them, or with --type hosted or --members one of this cluster, or with --type cache a build cache',
     )
     .option('--type <type>', 'proxy, hosted, group or cache (default: by the other options)')
+    .option('--no-public', 'keep it out of the group public')
   withSettings(add).action((name: string, flags: RepoFlags) =>
     run(async (session) => (await admin()).repoAdd(name, flags, session)),
   )

@@ -1,0 +1,53 @@
+/** Repositories as the control state has them. Releases before 0.5.0 use the same keys. */
+
+import type { ControlOperation, Revision } from '../../base/port.ts'
+import type { GivenRepository } from './settings.ts'
+
+/**
+ * Each repository has a key. The value has its settings as they were given, without the type for a
+ * proxy one, and may have `since`. Older releases cannot change a value that has any other field.
+ */
+const PREFIX = 'repository/'
+
+export type StoredRepository = {
+  readonly given: GivenRepository
+  /** The revision at which it was added, or `DECIDED`. */
+  readonly since: Revision
+  readonly revision: Revision
+}
+
+/** By name, oldest first. */
+export type StoredRepositories = ReadonlyMap<string, StoredRepository>
+
+/**
+ * As the `since` of a repository: no release adds it to `public` unasked. As that of `public`: its
+ * list says which added repositories are members, even where aether.toml declares the group.
+ */
+export const DECIDED = 0 as Revision
+
+export function repositoryKey(name: string): string {
+  return PREFIX + name
+}
+
+export function decodeRepositories(
+  entries: readonly { key: string; value: string; revision: Revision }[],
+): StoredRepositories {
+  const decoded = entries
+    .filter(({ key }) => key.startsWith(PREFIX))
+    .map(({ key, value, revision }) => {
+      const { since = revision, ...given } = JSON.parse(value) as { since?: Revision }
+      const stored = { given: { type: 'proxy', ...given } as GivenRepository, since, revision }
+      return [key.slice(PREFIX.length), stored] as const
+    })
+  return new Map(decoded.sort(([, a], [, b]) => a.since - b.since))
+}
+
+export function putRepository(
+  name: string,
+  { type, ...given }: GivenRepository,
+  since?: Revision,
+): ControlOperation {
+  const kind = type === 'proxy' ? {} : { type }
+  const value = JSON.stringify({ ...kind, ...given, ...(since !== undefined && { since }) })
+  return { kind: 'put', key: repositoryKey(name), value }
+}
