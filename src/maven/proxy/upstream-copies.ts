@@ -171,8 +171,9 @@ export class UpstreamCopies {
     const copy = found.value
     if (copy !== undefined && this.isCurrent(proxy, path, copy)) return ok(true)
     const key = keyOf(proxy, path)
-    // When there was a file before, one missing answer is not enough.
-    const isGone = (misses: number) => misses >= (copy === undefined ? 1 : 2)
+    const own = copy && isFromUpstreamOf(proxy, copy) ? copy : undefined
+    // When this upstream had the file before, one missing answer is not enough.
+    const isGone = (misses: number) => misses >= (own === undefined ? 1 : 2)
     const known = this.#negativeCache.countMiss(key, this.#clock.nowMs())
     if (known > 0) return ok(!isGone(known))
     const ask = () => this.#ask(proxy, path, copy, fetch)
@@ -205,9 +206,10 @@ export class UpstreamCopies {
   }
 
   /** Whether the copy is served without asking its upstream. */
-  isCurrent(proxy: ProxyRepository, path: UpstreamPath, { record }: StoredFile): boolean {
+  isCurrent(proxy: ProxyRepository, path: UpstreamPath, copy: StoredFile): boolean {
     if (isImmutable(path) || proxy.offline) return true
-    const ageMs = this.#clock.nowMs() - (record.origin?.checkedMs ?? 0)
+    if (!isFromUpstreamOf(proxy, copy)) return false
+    const ageMs = this.#clock.nowMs() - (copy.record.origin?.checkedMs ?? 0)
     return ageMs >= 0 && ageMs < proxy.metadataAgeMsMax
   }
 
@@ -220,7 +222,11 @@ export class UpstreamCopies {
   ): Promise<Result<Fetched, Refusal>> {
     const upstream = this.#upstreamOf(proxy)
     const headers = viaHeader(proxy, this.#parts.serverId)
-    const request = { path: encodePath(layout.path), headers, conditions: conditionsOf(existing) }
+    const request = {
+      path: encodePath(layout.path),
+      headers,
+      conditions: conditionsOf(proxy, existing),
+    }
     const arriving = {
       proxy,
       upstream,
@@ -281,8 +287,17 @@ function keyOf(proxy: ProxyRepository, { path }: UpstreamPath): string {
   return `${serverOf(proxy)}/${path}`
 }
 
-function conditionsOf(copy: StoredFile | undefined): Readonly<Record<string, string>> {
-  const { etag, lastModified } = copy?.record.origin ?? {}
+/** The age, date and ETag of a copy from another URL say nothing about this upstream's file. */
+function isFromUpstreamOf({ url }: ProxyRepository, { record }: StoredFile): boolean {
+  return record.origin?.url === url
+}
+
+function conditionsOf(
+  proxy: ProxyRepository,
+  copy: StoredFile | undefined,
+): Readonly<Record<string, string>> {
+  if (copy === undefined || !isFromUpstreamOf(proxy, copy)) return {}
+  const { etag, lastModified } = copy.record.origin ?? {}
   return {
     ...(etag === undefined ? {} : { 'if-none-match': etag }),
     ...(lastModified === undefined ? {} : { 'if-modified-since': lastModified }),
