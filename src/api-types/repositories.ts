@@ -9,6 +9,7 @@ import {
   type RepositoryType,
   type SettingValues,
 } from './repository-settings.ts'
+import { RepositoryName } from './tokens.ts'
 
 /** The service that has these methods. */
 export const ARTIFACT_REPO = 'artifact-repo'
@@ -104,8 +105,17 @@ export const removeRepository = adminSpec({
   right: 'administer',
   audit: { action: 'remove', subject: 'repository {name}' },
   input: z.object({ name: z.string() }),
-  output: z.object({ name: z.string() }),
+  output: z.object({ name: z.string(), warnings: z.optional(Texts) }),
   aliases: [{ method: 'DELETE', path: '/repositories/{name}' }],
+})
+
+export const evictCopies = adminSpec({
+  name: 'evict-copies',
+  description: 'Delete the copies of a removed proxy, or those from one upstream, for good',
+  right: 'administer',
+  audit: { action: 'evict' },
+  input: z.strictObject({ name: RepositoryName, from: z.optional(z.string()) }),
+  output: z.object({ files: z.number(), bytes: z.number() }),
 })
 
 export const setOffline = adminSpec({

@@ -209,7 +209,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     repositoryHost({
       cluster,
       platform,
-      tokens: bringUp.access.tokens,
+      access: bringUp.access,
       bundleKeys: config.mirror,
       address: placeOf(config),
     })

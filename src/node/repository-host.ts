@@ -4,6 +4,7 @@ import { FEATURES, type Feature } from '../cluster/index.ts'
 import type { Platform } from '../platform/platform.driver.ts'
 import { waitForFeature } from '../platform/state/wait-for-feature.driver.ts'
 import type { IndexerReport, RepositoryHost } from '../slice/index.ts'
+import { type RightStores, rightsOn } from './access/repository-rights.ts'
 import type { TokenStore } from './access/token-store.ts'
 import { unanswered } from './api/api-refusal.ts'
 import { type PublicAddress, shownUrl } from './ui/shown-url.ts'
@@ -11,7 +12,7 @@ import { type PublicAddress, shownUrl } from './ui/shown-url.ts'
 type HostParts = {
   readonly cluster: Pick<Cluster, 'isKnownByAll'>
   readonly platform: Pick<Platform, 'askAll'>
-  readonly tokens: TokenStore
+  readonly access: RightStores
   readonly bundleKeys: RepositoryHost['bundleKeys']
   readonly address: PublicAddress
 }
@@ -20,7 +21,7 @@ type HostParts = {
 export function repositoryHost({
   cluster,
   platform,
-  tokens,
+  access,
   bundleKeys,
   address,
 }: HostParts): RepositoryHost {
@@ -41,7 +42,16 @@ export function repositoryHost({
       const url = `${'encrypted' in socket ? 'https' : 'http'}://${headers.host ?? 'localhost'}`
       return shownUrl({ url, headers }, address)
     },
-    recordings: recordingsIn(tokens, cluster),
+    rightsOn: async (repository) => {
+      const rights = await rightsOn(repository, access)
+      return rights.ok
+        ? rights
+        : err({
+            kind: 'unavailable',
+            detail: `The rights on '${repository}' cannot be read now. Try again.`,
+          })
+    },
+    recordings: recordingsIn(access.tokens, cluster),
     bundleKeys,
   }
 }

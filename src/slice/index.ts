@@ -81,6 +81,7 @@ export type {
   IndexerReport,
   RepositoryHost,
   RepositoryMethods,
+  RepositoryRight,
   ResolvedClassPath,
   UpstreamReports,
 } from './repository.ts'

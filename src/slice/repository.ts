@@ -82,6 +82,9 @@ export type UpstreamReports = {
   readonly silent: readonly string[]
 }
 
+/** A right that names a repository, such as the `grant of read to anonymous`. */
+export type RepositoryRight = { readonly description: string; readonly revokeCommand: string }
+
 /** The part of the context for admin methods. Nodes of release 0.2.0 have neither. */
 export type RepositoryHost = {
   readonly cluster: {
@@ -96,6 +99,8 @@ export type RepositoryHost = {
   }
   /** The root of the server as the sender of a request knows it, without a slash at its end. */
   readonly rootUrlOf?: (request: IncomingMessage) => string
+  /** Nodes before 0.5.0 cannot tell. */
+  readonly rightsOn?: (repository: string) => Outcome<readonly RepositoryRight[]>
   /** Tokens that read, and whose principal has `records`. No other token is reachable here. */
   readonly recordings: {
     /** Resolves with the token's text. */

@@ -96,9 +96,16 @@ test('adds, changes and removes an upstream', async () => {
   await submit(page, 'Bring all online')
   await checkPage(page, 'repositories')
   await follow(page, 'vendor')
+  await submit(page, 'Edit settings', { URL: `${upstream.url}/moved` })
+  await see(page, `aether repo evict vendor --from ${upstream.url}`)
   await submit(page, 'Remove repository vendor')
+  await see(page, 'vendor: Its copies stay')
   await see(page, 'No upstream yet')
   expect(await vendor()).toBeUndefined()
+  await submit(page, 'Add repository', { Name: 'vendor', URL: upstream.url })
+  await see(page, 'It serves the copies that were fetched from')
+  await checkPage(page, 'repository-leftovers')
+  await admin.ok('repo remove vendor')
 })
 
 test('previews a clean-up, runs it, and restores from the trash', { tags: ['ci'] }, async () => {

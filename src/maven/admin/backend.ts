@@ -6,8 +6,9 @@ import type { Mirror, Sending } from '../bundles/index.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { ArtifactSources, ProxyCache } from '../proxy/index.ts'
 import type { RepositoryRegistry } from '../repositories/repository-registry.ts'
+import { type EvictionParts, type EvictionRequest, evictLeftovers } from './leftover-eviction.ts'
 
-type BackendParts = {
+type BackendParts = EvictionParts & {
   readonly registry: RepositoryRegistry
   readonly sources: ArtifactSources
   readonly catalog: {
@@ -28,7 +29,8 @@ type Arriving = ForPart & Sending & { frame: Frame }
  * The operations behind the admin methods. Their names and inputs are those of the slice methods
  * of release 0.2.0, so that the same admin code serves a jar of that release.
  */
-export function createBackend({ registry, sources, catalog, proxies, mirror }: BackendParts) {
+export function createBackend(parts: BackendParts) {
+  const { registry, sources, catalog, proxies, mirror } = parts
   return {
     repositories: () => registry.list(),
     async addRepository({ name, settings }: Change) {
@@ -39,6 +41,7 @@ export function createBackend({ registry, sources, catalog, proxies, mirror }: B
     },
     changeRepository: ({ name, settings }: Change) => registry.change(name, settings),
     removeRepository: ({ name }: { name: string }) => registry.remove(name),
+    evictCopies: (request: EvictionRequest) => evictLeftovers(parts, request),
     switchRemotes: ({ offline }: { offline: boolean }) => registry.switchRemotes(offline),
     remotes: () => proxies.status(),
     search: ({ text, caller }: { text: string; caller?: Principal }) =>

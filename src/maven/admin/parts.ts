@@ -12,12 +12,12 @@ export type AdminParts = {
 
 const SEE_REPOSITORIES = 'See what there is now: aether repo list'
 
-type Refused = { readonly kind: string; readonly detail: string }
+type Refused = { readonly kind: string; readonly detail: string; readonly next?: string }
 
 /** A result of the backend, with the next step in its refusal. */
 export function explained<T>(result: Result<T, Refused>): Result<T, AdminRefusal> {
   if (result.ok) return result
-  const { kind, detail } = result.error
+  const { kind, detail, next = SEE_REPOSITORIES } = result.error
   switch (kind) {
     case 'invalid':
     case 'not-found':
@@ -28,9 +28,9 @@ export function explained<T>(result: Result<T, Refused>): Result<T, AdminRefusal
     case 'exists':
     case 'read-only':
     case 'outcome-unknown':
-      return err({ kind, detail, next: SEE_REPOSITORIES })
+      return err({ kind, detail, next })
     default:
-      return err({ kind: 'unavailable', detail, next: SEE_REPOSITORIES })
+      return err({ kind: 'unavailable', detail, next })
   }
 }
 

@@ -3,7 +3,6 @@ import type { Log } from '../../slice/index.ts'
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
 import { checkLimits } from '../lifecycle/cleanup/rule-limits.ts'
 import type { Refusal } from '../model/refusal.ts'
-import type { ArtifactSources } from '../proxy/artifact-sources.ts'
 import type { ProxyCache } from '../proxy/proxy-cache.ts'
 import type { Quotas } from '../repositories/quotas.ts'
 import {
@@ -13,22 +12,16 @@ import {
 } from '../repositories/repository-registry.ts'
 import { minVersionOf, type VersionGuard } from '../repositories/version-guard.ts'
 import { warningsOn } from '../repositories/warnings.ts'
-import type { ArtifactStore } from '../store/store.ts'
-import type { Tree } from '../store/tree.ts'
+import { checkLeftovers, type LeftoverParts } from './leftovers.ts'
 
-type Parts = Pick<
-  RepositoryRegistryParts,
-  'control' | 'repositories' | 'newRequestId' | 'sleep'
-> & {
-  readonly store: ArtifactStore
-  readonly tree: Tree
-  readonly guard: VersionGuard
-  readonly quotas: Quotas
-  readonly advisories: AdvisoryStore
-  readonly proxies: ProxyCache
-  readonly sources: ArtifactSources
-  readonly log: Log
-}
+type Parts = Pick<RepositoryRegistryParts, 'control' | 'repositories' | 'newRequestId' | 'sleep'> &
+  LeftoverParts & {
+    readonly guard: VersionGuard
+    readonly quotas: Quotas
+    readonly advisories: AdvisoryStore
+    readonly proxies: ProxyCache
+    readonly log: Log
+  }
 
 /** What the settings need of the build caches. */
 type Caches = Pick<SettingsHooks, 'figures'> & {
@@ -37,13 +30,13 @@ type Caches = Pick<SettingsHooks, 'figures'> & {
 
 /** Follows the repositories in the control state, and connects what depends on their settings. */
 export function registryFeature(parts: Parts, caches: Caches) {
-  const { repositories, proxies, sources, log } = parts
+  const { repositories, proxies, log } = parts
   const hooks = settingsHooks(parts, caches)
   const registry = new RepositoryRegistry({
     ...parts,
     hooks,
     refresh: (artifactDirectory) => proxies.forget(artifactDirectory),
-    anyIn: (repository) => sources.anyIn(repository),
+    checkLeftovers: (change) => checkLeftovers(parts, change),
   })
   return {
     registry,

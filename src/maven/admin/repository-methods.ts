@@ -2,6 +2,7 @@ import * as api from '../../api-types/repositories.ts'
 import { ALL_SETTINGS } from '../../api-types/repository-settings.ts'
 import { ok } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod, isSameName } from '../../slice/index.ts'
+import { type Amount, addAmounts, describeAmount, NOTHING } from '../store/entry-move.ts'
 import { type AdminParts, explained, MIXED_CLUSTER } from './parts.ts'
 import { summarise } from './upstream-summary.ts'
 
@@ -27,7 +28,23 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
 
     defineAdminMethod(api.removeRepository, async (input) => {
       const removed = await parts().backend.removeRepository(input)
-      return removed.ok ? ok(input) : explained(removed)
+      if (!removed.ok) return explained(removed)
+      // A jar of release 0.2.0 answers without a value.
+      const { value: warnings = [] } = removed
+      return ok({ ...input, ...(warnings.length > 0 && { warnings }) })
+    }),
+
+    defineAdminMethod(api.evictCopies, async (input, { audit, progress, signal }) => {
+      let total = NOTHING
+      const onEvicted = (amount: Amount) => {
+        total = addAmounts(total, amount)
+        progress({ message: 'evicting files', done: total.files })
+      }
+      const isCancelled = () => signal.aborted
+      const evicted = await parts().backend.evictCopies({ ...input, isCancelled, onEvicted })
+      if (total.files > 0)
+        await audit(`repository ${input.name}`, { detail: describeAmount(total) })
+      return evicted.ok ? ok(total) : explained(evicted)
     }),
 
     defineAdminMethod(api.setOffline, async (input, { audit }) => {

@@ -11,6 +11,7 @@ import {
   type HostedRepository,
   PUBLIC,
   type Repositories,
+  type RepositoryChange,
   type RepositorySettings,
   withJoined,
 } from './repository.ts'
@@ -29,8 +30,8 @@ export type RepositoryRegistryParts = {
   readonly repositories: Repositories
   readonly newRequestId: () => RequestId
   readonly sleep: (ms: number) => Promise<void>
-  /** Any artifact in a repository. */
-  readonly anyIn: (repository: string) => Promise<Result<string | undefined, Refusal>>
+  /** Warnings on what a change leaves behind or takes over, or its refusal. */
+  readonly checkLeftovers: (change: RepositoryChange) => Promise<Result<readonly string[], Refusal>>
   /** Called on each node when an artifact is to be refreshed. */
   readonly refresh: (artifactDirectory: string) => void
   readonly hooks: SettingsHooks
@@ -122,7 +123,7 @@ export class RepositoryRegistry {
     if (!checked.ok) return err(refusal('invalid', checked.error))
     const typeOf = (each: string) =>
       (each === name ? checked.value : repositories.settings[each])?.type
-    const written = await this.#parts.hooks.apply(name, complete(checked.value), () =>
+    const written = await this.#apply(name, complete(checked.value), () =>
       this.#writeWithPublic((stored) => {
         if (stored.has(name)) return err(taken(name))
         const others = publicMembers(stored, repositories).filter((each) => each !== name)
@@ -133,8 +134,7 @@ export class RepositoryRegistry {
         )
       }),
     )
-    if (!written.ok) return written
-    return this.#found(name)
+    return written.ok ? this.#found(name, written.value) : written
   }
 
   /** Changes settings of a repository; null restores a default. */
@@ -147,13 +147,11 @@ export class RepositoryRegistry {
     const given = this.#changed(name, entry, changes)
     if (!given.ok) return given
     const since = name === PUBLIC ? DECIDED : entry?.since
-    const written = await this.#parts.hooks.apply(name, complete(given.value), () =>
+    const written = await this.#apply(name, complete(given.value), () =>
       this.#write(putRepository(name, given.value, since), entry?.revision ?? 'absent'),
     )
-    const changed = written.ok ? await this.#found(name) : written
-    if (!changed.ok) return changed
-    const warnings = [...(changed.value.warnings ?? []), ...(await this.#parts.hooks.check(name))]
-    return warnings.length === 0 ? changed : ok({ ...changed.value, warnings })
+    if (!written.ok) return written
+    return this.#found(name, [...written.value, ...(await this.#parts.hooks.check(name))])
   }
 
   /** A hosted repository as it would be after `change`, which may be one of aether.toml. */
@@ -173,9 +171,9 @@ export class RepositoryRegistry {
 
   /**
    * Removes a repository: files of upstreams are neither fetched nor served any more. Own
-   * artifacts have to be deleted before.
+   * files have to be deleted before. Resolves with warnings on what stays.
    */
-  async remove(name: string): Promise<Result<void, Refusal>> {
+  async remove(name: string): Promise<Result<readonly string[], Refusal>> {
     const { repositories } = this.#parts
     const read = await this.#read()
     if (!read.ok) return read
@@ -188,15 +186,8 @@ export class RepositoryRegistry {
       const detail = `'${name}' is a member of the group '${user[0]}': remove it there first.`
       return err(refusal('read-only', detail))
     }
-    // Without the repository upstreams would be asked for newer versions of what is in it.
-    const own = repositories.findHosted(name).ok ? await this.#parts.anyIn(name) : ok(undefined)
-    if (!own.ok) return own
-    if (own.value !== undefined) {
-      const detail = `'${name}' has artifacts, such as ${own.value}: delete them first.`
-      return err(refusal('read-only', detail))
-    }
     const revision = read.value.get(name)?.revision
-    return this.#parts.hooks.apply(name, undefined, () =>
+    return this.#apply(name, undefined, () =>
       this.#writeWithPublic((stored) => {
         if (stored.get(name)?.revision !== revision) return JUST_CHANGED
         const removal = { kind: 'delete', key: repositoryKey(name) } as const
@@ -249,9 +240,29 @@ export class RepositoryRegistry {
     return refusal('read-only', `'${name}' is built in and cannot be removed.`)
   }
 
-  async #found(name: string): Promise<Result<Listed, Refusal>> {
+  /** Runs `write` unless the change is refused, and resolves with the warnings on leftovers. */
+  async #apply(
+    name: string,
+    after: RepositoryChange['after'],
+    write: () => Promise<Result<void, Refusal>>,
+  ): Promise<Result<readonly string[], Refusal>> {
+    const {
+      repositories: { settings },
+      checkLeftovers,
+      hooks,
+    } = this.#parts
+    const before = Object.hasOwn(settings, name) ? settings[name] : undefined
+    const warnings = await checkLeftovers({ name, before, after })
+    if (!warnings.ok) return warnings
+    const written = await hooks.apply(name, after, write)
+    return written.ok ? warnings : written
+  }
+
+  async #found(name: string, further: readonly string[]): Promise<Result<Listed, Refusal>> {
     const listed = await this.#listed(name)
-    return listed === undefined ? err(refusal('unavailable', `'${name}' was removed.`)) : ok(listed)
+    if (listed === undefined) return err(refusal('unavailable', `'${name}' was removed.`))
+    const warnings = [...(listed.warnings ?? []), ...further]
+    return ok(warnings.length === 0 ? listed : { ...listed, warnings })
   }
 
   async #listed(name: string): Promise<Listed | undefined> {

@@ -102,6 +102,13 @@ export const BUILT_IN: RepositorySettings = {
   infra: { type: 'hosted', versions: 'any', adminOnly: true },
 }
 
+/** `before` is undefined for a repository that is added, `after` for one that is removed. */
+export type RepositoryChange = {
+  readonly name: string
+  readonly before: RepositorySettings[string] | undefined
+  readonly after: RepositorySettings[string] | undefined
+}
+
 /** A repository that was added or changed by command. */
 export type AddedRepository = {
   readonly name: string

@@ -65,7 +65,7 @@ function newCluster() {
       control,
       newRequestId,
       repositories: new Repositories({ ...BUILT_IN, ...declared }),
-      anyIn: async () => ok(undefined),
+      checkLeftovers: async () => ok([]),
       sleep: async () => {},
       hooks: {
         apply: (_name, _settings, run) => run(),

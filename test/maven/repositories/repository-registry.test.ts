@@ -28,8 +28,8 @@ const newRequestId = () => `request ${++requests}` as RequestId
 async function open(declared = {}) {
   const repositories = new Repositories({ ...BUILT_IN, ...declared })
   const refresh = vi.fn()
-  const anyIn = async (name: string) => ok(name === 'full' ? 'com.acme:app' : undefined)
-  const parts = { control: host.tenant, repositories, newRequestId, refresh, anyIn }
+  const checkLeftovers = async () => ok([])
+  const parts = { control: host.tenant, repositories, newRequestId, refresh, checkLeftovers }
   const hooks = {
     apply: (_name, _settings, write) => write(),
     check: async () => [],
@@ -89,13 +89,6 @@ test('shows no password, and sends none to another server', async () => {
     ok: true,
   })
   expect(await stored('central')).toMatchObject({ ...moved, password: 'new' })
-})
-
-test('removes no repository that has own artifacts', async () => {
-  const { registry } = await open()
-  await registry.add('full', { type: 'hosted' })
-  const detail = expect.stringContaining('com.acme:app')
-  expect(await registry.remove('full')).toMatchObject({ error: { detail } })
 })
 
 test('changes nothing that the settings of a node declare', async () => {

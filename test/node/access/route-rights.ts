@@ -180,6 +180,7 @@ export const ADMIN_METHODS = {
   'artifact-repo/confirm-part': ADMIN,
   'artifact-repo/delete': DELETE_PART,
   'artifact-repo/end-recording': DEPLOY,
+  'artifact-repo/evict-copies': ADMIN,
   'artifact-repo/examine-part': ADMIN,
   'artifact-repo/explain': READ_PART,
   'artifact-repo/import-part': ADMIN,

@@ -11,6 +11,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { callApi, callRepository } from '../../client/api.ts'
 import type { Session } from '../../client/session.ts'
 import type { Failure } from '../../output/failure.ts'
+import { warn } from '../../output/warn.ts'
 import { resolveSecret } from './configuration.ts'
 import type { Call, Change, SettingChanges } from './plan.ts'
 import { headingOf } from './show-plan.ts'
@@ -41,7 +42,11 @@ export async function applyChanges(
     const { name } = change
     for (const call of change.calls) {
       const answer = await send(name, call, session)
-      if (!answer.ok) return err(interrupted(change, answer.error, signingSecrets))
+      if (!answer.ok) {
+        // The next run skips the changes that were made, and so would not repeat their warnings.
+        for (const warning of warnings) warn(session, warning)
+        return err(interrupted(change, answer.error, signingSecrets))
+      }
       if ('secret' in answer.value) signingSecrets[name] = String(answer.value.secret)
       if (answer.value.warning !== undefined) warnings.add(answer.value.warning)
       for (const warning of answer.value.warnings ?? []) warnings.add(`${name}: ${warning}`)

@@ -1,7 +1,9 @@
 import {
+  ARTIFACT_REPO,
   addRepository,
   changeRepository,
   type Deployed,
+  evictCopies,
   listRepositories,
   type Repository,
   removeRepository,
@@ -12,7 +14,8 @@ import { buildCacheSnippets } from '../../../base/build-cache-setup.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
-import { callRepository } from '../../client/api.ts'
+import { showCount } from '../../../base/text.ts'
+import { callAdmin, callRepository } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { findCentral } from '../../local-tools/maven-central.ts'
 import { badUsage, type Failure } from '../../output/failure.ts'
@@ -107,9 +110,21 @@ export async function repoRemove(name: string, session: Session): Outcome {
   if (!isName(name)) return err(notAName(name))
   const removed = await callRepository(session.server, removeRepository, { name })
   if (!removed.ok) return removed
-  const kept =
-    'If it fetched files from another server, they are served again when you add it again.'
-  return ok({ data: removed.value, text: `Removed ${name}. ${kept}` })
+  warnOf([removed.value], session)
+  return ok({ data: removed.value, text: `Removed ${name}.` })
+}
+
+/** `aether repo evict vendor --from https://old.example` */
+export async function repoEvict(name: string, from: string | undefined, session: Session): Outcome {
+  if (!isName(name)) return err(notAName(name))
+  const evicted = await callAdmin(session, ARTIFACT_REPO, evictCopies, { name, from })
+  if (!evicted.ok) return evicted
+  const { files, bytes } = evicted.value
+  const text =
+    files === 0
+      ? `${name} has no such copies.`
+      : `Deleted ${showCount(files, 'file')} (${showBytes(bytes)}) of ${name} for good.`
+  return ok({ data: evicted.value, text })
 }
 
 /** Adds overrides and exemptions to the earlier ones: the command in an error removes none. */
@@ -132,7 +147,10 @@ async function withEarlierExceptions(
   })
 }
 
-function warnOf(repositories: readonly Repository[], session: Session): void {
+function warnOf(
+  repositories: readonly Pick<Repository, 'name' | 'warnings'>[],
+  session: Session,
+): void {
   for (const { name, warnings = [] } of repositories) {
     for (const warning of warnings) warn(session, `${name}: ${warning}`)
   }

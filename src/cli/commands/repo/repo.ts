@@ -51,6 +51,13 @@ export function defineRepo(
       'stop using a repository of another server, or remove an empty one, a group or a build cache',
     )
     .action((name: string) => run(async (session) => (await admin()).repoRemove(name, session)))
+  repo
+    .command('evict <name>')
+    .description('delete the copies that a removed proxy has left, for good')
+    .option('--from <url>', 'only those from this upstream; the proxy may then be in use')
+    .action((name: string, { from }: { from?: string }) =>
+      run(async (session) => (await admin()).repoEvict(name, from, session)),
+    )
 }
 
 /** The settings as in `aether.toml`, with dashes. */

@@ -15,8 +15,10 @@ import { AddRepositoryButton } from './repository-forms.tsx'
 import { CLEANUP_RULES, textOf } from './settings.ts'
 import { showHitRatio } from './upstream-card.tsx'
 import { useRepositories } from './use-repositories.ts'
+import { useWarningsOfChange, Warnings } from './warnings.tsx'
 
 export function RepositoriesPage() {
+  const warnings = useWarningsOfChange()
   const listed = useRepositories()
   return (
     <Page
@@ -24,6 +26,7 @@ export function RepositoriesPage() {
       description="Builds deploy to hosted repositories, and resolve from a group of them and of upstreams."
       actions={<AddRepositoryButton />}
     >
+      <Warnings warnings={warnings} />
       <Loaded from={listed}>
         {({ repositories, upstreams, silent }) => (
           <>

@@ -27,9 +27,9 @@ export function AddRepositoryButton() {
     const name = values.text('name')
     const password = values.exact('password') || undefined
     const input = { name, type, password, ...changesOf(settings, undefined, values.text) }
-    await callRepository<typeof addRepository>('add-repository', input)
+    const { warnings } = await callRepository<typeof addRepository>('add-repository', input)
     toast(`Added ${name}.`)
-    navigate(href`/repositories/${name}`)
+    navigate(href`/repositories/${name}`, { state: { warnings } })
   }
   return (
     <DialogButton
@@ -57,13 +57,18 @@ type EditProps = { readonly repository: Repository; readonly onChange: () => voi
 
 export function EditRepositoryButton({ repository, onChange }: EditProps) {
   const { name, type } = repository
+  const [, navigate] = useLocation()
   const shown = formSettings(type, 'add', 'edit')
   const save = async (values: FormValues) => {
     const changes = changesOf(shown, repository, values.text)
     const settings = { ...changes, ...loginChanges(changes, values.exact('password')) }
     if (Object.keys(settings).length === 0) return
-    await callRepository<typeof changeRepository>('change-repository', { name, settings })
+    const { warnings } = await callRepository<typeof changeRepository>('change-repository', {
+      name,
+      settings,
+    })
     toast(`Saved the settings of ${name}.`)
+    navigate(href`/repositories/${name}`, { replace: true, state: { warnings } })
     onChange()
   }
   return (

@@ -16,12 +16,13 @@ import { EditRepositoryButton } from './repository-forms.tsx'
 import { formSettings, textOf } from './settings.ts'
 import { UpstreamCard } from './upstream-card.tsx'
 import { useRepositories } from './use-repositories.ts'
-import { Warnings } from './warnings.tsx'
+import { useWarningsOfChange, Warnings } from './warnings.tsx'
 
 export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
   const listed = useRepositories()
   const repository = listed.value?.repositories.find((it) => it.name === name)
   const upstream = listed.value?.upstreams.find((it) => it.name === name)
+  const warnings = new Set([...(repository?.warnings ?? []), ...useWarningsOfChange()])
   const actions = repository && !repository.isDeclared && (
     <>
       {repository.isAdded && <RemoveButton repository={repository} />}
@@ -51,7 +52,7 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
               {repository.isDeclared && (
                 <Notice>It is declared in the nodes’ aether.toml, and is changed there.</Notice>
               )}
-              <Warnings warnings={repository.warnings} />
+              <Warnings warnings={[...warnings]} />
               {upstream && <UpstreamCard upstream={upstream} />}
               <Card
                 title="Settings"
@@ -106,9 +107,10 @@ const CONSEQUENCES = {
 function RemoveButton({ repository: { name, type } }: { readonly repository: Repository }) {
   const [, navigate] = useLocation()
   const remove = async () => {
-    await callRepository<typeof removeRepository>('remove-repository', { name })
+    const removed = await callRepository<typeof removeRepository>('remove-repository', { name })
     toast(`Removed ${name}.`)
-    navigate('/repositories')
+    const warnings = removed.warnings?.map((warning) => `${name}: ${warning}`)
+    navigate('/repositories', { state: { warnings } })
   }
   return (
     <ConfirmButton verb="Remove" subject={`repository ${name}`} kind="plain" onConfirm={remove}>

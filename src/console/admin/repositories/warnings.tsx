@@ -1,3 +1,4 @@
+import { useHistoryState } from 'wouter-preact/use-browser-location'
 import { Notice } from '../../components/feedback.tsx'
 
 /** What the node says of settings that probably do not do what was meant. */
@@ -10,4 +11,9 @@ export function Warnings({ warnings = [] }: { readonly warnings: readonly string
       ))}
     </Notice>
   )
+}
+
+/** The node tells only once what a change leaves behind, so that travels with the navigation. */
+export function useWarningsOfChange(): readonly string[] {
+  return useHistoryState<{ warnings?: readonly string[] } | null>()?.warnings ?? []
 }

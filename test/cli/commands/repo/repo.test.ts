@@ -107,7 +107,7 @@ describe('repositories of this cluster', () => {
     expect(used).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("group 'outer'") })
     for (const name of ['outer', 'inner']) expect((await repo('remove', name)).exitCode).toBe(0)
     const full = await repo('remove', 'libs')
-    expect(full).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('com.acme:lib') })
+    expect(full).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('com/acme/lib') })
     const headers = { Authorization: `Bearer ${server.token}` }
     expect((await client.send('DELETE', '/repository/libs/com', { headers })).status).toBe(204)
     expect((await repo('remove', 'libs')).exitCode).toBe(0)

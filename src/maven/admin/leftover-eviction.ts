@@ -1,0 +1,85 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import {
+  type ProxyRepository,
+  proxySettings,
+  type Repositories,
+} from '../repositories/repository.ts'
+import type { Amount } from '../store/entry-move.ts'
+import { decodeRecord } from '../store/record.ts'
+import type { ArtifactStore, Entry } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+import { directoriesIn, forEachOf, versionsIn } from '../store/walk.ts'
+import { serverActor } from '../write/entry-points.ts'
+import { newRemovalCause } from '../write/removal.ts'
+import type { Remover } from '../write/trash/remover.ts'
+
+export type EvictionParts = {
+  readonly repositories: Repositories
+  readonly store: ArtifactStore
+  readonly tree: Tree
+  readonly remover: Remover
+}
+
+export type EvictionRequest = {
+  readonly name: string
+  /** The URL of an upstream. Undefined takes all copies of a removed proxy. */
+  readonly from?: string | undefined
+  readonly isCancelled: () => boolean
+  readonly onEvicted: (amount: Amount) => void
+}
+
+/** Deletes copies for good, and never a deployed file. Closed sites keep theirs. */
+export async function evictLeftovers(
+  { repositories, store, tree, remover }: EvictionParts,
+  request: EvictionRequest,
+): Promise<Result<void, Refusal>> {
+  const { name, from, isCancelled, onEvicted } = request
+  const cause = newRemovalCause(store, serverActor('eviction'))
+  return forEachOf(directoriesIn(tree, name, ''), async (directory) => {
+    if (isCancelled()) return err(refusal('unavailable', 'The eviction was interrupted.'))
+    // Somebody may add a repository of this name during the run.
+    const proxy = proxyOf(repositories, request)
+    if (!proxy.ok) return proxy
+    for await (const version of versionsIn(store, name, directory)) {
+      if (!version.ok) return version
+      const files = version.value.files.filter((file) => isCopyFrom(file, from))
+      if (files.length === 0) continue
+      const removed = await remover.removeFiles(
+        proxy.value,
+        directory,
+        { ...version.value, files },
+        { cause },
+      )
+      if (!removed.ok) return removed
+      onEvicted(removed.value)
+    }
+    return ok(undefined)
+  })
+}
+
+function proxyOf(
+  repositories: Repositories,
+  { name, from }: EvictionRequest,
+): Result<ProxyRepository, Refusal> {
+  const found = repositories.find(name)
+  if (!found.ok) return ok({ name, ...proxySettings({ url: from ?? '' }) })
+  if (found.value.type !== 'proxy') {
+    return err(
+      refusal(
+        'invalid',
+        `'${name}' is a ${found.value.type} repository. Only proxies have copies.`,
+      ),
+    )
+  }
+  if (from !== undefined) return ok(found.value)
+  const detail = `'${name}' is in use. Name the upstream whose copies are to go: aether repo evict ${shellWord(name)} --from <url>`
+  return err(refusal('invalid', detail))
+}
+
+function isCopyFrom({ value }: Entry, url: string | undefined): boolean {
+  const { origin } = decodeRecord(value)
+  const withoutSlash = (text: string) => text.replace(/\/$/, '')
+  return origin !== undefined && withoutSlash(origin.url) === withoutSlash(url ?? origin.url)
+}

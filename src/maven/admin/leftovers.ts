@@ -1,0 +1,147 @@
+/**
+ * Files, trash and rights belong to a repository's name, and outlast its removal or a new URL. They
+ * may be the last copies, so they are announced and never deleted unasked.
+ */
+
+import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import { showCount } from '../../base/text.ts'
+import type { RepositoryHost } from '../../slice/index.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import type { RepositoryChange } from '../repositories/repository.ts'
+import { decodeRecord } from '../store/record.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
+import { directoriesIn, firstOf, versionsIn } from '../store/walk.ts'
+import type { Trash } from '../write/trash/trash.ts'
+
+export type LeftoverParts = {
+  readonly store: ArtifactStore
+  readonly tree: Tree
+  readonly trash: Trash
+  readonly context: Pick<RepositoryHost, 'rightsOn'>
+}
+
+type Warnings = Result<readonly string[], Refusal>
+
+type SampleFile =
+  | { readonly kind: 'deployed'; readonly path: string }
+  | { readonly kind: 'copy'; readonly path: string; readonly url: string }
+
+/** More would hide the other warnings. */
+const RIGHTS_SHOWN_MAX = 10
+
+/** Warnings on what a change leaves behind or takes over, or its refusal. */
+export async function checkLeftovers(
+  parts: LeftoverParts,
+  change: RepositoryChange,
+): Promise<Warnings> {
+  const { name, before, after } = change
+  const hasNewUrl = before?.type === 'proxy' && after?.type === 'proxy' && before.url !== after.url
+  const type = (after ?? before)?.type
+  if (type === 'group' || (before && after && !hasNewUrl)) return ok([])
+  if (type === 'cache') return rightWarnings(parts, change)
+  const file = await anyFileIn(parts, name)
+  if (!file.ok) return file
+  const fault = file.value && faultOf(change, file.value)
+  if (fault !== undefined) return err(fault)
+  const trash = await trashWarnings(parts, name)
+  if (!trash.ok) return trash
+  const rights = await rightWarnings(parts, change)
+  if (!rights.ok) return rights
+  const files = file.value === undefined ? [] : fileWarnings(change, file.value)
+  return ok([...files, ...trash.value, ...rights.value])
+}
+
+/** In Maven's layout or outside of it, like sites and the plugins of sbt. */
+async function anyFileIn(
+  { store, tree }: LeftoverParts,
+  name: string,
+): Promise<Result<SampleFile | undefined, Refusal>> {
+  for await (const directory of directoriesIn(tree, name, '')) {
+    if (!directory.ok) return directory
+    const version = await firstOf(versionsIn(store, name, directory.value))
+    if (!version.ok) return version
+    const [file] = version.value?.files ?? []
+    if (file === undefined) continue
+    const { origin } = decodeRecord(file.value)
+    const path = file.sortKey
+    return ok(origin ? { kind: 'copy', path, url: origin.url } : { kind: 'deployed', path })
+  }
+  return ok(undefined)
+}
+
+function faultOf(
+  { name, before, after }: RepositoryChange,
+  file: SampleFile,
+): (Refusal & { readonly next: string }) | undefined {
+  if (before?.type === 'hosted') {
+    const detail = `'${name}' has artifacts, such as ${file.path}: delete them first.`
+    const next = `For each group or directory: aether delete <path> --repository ${shellWord(name)}`
+    return { kind: 'read-only', detail, next }
+  }
+  if (before !== undefined) return undefined
+  if (after?.type === 'hosted' && file.kind === 'copy') {
+    const detail = `The removed proxy '${name}' has left copies from ${file.url}, which would pass for your own files.`
+    const next = `Choose another name, or delete them for good: aether repo evict ${shellWord(name)}`
+    return { kind: 'exists', detail, next }
+  }
+  if (after?.type === 'proxy' && file.kind === 'deployed') {
+    const detail = `The removed repository '${name}' has left deployed files, such as ${file.path}, which would pass for copies.`
+    const next = `Choose another name, or get at them: aether repo add ${shellWord(name)} --type hosted --no-public`
+    return { kind: 'exists', detail, next }
+  }
+  return undefined
+}
+
+function fileWarnings({ name, before, after }: RepositoryChange, file: SampleFile): string[] {
+  if (file.kind === 'deployed') {
+    return [
+      `It has the deployed files of an earlier repository of this name, such as ${file.path}. To delete them: aether delete <path> --repository ${shellWord(name)}`,
+    ]
+  }
+  const evict = `To delete them for good: aether repo evict ${shellWord(name)}`
+  if (after?.type !== 'proxy') {
+    return [`Its copies stay, and a proxy of this name would serve them again. ${evict}`]
+  }
+  const urls =
+    before?.type === 'proxy'
+      ? [before.url, file.url].filter((url) => url !== after.url)
+      : [file.url]
+  return [...new Set(urls)].map(
+    (url) =>
+      `It serves the copies that were fetched from ${url}. ${evict} --from ${shellWord(url)}`,
+  )
+}
+
+async function trashWarnings({ trash }: LeftoverParts, name: string): Promise<Warnings> {
+  const listed = await trash.list(({ repository }) => repository === name, 1)
+  if (!listed.ok) return listed
+  const { files } = listed.value.total
+  if (files === 0) return ok([])
+  return ok([
+    `The trash has ${showCount(files, 'file')} that can be restored to a repository of this name. To delete them for good: aether trash purge --all --repository ${shellWord(name)}`,
+  ])
+}
+
+async function rightWarnings(
+  { context }: LeftoverParts,
+  { name, after }: RepositoryChange,
+): Promise<Warnings> {
+  if (context.rightsOn === undefined) {
+    return ok(['Earlier grants on this name, if any, still hold. See them: aether access list'])
+  }
+  const rights = await context.rightsOn(name)
+  if (!rights.ok) return err(refusal('unavailable', rights.error.detail))
+  const holds =
+    after === undefined ? 'would hold for the next repository of this name' : 'still holds'
+  const shown = rights.value
+    .slice(0, RIGHTS_SHOWN_MAX)
+    .map(
+      ({ description, revokeCommand }) =>
+        `The ${description} ${holds}. To end it: ${revokeCommand}`,
+    )
+  const hidden = rights.value.length - shown.length
+  const others = `The same goes for ${hidden} more. See aether access list, aether token list and aether trust list.`
+  return ok(hidden > 0 ? [...shown, others] : shown)
+}

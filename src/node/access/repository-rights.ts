@@ -1,0 +1,55 @@
+import type { Grant } from '../../api-types/grants.ts'
+import type { ScopedRole } from '../../api-types/tokens.ts'
+import type { Unavailable } from '../../base/port.ts'
+import { ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import type { RepositoryRight } from '../../slice/index.ts'
+import type { AccessControl } from './access-control.ts'
+
+export type RightStores = Pick<AccessControl, 'grants' | 'tokens' | 'trust'>
+
+/** The grants, tokens and trust rules that name a repository. Personal tokens add no right. */
+export async function rightsOn(
+  repository: string,
+  stores: RightStores,
+): Promise<Result<readonly RepositoryRight[], Unavailable>> {
+  const [grants, tokens, rules] = await Promise.all([
+    stores.grants.list(),
+    stores.tokens.list(),
+    stores.trust.list(),
+  ])
+  if (!grants.ok) return grants
+  if (!tokens.ok) return tokens
+  if (!rules.ok) return rules
+  const namesIt = ({ repositories }: ScopedRole) => repositories?.includes(repository)
+  return ok([
+    ...grants.value.filter((grant) => grant.repository === repository).map(rightOfGrant),
+    ...tokens.value.filter(namesIt).map(({ name, role }) => ({
+      description: `role ${role} of the token ${name}`,
+      revokeCommand: `aether token revoke ${shellWord(name)}`,
+    })),
+    ...rules.value.filter(namesIt).map(({ name, role }) => ({
+      description: `role ${role} of the trust rule ${name}`,
+      revokeCommand: `aether trust remove ${shellWord(name)}`,
+    })),
+  ])
+}
+
+function rightOfGrant({ subject, action, repository = '', groupId }: Grant): RepositoryRight {
+  const scope =
+    groupId === undefined ? [] : [groupId.includes(':') ? '--artifact' : '--group', groupId]
+  const words = [
+    'aether',
+    'access',
+    'revoke',
+    subject,
+    action,
+    '--repository',
+    repository,
+    ...scope,
+  ]
+  return {
+    description: `grant of ${action} to ${subject}`,
+    revokeCommand: words.map(shellWord).join(' '),
+  }
+}
