@@ -1,0 +1,120 @@
+/** What the release 0.4.0 stored, as `fixture/released-0.4.0/README.md` lists it. */
+import { copyFileSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { Admin } from '../backup/fixture.ts'
+import { aether } from '../cli/fixture.ts'
+import { run } from '../clients/maven.ts'
+import { freePort } from '../fixture/port.ts'
+import { released040, unpackReleased040, unpackReleased040Program } from '../fixture/released.ts'
+import { temporaryDirectory } from '../fixture/server.ts'
+import { Actor, pomPath, startCompany } from './access/fixture.ts'
+
+const CACHE_ENTRY = 'bc/0123456789abcdef0123456789abcdef'
+const LIBRARY = 'public/org/lib/lib/1.0/lib-1.0.jar'
+
+/** The node runs on the day after the data was written, so that nothing has expired. */
+const SET_CLOCK = `const { now } = Date, shift = Date.parse('2026-12-29') - now(); Date.now = () => now() + shift`
+
+const IN_CI = { tags: ['ci'] }
+
+test('the encrypted data directory of 0.4.0 opens whole', IN_CI, async () => {
+  const directory = temporaryDirectory()
+  const data = unpackReleased040('data', directory)
+  const { url } = await start(`encryption_key_file = "${directory}/encryption.key"`, { data })
+  const admin = new Actor(url, released040.tokens.admin)
+  await expectWhole(admin)
+  await admin.ok('infra upgrade artifact-repo')
+  await expectWhole(admin)
+  expect((await admin.get(CACHE_ENTRY)).text).toContain('written by 0.4.0')
+})
+
+test('the backup of 0.4.0 restores whole', IN_CI, async () => {
+  const fresh = await start()
+  unpackReleased040('backup', fresh.home)
+  await untilBackupsWork(fresh)
+  await fresh.ok('backup verify backup --key backup.key')
+  await fresh.ok('backup restore backup --key backup.key')
+  const admin = new Actor(fresh.url, released040.tokens.admin)
+  await expectWhole(admin)
+  expect(await admin.status(CACHE_ENTRY)).toBe(404)
+})
+
+test('a new server takes the configuration and the bundle of 0.4.0', IN_CI, async () => {
+  const bundle = unpackReleased040('bundle', temporaryDirectory())
+  const key = readFileSync(join(bundle, 'outside.pub'), 'utf8').trim()
+  const admin = await start(`[mirror]\ntrusted_keys = ["${key}"]`)
+  const env = { ...admin.env, VENDOR_PASSWORD: 'upstream-password' }
+  const applied = await aether(['config', 'apply', released040.configuration], { env })
+  expect(applied).toMatchObject({ exitCode: 0, stderr: '' })
+  for (const part of readdirSync(bundle).filter((name) => name.endsWith('.zip'))) {
+    await admin.ok(`mirror import ${join(bundle, part)}`)
+  }
+  expect(await admin.status(LIBRARY)).toBe(200)
+  expect(await admin.ok('advisories status')).toContain('443')
+})
+
+test('a backup that 0.4.0 takes keeps staging out of public, and its commands work here', async () => {
+  const launcher = join(unpackReleased040Program(temporaryDirectory()), 'bin/aether.mjs')
+  const [old, fresh] = [await start('', { launcher }), await start()]
+  const runOld = async ({ env }, command) => {
+    const ran = await run(process.execPath, [launcher, ...command.split(' ')], {
+      cwd: fresh.home,
+      env,
+    })
+    expect(ran.code, ran.output).toBe(0)
+    return ran.output
+  }
+  for (const name of ['scratch', 'staging']) {
+    await old.ok(`repo add ${name} --type hosted`)
+    await old.ok('repo set public --members releases,snapshots')
+  }
+  await old.ok('repo add hidden --type hosted --no-public')
+  await old.ok('repo add libs --type hosted')
+  await old.deploy('com.acme:app:2', 'staging')
+  await Promise.all([old, fresh].map(untilBackupsWork))
+  await runOld(old, 'backup create backup')
+  await fresh.ok(`backup restore backup --key ${old.home}/.config/aether/backup.key`)
+  await expect.poll(() => fresh.status(`staging/${pomPath('com.acme:app:2')}`)).toBe(200)
+  expect(await fresh.status(`public/${pomPath('com.acme:app:2')}`)).toBe(404)
+  await fresh.ok('grant anonymous read --repository scratch')
+  for (const command of [
+    'repo remove scratch --json',
+    'repo add more --type hosted --json',
+    'repo list --json',
+  ]) {
+    expect(JSON.parse(await runOld(fresh, command))).toMatchObject(
+      JSON.parse(await runOld(old, command)),
+    )
+  }
+})
+
+/** Offline, since anything may listen on the port of the upstream that is gone. */
+async function start(toml = '', options = {}) {
+  const env = { NODE_OPTIONS: `--import=data:text/javascript;base64,${btoa(SET_CLOCK)}` }
+  const { server, admin } = await startCompany(`offline = true\n${toml}`, {
+    env,
+    port: await freePort(),
+    ...options,
+  })
+  onTestFinished(async () => void (await server.kill()))
+  return admin
+}
+
+function untilBackupsWork({ url, token, home }: Actor) {
+  return new Admin(url, token, home).untilBackupsWork()
+}
+
+async function expectWhole(admin: Actor) {
+  await expect.poll(() => admin.status(LIBRARY)).toBe(200)
+  const affected = async () => (await admin.run('affected CVE-2021-44228')).stdout
+  await expect.poll(affected, { timeout: 60_000 }).toContain('com.acme:shop')
+  expect(await admin.ok('sbom com.acme:shop:1.0')).toContain('written by 0.4.0')
+  const jenkins = { Authorization: `Basic ${btoa('jenkins:old-password-of-ci')}` }
+  const deployed = await admin.send('PUT', 'releases/com/acme/kept/1/kept-1.jar', 'jar', jenkins)
+  expect(deployed.status).toBeLessThan(300)
+  expect(await admin.ok('secret list')).toMatch(/\bdb\b/)
+  copyFileSync(released040.configuration, join(admin.home, 'company.toml'))
+  expect(await admin.json('config plan company.toml --prune')).toEqual({ changes: [] })
+  expect((await admin.json('verify')).isIntact).toBe(true)
+}
