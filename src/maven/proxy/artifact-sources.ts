@@ -176,14 +176,6 @@ export class ArtifactSources {
     return ok({ artifacts: [...found].sort(), isComplete: true })
   }
 
-  /** Any artifact in the repository; undefined when it has none. */
-  async anyIn(repository: string): Promise<Result<string | undefined, Refusal>> {
-    for await (const artifact of this.#artifactsIn(repository)) {
-      if (!artifact.ok || artifact.value !== undefined) return artifact
-    }
-    return ok(undefined)
-  }
-
   /** Walks all directories, and yields the artifact of each that has one. */
   async *#artifactsIn(
     repository: string,

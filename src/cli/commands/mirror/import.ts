@@ -26,6 +26,8 @@ type Imported = {
   readonly withdrawn: readonly string[]
   /** Files that were here, and that the part has moved to the trash. */
   readonly removed: readonly string[]
+  /** What the repositories that were added for it inherit from earlier ones of their names. */
+  readonly warnings: readonly string[]
   /** `proxy` repositories of its files that still ask their upstreams. */
   readonly online: readonly string[]
   /** Of a part with advisories: whether the server had them before. */
@@ -64,6 +66,7 @@ export async function importParts(
     return `${path}  ${outcome}`
   })
   lines.unshift(...removalLines(parts.flatMap((part) => part.removed)))
+  lines.push(...parts.flatMap((part) => part.warnings).map((warning) => plain(warning)))
   const withdrawn = parts.flatMap((part) => part.withdrawn)
   const lacking = await stillMissing(session)
   const [first] = failures
@@ -138,17 +141,19 @@ async function importPart(
     ...counts,
     withdrawn,
     removed: removes,
+    warnings: prepared.value,
     refused: refusedFiles,
     online,
     advisories,
   })
 }
 
-/** Adds the repositories that the files of a part belong to. */
+/** Adds the repositories that the files of a part belong to, and resolves with their warnings. */
 async function prepareRepositories(
   { repositories, hosted = [], forSnapshots = [] }: Examined,
   { server }: Session,
-): Promise<Result<void, Failure>> {
+): Promise<Result<readonly string[], Failure>> {
+  const warnings: string[] = []
   const additions = [
     // Who may deploy to it outside is not known here.
     ...hosted.map((name) => ({ name, type: 'hosted', adminOnly: true })),
@@ -157,6 +162,7 @@ async function prepareRepositories(
   for (const settings of additions) {
     const added = await callRepository(server, addRepository, settings)
     if (!added.ok) return added
+    warnings.push(...(added.value.warnings ?? []))
   }
   for (const name of forSnapshots) {
     const changed = await callRepository(server, changeRepository, {
@@ -165,7 +171,7 @@ async function prepareRepositories(
     })
     if (!changed.ok) return changed
   }
-  return ok(undefined)
+  return ok(warnings)
 }
 
 type Sending = {

@@ -58,3 +58,13 @@ test('a clean-up spares what a site needs, and withdraws nothing that it takes',
   expect(await outside.json('repo', 'cleanup', 'releases')).toMatchObject({ versions: 1 })
   expect(await outside.export('lab')).toEqual([])
 })
+
+test('an import names the grants that a repository inherits which it adds', async () => {
+  for (const side of [outside, inside]) await side.json('repo', 'add', 'libs', '--type', 'hosted')
+  await inside.json('grant', 'anonymous', 'read', '--repository', 'libs')
+  await inside.json('repo', 'remove', 'libs')
+  await outside.client.put('libs/g/a/1/a-1.jar', 'jar')
+  await outside.record('works', 'g/a/1/a-1.jar')
+  const { parts } = await inside.import(await outside.export('works'))
+  expect(parts[0].warnings).toEqual([expect.stringContaining('anonymous')])
+})
