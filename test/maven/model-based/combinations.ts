@@ -47,6 +47,15 @@ export const COMBINATIONS: Record<string, Step[]> = {
       { kind: 'revokeGrants', subject: grant.subject },
     ]),
   ],
+  'the rights of somebody who reads everywhere, and writes elsewhere': [
+    ...SOURCE,
+    ...deploy(),
+    { kind: 'grant', grant: { subject: 'token:dev', action: 'read' } },
+    { kind: 'grant', grant: { subject: 'token:dev', action: 'delete', repository: 'snapshots' } },
+    { ...PURGE, via: 'command' },
+    ...writes('dev'),
+  ],
+
   'blocks, quotas and version policies': [
     ...SOURCE,
     ...RESTRICTIONS.flatMap(([restrict, lift]) => [
