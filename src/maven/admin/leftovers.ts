@@ -120,7 +120,7 @@ async function trashWarnings({ trash }: LeftoverParts, name: string): Promise<Wa
   const { files } = listed.value.total
   if (files === 0) return ok([])
   return ok([
-    `The trash has ${showCount(files, 'file')} that can be restored to a repository of this name. To delete them for good: aether trash purge --all --repository ${shellWord(name)}`,
+    `The trash has ${showCount(files, 'file')} that can be restored to a repository of this name and its former type. To delete them for good: aether trash purge --all --repository ${shellWord(name)}`,
   ])
 }
 

@@ -4,7 +4,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import type { AuditEvent } from '../../slice/index.ts'
 import type { LayoutPath } from '../model/layout.ts'
 import { fitsXml } from '../model/metadata/xml-characters.ts'
-import { invalid, type Refusal, storeRefusal } from '../model/refusal.ts'
+import { invalid, type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { checkDeploy } from '../policy/access/writable.ts'
 import type { Claims } from '../policy/claims/claims.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
@@ -37,7 +37,7 @@ export type Destination = { readonly actor: Actor<WayIn>; readonly repository: M
 
 export type NewFile = {
   readonly layout: LayoutPath
-  readonly record: Pick<FileRecord, 'sizeBytes' | 'sums'>
+  readonly record: Pick<FileRecord, 'sizeBytes' | 'sums' | 'origin'>
   readonly replaces?: FileRecord | undefined
 }
 
@@ -109,6 +109,8 @@ export class Admission {
     for (const { layout, record } of writes.flatMap(({ files }) => files)) {
       const allowed = this.check(request, layout, record.sums)
       if (!allowed.ok) return allowed
+      if ((record.origin === undefined) !== (repository.type === 'hosted'))
+        return err(ofOtherType(repository, layout))
     }
     const reserved = await accounting.reserve(repository, growthOf(writes))
     if (!reserved.ok) return reserved
@@ -189,6 +191,12 @@ type Copy = {
   readonly record: FileRecord
   readonly source: Source
   readonly existing: StoredFile | undefined
+}
+
+/** The name has had another type before. A proxy would evict a deployed file like a copy. */
+function ofOtherType({ name, type }: Member, { path }: LayoutPath): Refusal {
+  const what = type === 'hosted' ? "an upstream's file" : 'a deployed file'
+  return refusal('policy', `${path} is ${what}, and '${name}' is a ${type} repository.`)
 }
 
 function changeOf({ files }: AdmittedWrite): Amount {

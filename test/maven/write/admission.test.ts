@@ -47,7 +47,7 @@ describe.each([0, 27])('a form with %i more files', (count) => {
   })
 })
 
-test('a restore obeys blocks and the version policy, and leaves the version in the trash', async () => {
+test('a restore obeys blocks, the version policy and the type of the repository', async () => {
   const { deploy, admin, block, jar, repositories } = await openLifecycle()
   const takeOnly = (versions) =>
     repositories.use([{ name: 'staging', settings: { type: 'hosted', versions } }])
@@ -59,6 +59,8 @@ test('a restore obeys blocks and the version policy, and leaves the version in t
   block()
   takeOnly('snapshot')
   expect((await restore()).detail).toMatch(/takes SNAPSHOT versions only/)
+  repositories.use([{ name: 'staging', settings: { type: 'proxy' } }])
+  expect((await restore()).detail).toMatch(/is a deployed file, and 'staging' is a proxy/)
   takeOnly('release')
   await restore()
   expect(await jar('g:a:1', 'staging')).toBe('jar of g:a:1')

@@ -35,7 +35,9 @@ export async function remove(target: string, purge: true | undefined, session: S
     lines.push(`The disk is full, so ${showCount(purgedFiles, 'file')} did not go to the trash.`)
   }
   if (deletion !== undefined)
-    lines.push(`To undo it within ${TRASH_DAYS} days: aether trash restore ${shellWord(target)}`)
+    lines.push(
+      `To undo it within ${TRASH_DAYS} days: aether trash restore ${shellWord(target)} --repository ${shellWord(repository)}`,
+    )
   return ok({ data: deleted.value, text: lines.map(plain).join('\n') })
 }
 

@@ -33,7 +33,7 @@ test('delete, trash and restore', async () => {
   const jar = await deploy('releases', 'com.trash:app:1.0')
   expect(await output('delete', 'com.trash:app:1.0')).toBe(
     'Deleted com.trash:app:1.0 from releases: 2 files, 1.0 KB.\n' +
-      'To undo it within 14 days: aether trash restore com.trash:app:1.0\n',
+      'To undo it within 14 days: aether trash restore com.trash:app:1.0 --repository releases\n',
   )
   expect(await node.get(jar)).toBe(404)
   expect(await output('trash')).toMatch(/com.trash:app:1.0 +releases +1.0 KB .* admin /)
