@@ -110,7 +110,16 @@ const Manifest = z.object({
   absent: z.optional(z.readonly(z.array(Path))),
   /** By the directories of artifacts, those of their versions that recorded builds were shown. */
   versions: z.optional(
-    z.readonly(z.array(z.object({ ...Place, versions: z.readonly(z.array(z.string())) }))),
+    z.readonly(
+      z.array(
+        z.object({
+          ...Place,
+          versions: z.readonly(z.array(z.string())),
+          /** This proxy may supply the artifact despite a claim. Older sites ignore it. */
+          isShared: z.optional(z.boolean()),
+        }),
+      ),
+    ),
   ),
   advisories: z.optional(Advisories),
   sbom: z.object({ sha256: Sha256 }),

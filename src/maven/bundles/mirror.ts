@@ -21,13 +21,15 @@ import { ImportedBundles } from './imported-bundles.ts'
 import { MetadataImport } from './metadata-import.ts'
 import { PartExport } from './part-export.ts'
 import { PartImport } from './part-import.ts'
+import type { SharedClaimsParts } from './shared-claims.ts'
 import { SiteAnswers } from './site-answers.ts'
 import { SiteStore } from './site-store.ts'
 import { type UpstreamChecksumParts, upstreamChecksum } from './upstream-checksum.ts'
 import { WithdrawalImport } from './withdrawal-import.ts'
 
 type MirrorParts = Pick<InlineContext, 'map' | 'blobs' | 'newRequestId'> &
-  UpstreamChecksumParts & {
+  UpstreamChecksumParts &
+  SharedClaimsParts & {
     readonly reader: Reader
     readonly policy: DownloadPolicy
     readonly admission: Admission

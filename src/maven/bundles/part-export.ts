@@ -21,22 +21,20 @@ import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { Reader } from '../read/reader.ts'
-import type { Repositories, Repository } from '../repositories/repository.ts'
+import type { Repository } from '../repositories/repository.ts'
 import { bytesOf, pieces } from '../store/content.ts'
 import type { FoundFile } from '../store/found-file.ts'
-import type { ArtifactStore } from '../store/store.ts'
 import type { BundledAdvisories } from './bundled-advisories.ts'
+import { markShared, type SharedClaimsParts } from './shared-claims.ts'
 import type { Answers, SiteAnswers } from './site-answers.ts'
 import { parseName, type Sent, type Site, type SiteStore } from './site-store.ts'
 import { withdrawalsFor } from './withdrawal-export.ts'
 
-type PartExportParts = {
+type PartExportParts = SharedClaimsParts & {
   readonly sites: SiteStore
   readonly answers: SiteAnswers
   readonly advisories: BundledAdvisories
-  readonly repositories: Repositories
   readonly reader: Reader
-  readonly store: ArtifactStore
   readonly policy: DownloadPolicy
 }
 
@@ -116,7 +114,7 @@ export class PartExport {
     const withdrawn = await withdrawalsFor(
       this.#parts,
       site,
-      new Set(present.map(({ file }) => nameOf(file))),
+      new Map(present.map(({ file }) => [nameOf(file), file.sha256])),
     )
     if (!withdrawn.ok) return withdrawn
     const lacking = present.filter(({ file }) => !has(site, nameOf(file), file.sha256))
@@ -177,10 +175,10 @@ export class PartExport {
     const { advisories } = manifest
     if (advisories) return this.#parts.answers.noteAdvisories(site, round, advisories.sha256)
     const sent = new Map<string, Sent>()
-    for (const file of files) sent.set(nameOf(file), { sha256: file.sha256, round })
     for (const file of withdrawn) {
       sent.set(nameOf(file), { sha256: file.sha256, round, isWithdrawn: true })
     }
+    for (const file of files) sent.set(nameOf(file), { sha256: file.sha256, round })
     const noted = await this.#parts.sites.send(site, sent)
     if (!noted.ok) return noted
     if (manifest.absent !== undefined) return this.#parts.answers.noteSent(site, round, manifest)
@@ -195,7 +193,9 @@ export class PartExport {
       return { repository, path, record: found.stored.record }
     })
     const read = await this.#parts.answers.read(site, files)
-    return read.ok ? ok({ ...read.value, plugins }) : read
+    if (!read.ok) return read
+    const versions = await markShared(this.#parts, read.value.versions ?? [])
+    return versions.ok ? ok({ ...read.value, versions: versions.value, plugins }) : versions
   }
 
   /**

@@ -1,5 +1,6 @@
 import { streamOf } from '../../base/bytes.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { type Frame, type Manifest, nameOf, type PartFile } from '../../bundle-format/index.ts'
 import { parseLayout } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
@@ -7,10 +8,9 @@ import { checkPath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { type CacheImport, declareAbsent } from '../proxy/index.ts'
-import type { Repositories } from '../repositories/repository.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
 import { INLINE_BODY_BYTES_MAX } from '../store/record.ts'
-import type { ArtifactStore, StoredFile } from '../store/store.ts'
+import type { StoredFile } from '../store/store.ts'
 import type { Admission } from '../write/admission.ts'
 import type { Deployer } from '../write/deploy/deployer.ts'
 import { interrupted } from '../write/deploy/request-body.ts'
@@ -20,11 +20,10 @@ import type { AdvisoriesState, BundledAdvisories } from './bundled-advisories.ts
 import type { ImportedBundles } from './imported-bundles.ts'
 import type { MetadataImport } from './metadata-import.ts'
 import { type NeededRepositories, neededRepositories } from './needed-repositories.ts'
+import { type SharedClaimsParts, takeShares } from './shared-claims.ts'
 import type { WithdrawalImport } from './withdrawal-import.ts'
 
-type PartImportParts = {
-  readonly repositories: Repositories
-  readonly store: ArtifactStore
+type PartImportParts = SharedClaimsParts & {
   readonly policy: DownloadPolicy
   readonly admission: Admission
   readonly outbox: Outbox
@@ -91,13 +90,18 @@ export class PartImport {
       (newest.get(nameOf(file))?.sha256 ?? file.sha256) !== file.sha256
     const withdrawals = await importedBundles.withdrawals()
     if (!withdrawals.ok) return withdrawals
+    const removes = await this.#parts.withdrawals.examine(manifest)
+    if (!removes.ok) return removes
+    const leaving = new Set(removes.value)
     const lacking: number[] = []
     const refused: { name: string; why: string }[] = []
     const withdrawn: string[] = []
     const { files, createdMs } = manifest
     for (let at = 0; at < files.length; at += LOOKUPS_MAX) {
       const some = files.slice(at, at + LOOKUPS_MAX)
-      const lookups = await Promise.all(some.map((file) => this.#lookUp(file, isOutdated(file))))
+      const lookups = await Promise.all(
+        some.map((file) => this.#lookUp(file, isOutdated(file), leaving.has(nameOf(file)))),
+      )
       for (const [index, found] of lookups.entries()) {
         const file = some[index] as PartFile
         const name = nameOf(file)
@@ -111,8 +115,6 @@ export class PartImport {
     const needed = neededRepositories(files, this.#parts.repositories)
     const advisories = await this.#parts.advisories.examine(manifest)
     if (!advisories.ok) return advisories
-    const removes = await this.#parts.withdrawals.examine(manifest)
-    if (!removes.ok) return removes
     return ok({
       lacking,
       refused,
@@ -153,6 +155,10 @@ export class PartImport {
       const kept = await this.#parts.importedBundles.keepSet(manifest, list)
       if (!kept.ok) return kept
     }
+    // Withdrawals come first, since the part may have other bytes for their paths.
+    const actor = serverActor('withdrawal', BUNDLE_PUBLISHER + manifest.site)
+    const withdrawn = await this.#parts.withdrawals.take(manifest, actor)
+    if (!withdrawn.ok) return withdrawn
     const keepsDates = await this.#parts.keepsHistory()
     if (sent.hasAdvisories) {
       const taken = await this.#parts.advisories.take(manifest, frame)
@@ -180,19 +186,18 @@ export class PartImport {
     if (!listed.ok) return listed
     const declared = await declareAbsent(this.#parts.store, manifest.absent ?? [])
     if (!declared.ok) return declared
-    const actor = serverActor('withdrawal', BUNDLE_PUBLISHER + manifest.site)
-    const withdrawn = await this.#parts.withdrawals.take(manifest, actor)
     await this.#parts.outbox.confirm()
-    return withdrawn
+    return takeShares(this.#parts, manifest.versions ?? [], BUNDLE_PUBLISHER + manifest.site)
   }
 
   /**
    * Undefined when the file is lacking; refuses when it cannot be taken in. `isOutdated`: a later
-   * part has announced other bytes for it.
+   * part has announced other bytes for it. `isFreed`: this part withdraws what has its path.
    */
   async #lookUp(
     file: PartFile,
     isOutdated: boolean,
+    isFreed: boolean,
   ): Promise<Result<StoredFile | undefined, Refusal>> {
     const { repositories, store, policy, admission } = this.#parts
     const checked = checkPath(file.path)
@@ -212,6 +217,7 @@ export class PartImport {
       layout,
     )
     if (!allowed.ok) return allowed
+    if (isFreed) return ok(undefined)
     const place = recordKeyOf(file.repository, layout)
     // Most files of a part that is taken in again are known here.
     const known = store.known(place)
@@ -222,7 +228,11 @@ export class PartImport {
     if (sums.sha256 === file.sha256) return existing
     const isDeployedHere = origin === undefined && !publisher.startsWith(BUNDLE_PUBLISHER)
     if (isImmutable(layout) || isDeployedHere) {
-      return refuse('exists', 'It exists here with other bytes.')
+      const remove = `aether delete ${shellWord(file.path)} --repository ${shellWord(file.repository)}`
+      return refuse(
+        'exists',
+        `It exists here with other bytes. To take the bundle's, first: ${remove}`,
+      )
     }
     const isOlder = origin !== undefined && (file.origin?.checkedMs ?? 0) <= origin.checkedMs
     return isOutdated || isOlder ? existing : ok(undefined)

@@ -1,8 +1,10 @@
 /** Which files a bundle takes away from its site: only a block or a deliberate delete does that. */
 
+import type { Digest } from '../../base/ids.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { nameOf, type Withdrawn } from '../../bundle-format/index.ts'
 import { parseLayout } from '../model/layout.ts'
+import { isImmutable } from '../model/media-type.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
@@ -20,17 +22,17 @@ export type WithdrawalExportParts = {
 }
 
 /**
- * Of the files that the site was sent. `present` are the names of those that it is still served.
+ * Of the files that the site was sent. `present` has the digests of what it is still served.
  */
 export async function withdrawalsFor(
   parts: WithdrawalExportParts,
   { sent, round }: Site,
-  present: ReadonlySet<string>,
+  present: ReadonlyMap<string, Digest>,
 ): Promise<Result<readonly Withdrawn[], Refusal>> {
   const withdrawn: Withdrawn[] = []
   const unexplained: Withdrawn[] = []
   for (const [name, known] of sent) {
-    if (present.has(name) || (known.isWithdrawn && known.round === round)) continue
+    if (present.get(name) === known.sha256 || (known.isWithdrawn && known.round === round)) continue
     const file = { ...parseName(name), sha256: known.sha256 }
     const decided = await isWithdrawn(parts, file)
     if (!decided.ok) return decided
@@ -55,7 +57,9 @@ async function isWithdrawn(
   const sums = found.value?.record.sums
   if (policy.checkBlocks(layout, sums?.sha256 === sha256 ? sums : { sha256 })) return ok(true)
   const isBuild = layout.kind === 'artifact' && layout.snapshot !== undefined
-  if (sums !== undefined || isBuild || !repositories.findHosted(repository).ok) return ok(false)
+  // A release with other bytes may have been deleted, and deployed again.
+  const isThere = sums !== undefined && (sums.sha256 === sha256 || !isImmutable(layout))
+  if (isThere || isBuild || !repositories.findHosted(repository).ok) return ok(false)
   return wasRemovedDeliberately(store, place)
 }
 

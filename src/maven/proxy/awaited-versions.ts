@@ -45,14 +45,23 @@ export class AwaitedVersions {
     const conditions = [
       () => this.#hasTakenBundle(),
       async () => (offline === undefined ? this.#isOwnGroup(repository, layout) : ok(true)),
-      () => this.#isUnknown(repository, layout),
     ]
     for (const condition of conditions) {
       const holds = await condition()
       if (!holds.ok) return holds.error
       if (!holds.value) return undefined
     }
+    const state = await this.#stateOf(repository, layout)
+    if (!state.ok) return state.error
+    if (state.value === 'absent') return undefined
     const { groupId, artifactId, version } = layout.coordinates
+    if (state.value === 'removed') {
+      const name = `${groupId}:${artifactId}:${version}`
+      return refusal(
+        'not-found',
+        `${name} was deleted, or withdrawn by a bundle. See aether trash.`,
+      )
+    }
     const detail = `No bundle has brought ${groupId}:${artifactId}:${version} yet.`
     const why = offline ?? refusal('withheld', detail)
     return { ...why, isAwaited: why.kind === 'withheld' }
@@ -79,22 +88,22 @@ export class AwaitedVersions {
     return ok(coveringGroup(privateGroups, artifactDirectory) !== undefined)
   }
 
-  /** False for a version that is here or was withdrawn, and for a 404 of a recorded build. */
-  async #isUnknown(
+  /** `absent`: its version is here without it, or a recorded build got a 404. */
+  async #stateOf(
     repository: Repository,
     { path, directory, artifactDirectory }: ArtifactPath,
-  ): Promise<Result<boolean, Refusal>> {
+  ): Promise<Result<'absent' | 'removed' | 'unknown', Refusal>> {
     const { store } = this.#parts
     for (const { name } of membersOf(repository)) {
       const partitionKey = partitionKeyOf(name, artifactDirectory)
       const page = await store.artifacts.scan(partitionKey, `${directory}/`, { limit: 1 })
       if (!page.ok) return err(storeRefusal(page.error))
-      if (page.value.entries.length > 0) return ok(false)
+      if (page.value.entries.length > 0) return ok('absent')
       const isWithdrawn = await wasRemovedDeliberately(store, { partitionKey, path })
       if (!isWithdrawn.ok) return isWithdrawn
-      if (isWithdrawn.value) return ok(false)
+      if (isWithdrawn.value) return ok('removed')
     }
     const isAbsent = await isDeclaredAbsent(store, path)
-    return isAbsent.ok ? ok(!isAbsent.value) : isAbsent
+    return isAbsent.ok ? ok(isAbsent.value ? 'absent' : 'unknown') : isAbsent
   }
 }

@@ -10,7 +10,12 @@ import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { bytesOf } from '../store/content.ts'
 import type { FactSource } from '../store/facts.ts'
-import { type PartitionKey, partitionKeyOf, type RecordKey } from '../store/partition-key.ts'
+import {
+  type PartitionKey,
+  partitionKeyOf,
+  type RecordKey,
+  recordKeyOf,
+} from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 
 type OfflineParts = { readonly store: ArtifactStore; readonly facts: FactSource }
@@ -40,13 +45,32 @@ export class OfflineAnswers {
     const known = await this.#parts.facts.of(name, layout.artifactDirectory)
     if (!known.ok) return known
     const files = known.value.files.filter(({ baseVersion }) => baseVersion === layout.baseVersion)
-    if (files.length > 0) return ok(files.some(({ path }) => path === layout.path))
+    if (files.some(({ path }) => path === layout.path)) return ok(true)
+    const mayArrive = files.length === 0 ? ok(true) : await this.#lacksMainFile(name, layout, files)
+    if (!mayArrive.ok || !mayArrive.value) return mayArrive
     const isAbsent = await isDeclaredAbsent(this.#parts.store, layout.path)
     if (!isAbsent.ok) return isAbsent
     if (isAbsent.value) return ok(false)
     const { groupId, artifactId, version } = layout.coordinates
-    const detail = `'${name}' is offline and has no files of ${groupId}:${artifactId}:${version}.`
+    const held = files.length === 0 ? 'no files' : 'only the POM'
+    const detail = `'${name}' is offline and has ${held} of ${groupId}:${artifactId}:${version}.`
     return err(refusal('withheld', detail))
+  }
+
+  /**
+   * Builds read only the POM of a version that loses a conflict. Its jar may come with a later one.
+   */
+  async #lacksMainFile(
+    repository: string,
+    { artifactDirectory, coordinates }: ArtifactPath,
+    files: readonly FileFact[],
+  ): Promise<Result<boolean, Refusal>> {
+    const pom = files.find(isPom)
+    if (!pom || !isMainFile(coordinates) || files.some(isMainFile)) return ok(false)
+    const packaging = await this.#packagingOf(
+      recordKeyOf(repository, { artifactDirectory, path: pom.path }),
+    )
+    return packaging.ok ? ok(packaging.value !== 'pom') : packaging
   }
 
   /** Lists what is here, so that builds resolve ranges to versions that they can get. */

@@ -247,7 +247,7 @@ export class ProxyCache {
     if (lacking !== undefined) return err(lacking)
     // Nothing is said of those that are never asked for such a file, as long as somebody was asked.
     const reason = spared.find(({ remedy }) => remedy !== undefined)
-    return reason === undefined ? ABSENT : err(sparedRefusal(repository, layout, reason))
+    return reason === undefined ? ABSENT : err(sparedRefusal(repository, layout, reason, spared))
   }
 
   /** The answer for a missing file for which no upstream is asked. */
@@ -261,7 +261,7 @@ export class ProxyCache {
       layout.kind === 'artifact' && (await this.#awaited.check(repository, layout, ifUnknown))
     if (awaited) return err(awaited)
     const reason = spared.find(({ remedy }) => remedy !== undefined) ?? spared[0]
-    if (reason) return err({ ...sparedRefusal(repository, layout, reason), ifUnknown })
+    if (reason) return err({ ...sparedRefusal(repository, layout, reason, spared), ifUnknown })
     const hasUpstreams = this.#parts.repositories.proxies().length > 0
     return hasUpstreams ? ABSENT : withoutUpstreams(repository, layout)
   }
@@ -369,8 +369,16 @@ function sparedRefusal(
   repository: Repository,
   { path }: ArtifactPath | OtherPath,
   { proxy, reason, remedy = '' }: Spared,
+  all: readonly Spared[],
 ): Refusal {
-  const why = `'${proxy.name}' is not asked for it, since ${reason}. ${remedy}`.trim()
+  const others = all.filter((it) => it.reason === reason && it.proxy !== proxy)
+  const nor = others.map((it) => `, nor '${it.proxy.name}'`).join('')
+  const choose =
+    others.some((it) => it.remedy !== remedy) && remedy !== ''
+      ? ' Share it only with the one that publishes it.'
+      : ''
+  const why =
+    `'${proxy.name}' is not asked for it${nor}, since ${reason}.${choose} ${remedy}`.trim()
   const refused =
     repository.type === 'proxy'
       ? refusal('withheld', why)

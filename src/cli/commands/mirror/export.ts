@@ -227,7 +227,7 @@ function reportOf(
     ...lines,
     `${files} files for ${site}. There: aether mirror import ${quotedZips}`,
     ...(parts.every(({ isSigned }) => isSigned) ? trust : unsigned),
-    ...(missing.length === 0 ? [] : ['Nobody has these any more:', ...missing]),
+    ...(missing.length === 0 ? [] : ['These are gone or blocked:', ...missing]),
   ].join('\n')
 }
 

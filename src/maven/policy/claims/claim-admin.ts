@@ -8,7 +8,7 @@ import type { ProxyRepository } from '../../repositories/repository.ts'
 import { coveringGroup } from '../private-groups.ts'
 import type { ClaimDerivation } from './claim-derivation.ts'
 import { type ClaimParts, listClaims, listStoppedCopies } from './claim-list.ts'
-import { type ClaimEntry, isClaimed } from './claim-store.ts'
+import { type ClaimEntry, isClaimed, sharesWithout, unclaimed } from './claim-store.ts'
 import { type ClaimTarget, parseClaimTarget, withGroup } from './claim-target.ts'
 
 type Sharing = { readonly target: string; readonly upstream: string }
@@ -55,13 +55,8 @@ async function share(parts: ClaimParts, sharing: Sharing, by: string) {
   if (!proxy.ok) return proxy
   const repository = (own ?? claimedGroup?.entry)?.repository
   if (repository === undefined) return notFound(target.name, 'is not claimed')
-  const { name, url } = proxy.value
-  const timeMs = parts.store.nowMs()
-  const first: ClaimEntry = own ?? { kind: 'open', repository, by, timeMs, sharedWith: [] }
-  const written = await parts.claimStore.entry(target).update((entry = first) => ({
-    ...entry,
-    sharedWith: [...sharesWithout(entry, name), { name, url }],
-  }))
+  const first = own ?? unclaimed({ repository, by, timeMs: parts.store.nowMs() })
+  const written = await parts.claimStore.share(target, proxy.value, first)
   return written.ok ? ok(sharing) : written
 }
 
@@ -77,10 +72,6 @@ async function unshare(parts: ClaimParts, sharing: Sharing) {
     .entry(target)
     .update((entry = own) => ({ ...entry, sharedWith: sharesWithout(entry, upstream) }))
   return written.ok ? ok(sharing) : written
-}
-
-function sharesWithout({ sharedWith }: ClaimEntry, upstream: string) {
-  return sharedWith.filter(({ name }) => name !== upstream)
 }
 
 async function lookUp({ claims }: ClaimParts, name: string) {

@@ -44,6 +44,14 @@ export class ClaimStore {
     return new JsonEntry(this.#store, this.#space, PARTITION_KEY, name)
   }
 
+  /** `first` is the entry if the target has none. */
+  share(target: ClaimTarget, { name, url }: ProxyRepository, first: ClaimEntry) {
+    return this.entry(target).update((entry = first) => ({
+      ...entry,
+      sharedWith: [...sharesWithout(entry, name), { name, url }],
+    }))
+  }
+
   /** From the local replica, without asking other nodes. It may be outdated. */
   known({ name }: ClaimTarget): ClaimEntry | undefined {
     const found = this.#space.peek(PARTITION_KEY, name)
@@ -69,4 +77,12 @@ export function holdsFor(target: ClaimTarget, entry: ClaimEntry | undefined): bo
 
 export function isSharedWith({ sharedWith }: ClaimEntry, proxy: ProxyRepository): boolean {
   return sharedWith.some(({ name, url }) => name === proxy.name && url === proxy.url)
+}
+
+export function unclaimed(cause: ClaimCause): ClaimEntry {
+  return { ...cause, kind: 'open', sharedWith: [] }
+}
+
+export function sharesWithout({ sharedWith }: ClaimEntry, upstream: string) {
+  return sharedWith.filter(({ name }) => name !== upstream)
 }

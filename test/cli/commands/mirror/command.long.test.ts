@@ -270,7 +270,7 @@ test('damage that only the server can see is refused by it', async () => {
   expect(ran.exitCode).toBe(1)
   expect(ran.stderr).toContain(`the first is central/${JAR}`)
   const client = new Client(other)
-  expect((await client.get(`central/${JAR}`)).status).toBe(404)
+  expect((await client.get(`central/${JAR}`)).status).toBe(403)
   expect((await client.get(`central/${POM}`)).status).toBe(200)
   client.close()
   await other.stop()

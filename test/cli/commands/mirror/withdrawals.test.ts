@@ -1,6 +1,6 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { pomOf } from '../../fixture.ts'
-import { Side } from './sides.ts'
+import { Publisher, Side } from './sides.ts'
 
 let outside: Side
 let inside: Side
@@ -12,6 +12,11 @@ beforeAll(async () => {
 
 afterAll(() => Promise.all([outside.stop(), inside.stop()]))
 
+async function usedBytes() {
+  const { repositories } = await inside.json('repo', 'list')
+  return repositories.find(({ name }) => name === 'releases').usedBytes
+}
+
 /** Deploys a release outside, and returns the paths of its jar and its POM. */
 async function release(name: string, version: string) {
   const stem = `com/acme/${name}/${version}/${name}-${version}`
@@ -21,6 +26,7 @@ async function release(name: string, version: string) {
 }
 
 test('a deleted release goes to the trash inside, and is named, audited and off the quota', async () => {
+  const usedBefore = await usedBytes()
   const [jar, pom] = await release('app', '1')
   await outside.record('plant', jar, pom)
   await inside.import(await outside.export('plant'))
@@ -32,8 +38,7 @@ test('a deleted release goes to the trash inside, and is named, audited and off 
   expect(stdout).toMatch(/^Withdrawn outside, and moved to the trash here: 2 files\n +releases/)
   const { entries } = await inside.json('audit', '--by', 'bundle for plant')
   expect(entries.map(({ action }) => action)).toEqual(['delete', 'deploy', 'deploy'])
-  const { repositories } = await inside.json('repo', 'list')
-  expect(repositories).toContainEqual(expect.objectContaining({ name: 'releases', usedBytes: 0 }))
+  expect(await usedBytes()).toBe(usedBefore)
 
   await inside.json('trash', 'restore', 'com.acme:app:1')
   expect(await inside.import(parts)).toMatchObject({ parts: [{ removed: [] }] })
@@ -55,6 +60,7 @@ test('a clean-up spares what a site needs, and withdraws nothing that it takes',
   await outside.json('delete', 'com.acme:lib:1')
   await outside.json('trash', 'restore', 'com.acme:lib:1')
   await outside.json('repo', 'set', 'public', '--members', 'snapshots')
+  onTestFinished(() => outside.json('repo', 'set', 'public', '--members', 'releases,snapshots'))
   expect(await outside.json('repo', 'cleanup', 'releases')).toMatchObject({ versions: 1 })
   expect(await outside.export('lab')).toEqual([])
 })
@@ -67,4 +73,37 @@ test('an import names the grants that a repository inherits which it adds', asyn
   await outside.record('works', 'g/a/1/a-1.jar')
   const { parts } = await inside.import(await outside.export('works'))
   expect(parts[0].warnings).toEqual([expect.stringContaining('anonymous')])
+})
+
+test('a release that was deleted and deployed again between two exports is exchanged', async () => {
+  const [jar, pom] = await release('core', '1')
+  await outside.record('depot', jar, pom)
+  const first = await outside.export('depot')
+  await inside.import(first)
+  await outside.json('delete', 'com.acme:core:1')
+  await outside.client.put(`releases/${jar}`, 'rebuilt')
+  await inside.import(await outside.export('depot'))
+  await inside.import(first)
+  expect([await inside.get(jar), await inside.get(pom)]).toEqual(['rebuilt', 404])
+  await outside.json('delete', 'com.acme:core:1')
+  await inside.import(await outside.export('depot'))
+  expect(String((await inside.client.get(`public/${jar}`)).body)).toContain('withdrawn by a bundle')
+})
+
+test('a shared patched library has the same versions inside, and a jar may follow its POM', async () => {
+  const vendor = await Publisher.start()
+  onTestFinished(() => vendor.upstream.close())
+  for (const name of ['vendor', 'second'])
+    await outside.json('repo', 'add', name, '--url', vendor.upstream.url)
+  const [older, newest] = ['2', '3'].map((version) =>
+    vendor.artifact(`com.acme:patched:${version}`),
+  )
+  const listing = vendor.listing('com/acme/patched', '2', '3')
+  const own = await release('patched', '1')
+  expect(String((await outside.client.get(`public/${newest.pom}`)).body)).toContain("nor 'second'")
+  await outside.json('claim', 'share', 'com.acme:patched', '--with', 'vendor')
+  await outside.record('yard', listing, older.pom, newest.pom, newest.jar, ...own)
+  await inside.import(await outside.export('yard'))
+  expect(await inside.versions('com/acme/patched')).toEqual(['1', '2', '3'])
+  expect(await inside.get(older.jar)).toBe(403)
 })

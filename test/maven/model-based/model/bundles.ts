@@ -26,22 +26,22 @@ export const BUNDLE_RULES = {
     const withdrawn = outside.exported.filter(
       (file) => isNew(outside, file) || outside.isBlocked(file),
     )
-    const replaced = withdrawn.filter((old) =>
-      sent.some((file) => addressOf(file) === addressOf(old)),
-    )
+    const isFreed = (file) => inside.filesAt(file).some((old) => isAmong(withdrawn, old))
+    const arrives = (file) =>
+      isFreed(file) ? contentRefusals(inside, [file]).length === 0 : isTaken(inside, file)
     const effect = () => {
       for (const { effect } of served) effect()
       outside.exported = [...outside.exported.filter((file) => !withdrawn.includes(file)), ...sent]
       outside.bundles.push(sent)
       discard(
         inside,
-        inside.files.filter((file) => isAmong(withdrawn, file) && !isAmong(replaced, file)),
+        inside.files.filter((file) => isAmong(withdrawn, file)),
         IMPORTER,
         'delete',
       )
       importFiles(inside, sent)
     }
-    return [{ answer: { exitCode: sent.every((file) => isTaken(inside, file)) ? 0 : 1 }, effect }]
+    return [{ answer: { exitCode: sent.every(arrives) ? 0 : 1 }, effect }]
   },
 
   /** The bundle before the last does not bring back what the last has withdrawn. */

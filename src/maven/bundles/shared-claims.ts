@@ -1,0 +1,58 @@
+/** Takes `aether claim share` along to a site, so that ranges resolve there as they do outside. */
+
+import { ok, type Result } from '../../base/result.ts'
+import type { VersionList } from '../../bundle-format/index.ts'
+import type { AuditRecorder } from '../../slice/index.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { type ClaimStore, isSharedWith, unclaimed } from '../policy/claims/claim-store.ts'
+import { targetAt, withGroup } from '../policy/claims/claim-target.ts'
+import type { Claims } from '../policy/claims/claims.ts'
+import type { Repositories } from '../repositories/repository.ts'
+import type { ArtifactStore } from '../store/store.ts'
+
+export type SharedClaimsParts = {
+  readonly repositories: Repositories
+  readonly store: ArtifactStore
+  readonly claims: Claims
+  readonly claimStore: ClaimStore
+  readonly audit: AuditRecorder
+}
+
+/** Marks the lists of those proxies with which their artifact or its group is shared. */
+export async function markShared(
+  { repositories, claims }: SharedClaimsParts,
+  lists: readonly VersionList[],
+): Promise<Result<readonly VersionList[], Refusal>> {
+  const marked: VersionList[] = []
+  for (const list of lists) {
+    const proxy = repositories.proxies().find(({ name }) => name === list.repository)
+    const found = proxy ? await claims.find(withGroup(targetAt('artifact', list.path))) : ok([])
+    if (!found.ok) return found
+    const isShared = proxy && found.value.some(({ entry }) => isSharedWith(entry, proxy))
+    marked.push(isShared ? { ...list, isShared } : list)
+  }
+  return ok(marked)
+}
+
+/** Shares the marked artifacts with offline proxies only: a bundle opens nothing to a server. */
+export async function takeShares(
+  parts: SharedClaimsParts,
+  lists: readonly VersionList[],
+  by: string,
+): Promise<Result<void, Refusal>> {
+  const { repositories, claims, claimStore, store, audit } = parts
+  for (const { repository, path } of lists.filter(({ isShared }) => isShared)) {
+    const proxy = repositories.proxies().find(({ name, offline }) => name === repository && offline)
+    if (proxy === undefined) continue
+    const target = targetAt('artifact', path)
+    const found = await claims.find([target])
+    if (!found.ok) return found
+    if (found.value.some(({ entry }) => isSharedWith(entry, proxy))) continue
+    // The part with the hosted version, which claims the artifact, may come later.
+    const first = found.value[0]?.entry ?? unclaimed({ repository, by, timeMs: store.nowMs() })
+    const written = await claimStore.share(target, proxy, first)
+    if (!written.ok) return written
+    await audit.record({ by, action: 'share', subject: `${target.name} with ${repository}` })
+  }
+  return ok(undefined)
+}
