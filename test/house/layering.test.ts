@@ -139,6 +139,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   '@aws-sdk/client-s3': { in: ['storage/s3-client'], doesIo: true },
   '@hono/node-server': { in: ['node', 'platform/launch'], doesIo: true },
   '@platformatic/wasm-utils': { in: ['messaging', 'storage'] },
+  'ae-cvss-calculator': { in: ['maven'] },
   // The package's own export for authors of slices.
   aether: {
     in: [
@@ -166,12 +167,14 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   'lru-cache': { in: ['base', 'storage', 'maven'] },
   msgpackr: { in: ['storage', 'cluster', 'maven', 'cache'] },
   'openid-client': { in: ['node'], doesIo: true },
+  'packageurl-js': { in: ['bundle-format', 'maven'] },
   pino: { in: ['node'], doesIo: true },
   preact: { in: ['console'] },
   'prom-client': { in: ['node'], doesIo: true },
   sax: { in: ['maven', 'files', 'cli'] },
   semver: { in: ['slice', 'bootstrap', 'node', 'maven'] },
   'smol-toml': { in: ['base', 'cli'] },
+  tar: { in: ['maven'], doesIo: true },
   uplot: { in: ['console'] },
   'wouter-preact': { in: ['console'] },
   xml2js: { in: ['maven'] },

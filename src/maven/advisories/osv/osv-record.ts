@@ -92,7 +92,7 @@ const RATINGS: Readonly<Record<string, Severity>> = {
   LOW: 'low',
 }
 
-/** The database's own rating, or else the worst of the CVSS 3 vectors. */
+/** The database's own rating, or else the worst of the CVSS vectors. */
 function severityOf(record: OsvRecord, entries: readonly Affected[]): Severity {
   const rating = record.database_specific?.severity
   const rated = typeof rating === 'string' ? ownValue(RATINGS, rating.toUpperCase()) : undefined
