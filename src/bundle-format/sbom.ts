@@ -1,3 +1,5 @@
+import { PackageURL } from 'packageurl-js'
+import { cycloneDxDocument, cycloneDxLibrary, type Licence } from '../base/cyclonedx.ts'
 import type { PartFile } from './manifest.ts'
 
 /** An artifact in a part. */
@@ -17,64 +19,42 @@ export type About = {
   readonly licences: readonly Licence[]
 }
 
-export type Licence = { readonly name?: string | undefined; readonly url?: string | undefined }
+export type { Licence }
 
-/** A software bill of materials in CycloneDX 1.6, as text; licences are named as POMs name them. */
+/** A software bill of materials in CycloneDX 1.6, as text. */
 export function renderSbom(
   components: readonly Component[],
   { site, createdMs }: { readonly site: string; readonly createdMs: number },
 ): string {
-  return JSON.stringify({
-    bomFormat: 'CycloneDX',
-    specVersion: '1.6',
-    version: 1,
-    metadata: {
-      timestamp: new Date(createdMs).toISOString(),
-      component: { type: 'data', name: site, 'bom-ref': site },
-    },
-    components: components.map(render),
-  })
+  const metadata = { component: { type: 'data', name: site, 'bom-ref': site } }
+  return JSON.stringify(
+    cycloneDxDocument(createdMs, metadata, { components: components.map(render) }),
+  )
 }
 
 function render(component: Component): object {
-  const { groupId, artifactId, version, file, about } = component
-  const purl = purlOf(component)
+  const { sha1, sha256, origin, path } = component.file
+  const { description, licences } = component.about
   return {
-    type: 'library',
-    'bom-ref': purl,
-    group: groupId,
-    name: artifactId,
-    version,
-    ...(about.description === undefined ? {} : { description: about.description }),
-    hashes: [
-      { alg: 'SHA-256', content: file.sha256 },
-      { alg: 'SHA-1', content: file.sha1 },
-    ],
-    ...(about.licences.length === 0 ? {} : { licenses: about.licences.map(licenceOf) }),
-    purl,
-    ...(file.origin && {
-      externalReferences: [{ type: 'distribution', url: `${file.origin.url}/${file.path}` }],
-    }),
+    ...cycloneDxLibrary({ ...component, purl: purlOf(component), sha1, sha256, licences }),
+    description,
+    externalReferences: origin && [{ type: 'distribution', url: `${origin.url}/${path}` }],
   }
 }
 
-function licenceOf({ name, url }: Licence): object {
-  return { license: { name: name ?? url ?? 'unknown', ...(url === undefined ? {} : { url }) } }
-}
+type Named = Omit<Component, 'file' | 'about' | 'extension'> & { readonly extension?: string }
 
-/** As the purl specification has it for Maven: `jar` without a classifier needs no qualifiers. */
+/** The package URL. An empty version stands for all, and a plain jar needs no qualifiers. */
 export function purlOf({
   groupId,
   artifactId,
   version,
   classifier,
-  extension,
-}: Omit<Component, 'file' | 'about'>): string {
-  const qualifiers = [
-    ...(classifier === undefined ? [] : [`classifier=${encodeURIComponent(classifier)}`]),
-    ...(extension === 'jar' ? [] : [`type=${encodeURIComponent(extension)}`]),
-  ]
-  const [group, name, number] = [groupId, artifactId, version].map(encodeURIComponent)
-  const query = qualifiers.length === 0 ? '' : `?${qualifiers.join('&')}`
-  return `pkg:maven/${group}/${name}@${number}${query}`
+  extension = 'jar',
+}: Named): string {
+  const qualifiers = {
+    ...(classifier && { classifier }),
+    ...(extension !== 'jar' && { type: extension }),
+  }
+  return new PackageURL('maven', groupId, artifactId, version, qualifiers).toString()
 }

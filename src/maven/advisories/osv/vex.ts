@@ -1,6 +1,8 @@
 /** Dismissals as an OpenVEX document (github.com/openvex/spec, version 0.2.0). */
 import type { Dismissal } from '../../../api-types/advisories.ts'
 import { sha256Hex } from '../../../base/hash.ts'
+import { purlOf } from '../../../bundle-format/index.ts'
+import { parseGav } from '../contents/names.ts'
 import type { AdvisorySet } from './advisory-set.ts'
 
 export function renderVex(
@@ -29,11 +31,10 @@ function statementOf(dismissal: Dismissal, set: AdvisorySet): object {
     .filter((names) => names.includes(name))
     .flat()
     .filter((alias) => alias !== name)
-  const [groupId, artifactId, version] = artifact.split(':').map(encodeURIComponent)
   return {
     vulnerability: { name, aliases: [...new Set(aliases)] },
     timestamp: new Date(timeMs).toISOString(),
-    products: [{ '@id': `pkg:maven/${groupId}/${artifactId}${version ? `@${version}` : ''}` }],
+    products: [{ '@id': purlOf(parseGav(artifact)) }],
     ...(justification === undefined
       ? { status: 'affected', action_statement: `The risk is accepted for now: ${reason}` }
       : { status: 'not_affected', justification, impact_statement: reason }),

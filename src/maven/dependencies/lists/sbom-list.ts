@@ -1,3 +1,4 @@
+import { PackageURL } from 'packageurl-js'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { errorMessage } from '../../../base/text.ts'
 import { parseCoordinates } from '../../model/coordinates.ts'
@@ -105,15 +106,14 @@ function purlsIn(text: string): readonly string[] {
 
 /** `pkg:maven/group/name@version?type=…&classifier=…` */
 function wantedBy(purl: string): Wanted | undefined {
-  const [, group = '', name = '', number = '', query = ''] =
-    /^pkg:maven\/([^/@?#]+)\/([^/@?#]+)@([^?#]+)(?:\?([^#]*))?/.exec(purl) ?? []
-  const [groupId = '', artifactId = '', version = ''] = [group, name, number].map(decoded)
-  const qualifiers = new URLSearchParams(query)
-  const [classifier, type] = [qualifiers.get('classifier'), qualifiers.get('type')]
+  const parsed = parsePurl(purl)
+  if (!parsed?.namespace || !parsed.version) return undefined
+  const { namespace: groupId, name: artifactId, version } = parsed
+  const { classifier, type, project_path: projectPath } = parsed.qualifiers ?? {}
   const whole = [groupId, artifactId, type || 'jar', classifier ?? '', version].join(':')
   if (version === 'UNKNOWN' || !parseCoordinates(whole).ok) return undefined
   // Gradle's plugin marks the projects of the build, and calls a missing version thus.
-  const isProject = qualifiers.has('project_path') || version === 'unspecified'
+  const isProject = projectPath !== undefined || version === 'unspecified'
   const wanted: Wanted = {
     groupId,
     artifactId,
@@ -124,10 +124,10 @@ function wantedBy(purl: string): Wanted | undefined {
   return type ? ofType(wanted, type) : wanted
 }
 
-function decoded(text: string): string {
+function parsePurl(purl: string): PackageURL | undefined {
   try {
-    return decodeURIComponent(text)
+    return PackageURL.fromString(purl)
   } catch {
-    return text
+    return undefined
   }
 }

@@ -1,0 +1,74 @@
+/** Writes CycloneDX 1.6, for the SBOMs of versions and of bundles. Pure. */
+import { sha256Hex } from './hash.ts'
+
+/** `spdx` is an SPDX expression. It is absent where the POM's words leave the licence open. */
+export type Licence = {
+  readonly name?: string | undefined
+  readonly url?: string | undefined
+  readonly spdx?: string | undefined
+}
+
+type Checksums = { readonly sha1?: string | undefined; readonly sha256?: string | undefined }
+
+type Library = Checksums & {
+  readonly groupId: string
+  readonly artifactId: string
+  readonly version: string
+  readonly purl: string
+  readonly licences: readonly Licence[]
+}
+
+/** `sections` are the components and whatever follows them. */
+export function cycloneDxDocument<Metadata extends object, Sections extends object>(
+  timeMs: number,
+  metadata: Metadata,
+  sections: Sections,
+) {
+  // A UUID of version 8 from the content: two documents differ in it when they differ at all.
+  const digest = sha256Hex(JSON.stringify([timeMs, metadata, sections]))
+  return {
+    bomFormat: 'CycloneDX',
+    specVersion: '1.6',
+    serialNumber: digest.replace(/(.{8})(.{4})(.{3})(.{3})(.{12}).*/, 'urn:uuid:$1-$2-8$3-8$4-$5'),
+    version: 1,
+    metadata: {
+      timestamp: new Date(timeMs).toISOString(),
+      tools: { components: [{ type: 'application', name: 'Aether' }] },
+      ...metadata,
+    },
+    ...sections,
+  }
+}
+
+export function cycloneDxLibrary(library: Library): object {
+  const { groupId, artifactId, version, purl, licences } = library
+  return {
+    type: 'library',
+    'bom-ref': purl,
+    group: groupId,
+    name: artifactId,
+    version,
+    hashes: cycloneDxHashes(library),
+    licenses: licences.length === 0 ? undefined : licenceChoice(licences),
+    purl,
+  }
+}
+
+export function cycloneDxHashes({ sha1, sha256 }: Checksums): object[] | undefined {
+  const all = [
+    { alg: 'SHA-256', content: sha256 },
+    { alg: 'SHA-1', content: sha1 },
+  ]
+  return sha1 || sha256 ? all.filter(({ content }) => content) : undefined
+}
+
+/** The schema takes a list of licences or one expression. Several in a POM are a choice. */
+function licenceChoice(licences: readonly Licence[]): object[] {
+  const ids = [...new Set(licences.map(({ spdx }) => spdx))]
+  const hasException = ids.some((id) => id?.includes(' '))
+  if (hasException && !ids.includes(undefined)) return [{ expression: ids.join(' OR ') }]
+  return licences.map(({ name, url, spdx }) => {
+    const isId = spdx !== undefined && !spdx.includes(' ')
+    return { license: isId ? { id: spdx, url } : { name: spdx ?? name ?? url ?? 'unknown', url } }
+  })
+}
