@@ -44,6 +44,9 @@ export function messageOf(entry: AuditEntry, artifact: ArtifactChange): WebhookM
 /** Of each kind. Receivers limit the size of a body, and the queue that of a message. */
 const HITS_MAX = 100
 
+/** With this a message fits into a value of the map. It is enough for some ten thousand releases. */
+const RELEASES_BYTES_MAX = 128 * 1_024
+
 /** Undefined when the webhook wants none of the hits. What runs is in no repository. */
 export function alertMessageOf(
   { events, repository, groupId }: Webhook,
@@ -64,7 +67,24 @@ export function alertMessageOf(
     totalRunning: running.length,
     released: released.slice(0, HITS_MAX),
     totalReleased: released.length,
+    ...namesOfReleases(released),
   })
+}
+
+/** The versions that are hit, by `g:a`. They take far less room than the hits themselves. */
+function namesOfReleases(hits: AdvisoryAlert['released']) {
+  const releases: Record<string, string[]> = {}
+  let sizeBytes = 0
+  let omittedReleases = 0
+  for (const name of new Set(hits.map(({ artifact }) => artifact))) {
+    const colon = name.lastIndexOf(':')
+    const [artifact, version] = [name.slice(0, colon), name.slice(colon + 1)]
+    const added = artifact in releases ? version : { [artifact]: [version] }
+    sizeBytes += Buffer.byteLength(`${JSON.stringify(added)},`)
+    if (sizeBytes > RELEASES_BYTES_MAX) omittedReleases++
+    else releases[artifact] = [...(releases[artifact] ?? []), version]
+  }
+  return { releases, omittedReleases }
 }
 
 export function newMessage(type: string, timeMs: number, data: object): WebhookMessage {
