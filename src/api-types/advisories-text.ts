@@ -15,6 +15,25 @@ export function isAtLeast(severity: Severity, threshold: Severity): boolean {
   return compareSeverities(severity, threshold) <= 0
 }
 
+/** The certain and the probable findings of a check, worst first. */
+export function allFindings<
+  T extends { readonly advisory: { readonly severity: Severity } },
+>(checked: { readonly findings: readonly T[]; readonly probable?: readonly T[] | undefined }): T[] {
+  const { findings, probable = [] } = checked
+  return [...findings, ...probable].sort((a, b) =>
+    compareSeverities(a.advisory.severity, b.advisory.severity),
+  )
+}
+
+/** Worst first: a scan that stopped early, something that was not read, or was not identified. */
+export const GAP_WEIGHTS = ['aborted', 'unread', 'unidentified'] as const
+
+export const GAP_WORDS = {
+  aborted: 'scan aborted',
+  unread: 'not read',
+  unidentified: 'not identified',
+} as const
+
 /** The name that people know: the CVE, if the advisory has exactly one. */
 export function commonName({ id, aliases }: { id: string; aliases: readonly string[] }): string {
   const [cve, ...others] = aliases.filter((alias) => alias.startsWith('CVE-'))

@@ -27,6 +27,17 @@ export const Dismissal = z.object({
 })
 export type Dismissal = Infer<typeof Dismissal>
 
+/** Proxy repositories serve this version of a library in spite of its advisories. */
+export const Exemption = z.object({
+  /** `g:a:v` */
+  component: z.string(),
+  reason: z.string(),
+  by: z.string(),
+  timeMs: z.number(),
+  untilMs: z.number(),
+})
+export type Exemption = Infer<typeof Exemption>
+
 export const Finding = z.object({
   advisory: AdvisorySummary,
   /** `g:a:v` */
@@ -34,6 +45,8 @@ export const Finding = z.object({
   /** The next version of the component that the advisory names as fixed. */
   fixedIn: z.optional(z.string()),
   dismissal: z.optional(Dismissal),
+  /** Only the name of a file says that it is the component. */
+  isProbable: z.optional(z.boolean()),
 })
 export type Finding = Infer<typeof Finding>
 

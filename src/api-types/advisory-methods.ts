@@ -1,7 +1,7 @@
 /** The admin methods of `artifact-repo` for advisories, their updates and dismissals. */
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
-import { AdvisorySummary, Dismissal, SetStatus } from './advisories.ts'
+import { AdvisorySummary, Dismissal, Exemption, SetStatus } from './advisories.ts'
 import { JUSTIFICATIONS } from './advisories-text.ts'
 import type { Infer } from './endpoint.ts'
 import { REFUSABLE } from './repository-settings.ts'
@@ -147,6 +147,44 @@ export const getVex = adminSpec({
   readOnly: true,
   input: z.strictObject({ author: z.optional(Name) }),
   output: z.record(z.string(), z.unknown()),
+})
+
+/** One write of the control state takes so many. */
+export const EXEMPTIONS_AT_ONCE = 50
+
+/** Each is `g:a:v`. */
+const Components = z.array(Name).check(z.minLength(1), z.maxLength(EXEMPTIONS_AT_ONCE))
+
+export const exemptVersions = adminSpec({
+  name: 'exempt',
+  description: 'Serve versions in spite of their advisories for a time; their findings stay',
+  right: 'administer',
+  audit: { action: 'exempt' },
+  input: z.strictObject({
+    components: Components,
+    reason: dismissFinding.input.shape.reason,
+    /** A time such as `90d`, or a last day such as `2030-01-31`, in UTC. */
+    until: Name,
+  }),
+  output: z.object({ exemptions: z.array(Exemption), warnings: Texts }),
+})
+
+export const unexemptVersion = adminSpec({
+  name: 'unexempt',
+  description: 'Take an exemption from refusal back',
+  right: 'administer',
+  audit: { action: 'unexempt' },
+  input: z.strictObject({ component: Name }),
+  output: z.object({ exemption: Exemption }),
+})
+
+export const listExemptions = adminSpec({
+  name: 'exemptions',
+  description: 'List the exemptions from refusal, oldest first, with those that have ended',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({}),
+  output: z.object({ exemptions: z.array(z.extend(Exemption, { hasEnded: z.boolean() })) }),
 })
 
 /** A version whose jar a repository would refuse, and who has downloaded it. */

@@ -1,7 +1,15 @@
 /** The words for contents that the command line and the console share. */
 import { showCount } from '../base/text.ts'
-import { firstOf } from './advisories-text.ts'
-import type { Affected, AffectedVersions, Contents, Match, RunningSlice } from './contents.ts'
+import { firstOf, GAP_WEIGHTS, GAP_WORDS } from './advisories-text.ts'
+import type {
+  Affected,
+  AffectedVersions,
+  Contents,
+  Coverage,
+  Match,
+  PartlyKnown,
+  RunningSlice,
+} from './contents.ts'
 
 /** Downloads of this many days count as recent: a build that runs monthly is among them. */
 export const RECENT_DAYS = 35
@@ -25,12 +33,12 @@ export function describeChain({ groupId, evidence, chain, neededBy }: Match): st
   }
 }
 
-/** Clauses that say why the components may not be all. Empty when they are. */
+/** Clauses that say why the components may not be all, worst first. Empty when they are. */
 export function describeDoubts({
   unidentified,
   gaps,
 }: Pick<Contents, 'unidentified' | 'gaps'>): string[] {
-  return [...unidentified.map(({ chain }) => `${chain.join(' → ')} is not identified`), ...gaps]
+  return [...gaps, ...unidentified.map(({ chain }) => `${chain.join(' → ')} is not identified`)]
 }
 
 /** Sentences that say what an answer of `affected` may lack. */
@@ -38,20 +46,41 @@ export function describeCoverage(
   affected: Pick<Affected, 'coverage' | 'runningIncomplete' | 'isIndexing' | 'isLimited'>,
 ): string[] {
   const { coverage, runningIncomplete, isIndexing, isLimited } = affected
-  const { versions, notIndexed, incomplete, incompleteArtifacts } = coverage
+  const { versions, notIndexed, incomplete, incompleteArtifacts, byWorstGap } = coverage
+  const kinds = GAP_WEIGHTS.flatMap((it) =>
+    byWorstGap?.[it] ? `${GAP_WORDS[it]}: ${byWorstGap[it].toLocaleString('en')}` : [],
+  )
   const all = showCount(versions, 'hosted version')
   const sentences = [
     notIndexed > 0 && `Not indexed yet: ${notIndexed.toLocaleString('en')} of ${all}.`,
     isIndexing && notIndexed === 0 && 'Artifacts are being indexed, so some may be missing.',
     incomplete > 0 &&
       `Only partly known: ${incomplete.toLocaleString('en')} of ${all}, ` +
-        `for example of ${incompleteArtifacts.slice(0, 3).join(', ')}. ` +
-        'To see what is unknown of a version: aether sbom <group:artifact:version>.',
+        `for example of ${incompleteArtifacts.slice(0, 3).join(', ')}` +
+        (kinds.length > 0 ? ` (${kinds.join(', ')}). To list them: aether advisories gaps` : '.'),
     runningIncomplete.length > 0 &&
       `Running and only partly known: ${runningIncomplete.join(', ')}.`,
     isLimited && 'Your rights may leave out some artifacts, applications and users.',
   ]
   return sentences.filter((sentence) => sentence !== false)
+}
+
+/** Sentences that say how many hosted versions are fully known. */
+export function describeKnown(
+  { versions, notIndexed, incomplete }: Coverage,
+  isIndexing: boolean,
+): string {
+  const known = Math.max(0, versions - notIndexed - incomplete).toLocaleString('en')
+  const sentences = [
+    `Fully known: ${known} of ${showCount(versions, 'hosted version')}.`,
+    notIndexed > 0 && `Not indexed yet: ${notIndexed.toLocaleString('en')}.`,
+    isIndexing && 'Artifacts are being indexed, so some may be missing.',
+  ]
+  return sentences.filter(Boolean).join(' ')
+}
+
+export function describeWorstDoubt({ doubt, totalDoubts }: PartlyKnown): string {
+  return totalDoubts > 1 ? `${doubt} (and ${totalDoubts - 1} more)` : doubt
 }
 
 /** `1.4 (latest), 1.3, 1.2 and 37 more` */

@@ -2,6 +2,7 @@
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
 import { AdvisorySummary, SetStatus } from './advisories.ts'
+import { GAP_WEIGHTS } from './advisories-text.ts'
 import type { Infer } from './endpoint.ts'
 
 const Texts = z.array(z.string())
@@ -43,16 +44,25 @@ export const Unidentified = z.object({
   /** What the name of its file suggests. */
   artifactId: Text,
   version: Text,
+  /** The packages of its unknown classes, such as `org.apache.logging.log4j`. */
+  packages: z.optional(Texts),
 })
 export type Unidentified = Infer<typeof Unidentified>
+
+export const GapWeight = z.enum(GAP_WEIGHTS)
+export type GapWeight = Infer<typeof GapWeight>
 
 /** With anything unidentified, or any gap, the components are not known to be all. */
 export const Contents = z.object({
   /** One for each `g:a:v`. The version itself is the first. */
   components: z.array(Component),
   unidentified: z.array(Unidentified),
-  /** Clauses that say what could not be read. */
+  /** Clauses that say what could not be read, worst first. */
   gaps: Texts,
+  /** The weight of the worst gap. Absent when all is known. */
+  worstGap: z.optional(GapWeight),
+  /** The version's main file. */
+  file: z.optional(z.object({ extension: z.string(), sha1: z.string(), sha256: z.string() })),
 })
 export type Contents = Infer<typeof Contents>
 
@@ -66,26 +76,38 @@ export type LicensedComponent = Infer<typeof LicensedComponent>
 export const LicensedContents = z.extend(Contents, { components: z.array(LicensedComponent) })
 export type LicensedContents = Infer<typeof LicensedContents>
 
-/** What was read from a jar, before anything is looked up. */
+const Sha1 = z.optional(z.string().check(z.regex(/^[0-9a-f]{40}$/)))
+
+/** What was read from a file, before anything is looked up. */
 export const Inventory = z.object({
   name: Name,
-  /** The jar itself, and then those inside it. */
+  /** Absent from 0.4.0, which skips entries by their names. */
+  format: z.optional(z.int()),
+  sha1: Sha1,
+  /** The file itself, and then the archives inside it. Empty when it is no archive. */
   archives: z.array(
     z.object({
       /** The entries that lead to it. Empty for the jar itself. */
       path: z.array(Name),
-      sha1: z.optional(z.string().check(z.regex(/^[0-9a-f]{40}$/))),
+      /** Only of a nested archive. */
+      sha1: Sha1,
       /** `g:a:v` of each `pom.properties`. */
       declared: z.array(Name),
       /** `g:a:v` of each component of an SBOM in it. */
       listed: z.optional(z.array(Name)),
+      /** The packages of its classes, down to two levels below the organisation. */
+      packages: z.optional(z.array(Name)),
+      /** The application's class, by the manifest of Spring Boot. */
+      startClass: z.optional(Name),
     }),
   ),
-  /** The top packages of the jar's own classes, such as `org.apache.commons`. */
+  /** The organisations of the file's own classes, which a node of 0.4.0 requires. */
   packages: z.array(Name),
   /** The POM that the jar has of itself. */
   pom: z.optional(z.object({ artifact: Name, text: z.string() })),
   gaps: Texts,
+  /** The scan stopped before the file's end, for the reason in the first gap. */
+  isAborted: z.optional(z.boolean()),
 })
 export type Inventory = Infer<typeof Inventory>
 
@@ -105,6 +127,8 @@ export const Coverage = z.object({
   notIndexed: z.int(),
   /** Indexed, with gaps or with something unidentified. */
   incomplete: z.int(),
+  /** The incomplete versions by the weight of their worst gap. */
+  byWorstGap: z.optional(z.record(GapWeight, z.int())),
   /** `g:a` of the artifacts that those belong to, the latest deploy first; at most a hundred. */
   incompleteArtifacts: Texts,
 })
@@ -141,6 +165,19 @@ export const RecentDownload = z.object({
 })
 export type RecentDownload = Infer<typeof RecentDownload>
 
+/** Classes of no known library, in a package of the library that was asked for. */
+export const SuspectClasses = z.object({
+  /** `<blueprint>.<slice>` of what runs, or `g:a` of what is hosted. */
+  holder: z.string(),
+  /** Absent for what runs. */
+  repository: Text,
+  /** The highest first; at most a thousand. */
+  versions: Texts,
+  package: z.string(),
+  chain: Texts,
+})
+export type SuspectClasses = Infer<typeof SuspectClasses>
+
 export const Affected = z.object({
   /** If an advisory was asked for: the records of that flaw, and the set that they are from. */
   records: z.optional(z.array(AdvisorySummary)),
@@ -152,6 +189,9 @@ export const Affected = z.object({
   /** The artifacts of all pages. */
   totalArtifacts: z.int(),
   next: Text,
+  /** Those that run first; at most `limit` of `totalSuspects`. */
+  suspects: z.optional(z.array(SuspectClasses)),
+  totalSuspects: z.optional(z.int()),
   downloads: z.array(RecentDownload),
   coverage: Coverage,
   /** Artifacts are being indexed, so more versions may exist than `coverage` counts. */
@@ -175,6 +215,30 @@ export const getAffected = adminSpec({
   }),
   output: Affected,
   aliases: [{ method: 'GET', path: '/affected' }],
+})
+
+/** A hosted version that is only partly known. */
+export const PartlyKnown = z.object({
+  /** `g:a:v` */
+  artifact: z.string(),
+  repository: z.string(),
+  worstGap: GapWeight,
+  /** The worst of `totalDoubts`. */
+  doubt: z.string(),
+  totalDoubts: z.int(),
+})
+export type PartlyKnown = Infer<typeof PartlyKnown>
+
+export const listGaps = adminSpec({
+  name: 'gaps',
+  description: 'List the hosted versions that are only partly known, worst first',
+  right: 'read:somewhere',
+  readOnly: true,
+  input: z.strictObject({
+    repository: Text,
+    limit: z._default(z.int().check(z.minimum(1), z.maximum(10_000)), 100),
+  }),
+  output: z.object({ versions: z.array(PartlyKnown), coverage: Coverage, isIndexing: z.boolean() }),
 })
 
 const OfVersion = z.strictObject({ artifact: Name, version: Name, repository: Text })

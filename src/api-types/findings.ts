@@ -2,7 +2,7 @@
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
 import { Finding, SetStatus } from './advisories.ts'
-import { Coverage, RunningSlice } from './contents.ts'
+import { Coverage, GapWeight, Inventory, RunningSlice } from './contents.ts'
 import type { Infer } from './endpoint.ts'
 
 const Texts = z.array(z.string())
@@ -49,9 +49,12 @@ export type LocatedFinding = Infer<typeof LocatedFinding>
 export const Checked = z.object({
   /** Worst first, with the dismissed ones. */
   findings: z.array(LocatedFinding),
+  /** Matches by a file's name alone. They are apart, since clients fail a build for `findings`. */
+  probable: z.optional(z.array(LocatedFinding)),
   components: z.int(),
-  /** Clauses that say what could not be checked. */
+  /** Clauses that say what could not be checked, worst first. */
   doubts: Texts,
+  worstGap: z.optional(GapWeight),
 })
 export type Checked = Infer<typeof Checked>
 
@@ -66,6 +69,10 @@ export const checkVersion = adminSpec({
   input: z.strictObject({ artifact: Name, version: Name, repository: z.optional(Name) }),
   output: CheckedArtifact,
 })
+
+/** The body of `check-jar`. `as` is the `g:a:v` that the file is a build of. */
+export const SentInventory = z.extend(Inventory, { as: z.optional(Name) })
+export type SentInventory = Infer<typeof SentInventory>
 
 export const checkJar = adminSpec({
   name: 'check-jar',

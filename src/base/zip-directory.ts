@@ -1,4 +1,4 @@
-/** The central directory of a zip file (PKWARE's APPNOTE, section 4.3). Pure. */
+/** The records of a zip file (PKWARE's APPNOTE, section 4.3). Pure. */
 import { viewOf } from './bytes.ts'
 
 export type ZipEntry = {
@@ -18,9 +18,9 @@ export type DirectoryPlace = {
   readonly prefix: number
 }
 
-const END = { signature: 0x06054b50, bytes: 22 }
-const END_64 = { signature: 0x06064b50, bytes: 56, locatorBytes: 20 }
-const ENTRY = { signature: 0x02014b50, bytes: 46 }
+export const END = { signature: 0x06054b50, bytes: 22 }
+export const END_64 = { signature: 0x06064b50, bytes: 56, locatorBytes: 20 }
+export const ENTRY = { signature: 0x02014b50, bytes: 46 }
 export const LOCAL_HEADER = { signature: 0x04034b50, bytes: 30 }
 
 /** The end record with the longest comment, and those of zip64 before it. */
@@ -45,31 +45,39 @@ export function locateDirectory(tail: Uint8Array, sizeBytes: number): DirectoryP
   return undefined
 }
 
-/** The files with their names, up to the first record that is damaged. Returns true if none is. */
-export function* parseDirectory(
-  bytes: Uint8Array,
-  prefix: number,
-): Generator<[string, ZipEntry], boolean> {
+/** A record of the directory, or a local header. `length` is that of the record itself. */
+export type ZipRecord = { readonly name: string; readonly entry: ZipEntry; readonly length: number }
+
+/** The record of the directory that `bytes` begin with; undefined when it is damaged or cut off. */
+export function parseDirectoryRecord(bytes: Uint8Array, prefix: number): ZipRecord | undefined {
   const view = viewOf(bytes)
-  const decoder = new TextDecoder('utf-8')
-  let at = 0
-  while (at + ENTRY.bytes <= bytes.length && view.getUint32(at, true) === ENTRY.signature) {
-    const extra = at + ENTRY.bytes + view.getUint16(at + 28, true)
-    const comment = extra + view.getUint16(at + 30, true)
-    if (comment > bytes.length) break
-    const name = decoder.decode(bytes.subarray(at + ENTRY.bytes, extra)).replaceAll('\\', '/')
-    const fields = [24, 20, 42].map((field) => view.getUint32(at + field, true))
-    const large = fields.includes(IN_ZIP_64) ? zip64Values(view, extra, comment) : []
-    const [sizeBytes = 0, storedBytes = 0, offset = 0] = fields.map((value) =>
-      value === IN_ZIP_64 ? (large.shift() ?? value) : value,
-    )
-    const method = methodOf(view.getUint16(at + 8, true), view.getUint16(at + 10, true))
-    const crc32 = view.getUint32(at + 16, true)
-    const entry = { offset: offset + prefix, storedBytes, sizeBytes, crc32, method }
-    if (!name.endsWith('/')) yield [name, entry]
-    at = comment + view.getUint16(at + 32, true)
-  }
-  return at === bytes.length
+  if (bytes.length < ENTRY.bytes || view.getUint32(0, true) !== ENTRY.signature) return undefined
+  const extra = ENTRY.bytes + view.getUint16(28, true)
+  const comment = extra + view.getUint16(30, true)
+  const length = comment + view.getUint16(32, true)
+  if (length > bytes.length) return undefined
+  const [sizeBytes = 0, storedBytes = 0, offset = 0] = numbersAt(view, [24, 20, 42], extra, comment)
+  const method = methodOf(view.getUint16(8, true), view.getUint16(10, true))
+  const crc32 = view.getUint32(16, true)
+  const entry = { offset: offset + prefix, storedBytes, sizeBytes, crc32, method }
+  return { name: decodeName(bytes.subarray(ENTRY.bytes, extra)), entry, length }
+}
+
+/** With `hasDescriptor`, the sizes and the checksum follow the data, and those here are void. */
+export type LocalHeader = ZipRecord & { readonly hasDescriptor: boolean }
+
+/** The local header that `bytes` begin with; undefined when it is damaged or cut off. */
+export function parseLocalHeader(bytes: Uint8Array): LocalHeader | undefined {
+  const length = localHeaderLength(bytes)
+  if (length === undefined || length > bytes.length) return undefined
+  const view = viewOf(bytes)
+  const extra = LOCAL_HEADER.bytes + view.getUint16(26, true)
+  const [sizeBytes = 0, storedBytes = 0] = numbersAt(view, [22, 18], extra, length)
+  const flags = view.getUint16(6, true)
+  const method = methodOf(flags, view.getUint16(8, true))
+  const entry = { offset: 0, storedBytes, sizeBytes, crc32: view.getUint32(14, true), method }
+  const name = decodeName(bytes.subarray(LOCAL_HEADER.bytes, extra))
+  return { name, entry, length, hasDescriptor: (flags & 8) !== 0 }
 }
 
 /** How far an entry's data lies behind its local header; undefined when this is none. */
@@ -78,6 +86,20 @@ export function localHeaderLength(header: Uint8Array): number | undefined {
   if (header.length < LOCAL_HEADER.bytes) return undefined
   if (view.getUint32(0, true) !== LOCAL_HEADER.signature) return undefined
   return LOCAL_HEADER.bytes + view.getUint16(26, true) + view.getUint16(28, true)
+}
+
+const DECODER = new TextDecoder('utf-8')
+
+function decodeName(bytes: Uint8Array): string {
+  return DECODER.decode(bytes).replaceAll('\\', '/')
+}
+
+/** Fields of 32 bits. Larger values are in the extra fields, from `extra` to `end`. */
+function numbersAt(view: DataView, fields: readonly number[], extra: number, end: number) {
+  const values = fields.map((at) => view.getUint32(at, true))
+  if (!values.includes(IN_ZIP_64)) return values
+  const large = zip64Values(view, extra, end)
+  return values.map((value) => (value === IN_ZIP_64 ? (large.shift() ?? value) : value))
 }
 
 function methodOf(flags: number, method: number): ZipEntry['method'] {

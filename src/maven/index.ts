@@ -4,7 +4,7 @@
  */
 
 export type { Backend } from './admin/backend.ts'
-export { takeInventory } from './advisories/contents/inventory.ts'
+export { takeInventory } from './advisories/archive/inventory.ts'
 export { EffectivePoms } from './dependencies/effective-poms.ts'
 export { parseArtifactList } from './dependencies/lists/list.ts'
 export { ofType, type Project, type Wanted } from './dependencies/lists/wanted.ts'

@@ -1,29 +1,23 @@
 import { open } from 'node:fs/promises'
 import { basename } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import type { Inventory } from '../../api-types/contents.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import { inflate } from '../../maven/advisories/contents/inflate.driver.ts'
+import { UNPACKERS } from '../../maven/advisories/archive/unpackers.driver.ts'
 import { takeInventory } from '../../maven/index.ts'
 import { type Failure, fileFailure, refused } from '../output/failure.ts'
 
-/** Reads what a jar, war or ear says of its libraries. The file itself never leaves this machine. */
+/** Reads what an archive says of its libraries. The file itself never leaves this machine. */
 export async function readLocalJar(path: string): Promise<Result<Inventory, Failure>> {
   try {
     await using file = await open(path)
-    const inventory = await takeInventory({ inflate, pause: async () => {} }, basename(path), {
+    const parts = { ...UNPACKERS, pause: () => setImmediate() }
+    const inventory = await takeInventory(parts, basename(path), {
       sizeBytes: (await file.stat()).size,
-      async *read({ start, end }) {
-        for (let at = start; at < end; ) {
-          const length = Math.min(PIECE_BYTES, end - at)
-          const { buffer, bytesRead } = await file.read(new Uint8Array(length), 0, length, at)
-          if (bytesRead === 0) return
-          yield buffer.subarray(0, bytesRead)
-          at += bytesRead
-        }
-      },
+      pieces: file.createReadStream({ highWaterMark: PIECE_BYTES, autoClose: false }),
     })
-    const isNoJar = inventory.gaps[0] === `${inventory.name} is no zip file`
-    return isNoJar ? err(refused(`${path} is no jar, war, ear or zip`)) : ok(inventory)
+    if (inventory.archives.length > 0 || inventory.isAborted) return ok(inventory)
+    return err(refused(`${path} is no jar, war, ear, zip, tar or tar.gz`))
   } catch (cause) {
     return err(fileFailure(path, cause))
   }

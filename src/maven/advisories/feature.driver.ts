@@ -1,8 +1,8 @@
-import { setImmediate } from 'node:timers/promises'
 import type { AuditRecorder, Hosting, InlineContext } from '../../slice/index.ts'
 import { type ArtifactCatalog, type CatalogParts, isLoaded } from '../search/feature.driver.ts'
+import { ScanPace } from './archive/scan-pace.driver.ts'
+import { UNPACKERS } from './archive/unpackers.driver.ts'
 import { ContentsService } from './contents/contents-service.ts'
-import { inflate } from './contents/inflate.driver.ts'
 import { Inventories } from './contents/inventories.ts'
 import { Alerts } from './findings/alerts.ts'
 import { FindingWarnings } from './findings/warnings.ts'
@@ -19,11 +19,15 @@ type Parts = CatalogParts &
 /** Keeps the advisories current, reads what versions contain, and alerts where the two meet. */
 export function advisoriesFeature(parts: Parts, catalog: ArtifactCatalog) {
   const updates = new AdvisoryUpdates(parts)
+  const pace = new ScanPace()
   const contents = new ContentsService({
     ...parts,
     ...catalog.search,
     isLoaded,
-    inventories: new Inventories(parts.store, { inflate, pause: () => setImmediate() }),
+    inventories: new Inventories(parts.store, {
+      ...UNPACKERS,
+      pause: (bytes) => pace.pause(bytes),
+    }),
   })
   catalog.follower = contents.index
   const findings = { ...parts, contents }

@@ -5,6 +5,10 @@ import type { PomSource, Withheld } from './pom-source.ts'
 /** Gradle writes this comment into a POM beside which it has published a `.module` file. */
 const MARKER = 'published-with-gradle-metadata'
 
+export function hasGradleMarker(pom: Uint8Array): boolean {
+  return decodeUserText(pom).includes(MARKER)
+}
+
 /** A warning names at most so many dependencies. */
 const NAMED_MAX = 3
 
@@ -19,7 +23,7 @@ export class GradleMetadata implements PomSource {
 
   async pom(gav: Gav): Promise<Uint8Array | Withheld | undefined> {
     const pom = await this.#source.pom(gav)
-    const isMarked = pom instanceof Uint8Array && decodeUserText(pom).includes(MARKER)
+    const isMarked = pom instanceof Uint8Array && hasGradleMarker(pom)
     if (isMarked) this.#marked.add(formatGav(gav))
     return pom
   }

@@ -2,26 +2,35 @@
 
 import * as z from 'zod/mini'
 import { parseJson } from '../../base/json.ts'
+import type { Gav } from '../model/coordinates.ts'
+import type { Exclusion } from './dependency.ts'
 import type { Need } from './needs.ts'
 
 const Named = { group: z.string(), module: z.string() }
 
 const Text = z.optional(z.string())
 
+const Attributes = z._default(z.record(z.string(), z.unknown()), {})
+
 const Dependencies = z._default(
   z.array(
     z.object({
       ...Named,
       version: z.optional(z.object({ strictly: Text, requires: Text, prefers: Text })),
+      attributes: Attributes,
+      excludes: z._default(z.array(z.object(Named)), []),
     }),
   ),
   [],
 )
 
 const GradleModule = z.object({
+  component: z.optional(z.object({ module: Text })),
   variants: z._default(
     z.array(
       z.object({
+        attributes: Attributes,
+        capabilities: z._default(z.array(z.object({ name: Text })), []),
         'available-at': z.optional(z.object({ ...Named, version: z.string() })),
         dependencies: Dependencies,
         dependencyConstraints: Dependencies,
@@ -58,4 +67,53 @@ function needsIn(all: z.output<typeof Dependencies>, role: Need['role']): readon
 function need(named: { group: string; module: string }, version: string, role: Need['role']): Need {
   const isTransitive = role !== 'managed dependency'
   return { groupId: named.group, artifactId: named.module, version, role, isTransitive }
+}
+
+/** What a module asks of a library. `version` is empty where a platform gives it. */
+export type ModuleRequest = Gav & {
+  readonly kind: 'dependency' | 'constraint' | 'enforced-platform'
+  readonly isStrict: boolean
+  readonly exclusions?: readonly Exclusion[]
+}
+
+/** What a `.module` file asks for to run on a JVM. Undefined when it cannot be read. */
+export function runtimeRequestsOf(bytes: Uint8Array): readonly ModuleRequest[] | undefined {
+  const { data } = GradleModule.safeParse(parseJson(bytes))
+  return data?.variants.flatMap((variant): ModuleRequest[] => {
+    const { attributes, capabilities, 'available-at': elsewhere } = variant
+    const isAtRuntime = String(attributes['org.gradle.usage'] ?? 'java-runtime').startsWith(
+      'java-runtime',
+    )
+    // Test fixtures and optional features have capabilities of their own.
+    const isMain =
+      capabilities.length === 0 || capabilities.some((it) => it.name === data.component?.module)
+    if (!isAtRuntime || !isMain) return []
+    if (elsewhere !== undefined) {
+      const { group: groupId, module: artifactId, version } = elsewhere
+      return [{ groupId, artifactId, version, kind: 'dependency', isStrict: false }]
+    }
+    return [
+      ...requestsIn(variant.dependencies, 'dependency'),
+      ...requestsIn(variant.dependencyConstraints, 'constraint'),
+    ]
+  })
+}
+
+/** A plain platform is left out: the POM imports it, and Maven's rules take its versions. */
+function requestsIn(
+  all: z.output<typeof Dependencies>,
+  kind: ModuleRequest['kind'],
+): ModuleRequest[] {
+  return all.flatMap(({ group, module, version = {}, attributes, excludes }) => {
+    const category = attributes['org.gradle.category']
+    if (category === 'platform') return []
+    return {
+      groupId: group,
+      artifactId: module,
+      version: version.strictly || version.requires || version.prefers || '',
+      kind: category === 'enforced-platform' ? category : kind,
+      isStrict: Boolean(version.strictly),
+      exclusions: excludes.map((it) => ({ groupId: it.group, artifactId: it.module })),
+    }
+  })
 }

@@ -1,12 +1,6 @@
 /** Reads small files of a jar in the browser, without reading the jar. */
-import {
-  LOCAL_HEADER,
-  localHeaderLength,
-  locateDirectory,
-  parseDirectory,
-  TAIL_BYTES,
-  type ZipEntry,
-} from '../../../base/zip-directory.ts'
+import type { ZipEntry } from '../../../base/zip-directory.ts'
+import { locateData, readDirectory, type ZipSource } from '../../../base/zip-reader.ts'
 
 type ZippedFile = {
   readonly name: string
@@ -20,11 +14,9 @@ const CONTENT_BYTES_MAX = 4 * 1_024 ** 2
 
 /** The entries whose names match. None for anything that is no ZIP archive. */
 export async function zipEntries(archive: Blob, pattern: RegExp): Promise<ZippedFile[]> {
-  const place = locateDirectory(await bytesOf(archive.slice(-TAIL_BYTES)), archive.size)
-  if (place === undefined) return []
-  const { start, end, prefix } = place
-  const directory = await bytesOf(archive.slice(start, Math.min(end, start + DIRECTORY_BYTES_MAX)))
-  return [...parseDirectory(directory, prefix)]
+  const entries = await readDirectory(zipSourceOf(archive), { bytesMax: DIRECTORY_BYTES_MAX })
+  if (!entries.ok) return []
+  return entries.value
     .filter(([name]) => pattern.test(name))
     .map(([name, entry]) => ({
       name,
@@ -33,14 +25,13 @@ export async function zipEntries(archive: Blob, pattern: RegExp): Promise<Zipped
 }
 
 async function contentOf(archive: Blob, entry: ZipEntry): Promise<Blob | undefined> {
-  const { offset, storedBytes, method } = entry
-  const length = localHeaderLength(
-    await bytesOf(archive.slice(offset, offset + LOCAL_HEADER.bytes)),
-  )
-  if (length === undefined || method === 'other') return undefined
-  const packed = archive.slice(offset + length, offset + length + storedBytes).stream()
+  const data = await locateData(zipSourceOf(archive), entry)
+  if (data === undefined) return undefined
+  const packed = archive.slice(data.start, data.end).stream()
   const content =
-    method === 'deflated' ? packed.pipeThrough(new DecompressionStream('deflate-raw')) : packed
+    entry.method === 'deflated'
+      ? packed.pipeThrough(new DecompressionStream('deflate-raw'))
+      : packed
   let sizeBytes = 0
   const limit = new TransformStream<Uint8Array, Uint8Array>({
     transform(piece, controller) {
@@ -52,6 +43,9 @@ async function contentOf(archive: Blob, entry: ZipEntry): Promise<Blob | undefin
   return new Response(content.pipeThrough(limit)).blob()
 }
 
-async function bytesOf(part: Blob): Promise<Uint8Array> {
-  return new Uint8Array(await part.arrayBuffer())
+function zipSourceOf(archive: Blob): ZipSource {
+  return {
+    sizeBytes: archive.size,
+    read: async ({ start, end }) => new Uint8Array(await archive.slice(start, end).arrayBuffer()),
+  }
 }

@@ -13,6 +13,7 @@ import { orRefusal, orThrow } from '../../store/read-failure.ts'
 import type { ContentsService } from './contents-service.ts'
 import { type Holder, type Holding, holdersIn, matchOf } from './holdings.ts'
 import { type DownloadParts, recentDownloads } from './recent-downloads.ts'
+import { suspectClasses } from './suspect-classes.ts'
 
 /** Some versions of one library. */
 export type Wanted = Ids & { readonly includes: (version: string) => boolean }
@@ -82,7 +83,10 @@ async function affectedBy(
   for (const library of wanted) {
     downloads.push(...orThrow(await recentDownloads(parts, principal, library, library.includes)))
   }
+  const suspects = await suspectClasses(parts.contents, scope, wanted, slices)
   return {
+    suspects: suspects.slice(0, paging.limit),
+    totalSuspects: suspects.length,
     running: running.flatMap(({ slice, matches }) =>
       matches.map((it) => ({ ...slice, library: it })),
     ),

@@ -1,8 +1,11 @@
 /** What is known of a version's contents, and the part of it that one reader may see. Pure. */
+
+import { GAP_WEIGHTS } from '../../../api-types/advisories-text.ts'
 import {
   type Component,
   type Contents,
   EVIDENCE,
+  type GapWeight,
   type Unidentified,
 } from '../../../api-types/contents.ts'
 import { showCount } from '../../../base/text.ts'
@@ -13,11 +16,14 @@ import { placesIn } from '../../search/version-terms.ts'
 /** `places` are what a reader must be allowed to read, besides the version, to be told of it. */
 export type Placed<T> = T & { readonly places?: string | undefined }
 
+/** Without a weight, something was not read. */
+export type Gap = Placed<{ readonly text: string; readonly weight?: GapWeight | undefined }>
+
 export type Analysis = {
   /** A library that is known in several ways is here several times. */
   readonly components: readonly Placed<Component>[]
   readonly unidentified: readonly Placed<Unidentified>[]
-  readonly gaps: readonly Placed<{ readonly text: string }>[]
+  readonly gaps: readonly Gap[]
   /** `artifactId:version` of what may change the result when it is stored; `*` is any version. */
   readonly awaited: readonly string[]
 }
@@ -37,8 +43,16 @@ export function mayRead(principal: Principal, { places }: Placed<object>): boole
   return places === undefined || placesIn(places).every((place) => principal.may('read', place))
 }
 
-export function isComplete({ unidentified, gaps }: Analysis): boolean {
-  return unidentified.length + gaps.length === 0
+export function worstFirst(gaps: readonly Gap[]): Gap[] {
+  const rank = ({ weight = 'unread' }: Gap) => GAP_WEIGHTS.indexOf(weight)
+  return gaps.toSorted((a, b) => rank(a) - rank(b))
+}
+
+/** Undefined when all is known. */
+export function worstGapOf({ unidentified, gaps }: Analysis): GapWeight | undefined {
+  const [worst] = worstFirst(gaps)
+  if (worst !== undefined) return worst.weight ?? 'unread'
+  return unidentified.length > 0 ? 'unidentified' : undefined
 }
 
 /** What is hidden from the reader is a gap, so that the rest is not taken for all. */
@@ -46,15 +60,23 @@ export function visibleTo(principal: Principal, analysis: Analysis): Contents {
   const isVisible = (item: Placed<object>) => mayRead(principal, item)
   const libraries = [...Map.groupBy(analysis.components, formatGav).values()]
   const components = libraries.flatMap((ways) => merged(ways.filter(isVisible)) ?? [])
-  const unidentified = analysis.unidentified.filter(isVisible).map(withoutPlaces)
-  const gaps = analysis.gaps.filter(isVisible).map(({ text }) => text)
+  // A whole jar, which has a checksum, is worse than some classes.
+  const unidentified = analysis.unidentified
+    .filter(isVisible)
+    .map(withoutPlaces)
+    .sort((a, b) => Number(!a.sha1) - Number(!b.sha1))
+  const gaps = worstFirst(analysis.gaps)
+    .filter(isVisible)
+    .map(({ text }) => text)
   const all = libraries.length + analysis.unidentified.length + analysis.gaps.length
   const hidden = all - components.length - unidentified.length - gaps.length
   if (hidden > 0) {
     gaps.push(`${showCount(hidden, 'entry', 'entries')} would tell of POMs that you may not read`)
   }
   const rank = (it: Component) => `${it.evidence === 'itself' ? 0 : 1}${formatGav(it)}`
-  return { components: components.sort((a, b) => (rank(a) < rank(b) ? -1 : 1)), unidentified, gaps }
+  components.sort((a, b) => (rank(a) < rank(b) ? -1 : 1))
+  const worstGap = worstGapOf(analysis) ?? (hidden > 0 ? 'unread' : undefined)
+  return { components, unidentified, gaps, worstGap }
 }
 
 /** The most certain of the ways in which one library is known, with the dependencies that bring it. */

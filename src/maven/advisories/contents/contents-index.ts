@@ -2,7 +2,7 @@
  * Keeps the index of contents complete. It follows the search index, and has an indexer of its own.
  */
 
-import type { Coverage } from '../../../api-types/contents.ts'
+import type { Coverage, GapWeight } from '../../../api-types/contents.ts'
 import { Batcher } from '../../../base/batcher.ts'
 import { sha256Hex } from '../../../base/hash.ts'
 import type { Job, Jobs } from '../../../base/jobs.ts'
@@ -20,9 +20,11 @@ import { Indexer, type IndexerParts, UPDATES_AT_ONCE_MAX } from '../../search/in
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orRefusal, orThrow, ReadFailure } from '../../store/read-failure.ts'
 import type { Tree } from '../../store/tree.ts'
+import { CONTENTS_FORMAT } from '../archive/inventory.ts'
 import { AWAITS, ContentsStore, SUMMARY, type Summary, summaryKey } from './contents-store.ts'
 import { type ContentsUpdateParts, updateContents } from './contents-update.ts'
 import type { Inventories } from './inventories.ts'
+import type { SummarisedArtifact } from './partly-known.ts'
 import { PomFetcher } from './pom-fetcher.ts'
 import { StoredLibraries } from './stored-libraries.ts'
 
@@ -52,6 +54,13 @@ const NAMED_MAX = 100
 
 /** An artifact in the catalog, in this index, or in both. */
 type Compared = ArtifactKey & { readonly line?: CatalogEntry; readonly summary?: Summary }
+
+type CaughtUp = {
+  readonly coverage: Coverage
+  /** The artifacts that have versions. */
+  readonly current: readonly CatalogEntry[]
+  readonly partlyKnown: readonly SummarisedArtifact[]
+}
 
 export class ContentsIndex {
   readonly store: ContentsStore
@@ -148,8 +157,8 @@ export class ContentsIndex {
     return ok(undefined)
   }
 
-  /** Indexes a few outdated artifacts now. `current` are those that have versions. */
-  async catchUp(scope: Scope): Promise<{ coverage: Coverage; current: readonly CatalogEntry[] }> {
+  /** Indexes a few outdated artifacts now. */
+  async catchUp(scope: Scope): Promise<CaughtUp> {
     const visible = async () => (await this.#compared()).filter((it) => scope.sees(it))
     let all = await visible()
     const outdated = all.filter(isOutdated)
@@ -160,14 +169,24 @@ export class ContentsIndex {
     }
     const sum = (count: (artifact: Compared) => number) => all.reduce((n, it) => n + count(it), 0)
     const current = all.flatMap(({ line }) => line ?? [])
-    const partly = all.flatMap(({ line, summary }) => (line && summary?.incomplete ? line : []))
+    const partlyKnown = all.flatMap(({ line, summary }) =>
+      line && summary?.byWorstGap && summary.incomplete > 0 ? { ...line, summary } : [],
+    )
+    const count = (weight: GapWeight) =>
+      sum(({ line, summary }) => (line && summary?.byWorstGap?.[weight]) ?? 0)
+    const [aborted, unread, unidentified] = [
+      count('aborted'),
+      count('unread'),
+      count('unidentified'),
+    ]
     const coverage = {
       versions: sum(({ line }) => line?.versions ?? 0),
       notIndexed: sum(notIndexedOf),
-      incomplete: sum(({ line, summary }) => (line && summary ? summary.incomplete : 0)),
-      incompleteArtifacts: namesOfLatest(partly),
+      incomplete: aborted + unread + unidentified,
+      byWorstGap: { aborted, unread, unidentified },
+      incompleteArtifacts: namesOfLatest(partlyKnown),
     }
-    return { coverage, current }
+    return { coverage, current, partlyKnown }
   }
 
   async #addOutdated(): Promise<void> {
@@ -259,12 +278,18 @@ function namesOfLatest(lines: readonly CatalogEntry[]): string[] {
 
 function isOutdated({ line, summary }: Compared): boolean {
   const fields = ['versions', 'files', 'updatedMs'] as const
-  return fields.some((field) => line?.[field] !== summary?.[field])
+  const differs = fields.some((field) => line?.[field] !== summary?.[field])
+  return differs || indexedOf(summary) !== summary?.versions
+}
+
+/** The versions that were read as this release reads them. */
+function indexedOf(summary: Summary | undefined): number {
+  return summary?.format === CONTENTS_FORMAT ? summary.versions - (summary.outdated ?? 0) : 0
 }
 
 /** If the numbers agree, then the files of one version have changed. */
 function notIndexedOf(artifact: Compared): number {
   const { line, summary } = artifact
   if (line === undefined || !isOutdated(artifact)) return 0
-  return Math.max(1, line.versions - (summary?.versions ?? 0))
+  return Math.max(1, line.versions - indexedOf(summary))
 }

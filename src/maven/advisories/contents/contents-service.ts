@@ -1,19 +1,25 @@
 /** Answers what versions, local jars and applications contain, as far as a reader may know. */
-import type { Contents, Coverage, Inventory, RunningSlice } from '../../../api-types/contents.ts'
+import type { Contents, Coverage, RunningSlice } from '../../../api-types/contents.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
 import type { Hosting, Principal, RunningBuild } from '../../../slice/index.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
+import { sortVersions } from '../../model/version.ts'
 import type { Ids, Scope } from '../../policy/access/scope.ts'
+import { fileOfKind, newestBuild, type VersionFile } from '../../read/stored-versions.ts'
 import { type FoundVersion, findVersion } from '../../search/details/artifact-details.ts'
 import { fingerprintOf } from '../../search/version-terms.ts'
 import { orRefusal, ReadFailure } from '../../store/read-failure.ts'
+import { CONTENTS_FORMAT } from '../archive/inventory.ts'
 import { analyse } from './analyser.ts'
-import { type Analysis, visibleTo } from './analysis.ts'
+import { type Analysis, mayRead, visibleTo } from './analysis.ts'
 import { ContentsIndex, type ContentsIndexParts } from './contents-index.ts'
-import { HOLDS, joinLists } from './contents-store.ts'
+import { HOLDS } from './contents-store.ts'
 import { type HolderGroup, type Holding, holderGroupsOf, holdingsOf } from './holdings.ts'
-import { parseGav } from './names.ts'
+import { storedPackages } from './identifier.ts'
+import { type LocalFile, localSubjectOf } from './local-subject.ts'
+import { expectedPackages } from './packages.ts'
+import { partlyKnownVersions } from './partly-known.ts'
 import { gavOf, type Jars, RunningAnalyses } from './running-analyses.ts'
 import { StoredLibraries } from './stored-libraries.ts'
 import { subjectOf } from './version-subject.ts'
@@ -35,6 +41,9 @@ type Answer<T> = Promise<Result<T, Refusal>>
 /** What is not indexed is analysed for the reader who asks. Builds wait behind no more. */
 const ANALYSES_AT_ONCE = 2
 const ANALYSES_WAITING_MAX = 64
+
+/** Of many versions builds fetch only the POM, but one of the latest will have a jar. */
+const VERSIONS_TRIED_MAX = 10
 
 export class ContentsService {
   readonly index: ContentsIndex
@@ -60,21 +69,15 @@ export class ContentsService {
     const files = found.value.files.filter((file) => file.repository === repository)
     const analysis = await orRefusal(this.#analysisOf(repository, { ...found.value, files }))
     return analysis.ok
-      ? ok({ ...visibleTo(scope.principal, analysis.value), repository })
+      ? ok({ ...visibleTo(scope.principal, analysis.value), repository, file: mainFileOf(files) })
       : analysis
   }
 
-  /** Of a jar that the reader has. Its POM is the one inside it. */
-  ofInventory({ principal }: Scope, inventory: Inventory): Answer<Contents> {
-    const own = inventory.pom && parseGav(inventory.pom.artifact)
-    const isThin = own === undefined && inventory.archives.length === 1
-    const gaps = isThin ? [`${inventory.name} has no POM in it that says what it needs`] : []
-    const subject = { own, inventories: [inventory], gaps }
+  /** Of a file that the reader has. */
+  ofLocalFile({ principal }: Scope, file: LocalFile): Answer<Contents> {
     const work = async (libraries: StoredLibraries) => {
-      const { analysis } = await analyse(
-        { libraries, inventories: this.#parts.inventories },
-        subject,
-      )
+      const parts = { libraries, inventories: this.#parts.inventories }
+      const { analysis } = await analyse(parts, await localSubjectOf(parts, principal, file))
       return visibleTo(principal, analysis)
     }
     return orRefusal(this.#parts.refresh().then(() => this.#withLibraries(work)))
@@ -104,6 +107,34 @@ export class ContentsService {
       return { slices, isHidden: visible.length < all.length }
     }
     return orRefusal(this.#withLibraries(work))
+  }
+
+  /** The packages of libraries: by the highest version whose jar is here, or else by their names. */
+  packagesOf({ principal }: Scope, wanted: readonly Ids[]): Answer<string[]> {
+    const libraries = new StoredLibraries(this.#parts)
+    const { inventories } = this.#parts
+    const ofOne = async ({ groupId, artifactId }: Ids) => {
+      const versions = sortVersions(await libraries.versions(groupId, artifactId))
+      for (const version of versions.slice(-VERSIONS_TRIED_MAX).reverse()) {
+        const gav = { groupId, artifactId, version }
+        const jar = fileOfKind(await libraries.files(gav), 'jar')
+        if (jar === undefined || !mayRead(principal, { places: libraries.placeOf(jar) })) continue
+        const packages = await storedPackages({ libraries, inventories }, gav)
+        if (packages?.size) return [...packages]
+      }
+      return expectedPackages({ groupId, artifactId })
+    }
+    return orRefusal(Promise.all(wanted.map(ofOne)).then((all) => all.flat()))
+  }
+
+  /** The first hosted versions that are only partly known, worst first. */
+  async gaps(scope: Scope, limit: number) {
+    const caughtUp = await this.catchUp(scope)
+    if (!caughtUp.ok) return caughtUp
+    const { partlyKnown, coverage, isIndexing } = caughtUp.value
+    const query = { principal: scope.principal, limit }
+    const versions = await orRefusal(partlyKnownVersions(this.index.store, partlyKnown, query))
+    return versions.ok ? ok({ versions: versions.value, coverage, isIndexing }) : versions
   }
 
   /** Those of the `g:a` that some hosted version may have. Far cheaper than `holdings` for each. */
@@ -140,9 +171,9 @@ export class ContentsService {
     const key = { repository, artifactDirectory }
     const entry = await index.version(key, version)
     const fingerprint = fingerprintOf(files.map(({ stored }) => stored.record))
-    if (entry?.fingerprint === fingerprint && !entry.isOpen) {
-      const lists = await Promise.all(entry.lists.map((digest) => index.list(key, digest)))
-      if (lists.every((list) => list !== undefined)) return joinLists(lists, version)
+    if (entry?.format === CONTENTS_FORMAT && entry.fingerprint === fingerprint && !entry.isOpen) {
+      const indexed = await index.analysis(key, version, entry)
+      if (indexed !== undefined) return indexed
     }
     if (entry?.hasInventories) inventories.remember(await index.inventories(key, version))
     await refresh()
@@ -165,4 +196,15 @@ export class ContentsService {
       principal.may('deploy', { repository, groupId, artifactId })
     return principal.releases === blueprint || this.#parts.repositories.hosted().some(mayDeploy)
   }
+}
+
+/** The largest file without a classifier, unless it only describes the version. */
+function mainFileOf(files: readonly VersionFile[]): Contents['file'] {
+  const [main] = newestBuild(files)
+    .filter(({ layout }) => !layout.coordinates.classifier && layout.signatureOf === undefined)
+    .filter(({ layout }) => !['pom', 'module'].includes(layout.coordinates.extension))
+    .sort((a, b) => b.stored.record.sizeBytes - a.stored.record.sizeBytes)
+  if (main === undefined) return undefined
+  const { sha1, sha256 } = main.stored.record.sums
+  return { extension: main.layout.coordinates.extension, sha1, sha256 }
 }

@@ -12,11 +12,15 @@
  * `<artifact>` is `<directory>:<repository>`. A version has two lists: one with what is named
  * after its own version, such as the other modules of its build, and one with all the rest. That
  * one is long, and the same until a dependency changes, so it is stored once for many versions.
- * An unidentified jar has a `holds` posting with an empty group.
+ * An unidentified jar has a `holds` posting with an empty group, and a package of unknown classes
+ * one as `*:<organisation>:<package>`.
+ *
+ * A node of 0.4.0 reads all of this, and ignores the newer fields. What it writes lacks `format`,
+ * and is read again.
  */
 import { hash } from 'node:crypto'
 import { gunzipSync, gzipSync } from 'node:zlib'
-import type { Component, Inventory } from '../../../api-types/contents.ts'
+import type { Component, GapWeight, Inventory } from '../../../api-types/contents.ts'
 import { decodeJson, encodeJson } from '../../../base/json.ts'
 import { type MapOperation, type MapSpace, VALUE_BYTES_MAX } from '../../../base/port.ts'
 import { formatGav } from '../../model/coordinates.ts'
@@ -26,6 +30,7 @@ import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orThrow, ReadFailure } from '../../store/read-failure.ts'
 import { pagesIn } from '../../store/walk.ts'
 import type { Analysis, Placed } from './analysis.ts'
+import { organisationOf } from './names.ts'
 
 /** `versions`, `files` and `updatedMs` equal those in the catalog when all is indexed. */
 export type Summary = {
@@ -34,14 +39,20 @@ export type Summary = {
   readonly updatedMs: number
   readonly incomplete: number
   readonly open: number
+  readonly format?: number
+  /** The versions that have an older format. */
+  readonly outdated?: number
+  readonly byWorstGap?: Readonly<Record<GapWeight, number>>
 }
 
 export type VersionEntry = {
+  readonly format?: number
   readonly fingerprint: string
   readonly files: number
   readonly updatedMs: number
   readonly lists: readonly string[]
   readonly isIncomplete?: true
+  readonly worstGap?: GapWeight
   /** Its analysis may change although its files do not. */
   readonly isOpen?: true
   readonly hasInventories?: true
@@ -50,6 +61,9 @@ export type VersionEntry = {
 export const SUMMARY = 'contents-summary:'
 export const HOLDS = 'holds:'
 export const AWAITS = 'awaits:'
+
+/** In place of a group, in the postings of unknown classes. */
+export const CLASSES = '*'
 
 export function summaryKey({ artifactDirectory, repository }: ArtifactKey): string {
   return `${SUMMARY}${artifactDirectory}:${repository}`
@@ -131,8 +145,14 @@ export function postingsOfList(key: ArtifactKey, digest: string, list: Analysis)
       ? { groupId: '', artifactId, version, evidence: 'file-name' as const, chain, places }
       : [],
   )
+  const classes = list.unidentified.flatMap(({ packages = [], chain, places }) =>
+    packages.map((version) => {
+      const ids = { groupId: CLASSES, artifactId: organisationOf(version) }
+      return { ...ids, version, evidence: 'file-name' as const, chain, places }
+    }),
+  )
   const holds = Array.from(
-    Map.groupBy([...list.components, ...named], formatGav),
+    Map.groupBy([...list.components, ...named, ...classes], formatGav),
     ([name, all]) => {
       const ways = all.map(({ evidence, chain, places }): Way => ({ evidence, chain, places }))
       return { term: `${HOLDS}${name}`, value: encodeJson(ways) }
@@ -157,6 +177,21 @@ export class ContentsStore {
 
   constructor(space: MapSpace) {
     this.#space = space
+  }
+
+  async summary(key: ArtifactKey): Promise<Summary | undefined> {
+    const value = await this.#get(key, summaryKey(key))
+    return value && decodeJson<Summary>(value)
+  }
+
+  /** Undefined when the version was analysed again meanwhile. */
+  async analysis(
+    key: ArtifactKey,
+    version: string,
+    entry: VersionEntry,
+  ): Promise<Analysis | undefined> {
+    const lists = await Promise.all(entry.lists.map((digest) => this.list(key, digest)))
+    return lists.every((list) => list !== undefined) ? joinLists(lists, version) : undefined
   }
 
   async version(key: ArtifactKey, version: string): Promise<VersionEntry | undefined> {

@@ -1,5 +1,5 @@
 /** Makes the indexed contents of one hosted artifact agree with its records. */
-import type { Inventory } from '../../../api-types/contents.ts'
+import type { GapWeight, Inventory } from '../../../api-types/contents.ts'
 import { encodeJson } from '../../../base/json.ts'
 import { type MapOperation, VALUE_BYTES_MAX } from '../../../base/port.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
@@ -13,8 +13,9 @@ import { orThrow } from '../../store/read-failure.ts'
 import { type FileRecord, isQuarantined } from '../../store/record.ts'
 import type { Entry } from '../../store/store.ts'
 import { versionsIn } from '../../store/walk.ts'
+import { CONTENTS_FORMAT } from '../archive/inventory.ts'
 import { analyse } from './analyser.ts'
-import { type Analysis, isComplete } from './analysis.ts'
+import { type Analysis, worstGapOf } from './analysis.ts'
 import {
   type ContentsStore,
   contentsKey,
@@ -104,9 +105,15 @@ class ContentsUpdate {
       }
     }
     for (const version of gone) await this.#remove(version)
-    if (this.#hasChanged) await this.#finish()
+    if (this.#hasChanged || (await this.#hasOlderSummary())) await this.#finish()
     this.#parts.onMissing([...this.#missing.values()], this.#key)
     return this.#entries.size > 0
+  }
+
+  /** An older node may have written the summary without touching a version. */
+  async #hasOlderSummary(): Promise<boolean> {
+    const summary = this.#writer.isNew ? undefined : await this.#parts.index.summary(this.#key)
+    return summary !== undefined && summary.format !== CONTENTS_FORMAT
   }
 
   /** Resolves with whether the version has files. */
@@ -116,7 +123,10 @@ class ContentsUpdate {
       .filter((it) => !isQuarantined(it))
     if (records.length === 0) return false
     const known = this.#entries.get(version)
-    const isSame = !this.#request.isRebuilt && known?.fingerprint === fingerprintOf(records)
+    const isSame =
+      !this.#request.isRebuilt &&
+      known?.format === CONTENTS_FORMAT &&
+      known.fingerprint === fingerprintOf(records)
     if (isSame && (!known.isOpen || this.#unchanged.has(known.lists[0]))) return true
     await this.#giveWay()
     const { analysis, fat } = await this.#analyse(version, entries, known)
@@ -220,20 +230,30 @@ function entryOf(
   lists: ReadonlyMap<string, Analysis>,
   fat: Uint8Array | undefined,
 ): VersionEntry {
-  const isIncomplete = !isComplete(analysis)
+  const worstGap = worstGapOf(analysis)
+  const isIncomplete = worstGap !== undefined
   return {
+    format: CONTENTS_FORMAT,
     fingerprint: fingerprintOf(records),
     files: records.length,
     updatedMs: records.reduce((latest, { timeMs }) => Math.max(latest, timeMs), 0),
     lists: [...lists.keys()],
-    ...(isIncomplete && { isIncomplete }),
+    ...(isIncomplete && { isIncomplete, worstGap }),
     ...((isIncomplete || analysis.awaited.length > 0) && { isOpen: true }),
     ...(fat !== undefined && { hasInventories: true }),
   }
 }
 
 function summaryOf(entries: readonly VersionEntry[]): Summary {
+  const count = (weight: GapWeight) => entries.filter(({ worstGap }) => worstGap === weight).length
   return {
+    format: CONTENTS_FORMAT,
+    outdated: entries.filter(({ format }) => format !== CONTENTS_FORMAT).length,
+    byWorstGap: {
+      aborted: count('aborted'),
+      unread: count('unread'),
+      unidentified: count('unidentified'),
+    },
     versions: entries.length,
     files: entries.reduce((sum, { files }) => sum + files, 0),
     updatedMs: entries.reduce((latest, { updatedMs }) => Math.max(latest, updatedMs), 0),
@@ -242,9 +262,9 @@ function summaryOf(entries: readonly VersionEntry[]): Summary {
   }
 }
 
-/** The inventories for which a whole file had to be read, if there are any and they fit. */
+/** The inventories of files with libraries in them, which take long to read, if they fit. */
 function packFat(scanned: ReadonlyMap<string, Inventory>): Uint8Array | undefined {
-  const fat = [...scanned].filter(([, { archives }]) => archives.length > 1)
+  const fat = [...scanned].filter(([, it]) => it.archives.length > 1 || it.packages.length > 1)
   if (fat.length === 0 || encodeJson(fat).length > UNPACKED_BYTES_MAX) return undefined
   const packed = pack(fat)
   return packed.length <= VALUE_BYTES_MAX ? packed : undefined

@@ -23,7 +23,7 @@ const LICENCES_MAX = 100
 export async function withLicences(
   store: ArtifactStore,
   scope: Scope,
-  { components, unidentified, gaps }: Contents,
+  { components, unidentified, gaps, worstGap, file }: Contents,
 ): Promise<Result<LicensedContents, Refusal>> {
   const about = new PomAbout(async (gav) => {
     if (!isValidGav(gav)) return undefined
@@ -42,5 +42,5 @@ export async function withLicences(
       }
     }),
   )
-  return read.ok ? ok({ components: licensed, unidentified, gaps }) : read
+  return read.ok ? ok({ components: licensed, unidentified, gaps, worstGap, file }) : read
 }

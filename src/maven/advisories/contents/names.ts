@@ -15,6 +15,13 @@ export function parseGav(name: string): Gav {
   return { groupId, artifactId, version }
 }
 
+export function isSameArtifact(
+  a: Omit<Gav, 'version'>,
+  b: Omit<Gav, 'version'> | undefined,
+): boolean {
+  return a.artifactId === b?.artifactId && a.groupId === b.groupId
+}
+
 /** `WEB-INF/lib/guava-33.0-jre.jar` suggests `guava` and `33.0-jre`. */
 export function parseFileName(path: string): Omit<Gav, 'groupId'> | undefined {
   const stem = stemOf(path)
@@ -47,11 +54,11 @@ export function isFileOf({ artifactId, version }: Gav, path: string): boolean {
 const CLASSIFIER = /^(?:-(?!(?:alpha|beta|rc|cr|m|sp|snapshot)(?![a-z]))[a-z].*)?$/i
 
 function stemOf(path: string): string {
-  return path.slice(path.lastIndexOf('/') + 1).replace(/\.\w+$/, '')
+  return path.slice(path.lastIndexOf('/') + 1).replace(/(?:\.tar)?\.\w+$/, '')
 }
 
 /** These have the projects of many teams directly below them. */
-const SHARED_ROOT =
+export const SHARED_ROOT =
   /^(?:org\.(?:apache|eclipse|codehaus|jboss|glassfish)|(?:com|io)\.(?:github|gitlab)|net\.(?:sf|sourceforge)|[a-z]{2}\.(?:co|com|org|ac|gov))\./
 
 /** The part of a groupId or a package that tells who has made it: `com.acme`, `org.apache.kafka`. */
@@ -59,47 +66,11 @@ export function organisationOf(name: string): string {
   return name.split('.', SHARED_ROOT.test(name) ? 3 : isDomain(name) ? 2 : 1).join('.')
 }
 
-function isDomain(name: string): boolean {
+export function isDomain(name: string): boolean {
   return /^(?:[a-z]{2,3}|info|javax?|jakarta)\./.test(name)
 }
 
-/** Where multi-release jars keep classes, and where builds relocate them. */
-const CLASS_ROOT =
-  /^(?:META-INF\/versions\/\d+\/)?(?:.*\/(?:shaded?|shadow|repackaged|relocated)\/(?=.*\/))?/
-
-/** An application's own classes in a war or for Spring Boot, and Spring Boot's launcher. */
-const NO_LIBRARY = /^(?:(?:WEB|BOOT)-INF\/classes|org\/springframework\/boot\/loader)\//
-
-/** The organisation of the class in this entry. Undefined in the default package. */
-export function packageOf(entry: string): string | undefined {
-  if (NO_LIBRARY.test(entry)) return undefined
-  const path = entry.replace(CLASS_ROOT, '')
-  const name = path.slice(0, Math.max(0, path.lastIndexOf('/'))).replaceAll('/', '.')
-  return /^[\w.]{1,200}$/.test(name) ? organisationOf(name) : undefined
-}
-
-/**
- * The packages that belong to none of the libraries, as far as names tell. `own` may have any one
- * package, since many a groupId is unlike its packages.
- */
-export function foreignPackages(
-  packages: readonly string[],
-  own: Gav | undefined,
-  libraries: readonly Gav[],
-): string[] {
-  const wordsOf = (all: readonly Gav[]) =>
-    new Set(
-      all.flatMap(({ groupId, artifactId }) =>
-        `${groupId}.${artifactId}.${artifactId.replaceAll('-', '')}`.toLowerCase().split(/[._-]/),
-      ),
-    )
-  const isOf = (words: ReadonlySet<string>, name: string) => {
-    const last = name.slice(name.lastIndexOf('.') + 1).toLowerCase()
-    // `org.apache.http` is of `httpcomponents`.
-    return [...words].some((word) => word.startsWith(last))
-  }
-  const [ofOwn, ofOthers] = [wordsOf(own ? [own] : []), wordsOf(libraries)]
-  const foreign = packages.filter((name) => !isOf(ofOwn, name) && !isOf(ofOthers, name))
-  const hasOwn = packages.some((name) => isOf(ofOwn, name))
-  return foreign.length === 1 && own !== undefined && !hasOwn ? [] : foreign
+/** A package, cut off so many levels below its organisation. */
+export function shortPackage(name: string, levels: number): string {
+  return name.split('.', organisationOf(name).split('.').length + levels).join('.')
 }

@@ -7,7 +7,7 @@ import { baseVersionOf } from '../../model/version.ts'
 import { artifactDirectoryOf } from '../../policy/access/scope.ts'
 import { newestBuild } from '../../read/stored-versions.ts'
 import type { ArtifactStore } from '../../store/store.ts'
-import { analyse } from './analyser.ts'
+import { analyse, hasOwnLibraries } from './analyser.ts'
 import type { Analysis } from './analysis.ts'
 import type { ContentsStore } from './contents-store.ts'
 import type { Inventories, StoredArchive } from './inventories.ts'
@@ -66,26 +66,23 @@ export class RunningAnalyses {
     const name = stored ? inventories.archiveOf(stored).name : `${own.artifactId}.jar`
     const inventory = await inventories.of(archiveOf(jar, name))
     const beside = files.filter(({ repository }) => repository === stored?.repository)
-    const { pom, sboms, gaps } = await descriptionsOf(this.#parts, beside)
+    const { pom, gradle, sboms, gaps } = await descriptionsOf(this.#parts, beside)
     const pinned = classPath?.map((each) => {
       const gav = gavOf(each)
       return { gav, archive: archiveOf(each, `${gav.artifactId}.jar`) }
     })
-    // Without a class path, a jar that has libraries nested in it runs with those alone.
-    const isFat = inventory.archives.some(({ path }) => LIBRARIES.test(path[0] ?? ''))
     const subject = {
       own,
       inventories: [inventory],
       pom,
+      gradle,
       sboms: pinned ? [] : sboms,
-      classPath: pinned ?? (isFat ? [] : undefined),
+      classPath: pinned ?? (hasOwnLibraries(inventory) ? [] : undefined),
       gaps,
     }
     return (await analyse({ libraries, inventories }, subject)).analysis
   }
 }
-
-const LIBRARIES = /^(?:BOOT|WEB)-INF\/lib\//
 
 /** The coordinates may have an extension and a classifier before the version. */
 export function gavOf({ artifact }: PinnedJar): Gav {

@@ -1,19 +1,23 @@
 /** The transitive runtime dependencies of a POM, as far as the stored POMs tell. */
 import { assert } from '../../../base/assert.ts'
 import { faultIn, needsPom } from '../../dependencies/class-path.ts'
-import { fileOf } from '../../dependencies/dependency.ts'
+import { type Dependency, fileOf } from '../../dependencies/dependency.ts'
 import { pathTo, resolveTree, type TreeNode } from '../../dependencies/dependency-tree.ts'
+import type { ModuleRequest } from '../../dependencies/gradle-module.ts'
 import { scopesOf } from '../../dependencies/scopes.ts'
 import { type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
 import { baseVersionOf, isSnapshot } from '../../model/version.ts'
 import { joinPlaces, type Placed } from './analysis.ts'
-import { isIndexable } from './names.ts'
+import { isIndexable, isSameArtifact } from './names.ts'
 import type { StoredLibraries } from './stored-libraries.ts'
 
 export type RuntimeDependency = Placed<{
   readonly file: Coordinates
   /** `g:a:v` of those above it, from the direct dependency down. */
   readonly chain: readonly string[]
+  /** What its own POM asks for at run time, and who may know that. */
+  readonly declared: readonly Gav[]
+  readonly placesBelow: string | undefined
 }>
 
 export type RuntimeDependencies = {
@@ -23,18 +27,25 @@ export type RuntimeDependencies = {
   readonly changing: readonly string[]
 }
 
-/** Unlike a class path, it goes on past whatever is missing. `pom` is that of `project` itself. */
+const AT_RUNTIME = ['compile', 'runtime']
+
+/**
+ * Unlike a class path, it goes on past whatever is missing. `pom` is that of `project` itself, and
+ * `requests` those of its Gradle metadata.
+ */
 export async function runtimeDependenciesOf(
   libraries: StoredLibraries,
   project: Gav,
   pom: Uint8Array,
+  requests: readonly ModuleRequest[] = [],
 ): Promise<RuntimeDependencies> {
   const own = formatGav(project)
   const effective = await libraries.poms.of(project, pom)
   assert(effective !== undefined, 'a POM that is given is not missing')
   const ownPlaces = libraries.placesOf([...effective.sources].filter((name) => name !== own))
   const gaps = effective.faults.map((text) => ({ text, places: ownPlaces }))
-  const tree = await resolveTree(effective, libraries.descriptors)
+  const direct = [...effective.dependencies, ...onlyInModule(requests, effective.dependencies)]
+  const tree = await resolveTree({ ...effective, dependencies: direct }, libraries.descriptors)
   if (!tree.ok) return { dependencies: [], gaps: [...gaps, { text: tree.error }], changing: [] }
 
   const below = new Map<TreeNode | undefined, string | undefined>([[undefined, ownPlaces]])
@@ -49,13 +60,14 @@ export async function runtimeDependenciesOf(
   const dependencies: RuntimeDependency[] = []
   const changing: string[] = []
   for (const conflict of tree.value) {
-    if (!['compile', 'runtime'].includes(scopes.get(conflict) ?? '')) continue
+    if (!AT_RUNTIME.includes(scopes.get(conflict) ?? '')) continue
     const { winner, nodes } = conflict
     const node = winner ?? nodes[0]
     if (node === undefined) continue
     const { dependency, descriptor, parent, range } = node
     const warning = descriptor.warning?.replace(/^(.*) has no POM$/, 'the POM of $1 is not here')
-    const text = faultIn(conflict) ?? (needsPom(node) ? warning : undefined)
+    const text =
+      faultIn(conflict) ?? (needsPom(node) ? warning : undefined) ?? faultOfName(dependency)
     if (text !== undefined) gaps.push({ text, places: placesBelow(node) })
     if (range !== undefined) changing.push(`${dependency.artifactId}:*`)
     if (winner === undefined || !isIndexable(dependency)) continue
@@ -63,7 +75,41 @@ export async function runtimeDependenciesOf(
     if (isSnapshot(file.version)) changing.push(`${file.artifactId}:${file.version}`)
     const chain = parent ? pathTo(parent).map((it) => formatGav(it.dependency)) : []
     // What a range resolves to is not in the POM that declares it.
-    dependencies.push({ file, chain, places: placesBelow(range === undefined ? parent : node) })
+    const places = placesBelow(range === undefined ? parent : node)
+    const declared = descriptor.dependencies.filter((it) => isAtRuntime(it) && !it.isOptional)
+    dependencies.push({ file, chain, places, declared, placesBelow: placesBelow(node) })
   }
   return { dependencies, gaps, changing }
+}
+
+function faultOfName(gav: Gav): string | undefined {
+  return isIndexable(gav) ? undefined : `${formatGav(gav)} has no usable coordinates`
+}
+
+function isAtRuntime({ scope }: Dependency): boolean {
+  return AT_RUNTIME.includes(scope || 'compile')
+}
+
+function onlyInModule(
+  requests: readonly ModuleRequest[],
+  inPom: readonly Dependency[],
+): Dependency[] {
+  return requests
+    .filter((it) => it.kind === 'dependency' && isIndexable(it))
+    .filter((it) => !inPom.some((other) => isSameArtifact(it, other)))
+    .map(({ groupId, artifactId, version, exclusions = [] }) => ({
+      groupId,
+      artifactId,
+      version,
+      exclusions,
+      ...RUNTIME_JAR,
+    }))
+}
+
+const RUNTIME_JAR = {
+  type: 'jar',
+  classifier: '',
+  scope: 'runtime',
+  isOptional: false,
+  systemPath: '',
 }

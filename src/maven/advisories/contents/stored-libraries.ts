@@ -8,7 +8,7 @@ import { systemPropertiesOf } from '../../dependencies/profile-activation.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { baseVersionOf } from '../../model/version.ts'
-import { artifactDirectoryOf, UNINDEXED } from '../../policy/access/scope.ts'
+import { artifactDirectoryOf, idsOf, UNINDEXED } from '../../policy/access/scope.ts'
 import {
   fileOfKind,
   readVersion,
@@ -21,6 +21,7 @@ import { hasChecksum } from '../../search/search.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import { joinPlaces } from './analysis.ts'
+import { isSameArtifact } from './names.ts'
 
 export type LibraryParts = {
   readonly store: ArtifactStore
@@ -28,11 +29,20 @@ export type LibraryParts = {
   readonly repositories: Repositories
 }
 
+/** A stored version that has a file with certain bytes. */
+export type Copy = Gav & {
+  readonly repository: string
+  readonly places: string
+  readonly isFromUpstream: boolean
+}
+
 /** Profiles for a JDK or a system are decided as on a usual server. */
 const SYSTEM = systemPropertiesOf(17, 'linux', 'x64')
 
 /** The same jar is deployed with thousands of versions, and a few tell as much as all. */
-const COPIES_MAX = 8
+const COPIES_PER_ARTIFACT_MAX = 8
+const HOSTED_COPIES_MAX = 64
+const POSTINGS_MAX = 10_000
 
 /** The versions and checksums of several large applications. */
 const REMEMBERED_MAX = 5_000
@@ -43,12 +53,16 @@ export class StoredLibraries implements PomSource {
   readonly descriptors = new Descriptors(this.poms, this)
   readonly #parts: LibraryParts
   readonly #files = new LRUCache<string, Promise<readonly VersionFile[]>>({ max: REMEMBERED_MAX })
-  readonly #copies = new LRUCache<string, Promise<readonly VersionFile[]>>({ max: REMEMBERED_MAX })
+  readonly #copies = new LRUCache<string, Promise<readonly Copy[]>>({ max: REMEMBERED_MAX })
   /** Of each POM that was asked for, by its coordinates. Undefined when it is missing. */
   readonly #places = new Map<string, string | undefined>()
 
   constructor(parts: LibraryParts) {
     this.#parts = parts
+  }
+
+  get store(): ArtifactStore {
+    return this.#parts.store
   }
 
   /** Those of hosted repositories come first. */
@@ -71,17 +85,21 @@ export class StoredLibraries implements PomSource {
     return [...(await this.#versionsOf({ groupId, artifactId })).keys()]
   }
 
-  /** Some of the files that have this SHA-1 or SHA-256. */
-  copiesOf(hex: string): Promise<readonly VersionFile[]> {
+  /** Some of the versions that have a file with this SHA-1 or SHA-256. */
+  copiesOf(hex: string): Promise<readonly Copy[]> {
     const known = this.#copies.get(hex) ?? this.#findCopies(hex)
     this.#copies.set(hex, known)
     return known
   }
 
+  isFromUpstream({ repository }: { readonly repository: string }): boolean {
+    return this.#parts.repositories.proxies().some(({ name }) => name === repository)
+  }
+
   /** An upstream's files are public in each of its groups, so its name is enough. */
   placeOf({ repository, layout }: VersionFile): string {
-    const isProxy = this.#parts.repositories.proxies().some(({ name }) => name === repository)
-    return isProxy ? repository : `${repository}/${encodeURIComponent(layout.coordinates.groupId)}`
+    if (this.isFromUpstream({ repository })) return repository
+    return `${repository}/${encodeURIComponent(layout.coordinates.groupId)}`
   }
 
   /** Where these POMs are. */
@@ -108,13 +126,24 @@ export class StoredLibraries implements PomSource {
     return orThrow(await readVersions(store, { repositories, artifactDirectory }, only))
   }
 
-  async #findCopies(hex: string): Promise<readonly VersionFile[]> {
+  async #findCopies(hex: string): Promise<readonly Copy[]> {
     const { store, space } = this.#parts
-    const copies: VersionFile[] = []
+    const copies: Copy[] = []
+    let postings = 0
     for await (const found of postingsOf(space, `${checksumTerm(hex)}:`)) {
+      if (++postings > POSTINGS_MAX) break
       const posting = orThrow(found)
-      const files = orThrow(await readVersion(store, posting, posting.detail))
-      if (copies.push(...files.filter((it) => hasChecksum(it, hex))) >= COPIES_MAX) break
+      const { repository, detail: version } = posting
+      const ids = idsOf(posting.artifactDirectory)
+      const isFromUpstream = this.isFromUpstream(posting)
+      const alike = copies.filter((it) => it.repository === repository && isSameArtifact(it, ids))
+      if (alike.length >= COPIES_PER_ARTIFACT_MAX) continue
+      if (copies.length >= HOSTED_COPIES_MAX && !isFromUpstream) continue
+      const file = orThrow(await readVersion(store, posting, version)).find((it) =>
+        hasChecksum(it, hex),
+      )
+      if (file)
+        copies.push({ ...ids, version, repository, places: this.placeOf(file), isFromUpstream })
     }
     return copies
   }

@@ -101,7 +101,7 @@ export class Alerts {
     const { findings } = await findAll(contents, matcher, { scope, parts: ['running'], signal })
     this.#runningFindings = SEVERITIES.map((severity) => ({
       labels: { severity },
-      value: findings.filter(({ advisory }) => advisory.severity === severity).length,
+      value: findings.filter((it) => it.advisory.severity === severity && !it.isProbable).length,
     }))
   }
 

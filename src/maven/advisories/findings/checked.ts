@@ -1,30 +1,63 @@
 /** The findings in the contents of one version, jar or slice. */
 import type { Finding } from '../../../api-types/advisories.ts'
-import { commonName, SEVERITIES } from '../../../api-types/advisories-text.ts'
-import type { Contents } from '../../../api-types/contents.ts'
+import { allFindings, commonName, SEVERITIES } from '../../../api-types/advisories-text.ts'
+import type { Component, Contents } from '../../../api-types/contents.ts'
 import { describeChain, describeDoubts } from '../../../api-types/contents-text.ts'
 import type { Checked } from '../../../api-types/findings.ts'
 import { showCount } from '../../../base/text.ts'
 import { formatGav } from '../../model/coordinates.ts'
+import { compareAdvisories } from '../osv/advisory-set.ts'
 import type { Matcher } from '../osv/matcher.ts'
 
 export function check(matcher: Matcher, contents: Contents): Checked {
-  const { components } = contents
+  const { components, worstGap } = contents
   const itself = components.find(({ evidence }) => evidence === 'itself')
   const chains = new Map(components.map((it) => [formatGav(it), describeChain(it)]))
   const findings = matcher
     .findings(components, itself)
     .map((finding) => ({ ...finding, where: chains.get(finding.component) ?? '' }))
-  return { findings, components: components.length, doubts: describeDoubts(contents) }
+  const probable = namedFiles(contents)
+    .flatMap((file) => {
+      const where = describeChain({ ...file, groupId: undefined })
+      return matcher.findings([file], itself).map((finding) => ({ ...finding, where }))
+    })
+    .filter(({ component }) => !chains.has(component))
+    .sort((a, b) => compareAdvisories(a.advisory, b.advisory))
+  return {
+    findings,
+    probable,
+    components: components.length,
+    doubts: describeDoubts(contents),
+    worstGap,
+  }
+}
+
+/** What the names of unidentified files suggest, each once and with an empty group. */
+function namedFiles({ unidentified }: Contents): Component[] {
+  const all = unidentified.flatMap(({ artifactId, version, chain }): Component[] =>
+    artifactId && version
+      ? [{ groupId: '', artifactId, version, chain, evidence: 'file-name' }]
+      : [],
+  )
+  return [...new Map(all.map((it) => [formatGav(it), it])).values()]
 }
 
 export function isOpen({ dismissal }: Finding): boolean {
   return dismissal === undefined
 }
 
-/** One sentence on the open findings of `artifact`; undefined when it has none. */
-export function warningOn(artifact: string, { findings }: Checked): string | undefined {
-  const open = findings.filter(isOpen)
+/** Sentences on the open findings of `artifact`, and on what was not read; undefined for neither. */
+export function warningOn(artifact: string, checked: Checked): string | undefined {
+  const { worstGap, doubts } = checked
+  const isUnread = worstGap === 'aborted' || worstGap === 'unread'
+  const sentences = [
+    describeFindings(artifact, allFindings(checked).filter(isOpen)),
+    isUnread && `${artifact} was not checked in full: ${doubts[0]}.`,
+  ]
+  return sentences.filter(Boolean).join(' ') || undefined
+}
+
+function describeFindings(artifact: string, open: readonly Finding[]): string | undefined {
   const [worst] = open
   if (worst === undefined) return undefined
   const counts = SEVERITIES.flatMap((severity) => {
@@ -32,7 +65,7 @@ export function warningOn(artifact: string, { findings }: Checked): string | und
     return length === 0 ? [] : `${length} ${severity}`
   })
   const fix = worst.fixedIn === undefined ? 'without a fix' : `fixed in ${worst.fixedIn}`
-  const first = `${commonName(worst.advisory)} in ${worst.component}, ${fix}`
+  const first = `${commonName(worst.advisory)} ${worst.isProbable ? 'probably in' : 'in'} ${worst.component}, ${fix}`
   const total = showCount(open.length, 'finding')
   return `${artifact} has ${total} (${counts.join(', ')}), the worst ${first}.`
 }

@@ -1,7 +1,7 @@
 /** The admin methods behind `aether advisories list` and `check`. */
 
 import type { SetStatus } from '../../../api-types/advisories.ts'
-import { type Contents, Inventory } from '../../../api-types/contents.ts'
+import { type Contents, listGaps } from '../../../api-types/contents.ts'
 import type { Infer } from '../../../api-types/endpoint.ts'
 import * as api from '../../../api-types/findings.ts'
 import { concat, text } from '../../../base/bytes.ts'
@@ -13,11 +13,13 @@ import {
   defineAdminMethod,
   type Principal,
 } from '../../../slice/index.ts'
+import { formatGav } from '../../model/coordinates.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { type Scope, scopeOf } from '../../policy/access/scope.ts'
 import type { Repositories } from '../../repositories/repository.ts'
 import { orRefusal } from '../../store/read-failure.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
+import { isIndexable, parseGav } from '../contents/names.ts'
 import type { AdvisoryStore } from '../osv/advisory-store.ts'
 import type { Matcher } from '../osv/matcher.ts'
 import { check } from './checked.ts'
@@ -32,7 +34,7 @@ export type FindingsOptions = {
 type Answer<T> = Promise<Result<T, Refusal>>
 
 /** The inventory of a war with a thousand jars has a megabyte. */
-const INVENTORY_BYTES_MAX = 8 * 1_024 * 1_024
+const INVENTORY_BYTES_MAX = 16 * 1_024 * 1_024
 
 /** Each reads every hosted artifact with a finding, and any reader may ask. */
 const LISTINGS_AT_ONCE = 1
@@ -76,6 +78,12 @@ export function findingMethods(options: () => FindingsOptions): AdminMethod[] {
       })
     }),
 
+    defineAdminMethod(listGaps, async ({ repository, limit }, { principal }) => {
+      const scope = scopeOf(options().repositories, principal, repository)
+      if (!scope.ok) return scope
+      return (await listings.take(() => options().contents.gaps(scope.value, limit))) ?? err(BUSY)
+    }),
+
     defineAdminMethod(api.checkVersion, ({ repository, ...version }, { principal }) =>
       within<api.Checked>({ principal, repository }, NOT_CHECKED, async (matcher, scope) =>
         checked(matcher, await options().contents.ofVersion(scope, version)),
@@ -85,8 +93,16 @@ export function findingMethods(options: () => FindingsOptions): AdminMethod[] {
     defineAdminMethod(api.checkJar, async (_, call) => {
       const inventory = await inventoryIn(call)
       if (!inventory.ok) return inventory
+      const name = inventory.value.as
+      const as = name === undefined ? undefined : parseGav(name)
+      if (as !== undefined && !(isIndexable(as) && formatGav(as) === name)) {
+        return err(refusal('invalid', `"${name}" is not group:artifact:version.`))
+      }
       return within<api.Checked>(call, NOT_CHECKED, async (matcher, scope) =>
-        checked(matcher, await options().contents.ofInventory(scope, inventory.value)),
+        checked(
+          matcher,
+          await options().contents.ofLocalFile(scope, { inventory: inventory.value, as }),
+        ),
       )
     }),
 
@@ -116,7 +132,7 @@ function checked(matcher: Matcher, contents: Result<Contents, Refusal>) {
   return contents.ok ? ok(check(matcher, contents.value)) : contents
 }
 
-async function inventoryIn({ body }: AdminCall): Answer<Inventory> {
+async function inventoryIn({ body }: AdminCall): Answer<api.SentInventory> {
   const pieces: Uint8Array[] = []
   let sizeBytes = 0
   try {
@@ -127,7 +143,7 @@ async function inventoryIn({ body }: AdminCall): Answer<Inventory> {
       }
       pieces.push(new Uint8Array(piece))
     }
-    return ok(Inventory.parse(JSON.parse(text(concat(pieces)))))
+    return ok(api.SentInventory.parse(JSON.parse(text(concat(pieces)))))
   } catch {
     return err(
       refusal('invalid', 'The body is the inventory of a jar: aether advisories check <jar>'),

@@ -1,6 +1,6 @@
 /** All findings in what runs and what is hosted, one for each advisory and version of a library. */
 import type { Finding } from '../../../api-types/advisories.ts'
-import { compareSeverities } from '../../../api-types/advisories-text.ts'
+import { allFindings, compareSeverities } from '../../../api-types/advisories-text.ts'
 import type { Coverage } from '../../../api-types/contents.ts'
 import { describeCoverage } from '../../../api-types/contents-text.ts'
 import type { ListedFinding } from '../../../api-types/findings.ts'
@@ -43,7 +43,7 @@ export async function findAll(
   for (const slice of running?.slices ?? []) {
     const name = `${slice.blueprint}.${slice.slice}`
     const checked = check(matcher, slice.contents)
-    for (const { where: _, ...finding } of checked.findings) tally.addRunning(finding, name)
+    for (const { where: _, ...finding } of allFindings(checked)) tally.addRunning(finding, name)
     if (checked.doubts.length > 0) runningIncomplete.add(name)
   }
 
@@ -97,8 +97,8 @@ function productsOf(
   return [...alike.values()].flatMap((all) => (all[0] ? { gav: all[0], versions: all.length } : []))
 }
 
-function keyOf({ advisory, component }: Finding): string {
-  return `${advisory.id} ${component}`
+function keyOf({ advisory, component, isProbable = false }: Finding): string {
+  return `${advisory.id} ${component} ${isProbable}`
 }
 
 function nameOf({ groupId, artifactId }: HolderGroup): string {

@@ -26,7 +26,10 @@ export async function* hostedHolders(
   contents: ContentsService,
   { scope, set, isWanted, signal }: HolderQuery,
 ): AsyncGenerator<readonly HolderGroup[]> {
-  const libraries = orThrow(await contents.occurring(set.packages('low')))
+  const names = [...set.packages('low')]
+  // Without its group, a name finds the unidentified jars that are called so.
+  const ofFiles = new Set(names.map((name) => name.slice(name.indexOf(':'))))
+  const libraries = orThrow(await contents.occurring([...names, ...ofFiles]))
   let holdings: Holding[] = []
   for (const [at, name] of libraries.entries()) {
     if (signal.aborted) return

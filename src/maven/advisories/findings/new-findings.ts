@@ -1,5 +1,6 @@
 /** What a set finds in running and lately released versions that an earlier set did not. */
 import type { AdvisorySummary, Finding } from '../../../api-types/advisories.ts'
+import { allFindings } from '../../../api-types/advisories-text.ts'
 import type { AdvisoryAlert } from '../../../slice/index.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { baseVersionOf, isSnapshot } from '../../model/version.ts'
@@ -7,10 +8,11 @@ import type { Scope } from '../../policy/access/scope.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
 import { type Holder, type HolderGroup, holdersIn } from '../contents/holdings.ts'
+import { parseGav } from '../contents/names.ts'
 import { namesOf } from '../osv/advisory.ts'
 import { type AdvisorySet, compareAdvisories } from '../osv/advisory-set.ts'
 import type { Matcher } from '../osv/matcher.ts'
-import { isOpen } from './checked.ts'
+import { check, isOpen } from './checked.ts'
 import { hostedHolders } from './hosted-holders.ts'
 
 export type Alert = {
@@ -33,14 +35,14 @@ export async function findNews(
   { scope, baseline, releasedSinceMs, signal }: NewsQuery,
 ): Promise<Alert[]> {
   // A record that gains a version is news for that version. A second record of a flaw is none.
-  const newsIn = (library: Gav, product?: Gav): Finding[] => {
-    const name = `${library.groupId}:${library.artifactId}`
-    const known = baseline.match(name, baseVersionOf(library.version))
+  const isNews = (finding: Finding) => {
+    const { groupId, artifactId, version } = parseGav(finding.component)
+    const known = baseline.match(`${groupId}:${artifactId}`, baseVersionOf(version))
     const knownNames = new Set(known.flatMap(({ advisory }) => namesOf(advisory)))
-    return matcher
-      .findings([library], product)
-      .filter((it) => isOpen(it) && !namesOf(it.advisory).some((each) => knownNames.has(each)))
+    return isOpen(finding) && !namesOf(finding.advisory).some((name) => knownNames.has(name))
   }
+  const newsIn = (library: Gav, product?: Gav) =>
+    matcher.findings([library], product).filter(isNews)
   const alerts = new Map<string, Alert>()
   const alertOf = (advisory: AdvisorySummary) => {
     const alert = alerts.get(advisory.id) ?? { advisory, running: [], released: [] }
@@ -49,15 +51,9 @@ export async function findNews(
   }
 
   const { slices } = orThrow(await contents.running(scope))
-  for (const {
-    blueprint,
-    slice,
-    artifact,
-    contents: { components },
-  } of slices) {
-    const itself = components.find(({ evidence }) => evidence === 'itself')
-    for (const { advisory, component, fixedIn } of components.flatMap((it) => newsIn(it, itself))) {
-      alertOf(advisory).running.push({ blueprint, slice, artifact, component, fixedIn })
+  for (const { blueprint, slice, artifact, contents } of slices) {
+    for (const finding of allFindings(check(matcher, contents)).filter(isNews)) {
+      alertOf(finding.advisory).running.push({ blueprint, slice, artifact, ...hitOf(finding) })
     }
   }
 
@@ -65,23 +61,18 @@ export async function findNews(
   const isWanted = (library: Gav) => newsIn(library).length > 0
   const query = { scope, set: matcher.set, isWanted, signal }
   for await (const groups of hostedHolders(contents, query)) {
-    const reported = new Set<string>()
     for (const holder of lateReleases(groups, releasedSinceMs)) {
-      const { groupId, artifactId, repository, holding } = holder
-      for (const { advisory, component, fixedIn } of newsIn(holding, holder)) {
-        const key = `${advisory.id} ${repository} ${groupId}:${artifactId}`
-        if (reported.has(key)) continue
-        reported.add(key)
-        alertOf(advisory).released.push({
-          repository,
-          artifact: formatGav(holder),
-          component,
-          fixedIn,
-        })
+      const release = { repository: holder.repository, artifact: formatGav(holder) }
+      for (const finding of newsIn(holder.holding, holder)) {
+        alertOf(finding.advisory).released.push({ ...release, ...hitOf(finding) })
       }
     }
   }
   return [...alerts.values()].sort((a, b) => compareAdvisories(a.advisory, b.advisory))
+}
+
+function hitOf({ component, fixedIn, isProbable }: Finding) {
+  return { component, fixedIn, isProbable }
 }
 
 /** The latest first. */

@@ -2,6 +2,7 @@
 import { staleness } from '../../../api-types/advisories-text.ts'
 import type { Contents } from '../../../api-types/contents.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import type { AdvisoryQuery, Principal } from '../../../slice/index.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { type Scope, scopeOf } from '../../policy/access/scope.ts'
@@ -96,8 +97,8 @@ export class FindingWarnings {
     const more = warnings.size - WARNINGS_MAX
     return [
       ...[...warnings.values()].slice(0, WARNINGS_MAX),
-      ...(more > 0 ? [`${more} more artifacts have findings.`] : []),
-      ...(first === undefined ? [] : [`See them all: aether advisories check ${first}`]),
+      ...(more > 0 ? [`${more} more artifacts have findings or gaps.`] : []),
+      ...(first === undefined ? [] : [`See them all: aether advisories check ${shellWord(first)}`]),
       ...(stale === undefined ? [] : [`The advisories may be outdated. ${stale}`]),
     ]
   }

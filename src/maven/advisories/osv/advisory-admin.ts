@@ -14,6 +14,7 @@ import { detailsOf } from './advisory-details.ts'
 import { thresholdOf } from './advisory-policy.ts'
 import { type AdvisoryUpdates, AUDITED, auditDetailOf } from './advisory-updates.ts'
 import { type DismissalOptions, dismissalMethods } from './dismissal-admin.ts'
+import { exemptionMethods } from './exemption-admin.ts'
 import { OsvExport } from './osv-export.ts'
 import { previewRefusals } from './refusal-preview.ts'
 import { shownUrl } from './set-download.ts'
@@ -34,6 +35,7 @@ export function advisoryMethods(
   return [
     ...updateMethods(options, updates),
     ...dismissalMethods(options),
+    ...exemptionMethods(options),
 
     defineAdminMethod(api.getAdvisory, async ({ name }) => {
       const { advisories, store } = options()

@@ -1,6 +1,7 @@
 /** Keeps jars with advisories from builds, in the proxy repositories that have `refuse`. */
 import type { Finding, Severity } from '../../../api-types/advisories.ts'
 import { commonName, isAtLeast, SEVERITIES } from '../../../api-types/advisories-text.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import type { ArtifactPath, LayoutPath } from '../../model/layout.ts'
 import type { Refusal } from '../../model/refusal.ts'
@@ -60,8 +61,12 @@ export function thresholdOf(refuse: readonly string[] | undefined): Severity | u
   return refuse && SEVERITIES.findLast((severity) => refuse.includes(severity))
 }
 
-/** The findings for which a version is refused, worst first. */
+/** The findings for which a version is refused, worst first. No exemption covers malicious code. */
 export function refusedFor(matcher: Matcher, library: Gav, threshold: Severity): Finding[] {
+  return openFindings(matcher, library, matcher.isExempt(library) ? 'malicious' : threshold)
+}
+
+function openFindings(matcher: Matcher, library: Gav, threshold: Severity): Finding[] {
   return matcher
     .findings([library])
     .filter(({ advisory, dismissal }) => !dismissal && isAtLeast(advisory.severity, threshold))
@@ -75,7 +80,7 @@ export function nextServed(
 ): string | undefined {
   let { version } = library
   for (let step = 0; step < FIX_STEPS_MAX; step++) {
-    const findings = refusedFor(matcher, { ...library, version }, threshold)
+    const findings = openFindings(matcher, { ...library, version }, threshold)
     if (findings.length === 0) return version
     const fixes = findings.flatMap(({ fixedIn }) => fixedIn ?? [])
     const highest = fixes.sort(compareVersions).at(-1)
@@ -102,13 +107,16 @@ function refusalOf(
   const fix = fixedIn === undefined ? 'no fixed version is known' : `fixed in ${fixedIn}`
   const others = names.length > 1 ? ` and ${names.length - 1} more` : ''
   const name = formatGav(library)
-  const worst = findings[0] && commonName(findings[0].advisory)
-  const exception = `aether advisories dismiss ${worst} --for ${name} --reason <why> --until 30d`
+  const worst = findings[0]?.advisory
+  const exception =
+    worst?.severity === 'malicious'
+      ? `aether advisories dismiss ${shellWord(commonName(worst))} --for ${shellWord(name)}`
+      : `aether advisories exempt ${shellWord(name)}`
   return {
     kind: 'blocked',
     detail:
       `'${repository}' refuses ${name} for ${shown.join(', ')}; ${fix}. ` +
-      `An administrator can make an exception: ${exception}`,
+      `An administrator can make an exception: ${exception} --reason <why> --until 30d`,
     summary: `${names[0]}${others}, ${fix}`,
   }
 }

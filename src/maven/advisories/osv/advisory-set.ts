@@ -18,12 +18,15 @@ const NONE: readonly Match[] = []
 export class AdvisorySet {
   readonly #byName = new Map<string, IndexedAdvisory[]>()
   readonly #byPackage = new Map<string, { advisory: Advisory; affected: AffectedPackage }[]>()
+  readonly #groups = new Map<string, string[]>()
   readonly #matches = memoize(MATCHES_KEPT, (key) => this.#match(key))
 
   /** Add all before the first question. */
   add(advisory: IndexedAdvisory): void {
     for (const name of new Set(namesOf(advisory))) append(this.#byName, name, advisory)
     for (const affected of advisory.packages) {
+      const [groupId = '', artifactId = ''] = affected.name.split(':')
+      if (!this.#byPackage.has(affected.name)) append(this.#groups, artifactId, groupId)
       append(this.#byPackage, affected.name, { advisory, affected })
     }
   }
@@ -49,6 +52,11 @@ export class AdvisorySet {
     for (const [name, entries] of this.#byPackage) {
       if (entries.some(({ advisory }) => isAtLeast(advisory.severity, threshold))) yield name
     }
+  }
+
+  /** The groups in which an artifact of this name has an advisory. */
+  groupsOf(artifactId: string): readonly string[] {
+    return this.#groups.get(artifactId) ?? []
   }
 
   /** The advisories that affect a version of the artifact `g:a`, worst first. */

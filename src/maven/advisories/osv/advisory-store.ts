@@ -123,7 +123,7 @@ export class AdvisoryStore {
   }
 
   #rebuild(): void {
-    const { set, download, dismissals } = this.#records
+    const { set, download, dismissals, exemptions } = this.#records
     if (
       this.#loaded !== undefined &&
       this.#loaded.record.index.digest === set?.value.index.digest
@@ -139,6 +139,7 @@ export class AdvisoryStore {
       set: loaded?.set ?? new AdvisorySet(),
       status: loaded && statusOf(loaded.record, download?.value),
       dismissals: new Dismissals(dismissals),
+      exemptions,
       // A dismissal ends by the node's own clock, like a token.
       nowMs: () => this.#options.store.wallMs(),
     })

@@ -152,7 +152,7 @@ const NO_RANGES = refusal(
 )
 
 /** A day is included. */
-function endOf(until: string, nowMs: number): Result<number, Refusal> {
+export function endOf(until: string, nowMs: number): Result<number, Refusal> {
   const dayMs = /^\d{4}-\d\d-\d\d$/.test(until) ? Date.parse(until) : Number.NaN
   const isDay = !Number.isNaN(dayMs) && new Date(dayMs).toISOString().startsWith(until)
   const endMs = isDay ? dayMs + DAY_MS : nowMs + (parseDuration(until) ?? Number.NaN)
@@ -189,15 +189,25 @@ async function visibleDismissals(
 ): Promise<Result<readonly Dismissal[], Refusal>> {
   const records = await options.advisories.read()
   if (!records.ok) return records
-  const all = records.value.dismissals.toSorted((a, b) => a.timeMs - b.timeMs)
+  return visibleOf(options, principal, records.value.dismissals, (it) => it.artifact)
+}
+
+/** The decisions on artifacts that the reader may know of, oldest first. */
+export async function visibleOf<T extends { readonly timeMs: number }>(
+  options: DismissalOptions,
+  principal: Principal,
+  decisions: readonly T[],
+  artifactOf: (decision: T) => string,
+): Promise<Result<readonly T[], Refusal>> {
+  const all = decisions.toSorted((a, b) => a.timeMs - b.timeMs)
   if (principal.may('read')) return ok(all)
-  const visible: Dismissal[] = []
-  for (const dismissal of all) {
-    const artifact = parseArtifactSelector(dismissal.artifact)
+  const visible: T[] = []
+  for (const decision of all) {
+    const artifact = parseArtifactSelector(artifactOf(decision))
     if (!artifact.ok) continue
     const isVisible = await maySeeBlockOn(options, principal, artifact.value.artifactDirectory)
     if (!isVisible.ok) return isVisible
-    if (isVisible.value) visible.push(dismissal)
+    if (isVisible.value) visible.push(decision)
   }
   return ok(visible)
 }

@@ -1,5 +1,5 @@
 /** Joins components with the advisories and the dismissals that are in force. */
-import type { Finding, SetStatus } from '../../../api-types/advisories.ts'
+import type { Exemption, Finding, SetStatus } from '../../../api-types/advisories.ts'
 import { NO_ADVISORIES } from '../../../api-types/advisories-text.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
@@ -14,6 +14,7 @@ export type MatcherOptions = {
   /** Undefined while there is no set: then `set` is empty. */
   readonly status: SetStatus | undefined
   readonly dismissals: Dismissals
+  readonly exemptions?: readonly Exemption[]
   readonly nowMs: () => number
 }
 
@@ -21,13 +22,20 @@ export class Matcher {
   readonly set: AdvisorySet
   readonly status: SetStatus | undefined
   readonly dismissals: Dismissals
+  readonly #exemptUntilMs: ReadonlyMap<string, number>
   readonly #nowMs: () => number
 
-  constructor({ set, status, dismissals, nowMs }: MatcherOptions) {
+  constructor({ set, status, dismissals, exemptions = [], nowMs }: MatcherOptions) {
     this.set = set
     this.status = status
     this.dismissals = dismissals
+    this.#exemptUntilMs = new Map(exemptions.map((it) => [it.component, it.untilMs]))
     this.#nowMs = nowMs
+  }
+
+  /** Whether a version is exempt from refusal. That has no effect on its findings. */
+  isExempt(library: Gav): boolean {
+    return this.#nowMs() < (this.#exemptUntilMs.get(formatGav(library)) ?? 0)
   }
 
   /** The advisories of one flaw, by an id or alias in any letter case. Never an empty list. */
@@ -40,23 +48,35 @@ export class Matcher {
     const day = new Date(this.status.newestMs).toISOString().slice(0, 10)
     const detail =
       `None of the ${this.status.records} advisories is called ${name}. ` +
-      `The newest is of ${day}; get later ones: aether advisories update`
+      `The newest is of ${day}; get later ones: aether advisories update. ` +
+      'OSV lacks the CVEs that nobody has reviewed yet: for those, ask by the library.'
     return err(refusal('not-found', detail))
   }
 
   /**
    * Worst first, and one for each component and flaw. `product` is the version that has the
-   * components: its dismissals count, and those of each component itself.
+   * components: its dismissals count, and those of each component itself. A component with an
+   * empty group is known only by the name of its file, and has probable findings.
    */
   findings(components: Iterable<Gav>, product?: Gav): Finding[] {
     const byComponent = new Map<string, Finding[]>()
     for (const component of components) {
-      const found = this.#findingsOf(component, product)
+      const found =
+        component.groupId === ''
+          ? this.#probableOf(component, product)
+          : this.#findingsOf(component, product)
       if (found.length > 0) byComponent.set(formatGav(component), found)
     }
     return [...byComponent.values()]
       .flat()
       .sort((a, b) => compareAdvisories(a.advisory, b.advisory))
+  }
+
+  #probableOf({ artifactId, version }: Gav, product: Gav | undefined): Finding[] {
+    return this.set
+      .groupsOf(artifactId)
+      .flatMap((groupId) => this.#findingsOf({ groupId, artifactId, version }, product))
+      .map((finding) => ({ ...finding, isProbable: true }))
   }
 
   #findingsOf(component: Gav, product: Gav | undefined): Finding[] {

@@ -1,5 +1,5 @@
 /** What the control state holds of advisories. All of it goes into backups. */
-import type { Dismissal, SetStatus } from '../../../api-types/advisories.ts'
+import type { Dismissal, Exemption, SetStatus } from '../../../api-types/advisories.ts'
 import { sha256Hex } from '../../../base/hash.ts'
 import type { ControlEntry, Revision, StoredBlob } from '../../../base/port.ts'
 
@@ -7,6 +7,9 @@ export const PREFIX = 'advisories/'
 export const SET_KEY = `${PREFIX}set`
 export const DOWNLOAD_KEY = `${PREFIX}download`
 const DISMISSALS = `${PREFIX}dismissal/`
+
+/** A node of 0.4.0 ignores these keys, and so goes on refusing. */
+const EXEMPTIONS = `${PREFIX}exemption/`
 
 export type KeptBlob = Pick<StoredBlob, 'digest' | 'reference' | 'sizeBytes'>
 
@@ -38,6 +41,7 @@ export type Records = {
   readonly set: Stored<SetRecord> | undefined
   readonly download: Stored<DownloadRecord> | undefined
   readonly dismissals: readonly Dismissal[]
+  readonly exemptions: readonly Exemption[]
 }
 
 export function parseRecords(entries: readonly (ControlEntry & { key: string })[]): Records {
@@ -45,13 +49,18 @@ export function parseRecords(entries: readonly (ControlEntry & { key: string })[
     const entry = entries.find(({ key }) => key === wanted)
     return entry && { value: JSON.parse(entry.value), revision: entry.revision }
   }
+  const below = (prefix: string) =>
+    entries.filter(({ key }) => key.startsWith(prefix)).map(({ value }) => JSON.parse(value))
   return {
     set: stored(SET_KEY),
     download: stored(DOWNLOAD_KEY),
-    dismissals: entries
-      .filter(({ key }) => key.startsWith(DISMISSALS))
-      .map(({ value }) => JSON.parse(value)),
+    dismissals: below(DISMISSALS),
+    exemptions: below(EXEMPTIONS),
   }
+}
+
+export function exemptionKey(component: string): string {
+  return EXEMPTIONS + sha256Hex(component).slice(0, 32)
 }
 
 export function dismissalKey({ advisory, artifact }: Dismissal): string {

@@ -2,17 +2,17 @@
 import type { BlobStore, ByteRange } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
+import type { ZipEntry } from '../../../base/zip-directory.ts'
 import {
-  LOCAL_HEADER,
-  localHeaderLength,
-  locateDirectory,
-  parseDirectory,
-  TAIL_BYTES,
-  type ZipEntry,
-} from '../../../base/zip-directory.ts'
+  locateData,
+  readDirectory,
+  type ZipFault,
+  type ZipSource,
+} from '../../../base/zip-reader.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { bytesOf, type Source } from '../../store/content.ts'
 import type { RecordKey } from '../../store/partition-key.ts'
+import { orRefusal, orThrow } from '../../store/read-failure.ts'
 import type { ArtifactStore, StoredFile } from '../../store/store.ts'
 
 export type StoredJar = {
@@ -24,9 +24,6 @@ export type StoredJar = {
 /** The largest SDKs that come as one jar. */
 const ENTRIES_MAX = 150_000
 const DIRECTORY_BYTES_MAX = 16 * 1_024 * 1_024
-
-/** Parsed within a few milliseconds; then other requests have their turn. */
-const ENTRIES_PER_TURN = 4_000
 
 const READS_AT_ONCE = 2
 const READS_WAITING_MAX = 128
@@ -62,46 +59,40 @@ export class JarReader {
     if (!source.ok) return source
     const { sizeBytes } = stored.record
     const share = Math.min(Math.ceil(sizeBytes * FIRST_READ_SHARE), FIRST_READ_BYTES_MAX)
-    const tailStart = Math.max(0, sizeBytes - Math.max(share, TAIL_BYTES))
-    const tail = await bytesOf(store.blobs, source.value, { start: tailStart, end: sizeBytes })
-    if (!tail.ok) return tail
-    const found = locateDirectory(tail.value, sizeBytes)
-    if (found === undefined) return err(refusal('invalid', `${place.path} is not a jar.`))
-    const { start, end, prefix } = found
-    if (end - start > DIRECTORY_BYTES_MAX) return err(tooManyEntries(place))
-    const directory =
-      start >= tailStart
-        ? ok(tail.value.subarray(start - tailStart, end - tailStart))
-        : await bytesOf(store.blobs, source.value, { start, end })
-    if (!directory.ok) return directory
-    const entries = new Map<string, ZipEntry>()
-    let count = 0
-    for (const [name, entry] of parseDirectory(directory.value, prefix)) {
-      if (++count > ENTRIES_MAX) return err(tooManyEntries(place))
-      entries.set(name, entry)
-      if (count % ENTRIES_PER_TURN === 0) await this.#sleep(0)
-    }
-    return ok({ source: source.value, sizeBytes, entries })
+    const read = await orRefusal(
+      readDirectory(zipSourceOf(store.blobs, source.value, sizeBytes), {
+        bytesMax: DIRECTORY_BYTES_MAX,
+        entriesMax: ENTRIES_MAX,
+        firstReadBytes: share,
+        pause: () => this.#sleep(0),
+      }),
+    )
+    if (!read.ok) return read
+    const entries = read.value
+    if (!entries.ok) return err(refusal('invalid', `${place.path} ${FAULTS[entries.error]}.`))
+    return ok({ source: source.value, sizeBytes, entries: new Map(entries.value) })
   }
 }
 
-function tooManyEntries({ path }: RecordKey): Refusal {
-  return refusal('invalid', `${path} has too many entries to be opened here.`)
+const FAULTS: Readonly<Record<ZipFault, string>> = {
+  'no-zip': 'is not a jar',
+  'too-many': 'has too many entries to be opened here',
+  damaged: 'has a damaged list of entries',
+}
+
+function zipSourceOf(blobs: BlobStore, source: Source, sizeBytes: number): ZipSource {
+  return { sizeBytes, read: async (range) => orThrow(await bytesOf(blobs, source, range)) }
 }
 
 /** Where the entry's bytes are in the jar, as they are stored. */
 export async function rangeOfEntry(
   blobs: BlobStore,
   { source, sizeBytes }: StoredJar,
-  { offset, storedBytes, method }: ZipEntry,
+  entry: ZipEntry,
 ): Promise<Result<ByteRange, Refusal>> {
-  const headerEnd = offset + LOCAL_HEADER.bytes
-  if (method === 'other' || headerEnd > sizeBytes) return err(UNREADABLE)
-  const header = await bytesOf(blobs, source, { start: offset, end: headerEnd })
-  if (!header.ok) return header
-  const length = localHeaderLength(header.value)
-  if (length === undefined || offset + length + storedBytes > sizeBytes) return err(UNREADABLE)
-  return ok({ start: offset + length, end: offset + length + storedBytes })
+  const range = await orRefusal(locateData(zipSourceOf(blobs, source, sizeBytes), entry))
+  if (!range.ok) return range
+  return range.value === undefined ? err(UNREADABLE) : ok(range.value)
 }
 
 const UNREADABLE = refusal('invalid', 'This entry of the jar is damaged or encrypted.')

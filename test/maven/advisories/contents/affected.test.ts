@@ -105,7 +105,7 @@ describe('affected', () => {
     expect(text).toContain('1.10 (latest), 1.9')
     expect(text).toContain('These are the first 7. See all: --limit 8')
     expect(text).toContain(
-      'Only partly known: 2 of 12 hosted versions, for example of com.acme:odd',
+      'Only partly known: 1 of 12 hosted versions, for example of com.acme:odd',
     )
   })
 
@@ -173,6 +173,10 @@ describe('contents', () => {
       (name) => `pkg:maven/${name}`,
     )
     expect(metadata.component.purl).toBe(own)
+    expect(JSON.parse(await admin.ok('sbom com.acme:big:1'))).toMatchObject({
+      serialNumber: expect.stringMatching(/^urn:uuid:[\da-f-]{36}$/),
+      metadata: { component: { purl: 'pkg:maven/com.acme/big@1?type=ear', hashes: { length: 2 } } },
+    })
     expect(components[0]).toMatchObject({
       purl: log,
       licenses: [{ license: { id: 'Apache-2.0' } }],

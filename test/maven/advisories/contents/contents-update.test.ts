@@ -1,10 +1,16 @@
 import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
-import { ContentsStore, HOLDS } from '../../../../src/maven/advisories/contents/contents-store.ts'
+import { UNPACKERS } from '../../../../src/maven/advisories/archive/unpackers.driver.ts'
+import {
+  ContentsStore,
+  contentsKey,
+  HOLDS,
+  summaryKey,
+} from '../../../../src/maven/advisories/contents/contents-store.ts'
 import { updateContents } from '../../../../src/maven/advisories/contents/contents-update.ts'
-import { inflate } from '../../../../src/maven/advisories/contents/inflate.driver.ts'
 import { Inventories } from '../../../../src/maven/advisories/contents/inventories.ts'
 import { StoredLibraries } from '../../../../src/maven/advisories/contents/stored-libraries.ts'
+import { bucketOf } from '../../../../src/maven/search/index-store.ts'
 import { rounds } from '../../../fixture/seed.ts'
 import { openRepository } from '../../fixture.ts'
 import { pomOf, stemOf } from '../../search/on-nodes/fixture.ts'
@@ -23,7 +29,7 @@ async function openIndex() {
       space,
       serverId: 'a',
       index: new ContentsStore(space),
-      inventories: new Inventories(store, { inflate, pause }),
+      inventories: new Inventories(store, { ...UNPACKERS, pause }),
       libraries: () => new StoredLibraries({ store, space, repositories }),
       pause,
       onMissing: () => {},
@@ -69,4 +75,22 @@ test('tells which of many libraries have a posting', async () => {
   const asked = ['z:last', 'x:li', 'x:lib', 'x:lib-less', 'x:lib-more', 'a:first', 'zz:beyond']
   const found = await new ContentsStore(map.space('kept')).withPostings(HOLDS, asked)
   expect(found.sort()).toEqual(['x:lib', 'x:lib-more', 'z:last'])
+})
+
+test.each([
+  ['version', contentsKey('version', KEY, '1')],
+  ['summary', summaryKey(KEY)],
+])('a %s without a format, as 0.4.0 writes it, is written again', async (_, sortKey) => {
+  const { deploy, update, entriesOf, store, map, close } = await openIndex()
+  onTestFinished(close)
+  await deploy('com.acme:app:1', [])
+  await update('kept', KEY)
+  const current = await entriesOf('kept')
+  const [space, bucket] = [map.space('kept'), bucketOf(KEY.artifactDirectory)]
+  const stored = JSON.parse(Buffer.from((await space.get(bucket, sortKey)).value.value).toString())
+  const value = Buffer.from(JSON.stringify({ ...stored, format: undefined }))
+  await store.write(space, bucket, [{ kind: 'put', sortKey, value }])
+  expect(await entriesOf('kept')).not.toEqual(current)
+  await update('kept', KEY)
+  expect(await entriesOf('kept')).toEqual(current)
 })

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import {
-  foreignPackages,
   isFileOf,
   parseFileName,
   parseGav,
 } from '../../../../src/maven/advisories/contents/names.ts'
+import { isNamedAfter, ownPackages } from '../../../../src/maven/advisories/contents/packages.ts'
 import { spdxOf } from '../../../../src/maven/model/spdx.ts'
 
 test.each([
@@ -24,14 +24,24 @@ test('a classifier does not make another version of a file, but a qualifier does
   expect(names.filter((name) => isFileOf(parseGav('g:a:1.2'), name))).toEqual(names.slice(0, 2))
 })
 
-test('a package is foreign when the name of no library has its last word', () => {
-  const [own, okio] = ['com.acme:app:1', 'com.squareup.okio:okio:3'].map(parseGav)
-  const packages = ['com.acme', 'okio', 'org.springframework']
-  expect(foreignPackages(packages, own, [okio])).toEqual(['org.springframework'])
-  const named = ['net.sf:jopt-simple:5', 'org.apache.httpcomponents:httpcore:4'].map(parseGav)
-  expect(foreignPackages(['com.acme', 'joptsimple', 'org.apache.http'], own, named)).toEqual([])
-  expect(foreignPackages(['mylib'], own, [])).toEqual([])
-  expect(foreignPackages(['mylib'], undefined, [])).toEqual(['mylib'])
+test.each([
+  ['com.acme:app', 'com.acme.billing', true],
+  ['com.squareup.okio:okio', 'okio', true],
+  ['net.sf:jopt-simple', 'joptsimple', true],
+  ['org.apache.httpcomponents:httpcore', 'org.apache.http.io', true],
+  ['commons-io:commons-io', 'org.apache.commons.io', true],
+  ['com.acme:audit-logging', 'org.apache.logging.log4j', false],
+  ['com.acme.logging:logging', 'org.apache.logging.log4j', false],
+  ['com.acme.yaml:yaml', 'org.yaml.snakeyaml', false],
+  ['com.acme:app', 'mylib', false],
+])('the jar of %s owns %s: %s', (library, name, isOwn) => {
+  expect(ownPackages(parseGav(library), [name], false).length > 0).toBe(isOwn)
+})
+
+test('a shaded library does not answer for the classes of its sibling', () => {
+  const answers = (id) =>
+    isNamedAfter(parseGav(`org.apache.logging.log4j:${id}`), 'org.apache.logging.log4j.core')
+  expect(['log4j-api', 'log4j-core'].map(answers)).toEqual([false, true])
 })
 
 test.each([

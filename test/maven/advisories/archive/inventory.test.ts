@@ -1,20 +1,19 @@
 import { hash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import { gzipSync, zstdCompressSync } from 'node:zlib'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { ZipFile } from 'yazl'
 import { readLocalJar } from '../../../../src/cli/input/local-jar.ts'
-import { inMemory } from '../../../../src/maven/advisories/contents/archive.ts'
-import { inflate } from '../../../../src/maven/advisories/contents/inflate.driver.ts'
-import { takeInventory } from '../../../../src/maven/advisories/contents/inventory.ts'
 import { jarOf } from '../../../fixture/jar.ts'
 import { rounds } from '../../../fixture/seed.ts'
 import { temporaryDirectory } from '../../../fixture/server.ts'
 import { pomOf, zipOf } from '../../search/on-nodes/fixture.ts'
-import { libraryOf, propertiesOf } from './fixture.ts'
-
-const inventoryOf = (bytes: Buffer, name = 'app.jar') =>
-  takeInventory({ inflate, pause: async () => {} }, name, inMemory(bytes))
+import { libraryOf, propertiesOf } from '../contents/fixture.ts'
+import { classOf, inventoryOf, packTar, packZip } from './fixture.ts'
 
 test('finds a jar in a war in an ear, with its checksum and what is shaded into it', async () => {
   const jar = await libraryOf('org.sdk:sdk:1', propertiesOf('org.log:core:2.14'))
@@ -24,6 +23,7 @@ test('finds a jar in a war in an ear, with its checksum and what is shaded into 
     path: ['web.war', 'WEB-INF/lib/sdk-1.jar'],
     sha1: hash('sha1', jar),
     declared: ['org.sdk:sdk:1', 'org.log:core:2.14'],
+    packages: [],
   })
   expect(gaps).toEqual([])
 })
@@ -52,14 +52,14 @@ test("takes the jar's own POM, the packages of its classes and its SBOM", async 
   })
   expect(await inventoryOf(jar)).toMatchObject({
     pom: { artifact: 'com.acme:app:1', text: pomOf('com.acme:app:1') },
-    packages: ['com.acme', 'okio'],
+    packages: ['com.acme', 'my.own', 'okio', 'org.springframework'],
     archives: [{ listed: ['org.x:y:3'] }],
   })
 })
 
 test('names what it cannot read, and reads the rest', async () => {
   let deep = await libraryOf('a:deepest:1')
-  for (let level = 0; level < 5; level++) deep = await zipOf({ 'a.jar': deep })
+  for (let level = 0; level < 8; level++) deep = await zipOf({ 'a.jar': deep })
   const jar = await zipOf({
     'deep.jar': deep,
     'text.jar': 'no jar',
@@ -69,21 +69,22 @@ test('names what it cannot read, and reads the rest', async () => {
   })
   const { archives, gaps } = await inventoryOf(jar)
   expect(gaps).toEqual([
-    'app.jar → deep.jar → a.jar → a.jar → a.jar → a.jar is nested too deeply',
-    'app.jar → text.jar is no zip file',
-    'app.jar → empty.jar is no zip file',
+    `app.jar → deep.jar${' → a.jar'.repeat(8)} is nested more than 8 levels deep`,
+    'app.jar → text.jar is no zip or tar file',
+    'app.jar → empty.jar is no zip or tar file',
     'app.jar → META-INF/maven/a/b/pom.properties names no version of a library',
   ])
   expect(archives.flatMap(({ declared }) => declared)).toEqual(['a:good:1'])
 })
 
-test('does not fail on a jar with any bytes changed', async () => {
+test('a jar with any bytes changed has all its libraries, or a gap', async () => {
   const jar = await libraryOf('a:b:1', { 'lib/c.jar': await libraryOf('a:c:1') })
   const changes = fc.array(fc.tuple(fc.nat(jar.length - 1), fc.nat(255)), { maxLength: 6 })
   const check = async (changed) => {
     const bytes = Buffer.from(jar)
     for (const [at, byte] of changed) bytes[at] = byte
-    expect((await inventoryOf(bytes)).archives[0].path).toEqual([])
+    const { archives, gaps } = await inventoryOf(bytes)
+    if (gaps.length === 0) expect(archives.flatMap((it) => it.declared)).toEqual(['a:b:1', 'a:c:1'])
   }
   await fc.assert(fc.asyncProperty(changes, check), { numRuns: rounds(100, 5_000) })
 })
@@ -96,6 +97,71 @@ test('reads a local file behind a launch script, and refuses one that is no jar'
   writeFileSync(jar, Buffer.concat([Buffer.from('#!/bin/sh\nexec java -jar "$0"\n'), bytes]))
   writeFileSync(text, 'text')
   expect((await readLocalJar(jar)).value.archives[1].declared).toEqual(['a:c:1'])
-  expect((await readLocalJar(text)).error.message).toMatch(/is no jar, war, ear or zip/)
+  expect((await readLocalJar(text)).error.message).toMatch(
+    /is no jar, war, ear, zip, tar or tar.gz/,
+  )
   expect((await readLocalJar(missing)).error.message).toMatch(/no such file/)
+})
+
+test('the bytes tell what an entry is, and the package of a class', async () => {
+  const jar = await libraryOf('a:c:1')
+  const long = `${'long/'.repeat(60)}x`
+  const { archives, gaps } = await inventoryOf(
+    packZip({
+      'Logo.class': jar,
+      'notes.txt': gzipSync(packTar({ [long]: jar })),
+      'agent/x.bin': classOf('org/log/Logger'),
+      data: zstdCompressSync(jar),
+      setup: Buffer.concat([Buffer.from('#!/bin/sh\n'), gzipSync(jar.toString('hex'))]),
+    }),
+  )
+  expect(archives.map(({ path }) => path)).toEqual([
+    [],
+    ['Logo.class'],
+    ['notes.txt'],
+    ['notes.txt', long],
+  ])
+  expect(archives[0].packages).toEqual(['org.log'])
+  expect(gaps).toEqual([
+    'app.jar → data is not opened: its format is zstd',
+    'app.jar → setup is not opened: it is a script with binary data',
+  ])
+})
+
+test('reads zip64, with sizes behind the data', async () => {
+  const zip = new ZipFile()
+  const jar = await libraryOf('a:c:1')
+  for (const name of ['a', 'b'])
+    zip.addReadStream(Readable.from([jar]), name, { forceZip64Format: true })
+  zip.end({ forceZip64Format: true })
+  expect(await inventoryOf(await buffer(zip.outputStream))).toMatchObject({
+    gaps: [],
+    archives: { length: 3 },
+  })
+})
+
+test('a file that breaks off aborts its scan, and a nested one only leaves a gap', async () => {
+  const jar = await libraryOf('a:c:1')
+  for (const cut of [
+    jar.subarray(0, -30),
+    packTar({ jar }).subarray(0, -1_024),
+    gzipSync(jar).subarray(0, -4),
+  ]) {
+    expect((await inventoryOf(cut)).isAborted).toBe(true)
+    const nested = await inventoryOf(packZip({ cut, jar }))
+    expect(nested).toMatchObject({
+      isAborted: undefined,
+      gaps: ['app.jar → cut is cut off or damaged'],
+    })
+    expect(nested.archives.at(-1).path).toEqual(['jar'])
+  }
+})
+
+test('a zip file does not stand for what lies before or behind it', async () => {
+  const [plain, hidden] = [packZip({ a: '' }), gzipSync(await libraryOf('a:c:1'))]
+  const read = (...parts) => inventoryOf(Buffer.concat(parts.map((part) => Buffer.from(part))))
+  expect((await read(plain, hidden)).archives[1].declared).toEqual(['a:c:1'])
+  expect((await read('#!/bin/sh\n', hidden, plain)).gaps[0]).toContain('is read only in part')
+  expect((await read('JM\x01\0', plain)).gaps).toEqual([])
+  expect((await read(packZip({}))).gaps).toEqual([])
 })

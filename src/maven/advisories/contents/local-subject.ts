@@ -1,0 +1,46 @@
+/** Whose file a reader has sent the inventory of. Its dismissals then hold, whatever its name. */
+import type { Inventory } from '../../../api-types/contents.ts'
+import type { Principal } from '../../../slice/index.ts'
+import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { CONTENTS_FORMAT } from '../archive/inventory.ts'
+import type { Subject } from './analyser.ts'
+import { mayRead } from './analysis.ts'
+import type { IdentifierParts } from './identifier.ts'
+import { isSameArtifact, ownAmong, parseGav } from './names.ts'
+import { descriptionsOf } from './version-subject.ts'
+
+/** `as` is what the reader says that the file is. */
+export type LocalFile = { readonly inventory: Inventory; readonly as?: Gav | undefined }
+
+/** A file that is also stored has the POM of that version. Rejects with `ReadFailure`. */
+export async function localSubjectOf(
+  { libraries, inventories }: IdentifierParts,
+  principal: Principal,
+  { inventory, as }: LocalFile,
+): Promise<Subject> {
+  const { name, sha1, pom, archives, format = 0 } = inventory
+  const stated = as ?? (pom && parseGav(pom.artifact))
+  const copies = (sha1 ? await libraries.copiesOf(sha1) : []).filter((it) => mayRead(principal, it))
+  // Another hosted version with the same bytes has its own dependencies and dismissals.
+  const others = as ? [] : copies.filter((it) => it.isFromUpstream || !isSameArtifact(it, stated))
+  const copy =
+    copies.find((it) => stated && formatGav(it) === formatGav(stated)) ??
+    ownAmong(others, name) ??
+    others[0]
+  const files = copy
+    ? (await libraries.files(copy)).filter((it) => it.repository === copy.repository)
+    : []
+  const { gaps, ...described } = await descriptionsOf(
+    { store: libraries.store, inventories },
+    files,
+  )
+  const own = copy ? parseGav(formatGav(copy)) : stated
+  const hasOwnPom = pom !== undefined && parseGav(pom.artifact).artifactId === own?.artifactId
+  if (described.pom === undefined && !hasOwnPom && archives.length === 1) {
+    gaps.push({ text: `${name} has no POM in it that says what it needs` })
+  }
+  if (format < CONTENTS_FORMAT) {
+    gaps.push({ text: `${name} was read by an older aether command, which skips some entries` })
+  }
+  return { ...described, own, inventories: [inventory], gaps }
+}

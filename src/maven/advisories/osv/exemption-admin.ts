@@ -1,0 +1,105 @@
+/** The admin methods for exemptions, which lift a refusal and hide no finding. */
+import type * as z from 'zod/mini'
+import * as api from '../../../api-types/advisory-methods.ts'
+import { err, ok } from '../../../base/result.ts'
+import { type AdminCall, type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
+import { formatGav } from '../../model/coordinates.ts'
+import { refusal } from '../../model/refusal.ts'
+import { isIndexable, parseGav } from '../contents/names.ts'
+import { type DismissalOptions, endOf, visibleOf } from './dismissal-admin.ts'
+import type { Matcher } from './matcher.ts'
+import { exemptionKey } from './records.ts'
+
+/** The control state is in every node's memory, and these take about a megabyte. */
+const EXEMPTIONS_MAX = 5_000
+
+export function exemptionMethods(options: () => DismissalOptions): AdminMethod[] {
+  return [
+    defineAdminMethod(api.exemptVersions, (input, call) => exempt(options(), input, call)),
+
+    defineAdminMethod(api.unexemptVersion, async ({ component }, { audit }) => {
+      const { advisories } = options()
+      const records = await advisories.read()
+      if (!records.ok) return records
+      const exemption = records.value.exemptions.find((it) => it.component === component)
+      if (exemption === undefined) {
+        return err(
+          refusal(
+            'not-found',
+            `${component} is not exempt. See what is: aether advisories exemptions`,
+          ),
+        )
+      }
+      const written = await advisories.write([{ kind: 'delete', key: exemptionKey(component) }])
+      if (!written.ok) return written
+      await audit(component)
+      return ok({ exemption })
+    }),
+
+    defineAdminMethod(api.listExemptions, async (_, { principal }) => {
+      const records = await options().advisories.read()
+      if (!records.ok) return records
+      const visible = await visibleOf(
+        options(),
+        principal,
+        records.value.exemptions,
+        (it) => it.component,
+      )
+      if (!visible.ok) return visible
+      const nowMs = options().store.wallMs()
+      return ok({
+        exemptions: visible.value.map((it) => ({ ...it, hasEnded: it.untilMs <= nowMs })),
+      })
+    }),
+  ]
+}
+
+async function exempt(
+  { advisories, store }: DismissalOptions,
+  input: z.output<typeof api.exemptVersions.input>,
+  { principal, audit }: AdminCall,
+) {
+  const components = [...new Set(input.components)]
+  const odd = components.find((name) => !isOneVersion(name))
+  if (odd !== undefined) {
+    return err(refusal('invalid', `"${odd}" is not one version. Write group:artifact:version.`))
+  }
+  const timeMs = store.wallMs()
+  const untilMs = endOf(input.until, timeMs)
+  if (!untilMs.ok) return untilMs
+  const matcher = await advisories.current()
+  if (!matcher.ok) return matcher
+  const others = advisories.records.exemptions.filter((it) => !components.includes(it.component))
+  if (others.length + components.length > EXEMPTIONS_MAX) {
+    const detail = `There may be ${EXEMPTIONS_MAX} exemptions. Take some back: aether advisories exemptions`
+    return err(refusal('policy', detail))
+  }
+  const reason = input.reason.replace(/[\s\p{Cc}]+/gu, ' ')
+  const terms = { reason, by: principal.name, timeMs, untilMs: untilMs.value }
+  const exemptions = components.map((component) => ({ component, ...terms }))
+  const written = await advisories.write(
+    exemptions.map((it) => ({
+      kind: 'put',
+      key: exemptionKey(it.component),
+      value: JSON.stringify(it),
+    })),
+  )
+  if (!written.ok) return written
+  const detail = `${reason} (until ${new Date(untilMs.value).toISOString()})`
+  await Promise.all(components.map((component) => audit(component, { detail })))
+  return ok({ exemptions, warnings: components.flatMap((it) => warningsOn(matcher.value, it)) })
+}
+
+function isOneVersion(name: string): boolean {
+  const gav = parseGav(name)
+  return formatGav(gav) === name && isIndexable(gav) && !/[[\](),*]/.test(name)
+}
+
+/** Says so when an exemption has no effect today, as after a typing error. */
+function warningsOn(matcher: Matcher, component: string): string[] {
+  const [worst] = matcher.findings([parseGav(component)])
+  if (worst === undefined) return [`No advisory affects ${component}.`]
+  return worst.advisory.severity === 'malicious'
+    ? [`${component} is malicious, and stays refused.`]
+    : []
+}
