@@ -3,6 +3,7 @@ import { REFUSABLE } from '../../../api-types/repository-settings.ts'
 import type { Outcome, Session } from '../../client/session.ts'
 import { numberFlag } from '../../input/number-flag.ts'
 import type { DismissFlags } from './dismissals.ts'
+import type { ExemptFlags } from './exemptions.ts'
 import type { CheckFlags, ListFlags } from './findings.ts'
 import type { UpdateFlags } from './update.ts'
 
@@ -29,6 +30,7 @@ export function defineAdvisories(program: Command, run: Run): void {
     .action(() => run(async (session) => (await updates()).status(session)))
   defineFindings(advisories, run)
   defineDismissals(advisories, run)
+  defineExemptions(advisories, run)
 }
 
 function defineFindings(advisories: Command, run: Run): void {
@@ -40,13 +42,25 @@ function defineFindings(advisories: Command, run: Run): void {
     .option('--limit <number>', 'how many to show (default: 100)', numberFlag(1, 10_000))
     .action((flags: ListFlags) => run(async (session) => (await findings()).list(flags, session)))
   advisories
+    .command('gaps')
+    .description('show the hosted versions that are only partly known, worst first')
+    .option('--limit <number>', 'how many to show (default: 100)', numberFlag(1, 10_000))
+    .action(({ limit }: ListFlags) =>
+      run(async (session) => (await import('./gaps.ts')).gaps(limit, session)),
+    )
+  advisories
     .command('check <g:a:v-or-jar>')
-    .description('show the findings of a stored version or a local jar, with all that it has')
+    .description('show the findings of a stored version or a local archive, with all that it has')
     .addOption(
       new Option(
         '--fail-on <severity>',
         'exit with 1 if a finding that is not dismissed is this severe or worse',
       ).choices(REFUSABLE),
+    )
+    .option('--strict', 'also exit with 1 for a probable finding, and for anything not checked')
+    .option(
+      '--as <g:a:v>',
+      'the version that a local file is a build of, so that its dismissals hold',
     )
     .action((target: string, flags: CheckFlags) =>
       run(async (session) => (await findings()).check(target, flags, session)),
@@ -86,4 +100,33 @@ function defineDismissals(advisories: Command, run: Run): void {
     .action(({ author }: { author?: string }) =>
       run(async (session) => (await dismissals()).vex(author, session)),
     )
+}
+
+function defineExemptions(advisories: Command, run: Run): void {
+  const exemptions = () => import('./exemptions.ts')
+  advisories
+    .command('exempt [g:a:v...]')
+    .description('serve versions that a proxy would refuse, for a time; their findings stay')
+    .option('--in-use <proxy>', 'all that builds have lately downloaded from this repository')
+    .addOption(
+      new Option(
+        '--severity <severity>',
+        'with --in-use: what it is to refuse (default: critical)',
+      ).choices(REFUSABLE.filter((it) => it !== 'malicious')),
+    )
+    .requiredOption('--reason <text>', 'why; it goes into the audit log')
+    .requiredOption('--until <time>', 'its end: a time such as 90d, or a last day as YYYY-MM-DD')
+    .action((components: string[], flags: ExemptFlags) =>
+      run(async (session) => (await exemptions()).exempt(components, flags, session)),
+    )
+  advisories
+    .command('unexempt <g:a:v>')
+    .description('take an exemption back')
+    .action((component: string) =>
+      run(async (session) => (await exemptions()).unexempt(component, session)),
+    )
+  advisories
+    .command('exemptions')
+    .description('show all exemptions from refusal')
+    .action(() => run(async (session) => (await exemptions()).list(session)))
 }

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Finding, Severity } from '../../../api-types/advisories.ts'
 import {
+  allFindings,
   commonName,
   describeHosted,
   firstOf,
@@ -9,6 +10,7 @@ import {
   NO_ADVISORIES,
 } from '../../../api-types/advisories-text.ts'
 import {
+  type Checked,
   checkJar,
   checkVersion,
   type LocatedFinding,
@@ -29,7 +31,11 @@ import { warn } from '../../output/warn.ts'
 import { describeSet } from './set-status.ts'
 
 export type ListFlags = { readonly running?: true; readonly limit?: number }
-export type CheckFlags = { readonly failOn?: Severity }
+export type CheckFlags = {
+  readonly failOn?: Severity
+  readonly strict?: true
+  readonly as?: string
+}
 
 /** A shaded jar may have hundreds of unknown packages. `--json` has all. */
 const DOUBTS_SHOWN = 10
@@ -62,13 +68,14 @@ export async function list(flags: ListFlags, session: Session): Outcome {
 }
 
 /** `aether advisories check com.acme:shop:1.4 --fail-on high`, or with a jar's path */
-export async function check(target: string, { failOn }: CheckFlags, session: Session): Outcome {
-  const checked = await ask(target, session)
+export async function check(target: string, flags: CheckFlags, session: Session): Outcome {
+  const checked = await ask(target, flags, session)
   if (!checked.ok) return checked
-  const { findings, components, doubts, advisories } = checked.value
+  const { components, doubts, advisories } = checked.value
   if (advisories === undefined) return err(refused(NO_ADVISORIES))
+  const findings = allFindings(checked.value)
   const open = findings.filter(({ dismissal }) => dismissal === undefined)
-  const failing = open.filter(({ advisory }) => failOn && isAtLeast(advisory.severity, failOn))
+  const { failing, failures } = verdictOn(checked.value, open, flags)
   const rows = open.map((it) => [...cellsOf(it), it.where])
   const counts = countsText(open.length, findings.length - open.length)
   const lines = [
@@ -76,15 +83,35 @@ export async function check(target: string, { failOn }: CheckFlags, session: Ses
     ...findings.flatMap(dismissalText),
     plain(`${counts} in ${showCount(components, 'known component')} of ${target}.`),
     ...doubts.slice(0, DOUBTS_SHOWN).map((doubt) => plain(`Not checked: ${doubt}`)),
-    ...(doubts.length > DOUBTS_SHOWN ? [`Not checked: ${doubts.length - DOUBTS_SHOWN} more`] : []),
+    ...(doubts.length > DOUBTS_SHOWN
+      ? [`Not checked: ${doubts.length - DOUBTS_SHOWN} more; --json has all`]
+      : []),
     describeSet(advisories, Date.now()),
-    ...(failing.length > 0 ? [`Failed: ${failing.length} of them ${failOn} or worse.`] : []),
+    ...failures.map((failure) => `Failed: ${failure}.`),
   ]
-  const data = { ...checked.value, failing: failing.length }
-  return ok({ data, text: lines.join('\n'), exitCode: failing.length > 0 ? 1 : 0 })
+  const data = { ...checked.value, failing, failures }
+  return ok({ data, text: lines.join('\n'), exitCode: failures.length > 0 ? 1 : 0 })
 }
 
-async function ask(target: string, session: Session) {
+/** How many findings fail the check, and all reasons for which it fails. */
+function verdictOn(
+  { doubts, worstGap }: Checked,
+  open: readonly Finding[],
+  { failOn, strict }: CheckFlags,
+) {
+  const threshold = failOn ?? (strict && 'low')
+  const failing = open
+    .filter(({ isProbable }) => strict || !isProbable)
+    .filter(({ advisory }) => threshold && isAtLeast(advisory.severity, threshold)).length
+  const failures: string[] = []
+  if (failing > 0) failures.push(`${failing} of them ${threshold} or worse`)
+  if (worstGap === 'aborted') failures.push('the scan was aborted, so findings may be missing')
+  else if (strict && doubts.length > 0)
+    failures.push(`${showCount(doubts.length, 'gap')}, and --strict allows none`)
+  return { failing, failures }
+}
+
+async function ask(target: string, { as }: CheckFlags, session: Session) {
   const { server, repository, environment } = session
   const path = resolve(environment.cwd, target)
   const [groupId, artifactId, version, ...rest] = target.split(':')
@@ -92,8 +119,17 @@ async function ask(target: string, session: Session) {
     if (repository !== undefined) warn(session, '--repository has no effect on a file')
     const inventory = await readLocalJar(path)
     if (!inventory.ok) return inventory
-    return callRepository(server, checkJar, {}, utf8(JSON.stringify(inventory.value)))
+    const body = utf8(JSON.stringify({ ...inventory.value, as }))
+    const checked = await callRepository(server, checkJar, {}, body)
+    if (!checked.ok || checked.value.probable !== undefined) return checked
+    // A node of 0.4.0 weighs no gaps.
+    if (as !== undefined && checked.value.advisories)
+      warn(session, 'this server is too old for --as')
+    return inventory.value.isAborted
+      ? ok({ ...checked.value, worstGap: 'aborted' as const })
+      : checked
   }
+  if (as !== undefined) return err(badUsage('--as is only for a local file'))
   if (!version || rest.length > 0) {
     return err(badUsage(`"${target}" is no file and no version`, 'Write group:artifact:version.'))
   }
@@ -101,8 +137,9 @@ async function ask(target: string, session: Session) {
   return callAdmin(session, ARTIFACT_REPO, checkVersion, input)
 }
 
-function cellsOf({ advisory, component, fixedIn }: Finding): string[] {
-  return [advisory.severity, commonName(advisory), component, fixedIn ?? 'none']
+function cellsOf({ advisory, component, fixedIn, isProbable }: Finding): string[] {
+  const library = isProbable ? `${component} (probable)` : component
+  return [advisory.severity, commonName(advisory), library, fixedIn ?? 'none']
 }
 
 function countsText(open: number, dismissed: number): string {

@@ -3,6 +3,7 @@ import { previewRefusal } from '../../../api-types/advisory-methods.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { flagOf, REFUSABLE } from '../../../api-types/repository-settings.ts'
 import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import { callAdmin } from '../../client/api.ts'
 import type { Outcome, Session } from '../../client/session.ts'
@@ -46,11 +47,18 @@ export async function refusalPreview(
   const refused =
     `${repository} would refuse ${showCount(totalVersions, 'version')} ` +
     `that builds have downloaded in the last ${days} days`
+  const canExempt = versions.some(({ advisory }) => advisory.severity !== 'malicious')
+  const offer = [
+    'To go on serving these, without hiding their findings:',
+    `  aether advisories exempt --in-use ${shellWord(repository)} --severity ${shellWord(refuse.at(-1) ?? '')} ` +
+      `--reason 'In use before the refusal' --until 90d`,
+  ]
   const lines = [
     ...(rows.length > 0 ? [table] : []),
     ...(totalVersions > rows.length ? [`and ${totalVersions - rows.length} more`] : []),
     plain(users.length === 0 ? `${refused}.` : `${refused}: those of ${firstOf(users, 20)}.`),
     'A machine that has a jar already asks for it again only when it has lost its copy.',
+    ...(canExempt ? offer : []),
     describeSet(advisories, Date.now()),
     'Nothing was changed.',
   ]

@@ -1,3 +1,4 @@
+import { firstOf } from '../../../api-types/advisories-text.ts'
 import { type Affected, getAffected, type Match } from '../../../api-types/contents.ts'
 import {
   describeChain,
@@ -28,7 +29,7 @@ export async function affected(
   return found.ok ? ok({ data: found.value, text: describeAffected(found.value) }) : found
 }
 
-/** The three parts, and then what they may lack. */
+/** The parts, and then what they may lack. */
 export function describeAffected(answer: Affected): string {
   const { records = [], advisories } = answer
   const titles = records.map((it) =>
@@ -40,6 +41,7 @@ export function describeAffected(answer: Affected): string {
     titles.join('\n'),
     runningOf(answer),
     hostedOf(answer),
+    suspectsOf(answer),
     downloadsOf(answer),
     notes.join('\n'),
   ]
@@ -75,6 +77,23 @@ function hostedOf({ hosted, totalArtifacts, next, coverage }: Affected): string 
   ]
   if (next !== undefined)
     lines.push(`These are the first ${next}. See all: --limit ${shellWord(totalArtifacts)}`)
+  return lines.join('\n')
+}
+
+function suspectsOf({ suspects = [], totalSuspects = 0 }: Affected): string {
+  if (suspects.length === 0) return ''
+  const rows = suspects.map((it) => [
+    it.holder,
+    firstOf(it.versions),
+    it.repository ?? '(running)',
+    it.package,
+    it.chain.join(' → '),
+  ])
+  const lines = [
+    "Unknown classes in the library's packages, which may be of any version:",
+    plainTable(['in', 'versions', 'repository', 'package', 'where'], rows),
+  ]
+  if (totalSuspects > rows.length) lines.push(`See all: --limit ${shellWord(totalSuspects)}`)
   return lines.join('\n')
 }
 

@@ -1,0 +1,38 @@
+import { GAP_WORDS } from '../../../api-types/advisories-text.ts'
+import { listGaps } from '../../../api-types/contents.ts'
+import { describeKnown, describeWorstDoubt } from '../../../api-types/contents-text.ts'
+import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
+import { ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
+import { showCount } from '../../../base/text.ts'
+import { callAdmin } from '../../client/api.ts'
+import type { Outcome, Session } from '../../client/session.ts'
+import { plain } from '../../output/plain.ts'
+import { plainTable } from '../../output/table.ts'
+
+/** `aether advisories gaps` */
+export async function gaps(limit: number | undefined, session: Session): Outcome {
+  const listed = await callAdmin(session, ARTIFACT_REPO, listGaps, {
+    limit,
+    repository: session.repository,
+  })
+  if (!listed.ok) return listed
+  const { versions, coverage, isIndexing } = listed.value
+  const rows = versions.map((it) => [
+    GAP_WORDS[it.worstGap],
+    it.artifact,
+    it.repository,
+    describeWorstDoubt(it),
+  ])
+  const [worst] = versions
+  const more = coverage.incomplete - rows.length
+  const lines = [
+    ...(worst ? [plainTable(['gap', 'version', 'repository', 'what'], rows)] : []),
+    ...(more > 0 ? [`and ${showCount(more, 'more version')}: raise --limit`] : []),
+    describeKnown(coverage, isIndexing),
+    ...(worst
+      ? [plain(`See the gaps of one: aether advisories check ${shellWord(worst.artifact)}`)]
+      : []),
+  ]
+  return ok({ data: listed.value, text: lines.join('\n') })
+}
