@@ -1,6 +1,13 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { type Server, startServer } from '../fixture/server.ts'
-import { blueprintOf, clientOf, deploySlice, indexed } from '../maven/advisories/osv/fixture.ts'
+import { packZip } from '../maven/advisories/archive/fixture.ts'
+import {
+  blueprintOf,
+  clientOf,
+  deploySlice,
+  fileOf,
+  indexed,
+} from '../maven/advisories/osv/fixture.ts'
 import { affected, LOG4J, LOG4SHELL, record } from '../maven/advisories/osv/osv.ts'
 import { follow, rows, submit } from './admin-fixture.ts'
 import { checkPage, openConsole, see } from './fixture.ts'
@@ -74,6 +81,44 @@ test('an artifact and an application show their findings, which can be dismissed
   await checkPage(dismissed, 'dismissals')
   await submit(dismissed, `Take back CVE-2021-44228 for ${SHOP}`)
   await see(dismissed, 'Nothing is dismissed')
+})
+
+test('shows probable findings, unknown classes, and the versions with gaps', async () => {
+  const bare = packZip({ 'org/apache/logging/log4j/core/Logger.class': '' })
+  await node.send(
+    'PUT',
+    fileOf('releases', 'com.vendor:web:1', '.war'),
+    packZip({ 'WEB-INF/lib/log4j-core-2.13.0.jar': bare }),
+  )
+  await node.send('PUT', fileOf('releases', 'com.vendor:cut:1'), bare.subarray(0, 40))
+  await indexed(node)
+  const page = await open('/findings')
+  await rows(page, 'Findings', '2.13.0', 'probable').waitFor()
+  await checkPage(page, 'findings-probable')
+  await follow(page, 'Gaps')
+  await rows(page, 'Gaps', 'scan aborted', 'com.vendor:cut:1').waitFor()
+  await checkPage(page, 'gaps')
+  await see(await open('/artifacts/com.vendor/cut'), 'Parts of it were not read')
+  const advisory = await open('/advisories/CVE-2021-44228')
+  await rows(advisory, 'Unknown classes', 'com.vendor:web').waitFor()
+  await checkPage(advisory, 'advisory-unknown-classes')
+})
+
+test('lists exemptions, and takes one back', async () => {
+  await node.json(
+    'advisories',
+    'exempt',
+    `${LOG4J}:2.14.1`,
+    '--reason',
+    'A plugin',
+    '--until',
+    '9d',
+  )
+  const page = await open('/findings/exempt')
+  await see(page, 'A plugin')
+  await checkPage(page, 'exemptions')
+  await submit(page, `Take back the exemption of ${LOG4J}:2.14.1`)
+  await see(page, 'Nothing is exempt')
 })
 
 test('says that nothing is checked while there are no advisories', async () => {

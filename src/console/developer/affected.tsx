@@ -1,11 +1,13 @@
 /** Who has a library: what runs, what is hosted, and who has downloaded it lately. */
 import { Link } from 'wouter-preact'
+import { firstOf } from '../../api-types/advisories-text.ts'
 import type {
   AffectedVersions,
   Affected as Answer,
   getAffected,
   Match,
   RecentDownload,
+  SuspectClasses,
 } from '../../api-types/contents.ts'
 import {
   describeChain,
@@ -66,6 +68,7 @@ export function Affected({ target, isOthersOnly = false }: Props) {
             />
           </Card>
           <MoreButton more={listing.more} />
+          <Suspects answer={pages[0]} />
           <Card title={`Downloaded in the last ${RECENT_DAYS} days`}>
             <Table
               label="Downloaded"
@@ -86,6 +89,32 @@ function Limits({ answer }: { readonly answer: Answer }) {
   const sentences = describeCoverage(answer)
   return sentences.length === 0 ? null : <Notice>{sentences.join(' ')}</Notice>
 }
+
+function Suspects({ answer: { suspects = [], totalSuspects = 0 } }: { readonly answer: Answer }) {
+  if (suspects.length === 0) return null
+  return (
+    <Card title="Unknown classes in the library's packages">
+      <Table
+        label="Unknown classes"
+        columns={SUSPECT_COLUMNS}
+        rows={suspects}
+        keyOf={(it) => JSON.stringify(it)}
+        isStacked
+      />
+      {totalSuspects > suspects.length && (
+        <p>These are the first of {showNumber(totalSuspects)}.</p>
+      )}
+    </Card>
+  )
+}
+
+const SUSPECT_COLUMNS: readonly Column<SuspectClasses>[] = [
+  { title: 'In', cell: ({ holder }) => <span class="anywhere">{holder}</span> },
+  { title: 'Versions', cell: ({ versions }) => firstOf(versions) },
+  { title: 'Repository', cell: ({ repository }) => repository ?? '(running)' },
+  { title: 'Package', cell: (it) => <span class="anywhere">{it.package}</span> },
+  { title: 'Where', cell: ({ chain }) => <span class="faint anywhere">{chain.join(' → ')}</span> },
+]
 
 const LIBRARY_COLUMNS: readonly Column<{ readonly library: Match }>[] = [
   { title: 'Library', cell: ({ library }) => `${library.artifactId} ${library.version}` },

@@ -130,7 +130,7 @@ function Sections({ status, tab, onChange }: SectionsProps) {
       label,
       href: id === '' ? href`/applications/${name}` : href`/applications/${name}/${id}`,
       isCurrent: id === current?.id,
-      count: id === 'findings' ? findings.open?.length : undefined,
+      count: id === 'findings' ? findings.count : undefined,
     }
   })
   return (

@@ -3,10 +3,10 @@ import type { checkApplication } from '../../../api-types/findings.ts'
 import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Loaded } from '../../components/feedback.tsx'
-import { FindingsCard, openFindings } from '../../developer/advisories/findings-card.tsx'
+import { FindingsCard, findingCount } from '../../developer/advisories/findings-card.tsx'
 import { NoAdvisories, SetAge } from '../../developer/advisories/set-status.tsx'
 
-/** The open findings of all slices, undefined while unknown, and the content of their tab. */
+/** The number of open findings, undefined while unknown, and the content of their tab. */
 export function useFindings({ name: blueprint, revision, state, canary }: BlueprintStatus) {
   const loading = useLoad(
     (signal) => callRepository<typeof checkApplication>('check-application', { blueprint }, signal),
@@ -39,5 +39,5 @@ export function useFindings({ name: blueprint, revision, state, canary }: Bluepr
       }
     </Loaded>
   )
-  return { open: loading.value?.advisories && loading.value.slices.flatMap(openFindings), content }
+  return { count: loading.value?.advisories && findingCount(loading.value.slices), content }
 }

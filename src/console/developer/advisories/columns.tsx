@@ -27,8 +27,8 @@ export function AdvisoryLink({ name }: { readonly name: string }) {
   )
 }
 
-export function keyOfFinding({ advisory, component }: Finding): string {
-  return `${advisory.id} ${component}`
+export function keyOfFinding({ advisory, component, isProbable }: Finding): string {
+  return `${advisory.id} ${component} ${isProbable}`
 }
 
 export const FINDING_COLUMNS: readonly Column<Finding>[] = [
@@ -50,11 +50,11 @@ export const FINDING_COLUMNS: readonly Column<Finding>[] = [
   {
     title: 'Library',
     sortBy: ({ component }) => component,
-    cell: ({ component }) => {
+    cell: ({ component, isProbable }) => {
       const [groupId, artifactId, version] = component.split(':')
       return (
         <div class="library">
-          {artifactId} {version}
+          {artifactId} {version} {isProbable && <Badge>probable</Badge>}
           <div class="faint small">{groupId}</div>
         </div>
       )

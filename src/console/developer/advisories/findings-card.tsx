@@ -1,6 +1,11 @@
 /** The findings of one version or slice. */
 import { Link } from 'wouter-preact'
-import { commonName, isAtLeast, JUSTIFICATIONS } from '../../../api-types/advisories-text.ts'
+import {
+  allFindings,
+  commonName,
+  isAtLeast,
+  JUSTIFICATIONS,
+} from '../../../api-types/advisories-text.ts'
 import type { dismissFinding } from '../../../api-types/advisory-methods.ts'
 import type { Checked, LocatedFinding } from '../../../api-types/findings.ts'
 import { showCount } from '../../../base/text.ts'
@@ -26,14 +31,20 @@ type Props = {
 /** The tab "Contents" has all. */
 const DOUBTS_SHOWN = 3
 
-export function openFindings({ findings }: Checked): readonly LocatedFinding[] {
-  return findings.filter(({ dismissal }) => dismissal === undefined)
+export function openFindings(checked: Checked): readonly LocatedFinding[] {
+  return allFindings(checked).filter(({ dismissal }) => dismissal === undefined)
+}
+
+/** The number on a tab. There is no 0 unless everything was checked. */
+export function findingCount(all: readonly Checked[]): number | undefined {
+  const { length } = all.flatMap(openFindings)
+  return length === 0 && all.some(({ doubts }) => doubts.length > 0) ? undefined : length
 }
 
 export function FindingsCard({ title, artifact, checked, onChange }: Props) {
   const mayDismiss = useSession().may('administer')
-  const { findings, components, doubts } = checked
-  const dismissed = findings.filter(({ dismissal }) => dismissal !== undefined)
+  const { components, doubts } = checked
+  const dismissed = allFindings(checked).filter(({ dismissal }) => dismissal !== undefined)
   const actions: Column<LocatedFinding> = {
     title: 'Actions',
     kind: 'actions',
@@ -72,18 +83,21 @@ export function FindingsCard({ title, artifact, checked, onChange }: Props) {
 }
 
 type NoticeProps = {
-  readonly findings: readonly LocatedFinding[] | undefined
+  readonly checked: Checked | undefined
   readonly href: string
 }
 
-/** For an overview, if a finding is high or worse. */
-export function FindingsNotice({ findings = [], href }: NoticeProps) {
-  const { length } = findings.filter(({ advisory }) => isAtLeast(advisory.severity, 'high'))
-  if (length === 0) return null
+/** For an overview, if a finding is high or worse, or something was not read. */
+export function FindingsNotice({ checked, href }: NoticeProps) {
+  if (checked === undefined) return null
+  const { length } = openFindings(checked).filter((it) => isAtLeast(it.advisory.severity, 'high'))
+  const isUnread = checked.worstGap === 'aborted' || checked.worstGap === 'unread'
+  if (length === 0 && !isUnread) return null
   return (
     <Notice tone="warning">
       <p>
-        It has {showCount(length, 'finding')} of high severity or worse.{' '}
+        {length > 0 && `It has ${showCount(length, 'finding')} of high severity or worse. `}
+        {isUnread && 'Parts of it were not read, and so not checked. '}
         <Link href={href}>Show the findings</Link>
       </p>
     </Notice>

@@ -13,6 +13,8 @@ import { TabLinks } from '../../components/tabs.tsx'
 import { showDateTime, showNumber } from '../../format.ts'
 import type { PageProps } from '../../page-route.ts'
 import { AdvisoryLink, FINDING_COLUMNS, keyOfFinding } from './columns.tsx'
+import { Exemptions } from './exemptions.tsx'
+import { Gaps } from './gaps.tsx'
 import { Doubts, NoAdvisories, SetAge } from './set-status.tsx'
 
 /** The worst of them. More would not be read. */
@@ -21,7 +23,9 @@ const FINDINGS_MAX = 2_000
 const TABS = [
   { id: '', label: 'All' },
   { id: 'running', label: 'Running' },
+  { id: 'gaps', label: 'Gaps' },
   { id: 'dismissed', label: 'Dismissed' },
+  { id: 'exempt', label: 'Exempt' },
 ]
 
 export function FindingsPage({ params: { tab } }: PageProps<'tab'>) {
@@ -32,7 +36,10 @@ export function FindingsPage({ params: { tab } }: PageProps<'tab'>) {
   return (
     <Page title="Findings" description="Known flaws in what runs and what is hosted, worst first.">
       <TabLinks label="Findings" tabs={tabs} />
-      {current === 'dismissed' ? <Dismissals /> : <Findings running={current === 'running'} />}
+      {(current === '' || current === 'running') && <Findings running={current === 'running'} />}
+      {current === 'gaps' && <Gaps />}
+      {current === 'dismissed' && <Dismissals />}
+      {current === 'exempt' && <Exemptions />}
     </Page>
   )
 }

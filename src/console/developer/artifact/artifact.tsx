@@ -51,7 +51,7 @@ function Details({ shown, onChange }: DetailsProps) {
       count: pom.dependencies.length,
     },
     { id: 'contents', label: 'Contents', Content: Contents },
-    { id: 'findings', label: 'Findings', count: findings.open?.length },
+    { id: 'findings', label: 'Findings', count: findings.count },
     { id: 'used-by', label: 'Used by', Content: Dependents },
   ]
   const { id: current = '', Content = Overview } = tabs.find(({ id }) => id === chosen) ?? {}
@@ -80,7 +80,7 @@ function Details({ shown, onChange }: DetailsProps) {
           <strong>Blocked: builds cannot download this version.</strong> {version.blocked.reason}
         </Notice>
       )}
-      {current === '' && <FindingsNotice findings={findings.open} href={`${own}?tab=findings`} />}
+      {current === '' && <FindingsNotice checked={findings.checked} href={`${own}?tab=findings`} />}
       <TabLinks label="Parts of the artifact" tabs={links} />
       {current === 'findings' ? findings.content : <Content shown={shown} />}
       {current === 'versions' && <ClaimCard name={shown.name} />}

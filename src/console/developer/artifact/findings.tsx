@@ -2,11 +2,11 @@ import type { checkVersion } from '../../../api-types/findings.ts'
 import { callRepository } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Loaded } from '../../components/feedback.tsx'
-import { FindingsCard, openFindings } from '../advisories/findings-card.tsx'
+import { FindingsCard, findingCount } from '../advisories/findings-card.tsx'
 import { NoAdvisories, SetAge } from '../advisories/set-status.tsx'
 import type { ShownArtifact } from './shown-artifact.ts'
 
-/** The open findings of the version, undefined while unknown, and the content of their tab. */
+/** The check of the version, undefined while unknown, and the number and content of its tab. */
 export function useFindings({ name: artifact, version: { version } }: ShownArtifact) {
   const loading = useLoad(
     (signal) => callRepository<typeof checkVersion>('check-version', { artifact, version }, signal),
@@ -31,5 +31,6 @@ export function useFindings({ name: artifact, version: { version } }: ShownArtif
       }
     </Loaded>
   )
-  return { open: loading.value?.advisories && openFindings(loading.value), content }
+  const checked = loading.value?.advisories && loading.value
+  return { checked, count: checked && findingCount([checked]), content }
 }

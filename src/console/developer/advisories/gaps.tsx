@@ -1,0 +1,70 @@
+import { Link } from 'wouter-preact'
+import { GAP_WORDS } from '../../../api-types/advisories-text.ts'
+import type { listGaps, PartlyKnown } from '../../../api-types/contents.ts'
+import { describeKnown, describeWorstDoubt } from '../../../api-types/contents-text.ts'
+import { callRepository } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
+import { Card } from '../../components/page.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { showNumber } from '../../format.ts'
+import { artifactHref } from '../links.ts'
+
+/** The node reads the lists of each version, and more would not be looked at. */
+const VERSIONS_MAX = 500
+
+/** The hosted versions that are only partly known, worst first. */
+export function Gaps() {
+  const listed = useLoad(
+    (signal) => callRepository<typeof listGaps>('gaps', { limit: VERSIONS_MAX }, signal),
+    [],
+  )
+  return (
+    <Loaded from={listed}>
+      {({ versions, coverage, isIndexing }) => (
+        <>
+          <p class="faint small">{describeKnown(coverage, isIndexing)}</p>
+          <Card>
+            <Table
+              label="Gaps"
+              columns={COLUMNS}
+              rows={versions}
+              keyOf={({ artifact, repository }) => `${artifact} ${repository}`}
+              empty={<Empty title="No indexed version has a gap" />}
+              isStacked
+            />
+          </Card>
+          {coverage.incomplete > versions.length && (
+            <p>These are the worst of {showNumber(coverage.incomplete)}.</p>
+          )}
+        </>
+      )}
+    </Loaded>
+  )
+}
+
+const TONES = { aborted: 'bad', unread: 'warning', unidentified: 'neutral' } as const
+
+const COLUMNS: readonly Column<PartlyKnown>[] = [
+  {
+    title: 'Gap',
+    cell: ({ worstGap }) => <Badge tone={TONES[worstGap]}>{GAP_WORDS[worstGap]}</Badge>,
+  },
+  {
+    title: 'Version',
+    sortBy: ({ artifact }) => artifact,
+    cell: ({ artifact }) => {
+      const [groupId = '', artifactId = '', version] = artifact.split(':')
+      return (
+        <Link
+          class="anywhere"
+          href={`${artifactHref({ groupId, artifactId }, version)}?tab=contents`}
+        >
+          {artifact}
+        </Link>
+      )
+    },
+  },
+  { title: 'Repository', cell: ({ repository }) => repository },
+  { title: 'What', cell: (it) => <span class="small anywhere">{describeWorstDoubt(it)}</span> },
+]
