@@ -1,5 +1,6 @@
 import type { About, Licence } from '../../bundle-format/index.ts'
 import { POM_BYTES_MAX } from '../model/pom.ts'
+import { spdxOf } from '../model/spdx.ts'
 import { childrenOf, parseXml, textOf } from '../model/xml.ts'
 
 /** Deeper than any chain of parents; one that names itself ends here. */
@@ -48,7 +49,8 @@ function readAbout(bytes: Uint8Array): Read | undefined {
   if (!pom.ok) return undefined
   const [list] = childrenOf(pom.value, 'licenses')
   const licences = childrenOf(list, 'license').map((each): Licence => {
-    return { name: prose(textOf(each, 'name')), url: prose(textOf(each, 'url')) }
+    const [name, url] = [prose(textOf(each, 'name')), prose(textOf(each, 'url'))]
+    return { name, url, spdx: spdxOf(name, url) }
   })
   const [parent] = childrenOf(pom.value, 'parent')
   const [groupId, artifactId, version] = ['groupId', 'artifactId', 'version'].map((name) =>
