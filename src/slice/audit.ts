@@ -39,7 +39,7 @@ export type AuditEvent = {
 export type AdvisoryAlert = {
   readonly advisory: { readonly id: string; readonly severity: string }
   readonly running: readonly (AlertHit & { readonly blueprint: string; readonly slice: string })[]
-  /** Of each artifact, its latest affected release. */
+  /** Each affected release of the last 30 days. */
   readonly released: readonly (AlertHit & { readonly repository: string })[]
 }
 
@@ -47,6 +47,8 @@ type AlertHit = {
   /** These two are `g:a:v`: what has the library, and the library. */
   readonly artifact: string
   readonly component: string
+  /** Only the name of a file says that it is the library. */
+  readonly isProbable?: boolean | undefined
   readonly fixedIn?: string | undefined
 }
 
