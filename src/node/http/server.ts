@@ -20,6 +20,7 @@ import { connectionLimit } from './connection-limit.ts'
 import { Connections, SILENT_MS } from './connections.ts'
 import { closeWhenUnauthorized, verifyCredentials } from './credentials.ts'
 import { HttpExchange } from './exchange.ts'
+import { retainHiddenClasses } from './hidden-classes.ts'
 import { Mounts, SliceMounts } from './mounts.ts'
 import { routedTarget } from './path-prefix.ts'
 import { logRequest, type RequestLog } from './request-log.ts'
@@ -317,6 +318,7 @@ export class HttpServer {
     const status = response.writableFinished ? response.statusCode : 0
     const method = request.method ?? ''
     this.#connections.ended(exchange)
+    retainHiddenClasses(exchange)
     const { metrics, requestLog } = this.#parts
     metrics.request(method, status, durationMs)
     // The 503 with which a starting node answers its load balancer is no error of a build.
