@@ -42,6 +42,12 @@ async function deployJars(admin: Admin, count: number) {
   return jars
 }
 
+async function hasPendingEvents(admin: Admin) {
+  const directory = join(temporaryDirectory(), 'probe')
+  await admin.json('backup', 'create', directory)
+  return filesIn(directory).some((file) => readFileSync(file).includes('event:'))
+}
+
 async function expectFiles(admin: Admin, files: ReadonlyMap<string, Uint8Array>) {
   for (const [path, bytes] of files) expect(await admin.digest(path), path).toBe(sha256(bytes))
 }
@@ -229,6 +235,8 @@ test('verify names damaged files, and the next backup replaces those that were d
   const node = await startNode()
   const jars = await deployJars(node, 4)
   await node.deploy(jarPath('small'), Buffer.from('in a page'))
+  // The page changes once more, when the deploy's event has moved to the audit log.
+  await expect.poll(() => hasPendingEvents(node)).toBe(false)
   const directory = join(node.home, 'out')
   const { id } = await node.json('backup', 'create', directory)
   const [flipped, cut, lost] = [...jars.values()].map((it) => fileOf(`${directory}/objects`, it))
