@@ -30,7 +30,8 @@ beforeAll(async () => {
     entries.set(entry.fileName, await text(await zip.openReadStreamPromise(entry)))
   }
   manifest = entries.get(MANIFEST) ?? ''
-  module = entries.get(MAIN) ?? ''
+  // The bundler wraps long lines, also inside the strings that tests replace.
+  module = (entries.get(MAIN) ?? '').replaceAll('\\\n', '')
 })
 
 /** A directory with jars in place of the bundled ones. */
