@@ -116,14 +116,20 @@ const ways = fc.record({
   pieceBytes: fc.integer({ min: 100, max: 100_000 }),
 })
 
-async function resultOf(bytes: Buffer, { use, ending, pieceBytes }) {
-  const { store, map, put } = repository
-  const [name, user] = ['com.acme:marked-app', 'com.acme:user'].map((it) => `${it}:${++versions}`)
-  await put(stemOf(name) + (use === 'stored' ? ending : '.jar'), ReadableStream.from([bytes]))
-  await put(`${stemOf(name)}.pom`, pomOf(name))
+function freshParts() {
+  const { store, map } = repository
   const repositories = { hosted: () => [{ name: 'r' }], proxies: () => [] }
   const libraries = new StoredLibraries({ store, space: map.space('index'), repositories })
   const inventories = new Inventories(store, { ...UNPACKERS, pause: async () => {} })
+  return { libraries, inventories }
+}
+
+async function resultOf(bytes: Buffer, { use, ending, pieceBytes }) {
+  const { store, put } = repository
+  const [name, user] = ['com.acme:marked-app', 'com.acme:user'].map((it) => `${it}:${++versions}`)
+  await put(stemOf(name) + (use === 'stored' ? ending : '.jar'), ReadableStream.from([bytes]))
+  await put(`${stemOf(name)}.pom`, pomOf(name))
+  const { libraries, inventories } = freshParts()
   const gav = parseGav(name)
   const files = await libraries.files(gav)
   const subjects = {
@@ -189,4 +195,26 @@ test('a version has 10,000 libraries, and one more aborts its scan', () => {
   for (let at = 0; at < 300; at++) draft.addGap({ text: `gap ${at}` })
   add(10_000, 'sbom')
   expect(draft.result().gaps[0].weight).toBe('aborted')
+})
+
+test('all 500 files of a version are read, and one more aborts its scan', async () => {
+  const { store, put } = repository
+  const name = 'com.acme:many:1'
+  const putJar = (at) =>
+    put(`${stemOf(name)}-p${at}.jar`, ReadableStream.from([packZip(propertiesOf(`a:b:${at}`))]))
+  const scan = async () => {
+    const { libraries, inventories } = freshParts()
+    const gav = parseGav(name)
+    const { subject } = await subjectOf({ store, inventories }, gav, await libraries.files(gav))
+    return (await analyse({ libraries, inventories }, subject)).analysis
+  }
+  await put(`${stemOf(name)}.pom`, pomOf(name))
+  for (let at = 1; at < 500; at++) await putJar(at)
+  const full = await scan()
+  expect(full.components.filter(({ groupId }) => groupId === 'a')).toHaveLength(499)
+  expect(worstGapOf(full)).toBeUndefined()
+  await putJar(500)
+  expect((await scan()).gaps).toMatchObject([
+    { text: 'it has more than 500 files, so its scan was aborted', weight: 'aborted' },
+  ])
 })
