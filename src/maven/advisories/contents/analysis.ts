@@ -65,18 +65,18 @@ export function visibleTo(principal: Principal, analysis: Analysis): Contents {
     .filter(isVisible)
     .map(withoutPlaces)
     .sort((a, b) => Number(!a.sha1) - Number(!b.sha1))
-  const gaps = worstFirst(analysis.gaps)
-    .filter(isVisible)
-    .map(({ text }) => text)
+  const gaps = analysis.gaps.filter(isVisible)
   const all = libraries.length + analysis.unidentified.length + analysis.gaps.length
   const hidden = all - components.length - unidentified.length - gaps.length
   if (hidden > 0) {
-    gaps.push(`${showCount(hidden, 'entry', 'entries')} would tell of POMs that you may not read`)
+    const entries = showCount(hidden, 'entry', 'entries')
+    gaps.push({ text: `${entries} would tell of POMs that you may not read` })
   }
   const rank = (it: Component) => `${it.evidence === 'itself' ? 0 : 1}${formatGav(it)}`
   components.sort((a, b) => (rank(a) < rank(b) ? -1 : 1))
-  const worstGap = worstGapOf(analysis) ?? (hidden > 0 ? 'unread' : undefined)
-  return { components, unidentified, gaps, worstGap }
+  // An aborted scan counts even if the reader may not know where.
+  const worstGap = worstGapOf({ ...analysis, gaps: [...analysis.gaps, ...gaps] })
+  return { components, unidentified, gaps: worstFirst(gaps).map(({ text }) => text), worstGap }
 }
 
 /** The most certain of the ways in which one library is known, with the dependencies that bring it. */

@@ -258,3 +258,15 @@ test('the exemption that the preview offers keeps builds working, and hides no f
     'is not one version',
   )
 })
+
+test('a library that the reader may not see counts as not read, also beside a lesser gap', async () => {
+  await deploy('org.hidden:lib:1', { '.jar': packZip(propertiesOf(FLAWED)) })
+  await deploy('org.team:app:1', { '.jar': packZip(CLASSES) }, ['org.hidden:lib:1'])
+  await indexed(node)
+  const { token } = await node.json('token', 'create', 'team', '--group', 'org.team')
+  const { stdout } = await node.runAs(token, '--json', 'advisories', 'check', 'org.team:app:1')
+  expect(JSON.parse(stdout)).toMatchObject({
+    worstGap: 'unread',
+    doubts: [expect.stringContaining('may not read'), expect.stringContaining('not identified')],
+  })
+})
