@@ -6,6 +6,7 @@ import { isDomain, organisationOf, SHARED_ROOT } from './names.ts'
 const OTHER_PACKAGES: ReadonlyMap<string, readonly string[]> = new Map(
   Object.entries({
     'ch.qos.logback:logback-classic': 'org.slf4j.impl',
+    'com.fasterxml.jackson.core:jackson-core tools.jackson.core:jackson-core': 'fdp',
     'com.google.guava': 'com.google.common com.google.thirdparty',
     'com.sun.activation': 'javax.activation jakarta.activation',
     'com.sun.mail org.eclipse.angus': 'javax.mail jakarta.mail',

@@ -205,6 +205,25 @@ test('a jar of Spring Boot has no doubt', async () => {
   })
 })
 
+test.each(['com.fasterxml.jackson.core', 'tools.jackson.core'])(
+  'the number parser in the jar of %s is no doubt, unlike other relocated classes',
+  async (group) => {
+    const root = group.replaceAll('.', '/')
+    const doubtsWith = async (relocated) => {
+      const jar = packZip({
+        ...propertiesOf(`${group}:jackson-core:1.0`),
+        [`${root}/JsonParser.class`]: '',
+        [`${root}/internal/shaded/${relocated}.class`]: '',
+      })
+      return (
+        await check(node.write('app.jar', packZip({ 'BOOT-INF/lib/jackson-core-1.0.jar': jar })))
+      ).doubts
+    }
+    expect(await doubtsWith('fdp/v1_0/FastDoubleSwar')).toEqual([])
+    expect(await doubtsWith('okio/Buffer')).toHaveLength(1)
+  },
+)
+
 test("reads Gradle's metadata, and says where Gradle may have chosen otherwise", async () => {
   const request = (name, more = {}) => {
     const [group, module, requires] = name.split(':')
