@@ -39,10 +39,8 @@ test('another node sends the webhooks of one that was killed', { tags: ['ci'] },
   await until(async () => {
     expect(await json('webhook', 'list')).toMatchObject({ webhooks: [{ pending: 0 }] })
   })
-  expect(
-    receiver
-      .accepted(secret)
-      .map(({ data }) => data.artifactId)
-      .sort(),
-  ).toEqual(ids)
+  // A message that was still in the killed node's outbox can come twice, with the same id.
+  const names = receiver.accepted(secret).map(({ data }) => data.artifactId)
+  expect(new Set(names)).toEqual(new Set(ids))
+  expect(new Set(receiver.requests.map((it) => it.headers['webhook-id'])).size).toBe(ids.length)
 })
