@@ -4,6 +4,7 @@ import { errorMessage } from '../base/text.ts'
 import { type Failure, fileFailure, refused } from '../client/failure.ts'
 import { POM_BYTES_MAX, parsePom } from '../maven/index.ts'
 import { openZip } from '../slice/zip.disk.ts'
+import { parseProperties } from './properties.ts'
 
 /** A Maven project described in a jar; a jar that bundles others has several. */
 export type EmbeddedProject = {
@@ -94,12 +95,12 @@ async function readProjects(
       if (facts?.ok) withoutProperties.push({ ...named, version: facts.value.version, pom })
       continue
     }
-    const text = (await readEntry(zip, properties, PROPERTIES_BYTES_MAX)).toString('latin1')
-    const values = parseProperties(text)
+    const values = parseProperties(await readEntry(zip, properties, PROPERTIES_BYTES_MAX))
+    const coordinate = (key: string) => values.get(key)?.trim() || undefined
     projects.push({
-      groupId: values.get('groupId') ?? named.groupId,
-      artifactId: values.get('artifactId') ?? named.artifactId,
-      version: values.get('version'),
+      groupId: coordinate('groupId') ?? named.groupId,
+      artifactId: coordinate('artifactId') ?? named.artifactId,
+      version: coordinate('version'),
       pom: xml === undefined ? undefined : await readEntry(zip, xml, POM_BYTES_MAX),
     })
   }
@@ -115,13 +116,4 @@ async function readEntry(zip: ZipFile, entry: Entry, bytesMax: number): Promise<
   const chunks: Buffer[] = []
   for await (const chunk of stream as AsyncIterable<Buffer>) chunks.push(chunk)
   return Buffer.concat(chunks)
-}
-
-/** The lines `key=value` or `key: value`; coordinates have no escapes. */
-function parseProperties(text: string): Map<string, string> {
-  const lines = text.split(/\r?\n|\r/).flatMap((line) => {
-    const [, key = '', value = ''] = /^\s*([^#!=:\s]+)\s*[=:]\s*(.*?)\s*$/.exec(line) ?? []
-    return value === '' ? [] : [[key, value] as const]
-  })
-  return new Map(lines)
 }

@@ -93,9 +93,5 @@ export async function has(server: Server, repository: string, path: string): Pro
 }
 
 function propertiesIn(root: string, path: string) {
-  return readFile(join(root, path)).then(
-    // Editors on Windows begin the file with a byte order mark.
-    (bytes) => parseProperties(bytes.subarray(bytes[0] === 0xef ? 3 : 0)),
-    () => undefined,
-  )
+  return readFile(join(root, path)).then(parseProperties, () => undefined)
 }

@@ -1,7 +1,4 @@
-import { parseProperties } from '../../../build-tools/properties.ts'
-
-/** One entry or comment with its line end. In an entry a backslash escapes a line end too. */
-const LOGICAL_LINE = /[ \t\f]*(?:[#!][^\r\n]*|(?:\\(?:\r\n|[\s\S]|$)|[^\\\r\n])*)(?:\r\n?|\n|$)/g
+import { logicalLines, parseProperties } from '../../../build-tools/properties.ts'
 
 /** A properties file with these entries at its end. Keys and values need no escapes. */
 export function withProperties(text: string, entries: Readonly<Record<string, string>>): string {
@@ -10,7 +7,9 @@ export function withProperties(text: string, entries: Readonly<Record<string, st
     [...parseProperties(Buffer.from(line, 'latin1')).keys()].some((key) =>
       Object.hasOwn(entries, key),
     )
-  const kept = (text.match(LOGICAL_LINE) ?? []).filter((line) => !isReplaced(line)).join('')
+  const kept = logicalLines(text)
+    .filter((line) => !isReplaced(line))
+    .join('')
   const ended = kept === '' || /[\r\n]$/.test(kept) ? kept : kept + lineEnd
   // After a backslash the next line would continue the last entry.
   const gap = /\\[\r\n]{1,2}$/.test(ended) ? lineEnd : ''
