@@ -31,6 +31,8 @@ export const Invitation = z.object({
   user: User,
   code: z.string(),
   expiresMs: z.number(),
+  /** The setting `public_url`, with which the link begins. */
+  publicUrl: z.optional(z.string()),
   warning: z.optional(z.string()),
 })
 export type Invitation = Infer<typeof Invitation>

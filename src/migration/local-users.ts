@@ -110,6 +110,7 @@ export async function bringUsers(
 ): Promise<Result<readonly string[], Failure>> {
   const lines: string[] = []
   let links = 0
+  let serverUrl = server.url
   for (const { action, name, groups } of changes) {
     if (action === 'change') {
       const changed = await callApi(server, changeUser, { params: { name }, body: { groups } })
@@ -122,7 +123,8 @@ export async function bringUsers(
       lines.push(plain(`The user ${name} is left out: ${added.error.message}`))
       continue
     }
-    const link = passwordLink({ serverUrl: server.url, username: name, code: added.value.code })
+    serverUrl = added.value.publicUrl ?? server.url
+    const link = passwordLink({ serverUrl, username: name, code: added.value.code })
     try {
       await appendFile(resolve(environment.cwd, linksPath), `${name} ${link}\n`, { mode: 0o600 })
     } catch (cause) {
@@ -132,7 +134,7 @@ export async function bringUsers(
     links += 1
   }
   const given = `Added ${showCount(links, 'user')}. Give each their link from ${linksPath}, at which they set their password within seven days, and then delete that file.`
-  return ok(links === 0 ? lines : [...lines, given, ...remarksOnAddress(server.url)])
+  return ok(links === 0 ? lines : [...lines, given, ...remarksOnAddress(serverUrl)])
 }
 
 /** The groups here, with those that the source has added and without those that it has taken. */

@@ -262,6 +262,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     calls,
     ...metricsOfInstances(metrics, () => platform.own()),
     repository: loaded.repository,
+    publicUrl: config.publicUrl,
   }
   http.mount(
     '/api/',

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { parsePasswordLink, passwordLink } from '../../../src/base/password-link.ts'
 import { newLocalUser, requireLink } from '../../../src/node/access/users/local-user.ts'
 import { suspendIfUnconfirmed } from '../../../src/node/access/users/suspension.ts'
@@ -59,6 +59,16 @@ test('a link that names this machine comes with a remark', async () => {
   const { stdout, stderr } = await admin.run('user add remote')
   expect(parsePasswordLink(stdout).serverUrl).toBe(admin.url)
   expect(stderr).toContain(`replace ${admin.url} by the address that they use`)
+})
+
+test('links begin with public_url, whichever address the administrator uses', async () => {
+  const company = await startCompany('public_url = "https://maven.test/aether"')
+  onTestFinished(() => company.server.stop())
+  for (const command of ['user add ann', 'user reset ann']) {
+    const { stdout, stderr } = await company.admin.run(command)
+    expect(parsePasswordLink(stdout).serverUrl).toBe('https://maven.test/aether')
+    expect(stderr).not.toContain('replace')
+  }
 })
 
 test('of two who use a link at once, only one sets the password', async () => {

@@ -69,10 +69,11 @@ export async function askNewPassword(
 /** Only the link goes to stdout, for scripts. */
 function showLink(done: string, { code, ...invitation }: Invitation, session: Session) {
   const { user, expiresMs, warning } = invitation
-  const link = passwordLink({ serverUrl: session.server.url, username: user.name, code })
+  const serverUrl = invitation.publicUrl ?? session.server.url
+  const link = passwordLink({ serverUrl, username: user.name, code })
   warn(session, warning)
   const use = `Give them this link to set their password. It is good once, until ${showDay(expiresMs, '')}:`
-  const lines = [plain(done), ...remarksOnAddress(session.server.url), use]
+  const lines = [plain(done), ...remarksOnAddress(serverUrl), use]
   if (!session.json) session.environment.stderr.write(`${lines.join('\n')}\n`)
   return ok({ data: { ...invitation, link }, text: link })
 }

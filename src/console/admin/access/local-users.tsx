@@ -83,8 +83,9 @@ function GroupsField({ groups }: Pick<User, 'groups'>) {
 
 type LinkProps = { readonly invitation: Invitation; readonly onClose: () => void }
 
-export function LinkDialog({ invitation: { user, code, expiresMs }, onClose }: LinkProps) {
-  const link = passwordLink({ serverUrl: NODE_URL, username: user.name, code })
+export function LinkDialog({ invitation, onClose }: LinkProps) {
+  const { user, code, expiresMs, publicUrl } = invitation
+  const link = passwordLink({ serverUrl: publicUrl ?? NODE_URL, username: user.name, code })
   return (
     <SecretDialog title={`Link for ${user.name}`} secret={link} onClose={onClose}>
       <p>

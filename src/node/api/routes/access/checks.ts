@@ -14,6 +14,7 @@ export type AccessRouteParts = {
   readonly access: AccessControl
   readonly repository: InlineService
   readonly platform: Platform
+  readonly publicUrl: string | undefined
 }
 
 /** Older nodes would refuse what is created, so that builds fail now and then. */

@@ -18,6 +18,6 @@ export function accessRoutes(parts: AccessRouteParts): Route[] {
     ...signInRoutes(parts.access),
     ...ownRoutes(parts),
     ...userRoutes(parts.access),
-    ...localUserRoutes(parts.access),
+    ...localUserRoutes(parts),
   ]
 }

@@ -17,11 +17,11 @@ import { userIdOf } from '../../../access/users/user-store.ts'
 import { type ApiRefusal, conflict, unanswered } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import { NO_PROVIDER, refusalOfAccount } from './account-refusal.ts'
-import { requireUpgrade } from './checks.ts'
+import { type AccessRouteParts, requireUpgrade } from './checks.ts'
 import { unknownUser } from './users.ts'
 
 /** What only local users have: a password and groups that are set here. */
-export function localUserRoutes(access: AccessControl): Route[] {
+export function localUserRoutes({ access, publicUrl }: AccessRouteParts): Route[] {
   const { localAccounts, users } = access
   const refusalFor = async (name: string, refusal: LocalRefusal) =>
     refusal.kind === 'unknown-user' ? await unknownUser(users, name) : refusalOfAccount(refusal)
@@ -35,7 +35,7 @@ export function localUserRoutes(access: AccessControl): Route[] {
       if (!added.ok) return err(refusalOfAccount(added.error))
       const { groups } = added.value.user
       await audit(`user:${name} (groups: ${groups.join(', ')})`)
-      return ok({ ...added.value, warning: await warningOnGroups(access, groups) })
+      return ok({ ...added.value, publicUrl, warning: await warningOnGroups(access, groups) })
     }),
 
     route(changeUser, async ({ params, body, audit }) => {
@@ -52,7 +52,7 @@ export function localUserRoutes(access: AccessControl): Route[] {
       const reset = await localAccounts.reset(name)
       if (!reset.ok) return err(await refusalFor(name, reset.error))
       await audit(`user:${name}`)
-      return reset
+      return ok({ ...reset.value, publicUrl })
     }),
 
     route(changePassword, async ({ principal: { login }, body, exchange, audit }) => {
