@@ -237,6 +237,8 @@ export const UpstreamStatus = z.object({
   /** The sum over all nodes. */
   stored: z.object({ files: z.number(), bytes: z.number() }),
   errors: z.array(z.object({ timeMs: z.number(), reason: z.string() })),
+  /** The latest request has failed or was refused. The state `ok` only says that it gets requests. */
+  isFailing: z.optional(z.boolean()),
 })
 export type UpstreamStatus = Infer<typeof UpstreamStatus>
 

@@ -106,7 +106,7 @@ function faultText(fault: { readonly line?: unknown; readonly detail?: unknown }
 }
 
 function advice(
-  { statusCode, url }: Pick<Refused, 'statusCode' | 'url'>,
+  { statusCode, url, body }: Refused,
   said: string,
   token: string | undefined,
 ): string | undefined {
@@ -117,7 +117,8 @@ function advice(
   }
   if (statusCode === 403) {
     // A repository also answers so for what it cannot have from another server, whoever asks.
-    if (!/\btoken\b/.test(said)) return undefined
+    const { title = 'Forbidden' } = readProblem(body)
+    if (!title.startsWith('Forbidden') || !/\btoken\b/.test(said)) return undefined
     return `Use a token that may do this${url.includes('/repository/') ? ', or another --repository' : ''}.`
   }
   if (statusCode === 413) return 'The server, or a proxy before it, takes no file of this size.'

@@ -14,7 +14,7 @@ const STATES: readonly UpstreamStatus['state'][] = ['ok', 'resting', 'blocked', 
 
 const ERRORS_MAX = 10
 
-/** A refused password leaves the state `ok`, so its advice has to end by age. */
+/** Advice outlasts a later success for so long, since the error may be of some files only. */
 const RECENT_MS = 10 * 60_000
 
 /** Merges the reports of the nodes, ascending by name. */
@@ -45,7 +45,8 @@ function merge(parts: readonly Part[], nowMs: number): UpstreamSummary {
     .sort((a, b) => b.timeMs - a.timeMs)
     .slice(0, ERRORS_MAX)
   const outcomes = new Set(parts.flatMap(({ requests }) => Object.keys(requests)))
-  const advice = adviceOn(first.name, state, errors, nowMs)
+  const isFailing = parts.some((part) => part.isFailing)
+  const advice = adviceOn({ name: first.name, state, errors, isFailing }, nowMs)
   return {
     name: first.name,
     url: first.url,
@@ -61,22 +62,23 @@ function merge(parts: readonly Part[], nowMs: number): UpstreamSummary {
     // Each node reports what all have stored together.
     stored: first.stored,
     errors,
+    ...(isFailing && { isFailing }),
     ...(advice !== undefined && { advice }),
   }
 }
 
 function adviceOn(
-  name: string,
-  state: UpstreamStatus['state'],
-  [newest]: UpstreamSummary['errors'],
+  upstream: Pick<UpstreamSummary, 'name' | 'state' | 'errors' | 'isFailing'>,
   nowMs: number,
 ): string | undefined {
+  const { name, state, isFailing } = upstream
+  const [newest] = upstream.errors
   const set = `aether repo set ${shellWord(name)}`
   if (state === 'offline') {
     return `It is set offline. To ask it again: ${set} --no-offline, or --all for all repositories.`
   }
   const isRecent = newest !== undefined && nowMs - newest.timeMs < RECENT_MS
-  if (newest === undefined || (state === 'ok' && !isRecent)) return undefined
+  if (newest === undefined || (state === 'ok' && !isFailing && !isRecent)) return undefined
   const found = REMEDIES.find(({ reason }) => reason.test(newest.reason))
   if (found !== undefined) return found.remedy(set)
   return state === 'ok'

@@ -48,5 +48,7 @@ function adviceOn(proxy: ProxyRepository, status: number): readonly string[] {
   const advice = hasCredentials(proxy)
     ? `Check ${username === undefined ? 'its token' : `the password of ${username}`}.`
     : `If it wants a password: aether repo set ${shellWord(name)} --username <name> --password.`
-  return notFoundStatuses.includes(status) ? [advice] : [advice, notFoundRemedy(proxy, status)]
+  if (notFoundStatuses.includes(status)) return [advice]
+  const block = status === 403 ? ['If other files arrive, this one may be blocked there.'] : []
+  return [advice, ...block, notFoundRemedy(proxy, status)]
 }

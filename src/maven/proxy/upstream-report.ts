@@ -25,6 +25,7 @@ export type UpstreamStatus = {
   /** The files kept by all nodes together. */
   readonly stored: Usage
   readonly errors: UpstreamState['errors']
+  readonly isFailing: boolean
 }
 
 /** Counts how often the copies of upstream files are of use. */
@@ -54,7 +55,7 @@ export class UpstreamReport {
     const { name, url, offline } = proxy
     const stored = await this.#storage.usage(proxy)
     if (!stored.ok) return stored
-    const { admission, requests, errors } = this.#copies.stateOf(proxy)
+    const { admission, requests, errors, isFailing } = this.#copies.stateOf(proxy)
     const state = offline ? 'offline' : STATES[admission.kind]
     const waitMs = offline || admission.kind === 'open' ? {} : { waitMs: admission.waitMs }
     const { files, bytes } = stored.value
@@ -67,6 +68,7 @@ export class UpstreamReport {
       ...this.#of(name),
       stored: { files, bytes },
       errors,
+      isFailing,
     })
   }
 

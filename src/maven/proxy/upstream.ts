@@ -51,6 +51,8 @@ export type UpstreamState = {
   readonly requests: Readonly<Partial<Record<UpstreamOutcome, number>>>
   /** The latest first. */
   readonly errors: readonly UpstreamError[]
+  /** The latest request ended in the first of `errors`. */
+  readonly isFailing: boolean
 }
 
 /** Enough to see whether one file or the whole server is at fault. */
@@ -109,6 +111,7 @@ export class Upstream {
   #isDiagnosing = false
   /** The latest attempt got no answer, or only a part of one. */
   #isSilent = false
+  #isFailing = false
   #checksumStreak = 0
 
   constructor(parts: UpstreamParts, proxy: ProxyRepository) {
@@ -123,7 +126,8 @@ export class Upstream {
     // A silent upstream is not shown as working, though it takes more failures to pause requests.
     const admission: Availability =
       health.kind === 'open' && this.#isSilent ? { kind: 'blocked', waitMs: 0 } : health
-    return { admission, requests: { ...this.#requests }, errors: this.#errors }
+    const requests = { ...this.#requests }
+    return { admission, requests, errors: this.#errors, isFailing: this.#isFailing }
   }
 
   /** Fetches a file and passes its body to `take`. */
@@ -290,6 +294,7 @@ export class Upstream {
 
   #decided(fetched: Fetched): Tried {
     this.count(fetched)
+    this.#isFailing = false
     this.#succeeded()
     return { kind: 'final', result: ok(fetched) }
   }
@@ -346,6 +351,7 @@ export class Upstream {
   #note(path: string, reason: string): string {
     const error = { timeMs: this.#nowMs(), reason: `${path}: ${reason}` }
     this.#errors = [error, ...this.#errors].slice(0, ERRORS_MAX)
+    this.#isFailing = true
     return error.reason
   }
 

@@ -22,6 +22,7 @@ import {
   checkTls,
   checkTokens,
 } from './security-checks.ts'
+import { checkUpstreams } from './upstream-checks.ts'
 
 /** The names are part of `--json`. A check that does not apply to the server has no finding. */
 const CHECKLIST: Readonly<Record<string, Check>> = {
@@ -35,6 +36,7 @@ const CHECKLIST: Readonly<Record<string, Check>> = {
   'private-groups': checkPrivateGroups,
   'stopped-copies': checkStoppedCopies,
   claims: checkClaims,
+  upstreams: checkUpstreams,
   backup: checkBackup,
   'backup-key': checkBackupKey,
   copies: checkCopies,

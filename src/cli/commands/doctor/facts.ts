@@ -4,7 +4,7 @@ import { getCluster } from '../../../api-types/cluster.ts'
 import { getDiagnostics } from '../../../api-types/diagnostics.ts'
 import { listGrants } from '../../../api-types/grants.ts'
 import { getJobs } from '../../../api-types/jobs.ts'
-import { listRepositories } from '../../../api-types/repositories.ts'
+import { listRepositories, listUpstreams } from '../../../api-types/repositories.ts'
 import { listServices } from '../../../api-types/services.ts'
 import { getStorageStatus } from '../../../api-types/storage.ts'
 import { listTokens } from '../../../api-types/tokens.ts'
@@ -35,6 +35,7 @@ export async function ask(server: Server) {
     jobs,
     claims,
     stoppedCopies,
+    upstreams,
   ] = await Promise.all([
     callApi(server, getCluster),
     callApi(server, getDiagnostics),
@@ -47,6 +48,7 @@ export async function ask(server: Server) {
     callApi(server, getJobs),
     readClaims(server, undefined, CLAIMS_MAX),
     callRepository(server, listStoppedCopies, {}),
+    callRepository(server, listUpstreams, {}),
   ])
   return {
     cluster,
@@ -60,5 +62,6 @@ export async function ask(server: Server) {
     jobs,
     claims,
     stoppedCopies,
+    upstreams,
   }
 }

@@ -1,4 +1,5 @@
 import { listUpstreams, type UpstreamSummary } from '../../../api-types/repositories.ts'
+import { shownState } from '../../../api-types/upstream-state.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
 import { callRepository } from '../../../client/api.ts'
@@ -40,17 +41,18 @@ function rowOf(remote: UpstreamSummary): readonly string[] {
   ]
 }
 
-function stateOf({ state, waitMs, on }: UpstreamSummary): string {
+function stateOf(upstream: UpstreamSummary): string {
+  const { state, waitMs, on } = upstream
   const pause = waitMs === undefined ? '' : ` for ${Math.ceil(waitMs / 1_000)} s`
   const where = on === undefined || state === 'ok' ? '' : ` on ${on.join(', ')}`
-  return `${state === 'blocked' ? 'BLOCKED' : state}${pause}${where}`
+  return `${state === 'blocked' ? 'BLOCKED' : shownState(upstream)}${pause}${where}`
 }
 
 /** Older errors are in `--json`. */
 const ERRORS_SHOWN = 3
 
-function troubleOf({ name, state, errors, advice }: UpstreamSummary): readonly string[] {
-  if (state === 'ok' && advice === undefined) return []
+function troubleOf({ name, state, errors, advice, isFailing }: UpstreamSummary): readonly string[] {
+  if (state === 'ok' && !isFailing && advice === undefined) return []
   const shown = state === 'offline' ? [] : errors.slice(0, ERRORS_SHOWN)
   const last = shown.map(({ timeMs, node, reason }) => {
     return `  ${new Date(timeMs).toISOString().slice(0, 19)}Z  ${node}  ${reason}`

@@ -1,5 +1,6 @@
 import { Link } from 'wouter-preact'
 import type { Repository, setOffline, UpstreamSummary } from '../../../api-types/repositories.ts'
+import { shownState } from '../../../api-types/upstream-state.ts'
 import { callRepository } from '../../api/client.ts'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
@@ -106,7 +107,7 @@ const HOSTED: readonly Column<Repository>[] = [
 
 const UPSTREAMS: readonly Column<UpstreamSummary>[] = [
   NAME,
-  { title: 'State', cell: ({ state }) => <StateBadge state={state} /> },
+  { title: 'State', cell: (it) => <StateBadge state={shownState(it)} /> },
   { title: 'URL', isOptional: true, cell: ({ url }) => <span class="breakable">{url}</span> },
   { title: 'Hit ratio', kind: 'number', isOptional: true, cell: showHitRatio },
   { title: 'Files', kind: 'number', isOptional: true, cell: (it) => showNumber(it.stored.files) },

@@ -1,5 +1,6 @@
 import { Link, useLocation } from 'wouter-preact'
 import type { Repository, removeRepository } from '../../../api-types/repositories.ts'
+import { shownState } from '../../../api-types/upstream-state.ts'
 import { callRepository } from '../../api/client.ts'
 import { CopyButton } from '../../components/code.tsx'
 import { Badge, Empty, Loaded, Notice } from '../../components/feedback.tsx'
@@ -36,7 +37,7 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
       status={
         <>
           {repository && <Badge>{repository.type}</Badge>}
-          {upstream && <StateBadge state={upstream.state} />}
+          {upstream && <StateBadge state={shownState(upstream)} />}
         </>
       }
       actions={actions}

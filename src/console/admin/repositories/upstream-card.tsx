@@ -1,4 +1,5 @@
 import type { UpstreamSummary } from '../../../api-types/repositories.ts'
+import { shownState } from '../../../api-types/upstream-state.ts'
 import { Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
@@ -22,6 +23,11 @@ export function UpstreamCard({ upstream }: { readonly upstream: UpstreamSummary 
           </strong>{' '}
           {waitMs !== undefined && `It is asked again in ${showDuration(waitMs)}. `}
           {advice}
+        </Notice>
+      )}
+      {shownState(upstream) === 'failing' && (
+        <Notice tone="warning">
+          <strong>The latest request to the upstream has failed.</strong> {advice}
         </Notice>
       )}
       <Card>

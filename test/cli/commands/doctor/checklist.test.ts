@@ -17,6 +17,7 @@ const SOURCES = [
   'jobs',
   'claims',
   'stoppedCopies',
+  'upstreams',
 ]
 
 /** The findings of one check when the server has answered only `answers`. */

@@ -1,0 +1,33 @@
+import type { UpstreamSummary } from '../../../api-types/repositories.ts'
+import { shownState } from '../../../api-types/upstream-state.ts'
+import { shellWord } from '../../../base/shell-word.ts'
+import type { Facts } from './facts.ts'
+import { type Finding, given, good, unanswered, warning } from './finding.ts'
+
+/** Goes by the requests of builds, and sends none itself. */
+export function checkUpstreams({ upstreams }: Facts): Finding[] {
+  return given(upstreams, ({ remotes, silent }) => {
+    if (remotes.length === 0) return []
+    const findings = [...remotes.flatMap(warningsOn), ...unanswered(silent)]
+    const working = remotes.filter((it) => shownState(it) === 'ok').map(({ name }) => name)
+    if (working.length === 0) return findings
+    return [good(`${working.join(', ')}: the latest request was answered`), ...findings]
+  })
+}
+
+function warningsOn(upstream: UpstreamSummary): Finding[] {
+  const { name, url, errors, advice = 'aether repo status' } = upstream
+  const state = shownState(upstream)
+  switch (state) {
+    case 'ok':
+    case 'offline':
+    case 'not asked':
+      return []
+    case 'nothing found': {
+      const next = `if that URL is wrong: aether repo set ${shellWord(name)} --url <address>`
+      return [warning(`${name}: ${url} had none of the files that were asked for`, next)]
+    }
+    default:
+      return [warning(`${name}: ${errors[0]?.reason ?? state}`, advice)]
+  }
+}
