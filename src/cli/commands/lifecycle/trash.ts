@@ -100,7 +100,9 @@ export async function restore(
   if (skippedItems > 0) lines.push(`Still in the trash: ${showCount(skippedItems, 'item')}.`)
   lines.push(...skipped.map(({ name, reason }) => `  ${name}: ${reason}`))
   if (hasEarlier && target !== undefined)
-    lines.push(`Earlier deletions have more of it: aether trash list ${shellWord(target)}`)
+    lines.push(
+      `That was its latest deletion. To see earlier ones: aether trash list ${shellWord(target)}`,
+    )
   const text = lines.map(plain).join('\n')
   return ok({ data: restored.value, text, exitCode: skippedItems > 0 ? 1 : 0 })
 }

@@ -1,13 +1,17 @@
+import { listTrash } from '../../../api-types/lifecycle.ts'
 import {
   type ArtifactSource,
   explainArtifact,
   refreshArtifact,
 } from '../../../api-types/repositories.ts'
 import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { callRepository } from '../../../client/api.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
+import type { Server } from '../../../client/server.ts'
 import type { Outcome, Session } from '../../session/session.ts'
+import { showTime } from '../lifecycle/format.ts'
 
 /** `aether why com.acme:app:1.0` */
 export async function why(artifact: string, { server, repository = 'public' }: Session): Outcome {
@@ -20,9 +24,10 @@ export async function why(artifact: string, { server, repository = 'public' }: S
   const block = blocked
     ? [`No build gets it: ${blocked.target} is blocked (${blocked.reason}).`]
     : []
+  const deleted = source.value.found === undefined ? await findDeletion(artifact, server) : []
   return ok({
     data: source.value,
-    text: [textOf(source.value), block, refused].flat().map(plain).join('\n'),
+    text: [textOf(source.value), deleted, block, refused].flat().map(plain).join('\n'),
   })
 }
 
@@ -35,6 +40,17 @@ export async function refresh(artifact: string, { server }: Session): Outcome {
   if (!done.ok) return done
   const text = `The next build asks other servers again for ${artifact}. Maven itself remembers what was missing: run it with -U.`
   return ok({ data: done.value, text })
+}
+
+/** No line if the trash lacks the version, or cannot be read. */
+async function findDeletion(target: string, server: Server): Promise<readonly string[]> {
+  const listed = await callRepository(server, listTrash, { target, limit: 1 })
+  if (!listed.ok) return []
+  return listed.value.items.map(({ name, repository, cause, by, deletedMs }) => {
+    const who = cause === 'clean-up' ? 'A clean-up' : by
+    const restore = `aether trash restore ${shellWord(name)} --repository ${shellWord(repository)}`
+    return `${who} deleted ${name} on ${showTime(deletedMs)} UTC. To undo that: ${restore}`
+  })
 }
 
 function textOf({ artifact, through, found, asked, spared }: ArtifactSource): readonly string[] {

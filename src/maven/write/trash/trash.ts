@@ -1,5 +1,6 @@
 import type { Digest } from '../../../base/ids.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { parentOf, type Selector } from '../../model/selector.ts'
@@ -22,7 +23,14 @@ import type { Tree } from '../../store/tree.ts'
 import { forEachOf, type Stream } from '../../store/walk.ts'
 import type { Admission, AdmittedWrite } from '../admission.ts'
 import type { Actor } from '../entry-points.ts'
-import { dropItem, type IndexedItem, itemsIn, type TrashItem, trashPrefix } from './trash-index.ts'
+import {
+  dropItem,
+  type IndexedItem,
+  itemName,
+  itemsIn,
+  type TrashItem,
+  trashPrefix,
+} from './trash-index.ts'
 
 export type TrashParts = {
   readonly store: ArtifactStore
@@ -255,7 +263,9 @@ export class Trash {
       if (!found.ok) return err(storeRefusal(found.error))
       const present = found.value && recordIn({ ...found.value, sortKey })
       if (present !== undefined && present.sums.sha256 !== recordIn(entry)?.sums.sha256) {
-        const detail = `'${item.repository}' has ${sortKey} again, with other bytes: delete that first.`
+        // Without the id, the second attempt would bring back the file that has made way.
+        const restore = `aether trash restore ${shellWord(itemName(item))} --deletion ${shellWord(item.deletion.id)}`
+        const detail = `'${item.repository}' has ${sortKey} again, with other bytes: delete that first, and then: ${restore}`
         return err(refusal('exists', detail))
       }
       moves.push({ entry, to: found.value === undefined ? sortKey : undefined })

@@ -29,6 +29,21 @@ async function output(...args: string[]) {
   return stdout
 }
 
+test('the commands that why and a refused restore print bring back the first bytes', async () => {
+  const jar = await deploy('releases', 'com.twice:app:1.0')
+  const restoreIn = (text: string) => /aether (trash restore \S+ \S+ \S+)/.exec(text)[1].split(' ')
+  await output('delete', 'com.twice:app:1.0')
+  const why = await output('why', 'com.twice:app:1.0')
+  expect(why).toContain('admin deleted com.twice:app:1.0 on ')
+
+  await node.client.put(`releases/${jar}`, 'replacement')
+  const refused = await node.run(restoreIn(why))
+  expect(refused.stderr).toContain('delete that first')
+  await output('delete', 'com.twice:app:1.0')
+  await output(...restoreIn(refused.stderr))
+  expect(await node.get(jar)).toContain('com.twice:app:1.0')
+})
+
 test('delete, trash and restore', async () => {
   const jar = await deploy('releases', 'com.trash:app:1.0')
   expect(await output('delete', 'com.trash:app:1.0')).toBe(
