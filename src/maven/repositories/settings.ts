@@ -1,5 +1,7 @@
 import * as z from 'zod/mini'
 import {
+  ALL_SETTINGS,
+  flagOf,
   GROUP_IDS,
   REPOSITORY_TYPES,
   type RepositoryType,
@@ -108,11 +110,27 @@ export function checkAdded(
   const named = z.safeParse(RepositoryName, name)
   if (!named.success)
     return err(`"${name}" is not a valid name: ${named.error.issues[0]?.message}.`)
+  const misplaced = refuseSettingOfOtherType(name, given)
+  if (misplaced !== undefined) return err(misplaced)
   const read = readSettings(RepositorySchema, given)
   if (read.issues !== undefined)
     return err(`${read.issues.map((each) => each.message).join('; ')}.`)
   const fault = faultOf(name, { ...others, [name]: complete(read.value) })
   return fault === undefined ? ok(read.value) : err(`${fault}.`)
+}
+
+function refuseSettingOfOtherType(
+  name: string,
+  given: Readonly<Record<string, unknown>>,
+): string | undefined {
+  const type = String(given['type'])
+  if (!Object.hasOwn(REPOSITORY_TYPES, type)) return undefined
+  const setting = ALL_SETTINGS.find(
+    (each) => given[each.name] !== undefined && each.of.every((other) => other !== type),
+  )
+  if (setting === undefined) return undefined
+  const types = setting.of.join(' and ')
+  return `${flagOf(setting.name)} is only for ${types} repositories, and ${name} has the type ${type}.`
 }
 
 /** Adds the defaults. */

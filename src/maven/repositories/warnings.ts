@@ -12,12 +12,23 @@ export function warningsOn(
     return sentences(
       isIdle ? NO_MIN_AGE : warnOfMinutes('min-age', settings.minAge),
       settings.refuse?.length && !hasAdvisories ? NO_ADVISORIES : undefined,
+      warnOfBytes('storage-bytes-max', settings.storageBytesMax),
     )
   }
-  const { keepAge, keepUsed, cleanupInclude, cleanupExclude } = settings
-  if (!hasRules(settings)) return cleanupInclude?.length || cleanupExclude?.length ? [NO_RULES] : []
-  return sentences(warnOfMinutes('keep-age', keepAge), warnOfMinutes('keep-used', keepUsed))
+  const { keepAge, keepUsed, cleanupInclude, cleanupExclude, quota } = settings
+  const hasScope = cleanupInclude?.length || cleanupExclude?.length
+  const hasSnapshotRule = settings.snapshotBuildsMax || settings.dropReleasedSnapshots
+  return sentences(
+    hasScope && !hasRules(settings) ? NO_RULES : undefined,
+    hasSnapshotRule && settings.versions === 'release' ? NO_SNAPSHOTS : undefined,
+    warnOfMinutes('keep-age', keepAge),
+    warnOfMinutes('keep-used', keepUsed),
+    warnOfBytes('quota', quota),
+  )
 }
+
+const NO_SNAPSHOTS =
+  'snapshot-builds-max and drop-released-snapshots are for SNAPSHOT versions, which this repository does not take.'
 
 const NO_MIN_AGE = 'min-age-exempt has no effect without min-age.'
 
@@ -36,4 +47,13 @@ function warnOfMinutes(setting: string, text: string | undefined): string | unde
   if (digits === undefined) return undefined
   const days = Math.round(Number(digits) * 30)
   return `${setting} ${text} means minutes. For months write ${days}d, for minutes ${digits}min.`
+}
+
+/** Hardly a POM is smaller. */
+const LIKELY_BYTES_MIN = 1_024
+
+/** A sentence for a size whose unit was probably forgotten. */
+function warnOfBytes(setting: string, bytes: number | undefined): string | undefined {
+  if (!bytes || bytes >= LIKELY_BYTES_MIN) return undefined
+  return `${setting} ${bytes} means bytes. For gigabytes write ${bytes}GB.`
 }

@@ -16,7 +16,8 @@ test('each declared setting has a flag that sets it', () => {
 test('a setting is known to exactly the types of repository that declare it', () => {
   for (const { name, of } of ALL_SETTINGS) {
     const knownTo = Object.keys(REPOSITORY_TYPES).filter(
-      (type) => !checkAdded('a', { type, [name]: {} }, BUILT_IN).error.includes('unknown key'),
+      (type) =>
+        !/unknown key|is only for/.test(checkAdded('a', { type, [name]: {} }, BUILT_IN).error),
     )
     expect([name, knownTo]).toEqual([name, of])
   }

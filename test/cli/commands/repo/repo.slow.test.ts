@@ -284,7 +284,7 @@ test.each([
   [['add', 'other'], 'aether repo add other --url'],
   [['add', 'central'], 'aether repo add central --url'],
   [['add', 'other', '--members', 'nowhere'], 'nowhere, which is no repository'],
-  [['set', 'releases', '--deny', 'com.acme'], 'unknown key deny'],
+  [['set', 'releases', '--deny', 'com.acme'], 'deny is only for proxy repositories'],
   [['set', 'releases'], 'nothing to change'],
   [['set', 'none', '--offline'], "no repository 'none'"],
   [['set', '--all', '--deny', 'com.acme'], '--offline or --no-offline'],
