@@ -69,10 +69,24 @@ export async function runCli(
     const message = error.message.replace(/^error: /, '').replaceAll('\n', ' ')
     const command = commandIn(program, args)
     const name = command === program ? program.name() : `${program.name()} ${pathOf(command)}`
-    const failure = badUsage(message, `See ${name} --help.`)
+    const isUnknown = command === program && error.code === 'commander.unknownCommand'
+    const failure =
+      (isUnknown ? refuseSubcommand(program) : undefined) ??
+      badUsage(message, `See ${name} --help.`)
     return print(err(failure), args.includes('--json'), environment)
   }
   return exitCode
+}
+
+/** For a verb without its noun, such as `aether restore`. */
+function refuseSubcommand(program: Command): Failure | undefined {
+  const [verb] = program.args
+  const meant = program.commands
+    .flatMap((noun) => noun.commands)
+    .filter((command) => command.name() === verb)
+  if (meant.length === 0) return undefined
+  const message = `unknown command '${verb}' (Did you mean ${meant.map(pathOf).join(', ')}?)`
+  return badUsage(message, 'See aether --help.')
 }
 
 type GlobalFlags = { server?: string; token?: string; repository?: string[]; json?: boolean }

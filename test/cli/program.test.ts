@@ -4,6 +4,7 @@ import { aether, startServer } from './fixture.ts'
 
 test.each([
   [['deplo'], /unknown command 'deplo' \(Did you mean deploy\?\)/],
+  [['restore', 'g:a:1'], /Did you mean backup restore, .*trash restore/],
   [['deploy'], /missing required argument 'jar'/],
   [['versions', 'g:a', 'g:b'], /too many arguments/],
   [['route', 'test', '/shop'], /See aether route test --help\./],

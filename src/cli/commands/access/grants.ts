@@ -62,7 +62,17 @@ export async function list(who: string | undefined, { server }: Session): Outcom
   const grants = all.filter(isWanted)
   const rows = grants.map((it) => [it.subject, it.action, it.repository ?? '*', it.groupId ?? '*'])
   const table = plainTable(['who', 'may', 'repository', 'group'], rows)
-  return ok({ data: { grants }, text: rows.length === 0 ? plain(noGrantTo(who, all)) : table })
+  const lines = [rows.length === 0 ? plain(noGrantTo(who, all)) : table, ...otherRightsOf(who)]
+  return ok({ data: { grants }, text: lines.join('\n') })
+}
+
+/** The grants to a name are not all of its rights. */
+function otherRightsOf(who = ''): readonly string[] {
+  if (who.startsWith('token:')) return ['A token also has its role: aether token list']
+  if (who.startsWith('trust:')) return ['A trust rule also has its role: aether trust list']
+  if (who.startsWith('user:'))
+    return ['A user also has the rights of their groups: aether user list']
+  return []
 }
 
 function noGrantTo(who: string | undefined, grants: readonly Grant[]): string {

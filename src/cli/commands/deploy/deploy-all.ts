@@ -1,5 +1,8 @@
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { err, ok } from '../../../base/result.ts'
-import { badUsage } from '../../../client/failure.ts'
+import { shellWord } from '../../../base/shell-word.ts'
+import { badUsage, type Failure, refused } from '../../../client/failure.ts'
 import type { Outcome, Report, Session } from '../../session/session.ts'
 import { type DeployFlags, deploy, POM } from './deploy.ts'
 import { confirmPom, type NewPom } from './pom-check.ts'
@@ -10,6 +13,8 @@ export async function deployAll(
   flags: DeployFlags,
   session: Session,
 ): Outcome {
+  const mistake = refuseCoordinates(files, session.environment.cwd)
+  if (mistake !== undefined) return err(mistake)
   const [first = ''] = files
   const poms = files.filter((file) => POM.test(file))
   const checkPom = (pom: NewPom) => confirmPom(pom, poms, session)
@@ -22,7 +27,8 @@ export async function deployAll(
   for (const file of files) {
     const deployed = await deploy(file, flags, session, checkPom)
     if (!deployed.ok) {
-      const message = `${file}: ${deployed.error.message}`
+      const reason = deployed.error.message
+      const message = reason.startsWith(file) ? reason : `${file}: ${reason}`
       const done = `Stored before it: ${files.slice(0, reports.length).join(', ') || 'none'}.`
       return err({ ...deployed.error, message, lines: [...(deployed.error.lines ?? []), done] })
     }
@@ -32,3 +38,14 @@ export async function deployAll(
   const text = reports.map((report) => report.text.split('\n', 1)[0]).join('\n')
   return ok({ data: { artifacts: reports.map(({ data }) => data) }, text })
 }
+
+/** For `aether deploy app.jar com.acme:app:1.0`, before the jar is stored as something else. */
+function refuseCoordinates(files: readonly string[], cwd: string): Failure | undefined {
+  const gav = files.find((file) => GAV.test(file) && !existsSync(resolve(cwd, file)))
+  if (gav === undefined) return undefined
+  const [group = '', artifact = '', version = ''] = gav.split(':')
+  const flags = ['--group', group, '--artifact', artifact, '--version', version]
+  return refused(`${gav} is no file`, `Write coordinates as: ${flags.map(shellWord).join(' ')}`)
+}
+
+const GAV = /^[\w.-]+:[\w.-]+:[^:/\\]+$/

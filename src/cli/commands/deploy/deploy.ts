@@ -17,6 +17,7 @@ import {
 } from '../../../maven/index.ts'
 import { SERVICE_GROUP, type SliceManifest } from '../../../slice/index.ts'
 import { Progress } from '../../output/progress.ts'
+import { warn } from '../../output/warn.ts'
 import { type Part, partOfBytes, partOfFile } from '../../session/part.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { readSliceManifest } from '../slice/manifest.ts'
@@ -98,12 +99,15 @@ async function store(
   if (!parts.ok) return parts
   const repository =
     session.repository ?? (isSnapshot(coordinates.version) ? 'snapshots' : 'releases')
+  if (!isSnapshot(coordinates.version) && /snapshot$/i.test(coordinates.version)) {
+    warn(session, `${coordinates.version} is a release. A snapshot's version ends in -SNAPSHOT.`)
+  }
   const usable = await checkMainFile(file, target.value, repository, session)
-  if (!usable.ok) return usable
+  if (!usable.ok) return err(withDeployRight(usable.error))
   const ownPom = target.value.project?.pom
   const origin = { coordinates, hasOwnPom: ownPom !== undefined }
   const missing = await findMissing(parts.value, origin, repository, session)
-  if (!missing.ok) return missing
+  if (!missing.ok) return err(withDeployRight(missing.error))
   if (ownPom && checkPom && missing.value.some(({ path }) => path === pomPathOf(coordinates))) {
     const confirmed = await checkPom({ file, gav: coordinates, bytes: ownPom, repository })
     if (!confirmed.ok) return confirmed
@@ -117,6 +121,12 @@ async function store(
     if (!completed.ok) return completed
   }
   return ok(report(coordinates, repository, session, { files: stored.value, hasPom: hasPom.value }))
+}
+
+/** A deploy first reads what is stored, so the server names a smaller right than it takes. */
+function withDeployRight(failure: Failure): Failure {
+  const message = failure.message.replace('needs the right to read ', 'needs the right to deploy ')
+  return { ...failure, message }
 }
 
 /** A part, and whether it was uploaded; the server may have had it already. */

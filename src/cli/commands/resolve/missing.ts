@@ -1,4 +1,7 @@
+import { basename } from 'node:path'
+import { shellWord } from '../../../base/shell-word.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
+import { artifactPath, type Coordinates, parsePom } from '../../../maven/index.ts'
 import type { Session } from '../../session/session.ts'
 
 /** Why a file was not found: the repository may not exist. Otherwise returns `failure`. */
@@ -14,3 +17,37 @@ export async function missing(
     `Its repositories are listed at ${server.url}/repository/.`,
   )
 }
+
+/** The same for a file of an artifact, whose version may exist with other files. */
+export async function missingFile(
+  wanted: string,
+  coordinates: Coordinates,
+  repository: string,
+  session: Session,
+): Promise<Failure> {
+  const { server } = session
+  const { groupId, artifactId, version, extension, classifier } = coordinates
+  const artifact = `${groupId}:${artifactId}`
+  const place = `the repository ${repository} of ${server.url}`
+  const pomUrl = server.urlOf(
+    repository,
+    artifactPath({ groupId, artifactId, version, extension: 'pom' }),
+  )
+  const pom = await server.read(pomUrl)
+  if (!pom.ok || pom.value === undefined) {
+    const next = `See what there is: aether versions ${shellWord(artifact)}`
+    return missing(repository, session, refused(`${wanted} is not in ${place}`, next))
+  }
+  const message = `${artifact}:${version} has no file ${basename(artifactPath(coordinates))} in ${place}`
+  const facts = parsePom(pom.value)
+  const packaging = facts.ok ? facts.value.packaging : extension
+  if (classifier !== undefined || packaging === extension || !EXTENSIONS.has(packaging)) {
+    return refused(message, `Its files are listed at ${new URL('.', pomUrl)}`)
+  }
+  const main = `${artifact}:${version}@${packaging}`
+  const command = `aether resolve ${shellWord(main)} --repository ${shellWord(repository)}`
+  return refused(message, `Its packaging is ${packaging}: ${command}`)
+}
+
+/** The packagings that are also the extension of the main file. */
+const EXTENSIONS: ReadonlySet<string> = new Set(['pom', 'jar', 'war', 'ear', 'rar', 'aar', 'zip'])

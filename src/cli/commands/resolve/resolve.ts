@@ -6,7 +6,6 @@ import { Transform, type Writable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { RequestError } from 'got'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { shellWord } from '../../../base/shell-word.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import type { Download } from '../../../client/server.ts'
 import { connectionFailure } from '../../../client/server-failure.ts'
@@ -19,7 +18,7 @@ import {
 import { Progress } from '../../output/progress.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { chooseVersion } from './choice.ts'
-import { missing } from './missing.ts'
+import { missingFile } from './missing.ts'
 
 /** `aether resolve g:a:v`: downloads one file of an artifact and verifies its checksum. */
 export async function resolve(
@@ -48,12 +47,7 @@ export async function resolve(
   const download = await session.server.open(url)
   if (!download.ok) return download
   if (download.value === undefined) {
-    const { groupId, artifactId } = coordinates.value
-    const failure = refused(
-      `${text} is not in the repository ${repository} of ${session.server.url}`,
-      `See what there is: aether versions ${shellWord(`${groupId}:${artifactId}`)}`,
-    )
-    return err(await missing(repository, session, failure))
+    return err(await missingFile(text, coordinates.value, repository, session))
   }
   const target = output ?? basename(path)
   const received = await receive(download.value, url, target, session)
