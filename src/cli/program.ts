@@ -38,6 +38,7 @@ import { collect } from './input/collect.ts'
 import { repositoryOption, withoutServer } from './input/global-options.ts'
 import { numberFlag } from './input/number-flag.ts'
 import { pathOf, warnOfUnusedOptions } from './input/unused-options.ts'
+import { collectFiles } from './input/wildcards.ts'
 import { NeedsLinux, refuseNodesOn } from './input/windows.ts'
 import { warn } from './output/warn.ts'
 import { keptLogin, keptToken } from './session/kept-tokens.ts'
@@ -208,7 +209,8 @@ function defineStartAndStop(
 /** The commands for artifacts. */
 function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): void {
   program
-    .command('deploy <jar...>')
+    .command('deploy')
+    .argument('<jar...>', 'jars, POMs or other files', collectFiles)
     .addOption(
       repositoryOption('where to store them (default: releases or snapshots, by the version)'),
     )

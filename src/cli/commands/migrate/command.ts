@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { collectFiles } from '../../input/wildcards.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import type { MigrateFlags } from './migrate.ts'
 
@@ -23,6 +24,7 @@ export function defineMigrate(
     .option(
       '--replay <logs...>',
       "only ask this server for the reads in Nexus's request.log, without counting them as use",
+      collectFiles,
     )
     .action((url: string, flags: MigrateFlags) =>
       run(async (session) => (await import('./migrate.ts')).migrate(url, flags, session)),

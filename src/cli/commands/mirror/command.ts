@@ -1,7 +1,10 @@
 import type { Command } from 'commander'
 import { repositoryOption, withoutServer } from '../../input/global-options.ts'
+import { collectFiles } from '../../input/wildcards.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import type { ExportFlags } from './export.ts'
+
+const PARTS = 'files that aether mirror export has written'
 
 /** Adds `aether mirror …`. `run` executes a command and prints its result. */
 export function defineMirror(
@@ -13,20 +16,23 @@ export function defineMirror(
     .description('carry what builds need into closed networks')
   defineFilling(mirror, run)
   defineKeys(mirror, run)
-  withoutServer(mirror.command('verify <part...>'))
+  withoutServer(mirror.command('verify'))
+    .argument('<part...>', PARTS, collectFiles)
     .description('check parts without a server: that they are whole, and who signed them')
     .option('--trusted <key>', 'the public key that must have signed them, or its file')
     .action((parts: string[], { trusted }: { trusted?: string }) =>
       run(async (session) => (await import('./verify.ts')).verify(parts, trusted, session)),
     )
-  withoutServer(mirror.command('approve <part...>'))
+  withoutServer(mirror.command('approve'))
+    .argument('<part...>', PARTS, collectFiles)
     .description('check parts and add a signature to each')
     .requiredOption('--key <file>', 'the private key to sign with')
     .action((parts: string[], { key }: { key: string }) =>
       run(async (session) => (await import('./verify.ts')).approve(parts, key, session)),
     )
   mirror
-    .command('import <part...>')
+    .command('import')
+    .argument('<part...>', PARTS, collectFiles)
     .description('take parts in, in any order and any number of times')
     .option('--allow-untrusted', 'also without the signature of a trusted key')
     .action((parts: string[], flags: { allowUntrusted?: boolean }) =>
