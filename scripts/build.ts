@@ -10,7 +10,7 @@
 import { createHash } from 'node:crypto'
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { type BuildOptions, build } from 'esbuild'
 import { stringify } from 'smol-toml'
 import { packJar } from '../src/cli/commands/slice/jar.ts'
@@ -36,7 +36,7 @@ const isRelease = process.argv.includes('--release')
 const home = resolve(process.argv.slice(2).find((arg) => !arg.startsWith('--')) ?? root)
 
 /** The directory of the package to which a file belongs. */
-const PACKAGE = /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/
+const PACKAGE = /^.*[/\\]node_modules[/\\](?:@[^/\\]+[/\\])?[^/\\]+/
 
 /** Node prints the whole line in which an uncaught error was thrown. */
 const LINE_LENGTH = 200
@@ -137,7 +137,8 @@ async function licencesOf(inputs: readonly string[]): Promise<File> {
 /** The file `service.toml` beside the entry, with the admin methods that its process has. */
 async function descriptorOf(entry: string, isolation: Service['isolation']): Promise<Buffer> {
   const text = await readFile(`${root}${dirname(entry)}/service.toml`, 'utf8')
-  const { slice } = isolation === 'inline' ? { slice: {} } : await import(`${root}${entry}`)
+  const url = pathToFileURL(`${root}${entry}`).href
+  const { slice } = isolation === 'inline' ? { slice: {} } : await import(url)
   const admin = (slice.admin ?? []).map((method: AdminMethod) => method.describe())
   const bytes = Buffer.from(admin.length === 0 ? text : `${text}\n${stringify({ admin })}\n`)
   const read = parseDescriptor(bytes)

@@ -58,8 +58,10 @@ test.skipIf(spawnSync(process.execPath, ['--version'], nobody).status !== 0)(
 
 /** What npm makes of a Git URL: the files that the manifest names, below node_modules and beside the packages. */
 function installFromGit(): string {
-  const root = temporaryDirectory()
-  chmodSync(root, 0o755)
+  const parent = temporaryDirectory()
+  chmodSync(parent, 0o755)
+  // Like every path on Windows, this one cannot be imported as it is.
+  const root = join(parent, 'Java and C#')
   const installed = join(root, 'node_modules/aether')
   mkdirSync(installed, { recursive: true })
   for (const name of [
