@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Maven } from '../../../clients/maven.ts'
 import { ClusterFixture } from '../../../fixture/cluster.ts'
 import { basic, NEXUS_ADMIN, type Nexus, startNexus } from '../../../fixture/nexus.ts'
@@ -14,7 +14,6 @@ import { Publisher } from '../mirror/sides.ts'
 import { buildAll } from './builds.ts'
 import { CI, changeHosted, fillUntidily, INTERNAL, LEFTOVERS } from './untidy-nexus.ts'
 
-const SLOW = { timeout: 10 * 60_000 }
 const directory = temporaryDirectory()
 const maven = new Maven(directory, '')
 
@@ -76,37 +75,35 @@ function asCi(path: string, init: RequestInit = {}) {
 
 const requestLog = () => join(nexus.data, 'log/request.log')
 
-test('the plan names what is stricter here, and how many requests it makes', SLOW, async () => {
-  const logged = () => readFileSync(requestLog(), 'utf8').split('"Aether/').length
-  plan = await succeed(`migrate ${nexus.url} --dry-run`)
-  expect(plan).toContain('aether claim share org.commons:commons-x --with maven-central')
-  expect(plan).toMatch(/The upstream of vendor fails .* maven-public would answer 503/)
-  expect(plan).toMatch(/once-mixed.*jar: Nexus does not serve it/)
-  expect(plan).toContain('challenge_anonymous = true')
-  await startNodesWith(/realm = ".*"/.exec(plan)[0])
+describe('the steps of one migration', { shuffle: false, timeout: 10 * 60_000 }, () => {
+  test('the plan names what is stricter here, and how many requests it makes', async () => {
+    const logged = () => readFileSync(requestLog(), 'utf8').split('"Aether/').length
+    plan = await succeed(`migrate ${nexus.url} --dry-run`)
+    expect(plan).toContain('aether claim share org.commons:commons-x --with maven-central')
+    expect(plan).toMatch(/The upstream of vendor fails .* maven-public would answer 503/)
+    expect(plan).toMatch(/once-mixed.*jar: Nexus does not serve it/)
+    expect(plan).toContain('challenge_anonymous = true')
+    await startNodesWith(/realm = ".*"/.exec(plan)[0])
 
-  const [, ...announced] = /This plan took (\d+) requests.* about (\d+) more/.exec(plan)
-  const requests = Number(announced[0]) + Number(announced[1])
-  const earlier = logged()
-  const { exitCode, stdout, stderr } = await cli(`migrate ${nexus.url} --yes --json`)
-  expect(Math.abs(logged() - earlier - requests)).toBeLessThan(requests / 10)
-  expect(exitCode, stderr).toBe(1)
+    const [, ...announced] = /This plan took (\d+) requests.* about (\d+) more/.exec(plan)
+    const requests = Number(announced[0]) + Number(announced[1])
+    const earlier = logged()
+    const { exitCode, stdout, stderr } = await cli(`migrate ${nexus.url} --yes --json`)
+    expect(Math.abs(logged() - earlier - requests)).toBeLessThan(requests / 10)
+    expect(exitCode, stderr).toBe(1)
 
-  const { copy, answers } = JSON.parse(stdout)
-  const missing = copy.missing.map(({ file }) => file.replace(`${nexus.url}/repository/`, ''))
-  expect(missing.filter((it) => !it.endsWith('/maven-metadata.xml')).sort()).toEqual(LEFTOVERS)
-  expect(answers.different).toMatchObject([
-    { path: 'com/acme/core/maven-metadata.xml', why: 'it also lists 1.11' },
-    { path: 'org/commons/commons-x/maven-metadata.xml', why: 'it lacks 1.0, 2.0' },
-    { path: 'org/orm/orm/maven-metadata.xml', why: 'it lacks 5.0.1' },
-  ])
-  plan += answers.different.map(({ next }) => `${next}\n`).join('')
-})
+    const { copy, answers } = JSON.parse(stdout)
+    const missing = copy.missing.map(({ file }) => file.replace(`${nexus.url}/repository/`, ''))
+    expect(missing.filter((it) => !it.endsWith('/maven-metadata.xml')).sort()).toEqual(LEFTOVERS)
+    expect(answers.different).toMatchObject([
+      { path: 'com/acme/core/maven-metadata.xml', why: 'it also lists 1.11' },
+      { path: 'org/commons/commons-x/maven-metadata.xml', why: 'it lacks 1.0, 2.0' },
+      { path: 'org/orm/orm/maven-metadata.xml', why: 'it lacks 5.0.1' },
+    ])
+    plan += answers.different.map(({ next }) => `${next}\n`).join('')
+  })
 
-test(
-  'the named commands leave only the blocked files, and the last run undoes nothing',
-  SLOW,
-  async () => {
+  test('the named commands leave only the blocked files, and the last run undoes nothing', async () => {
     const commands = plan.match(/(?<=aether )(claim share org.*|repo set \S+ --offline|block \S+)/g)
     for (const command of new Set(commands)) {
       await succeed(command.startsWith('block') ? `${command} --reason unlisted` : command)
@@ -119,41 +116,43 @@ test(
     const blocked = ['jar', 'pom'].map((it) => ({ path: `com/acme/core/1.11/core-1.11.${it}` }))
     expect(last.answers).toMatchObject({ different: blocked, upstreams: [] })
     expect(last.answers.anonymous).toBeGreaterThan(0)
-  },
-)
+  })
 
-test("the reads in Nexus's log would pass, and their replay counts no use", SLOW, async () => {
-  const used = async () => {
-    const url = `${cluster.node('a').origin}/service/rest/v1/assets?repository=maven-releases`
-    const { items } = await (await fetch(url, { headers: cluster.credentials })).json()
-    return items.map(({ lastDownloaded }) => lastDownloaded)
-  }
-  const earlier = await used()
-  const { reads } = JSON.parse(
-    await succeed(`migrate ${nexus.url} --replay ${requestLog()} --json`),
-  )
-  expect(reads).toBeGreaterThan(30)
-  expect(await used()).toEqual(earlier)
-})
+  test("the reads in Nexus's log would pass, and their replay counts no use", async () => {
+    const used = async () => {
+      const url = `${cluster.node('a').origin}/service/rest/v1/assets?repository=maven-releases`
+      const { items } = await (await fetch(url, { headers: cluster.credentials })).json()
+      return items.map(({ lastDownloaded }) => lastDownloaded)
+    }
+    const earlier = await used()
+    const { reads } = JSON.parse(
+      await succeed(`migrate ${nexus.url} --replay ${requestLog()} --json`),
+    )
+    expect(reads).toBeGreaterThan(30)
+    expect(await used()).toEqual(earlier)
+  })
 
-test('Maven, Gradle and Ivy get the same files', SLOW, async () => {
-  const script = readFileSync(join(directory, '127.0.0.1.tokens.sh'), 'utf8')
-  for (const [, line] of script.matchAll(/^aether (.*)/gm)) {
-    const kept = line.startsWith('token create') ? ` --keep-password ${CI.name} --expires 30d` : ''
-    await succeed(line + kept, CI.password)
-  }
-  expect(Object.keys(before.gradle)).toEqual(
-    expect.arrayContaining(['commons-x-2.0.jar', 'orm-5.0.2.redhat-1.jar', 'core-1.10.jar']),
-  )
-  for (const jars of Object.values(before)) expect(Object.keys(jars).length).toBeGreaterThan(7)
-  expect(await buildAll(maven, ivy, cluster.node('c').origin)).toEqual(before)
-})
+  test('Maven, Gradle and Ivy get the same files', async () => {
+    const script = readFileSync(join(directory, '127.0.0.1.tokens.sh'), 'utf8')
+    for (const [, line] of script.matchAll(/^aether (.*)/gm)) {
+      const kept = line.startsWith('token create')
+        ? ` --keep-password ${CI.name} --expires 30d`
+        : ''
+      await succeed(line + kept, CI.password)
+    }
+    expect(Object.keys(before.gradle)).toEqual(
+      expect.arrayContaining(['commons-x-2.0.jar', 'orm-5.0.2.redhat-1.jar', 'core-1.10.jar']),
+    )
+    for (const jars of Object.values(before)) expect(Object.keys(jars).length).toBeGreaterThan(7)
+    expect(await buildAll(maven, ivy, cluster.node('c').origin)).toEqual(before)
+  })
 
-test('CI deploys, reads sites and new libraries, and no upstream has learnt a name', async () => {
-  const deploy = { method: 'PUT', body: pomOf('com.acme', 'late', '2') }
-  expect((await asCi('maven-releases/com/acme/late/2/late-2.pom', deploy)).status).toBe(201)
-  expect((await asCi('maven-public/com/acme/late/1/late-1.pom')).status).toBe(200)
-  expect((await asCi('maven-public/org/fresh/fresh/1.0/fresh-1.0.jar')).status).toBe(200)
-  expect(await (await asCi('sites/core/index.html')).text()).toBe('<h1>Core</h1>')
-  expect(central.upstream.requests.filter(({ path }) => INTERNAL.test(path))).toEqual([])
+  test('CI deploys, reads sites and new libraries, and no upstream has learnt a name', async () => {
+    const deploy = { method: 'PUT', body: pomOf('com.acme', 'late', '2') }
+    expect((await asCi('maven-releases/com/acme/late/2/late-2.pom', deploy)).status).toBe(201)
+    expect((await asCi('maven-public/com/acme/late/1/late-1.pom')).status).toBe(200)
+    expect((await asCi('maven-public/org/fresh/fresh/1.0/fresh-1.0.jar')).status).toBe(200)
+    expect(await (await asCi('sites/core/index.html')).text()).toBe('<h1>Core</h1>')
+    expect(central.upstream.requests.filter(({ path }) => INTERNAL.test(path))).toEqual([])
+  })
 })

@@ -34,6 +34,8 @@ beforeEach(() => {
 afterEach(async () => {
   const headers = { Authorization: `Bearer ${server.token}` }
   await client.send('DELETE', '/repository/libs/com', { headers })
+  // Copies outlive their repository, and the next one of that name would inherit them.
+  await repo('evict', 'central')
   for (const name of ['central', 'libs']) {
     await client.send('DELETE', `/api/v1/repositories/${name}`, { headers })
   }
