@@ -2,7 +2,12 @@
 import type { NodeId } from '../../src/base/ids.ts'
 import type { MembershipChange, MembershipSnapshot } from '../../src/cluster/control/members.ts'
 import { VOTERS_MAX } from '../../src/cluster/control/members.ts'
-import { decodeSnapshot, quorum, type SlotNumber } from '../../src/cluster/rabia/index.ts'
+import {
+  decodeSnapshot,
+  type LogRecord,
+  quorum,
+  type SlotNumber,
+} from '../../src/cluster/rabia/index.ts'
 import type { Cluster, Observer } from './cluster.ts'
 import { pinsOf } from './fence.ts'
 import { HostedFile } from './hosted-file.ts'
@@ -18,7 +23,11 @@ export class Operator implements Observer {
   readonly #cluster: Cluster
   readonly #random: Random
   readonly #goals = new Map<NodeId, Goal>()
+  /** The last slot whose decision is on the disk of each node. */
+  readonly #durableSlots = new Map<NodeId, SlotNumber>()
   #current: MembershipSnapshot
+  /** The slot that has led to the current members. */
+  #changeSlot = 0
   #goalCount = 0
 
   constructor(cluster: Cluster) {
@@ -50,8 +59,15 @@ export class Operator implements Observer {
     return this.#goals.size === 0
   }
 
-  changed(_: NodeId, __: SlotNumber, membership: MembershipSnapshot): void {
-    if (membership.epoch > this.#current.epoch) this.#current = membership
+  changed(_: NodeId, slot: SlotNumber, membership: MembershipSnapshot): void {
+    if (membership.epoch <= this.#current.epoch) return
+    this.#current = membership
+    this.#changeSlot = slot
+  }
+
+  persisted(node: NodeId, records: readonly LogRecord[]): void {
+    const decision = records.findLast(({ kind }) => kind === 'decision')
+    if (decision !== undefined) this.#durableSlots.set(node, decision.slot)
   }
 
   /** Starts a node with an empty disk and makes it a member. */
@@ -77,6 +93,7 @@ export class Operator implements Observer {
   lose(node: NodeId): boolean {
     const isSpare = this.voters.length > 2 || !this.voters.includes(node)
     if (!isSpare || this.#goals.has(node) || !this.#isKnown(node)) return false
+    if (!this.#isChangeDurableWithout(node)) return false
     // With its disk it would lose what it knows of the others, and begin anew by itself.
     if (this.#cluster.configurationOf(node).founders.join() === node) return false
     if (this.#isPursuing('replace') || this.#isPursuing('leave')) return false
@@ -114,6 +131,16 @@ export class Operator implements Observer {
       if (incarnation === undefined) return this.members.includes(id)
       return this.incarnationOf(id) === incarnation
     })
+  }
+
+  /**
+   * A decision is synced up to a tick after it is applied. Until then a power loss brings the former
+   * voters back, and two of them cannot do without one.
+   */
+  #isChangeDurableWithout(node: NodeId): boolean {
+    return this.voters.some(
+      (voter) => voter !== node && (this.#durableSlots.get(voter) ?? 0) >= this.#changeSlot,
+    )
   }
 
   #isPursuing(kind: Goal['kind']): boolean {

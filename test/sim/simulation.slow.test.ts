@@ -20,6 +20,12 @@ describe('seeds', () => {
     expect(histories[0]?.traceHash).not.toBe(histories[1]?.traceHash)
   })
 
+  test('no disk is lost while a power loss has undone the promotion of the third voter', () => {
+    const { violation, faults } = simulate({ seed: 329_539_366 })
+    expect(violation).toBeUndefined()
+    expect(faults['disk-lost']).toBeGreaterThan(0)
+  })
+
   test('leaving out a fault changes nothing before it', () => {
     const whole: string[] = []
     const without: string[] = []
