@@ -119,7 +119,8 @@ describe.skipIf(isMissing && !isRequired)('a staged release on three nodes', () 
     MODULES.map((name) => [`${name}/src/main/java/${name}/A.java`, `package ${name}; class A {}`]),
   )
 
-  describe('Maven', () => {
+  // The last test resolves what the others have published.
+  describe('Maven', { shuffle: false }, () => {
     let user: Developer
     const DEPLOY = [mvn, '-B', 'deploy', '-Dmaven.build.cache.remote.save.enabled=true']
 
