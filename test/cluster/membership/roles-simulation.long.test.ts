@@ -395,12 +395,17 @@ describe('a disk that stalls', () => {
       expect(world.leads(n1)).toBe(true)
     }))
 
-  test('moves nothing when it is only slow, or when all disks stall', () =>
+  test('costs them only after some seconds when it is merely slow', () =>
     each(async (world, victim) => {
       world.setDiskWait(victim, 6)
-      expect(await versionAfter(world, 20)).toBe(1)
+      expect(await versionAfter(world, 6)).toBe(1)
+      expect(await replaced(world, victim)).toBeLessThan(4_000)
+    }))
+
+  test('moves nothing when all disks are slow, or stall', () =>
+    each(async (world) => {
       for (const id of world.ids) world.setDiskWait(id, 4)
-      await world.run(1)
+      expect(await versionAfter(world, 20)).toBe(1)
       for (const id of world.ids) {
         world.setDiskWait(id, 8)
         expect(await versionAfter(world, 1)).toBe(1)
