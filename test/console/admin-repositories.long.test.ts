@@ -358,7 +358,7 @@ test('a build cache is added, shows its hits, misses and size, and is removed', 
   await page.reload()
   await see(page, '2.0 KB of 1.0 GB')
   await page.getByRole('tab', { name: 'settings.gradle', exact: true }).click()
-  await page.getByText(`url = '${admin.url}/repository/outputs/'`).waitFor()
+  await page.getByText(`url = "${admin.url}/repository/outputs/"`).waitFor()
   await checkPage(page, 'repository-cache')
   await follow(page, 'Repositories')
   await rows(page, 'Build caches', /outputs\s*3\s*1\s*2.0 KB/).waitFor()
