@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { parsePasswordLink, passwordLink } from '../../../src/base/password-link.ts'
 import { newLocalUser, requireLink } from '../../../src/node/access/users/local-user.ts'
 import { suspendIfUnconfirmed } from '../../../src/node/access/users/suspension.ts'
+import { freePort } from '../../fixture/port.ts'
 import type { Server } from '../../fixture/server.ts'
 import { Actor, addLocalUser, startCompany } from './fixture.ts'
 
@@ -62,11 +63,14 @@ test('a link that names this machine comes with a remark', async () => {
 })
 
 test('links begin with public_url, whichever address the administrator uses', async () => {
-  const company = await startCompany('public_url = "https://maven.test/aether"')
+  // The fixture reads the port from the URL that the node prints.
+  const port = await freePort()
+  const publicUrl = `https://maven.test:${port}/aether`
+  const company = await startCompany(`public_url = "${publicUrl}"`, { port })
   onTestFinished(() => company.server.stop())
   for (const command of ['user add ann', 'user reset ann']) {
     const { stdout, stderr } = await company.admin.run(command)
-    expect(parsePasswordLink(stdout).serverUrl).toBe('https://maven.test/aether')
+    expect(parsePasswordLink(stdout).serverUrl).toBe(publicUrl)
     expect(stderr).not.toContain('replace')
   }
 })
