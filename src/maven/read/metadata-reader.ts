@@ -42,9 +42,10 @@ export type Generated = { readonly bytes: Uint8Array; readonly modifiedMs: numbe
 
 /**
  * `listed`: of an artifact that a hosted member lists. `stored`: also of one that has no complete
- * version at all, such as reports without POMs. `any`: also of one that only proxies have.
+ * version at all, such as reports without POMs. `complete`: of one that any member lists, also a
+ * proxy. `any`: of all these.
  */
-export type WantedVersions = 'listed' | 'stored' | 'any'
+export type WantedVersions = 'listed' | 'stored' | 'complete' | 'any'
 
 /** Derives `maven-metadata.xml` from the records of all members, without blocked versions. */
 export class MetadataReader {
@@ -98,10 +99,10 @@ export class MetadataReader {
       const derive = () => artifactMetadata(artifact, files, marks)
       const metadata = this.#artifacts.of(facts.value, directory, derive)
       if (metadata !== undefined) listed.push(metadata)
-      else if (which !== 'listed') incomplete.push(storedMetadata(files, marks))
+      else if (which === 'stored' || which === 'any') incomplete.push(storedMetadata(files, marks))
     }
     const copies =
-      layout.kind === 'metadata' && (listed.length > 0 || which === 'any')
+      layout.kind === 'metadata' && (listed.length > 0 || which === 'complete' || which === 'any')
         ? await this.#parts.proxies.metadataOfCopies(repository, layout)
         : ok([])
     if (!copies.ok) return copies

@@ -13,7 +13,7 @@ import {
   type VersionFile,
 } from '../read/stored-versions.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
-import { offeredVersions } from './newest-version.ts'
+import { unlistedFiles } from './newest-version.ts'
 import { fits, type NexusQuery } from './nexus-query.ts'
 import { rankByWords, withChecksum } from './ranking.ts'
 import { hasChecksum, type SearchParts } from './search.ts'
@@ -193,10 +193,9 @@ async function inOrder(
   const files = isExact ? [] : descending.flatMap(({ matching }) => matching)
   const unlisted = new Set<VersionFile | undefined>()
   for (const [artifactDirectory, own] of Map.groupBy(files, (it) => it.layout.artifactDirectory)) {
-    const versions = await offeredVersions(reader, scope, scope.placesOf(artifactDirectory))
-    if (!versions.ok) return versions
-    const offered = new Set(versions.value)
-    for (const file of own) if (!offered.has(file.layout.baseVersion)) unlisted.add(file)
+    const found = await unlistedFiles(reader, scope, artifactDirectory, own)
+    if (!found.ok) return found
+    for (const file of found.value) unlisted.add(file)
   }
   const { first = [], last = [] } = Object.groupBy(descending, ({ matching }) =>
     unlisted.has(matching[0]) ? 'last' : 'first',

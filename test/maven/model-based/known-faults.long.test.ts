@@ -55,6 +55,11 @@ const SEQUENCES = {
     ...deploy(),
     VERSIONS,
   ],
+  'a fetched jar is not the newest while our deploy of its version is incomplete': [
+    get('com.acme:app'),
+    { kind: 'put', ...JAR, extension: 'pom' },
+    VERSIONS,
+  ],
   'a version that the metadata lacks is not the newest': [
     ...deploy(),
     { kind: 'put', ...JAR, version: '2.0' },
