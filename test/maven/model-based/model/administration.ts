@@ -21,7 +21,9 @@ export const ADMINISTRATION_RULES = {
   },
 
   grant(site: Site, { grant }) {
-    return audited(site, 'grant', () => site.grants.set(JSON.stringify(grant), grant))
+    const key = JSON.stringify(grant)
+    if (site.grants.has(key)) return anyOf('done')
+    return audited(site, 'grant', () => site.grants.set(key, grant))
   },
 
   revokeGrants(site: Site, { subject }) {

@@ -36,7 +36,8 @@ export function download(site: Site, step, _answer, world): (Outcome & { file?: 
     return anyOf(404, ...denied, ...when(!showsAll, 403))
   }
   if (site.repositories.central.offline) {
-    return anyOf(site.filesAt(versionOf(proxied)).length > 0 ? 404 : 403, ...denied)
+    const hasJar = site.filesAt({ ...proxied, extension: 'jar' }).length > 0
+    return anyOf(hasJar ? 404 : 403, ...denied)
   }
   const copy = { ...proxied, build: 'upstream' }
   return [{ answer: copy.build, effect: () => site.store(copy), file: copy }]
