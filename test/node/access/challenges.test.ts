@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { readConfig } from '../../../src/node/config/config.ts'
 import { pomPath, startCompany } from './fixture.ts'
 
@@ -31,6 +31,7 @@ test('a group that challenges gives nothing without a token, also after members 
   const { admin, anonymous } = company
   await admin.deploy('com.acme:lib:1.0')
   await admin.ok('grant anonymous read')
+  onTestFinished(() => admin.ok('access revoke anonymous read'))
   const pom = pomPath('com.acme:lib:1.0')
   const paths = [pom, `${pom}.sha1`, 'com/acme/lib/maven-metadata.xml', 'com/acme/']
   const statuses = async (actor, repository) => [

@@ -45,27 +45,31 @@ async function openIndex() {
   return { ...opened, update, deploy, entriesOf }
 }
 
-test('after any deploys and deletes the index equals one that is built from nothing', async () => {
-  const step = fc.record({
-    version: fc.constantFrom('1', '2', '3'),
-    needs: fc.option(fc.subarray(['x:y:1', 'x:z:2', 'x:missing:7'])),
-  })
-  const check = async (steps) => {
-    const { deploy, remove, update, entriesOf, close } = await openIndex()
-    await Promise.all([deploy('x:y:1', ['x:z:1']), deploy('x:z:1', []), deploy('x:z:2', [])])
-    for (const { version, needs } of steps) {
-      const name = `com.acme:app:${version}`
-      await remove(`${stemOf(name)}.pom`)
-      if (needs !== null) await deploy(name, needs)
-      await update('kept', { ...KEY, versions: [version] })
+test(
+  'after any deploys and deletes the index equals one that is built from nothing',
+  async () => {
+    const step = fc.record({
+      version: fc.constantFrom('1', '2', '3'),
+      needs: fc.option(fc.subarray(['x:y:1', 'x:z:2', 'x:missing:7'])),
+    })
+    const check = async (steps) => {
+      const { deploy, remove, update, entriesOf, close } = await openIndex()
+      await Promise.all([deploy('x:y:1', ['x:z:1']), deploy('x:z:1', []), deploy('x:z:2', [])])
+      for (const { version, needs } of steps) {
+        const name = `com.acme:app:${version}`
+        await remove(`${stemOf(name)}.pom`)
+        if (needs !== null) await deploy(name, needs)
+        await update('kept', { ...KEY, versions: [version] })
+      }
+      await update('fresh', KEY)
+      expect(await entriesOf('kept')).toEqual(await entriesOf('fresh'))
+      await close()
     }
-    await update('fresh', KEY)
-    expect(await entriesOf('kept')).toEqual(await entriesOf('fresh'))
-    await close()
-  }
-  const property = fc.asyncProperty(fc.array(step, { maxLength: 8 }), check)
-  await fc.assert(property, { numRuns: rounds(15, 300) })
-})
+    const property = fc.asyncProperty(fc.array(step, { maxLength: 8 }), check)
+    await fc.assert(property, { numRuns: rounds(15, 300) })
+  },
+  rounds(60_000, 900_000),
+)
 
 test('tells which of many libraries have a posting', async () => {
   const { deploy, update, map, close } = await openIndex()

@@ -1,5 +1,5 @@
 import { zstdCompressSync } from 'node:zlib'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test } from 'vitest'
 import { alertMessageOf } from '../../../../src/node/audit/webhook.ts'
 import { Upstream } from '../../../fixture/upstream.ts'
 import { startReceiver } from '../../../node/audit/receiver.ts'
@@ -18,13 +18,13 @@ const TERMS = ['--reason', 'accepted', '--until', '9d']
 let node: Awaited<ReturnType<typeof openTestNode>>
 let upstream: Upstream
 
-beforeAll(async () => {
+beforeEach(async () => {
   ;[node, upstream] = await Promise.all([openTestNode(), Upstream.start()])
   await node.json('repo', 'add', 'central', '--url', upstream.url)
   await node.load(LOG4SHELL, MALWARE)
 })
 
-afterAll(() => Promise.all([node.close(), upstream.close()]))
+afterEach(() => Promise.all([node.close(), upstream.close()]))
 
 async function deploy(name: string, files, needs = []) {
   for (const [ending, body] of Object.entries({ ...files, '.pom': pomOf(name, { needs }) })) {
