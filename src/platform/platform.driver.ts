@@ -17,7 +17,7 @@ import { InstanceLogs } from './agent/logs.driver.ts'
 import { NodeLease } from './agent/node-lease.driver.ts'
 import { Preparation } from './agent/preparation.driver.ts'
 import { RunnerConnection } from './agent/runner-connection.driver.ts'
-import { StatusReports } from './agent/status-reports.driver.ts'
+import { StatusReports, type StatusReportsOptions } from './agent/status-reports.driver.ts'
 import { classPathListsIn, digestsIn, LEASE_MS, leaseMsOf } from './agent/tasks.ts'
 import { Autoscaler } from './autoscaler/autoscaler.driver.ts'
 import { type AgedFigure, LoadMeter } from './autoscaler/load-meter.ts'
@@ -48,6 +48,7 @@ import type { InstanceReport, NodeReport } from './state/report.ts'
 import { PlatformState } from './state/state.driver.ts'
 
 export type PlatformOptions = ServiceOptions & {
+  readonly members: StatusReportsOptions['members']
   readonly zone: string | undefined
   readonly map: DistributedMap
   readonly network: PeerNetwork

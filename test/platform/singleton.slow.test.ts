@@ -69,6 +69,36 @@ test('a blueprint that is deleted while a node gets its answers late ends there 
   expect(cluster.runs).toHaveLength(4)
 })
 
+test('an earlier outage of its node does not shorten the wait for a takeover', async () => {
+  const { cluster, clock, home } = await running()
+  cluster.kill(home)
+  await clock.advance(4_000)
+  cluster.heal()
+  await clock.advance(2_000)
+  // The next leader gets no heartbeats, but the third node keeps the lease valid.
+  cluster.setLink(home, othersThan(home)[0], 'cut')
+  await clock.advance(10_000)
+  cluster.freeze(home)
+  await clock.advance(20_000)
+  expect(cluster.running('job')).toHaveLength(1)
+  expect(overlaps(cluster)).toEqual([])
+})
+
+test('its node comes back while the leader is frozen: nothing is taken over', async () => {
+  const { cluster, clock, home } = await running()
+  const [leader] = othersThan(home)
+  cluster.kill(home)
+  await clock.advance(3_000)
+  cluster.freeze(leader)
+  cluster.setLink(home, leader, 'cut')
+  cluster.start(home)
+  await clock.advance(15_000)
+  cluster.heal()
+  await clock.advance(20_000)
+  expect(cluster.running('job')).toMatchObject([{ node: home }])
+  expect(overlaps(cluster)).toEqual([])
+})
+
 const seeds = Array.from({ length: rounds(4, 200) }, (_, at) => SEED + at)
 
 test.each(seeds)('seed %i: whatever fails, it never runs twice, and all is back', async (seed) => {

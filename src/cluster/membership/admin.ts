@@ -11,6 +11,8 @@ import type { MemberState } from './detector.ts'
 export interface ClusterAdmin {
   /** What this node knows now, without asking others. */
   status(): ClusterStatus
+  /** As `Detector.downMs`. */
+  downMs(id: NodeId): number | undefined
   /** Between all members that run, as this node knows them. */
   links(): readonly NodeLink[]
   /**

@@ -99,6 +99,16 @@ export class Detector {
     return all.sort((a, b) => (a.id < b.id ? -1 : 1))
   }
 
+  /**
+   * How long this node has seen the member down without a break, its own stalls left out. Undefined
+   * for a node that is no member.
+   */
+  downMs(id: NodeId): number | undefined {
+    const member = this.#members.get(id)
+    if (member === undefined) return undefined
+    return member.state === 'down' ? this.#nowMs - member.stateSinceMs : 0
+  }
+
   /** Whether this node and the member hear each other. New members count as heard at first. */
   hasContactWith(id: NodeId): boolean {
     return this.#hasContact(this.#self, id) === true
@@ -142,6 +152,7 @@ export class Detector {
         lastHeartbeat: undefined,
         disk: new SlowDisk(),
         state: 'up',
+        stateSinceMs: this.#nowMs,
         sinceMs: this.#nowMs,
         steadyMs: STEADY_MS,
       })
@@ -231,6 +242,7 @@ export class Detector {
         effects.push({ kind: 'changed', id, state, was: member.state, without, silentMs })
         if (state === 'down') this.#fall(id, member)
         member.state = state
+        member.stateSinceMs = this.#nowMs
       }
     }
     for (const member of this.#members.values()) {
@@ -384,6 +396,7 @@ type Watched = {
       }
     | undefined
   state: MemberState
+  stateSinceMs: number
   /** Since when it has been neither down nor leaving. */
   sinceMs: number
   steadyMs: number

@@ -42,6 +42,10 @@ export class Liveness {
     return this.#detector.health()
   }
 
+  downMs(id: NodeId): number | undefined {
+    return this.#detector.downMs(id)
+  }
+
   /** As `Withdrawal.isWithdrawn`. */
   get isWithdrawn(): boolean {
     return this.#detector.isWithdrawn

@@ -208,6 +208,10 @@ export class ClusterMember implements ClusterAdmin {
     })
   }
 
+  downMs(id: NodeId): number | undefined {
+    return this.roles.liveness.downMs(id)
+  }
+
   links(): readonly NodeLink[] {
     const { liveness } = this.roles
     return nodeLinks({

@@ -11,7 +11,7 @@ import type { HostReport, InstanceReport, NodeReport } from '../state/report.ts'
 import { LEASE_MS } from './tasks.ts'
 
 export type StatusReportsOptions = {
-  readonly members: Pick<ClusterAdmin, 'status'>
+  readonly members: Pick<ClusterAdmin, 'status' | 'downMs'>
   readonly peers: PlatformPeers
   readonly isKnownByAll: (feature: 'instances') => boolean
   /** This node's own. */
@@ -146,7 +146,7 @@ export class StatusReports {
       .map((id) => ({ id, state: 'down' as const, vitals: undefined, isDraining: false }))
     return [...members, ...removed].map(({ id, state, vitals, isDraining = false }) => {
       if (state !== 'down') this.#downSince.delete(id)
-      else if (!this.#downSince.has(id)) this.#downSince.set(id, now)
+      else this.#noteDown(id, now)
       const published = this.#reports.get(id)?.host
       const since = this.#downSince.get(id)
       return {
@@ -159,6 +159,15 @@ export class StatusReports {
         javas: published?.javas ?? [],
       }
     })
+  }
+
+  /**
+   * The member may have been up since the last call, or during a stall of this node, and renewed
+   * its lease. So only the time counts for which the failure detector has seen it down.
+   */
+  #noteDown(id: NodeId, nowMs: number): void {
+    const observedMs = this.#options.members.downMs(id) ?? Number.POSITIVE_INFINITY
+    this.#downSince.set(id, Math.max(this.#downSince.get(id) ?? nowMs, nowMs - observedMs))
   }
 
   /** Warnings for administrators. */

@@ -68,6 +68,10 @@ export class VirtualMember {
     return { self: this.id, members, hasQuorum: NODES.some(this.#peers.isConnected) }
   }
 
+  downMs(id: string) {
+    return this.#detector.downMs(id)
+  }
+
   connected(peer: string): void {
     this.#agree({ kind: 'connected', peer })
     this.#detect({ kind: 'connected', peer })
