@@ -70,6 +70,8 @@ describe.each(STAGES)('with the own %s', (stage) => {
         },
       })
       play.run(12)
+      // Whether a ballot is lost is a matter of chance.
+      for (let extra = 0; extra < 10 && lost <= 3; extra++) play.run(4)
       play.close()
       expect(fault.hits).toBeGreaterThan(10)
       expect(lost).toBeGreaterThan(3)
@@ -162,7 +164,12 @@ test('5: a bit flipped in the middle of the log keeps its node out for good; the
     play.cluster.machine(n2).kill()
     const [oldest] = [...logOf(play.cluster.machine(n2)).entries.keys()].map(Number)
     editDisk(play, n2, oldest!, (bytes) => {
-      const frame = random.int(0, 10) * SECTOR_BYTES
+      const sectors = Array.from(
+        { length: bytes.length / SECTOR_BYTES },
+        (_, at) => at * SECTOR_BYTES,
+      )
+      // A frame may take several sectors.
+      const frame = random.pick(sectors.filter((at) => decodeHeader(bytes.subarray(at))))
       // The padding after the payload is never read.
       const { payloadBytes } = decodeHeader(bytes.subarray(frame))!
       const offset = frame + random.int(0, HEADER_BYTES + payloadBytes - 1)

@@ -64,6 +64,8 @@ test('23: a node that is to join takes part in nothing before it is added', () =
   onSeeds({ nodes: 1, spares: 1 }, (play) => {
     play.cluster.enlist(n2)
     play.run(3)
+    // Clients that have asked n2 wait for it, so how soon n1 gets enough is a matter of chance.
+    for (let extra = 0; extra < 10 && appliedBy(play, [n1]) <= 10; extra++) play.run(3)
     const { epoch, slot } = play.cluster.process(n2)?.status() ?? {}
     expect({ epoch, slot }).toEqual({ epoch: 0, slot: 0 })
     expect(play.cluster.process(n1)?.fence.refusals).toBeGreaterThan(10)

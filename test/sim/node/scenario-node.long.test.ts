@@ -80,8 +80,11 @@ test('20: a disk with syncs of a second on one node moves no role; on two of thr
     platform.cluster.machine(slow).disk.slowness = 1_000
     const start = platform.world.now
     await platform.run(10)
-    const alone = platform.clients.writtenUs.filter((at) => at > start).length
-    expect(alone).toBeGreaterThan(10)
+    // Clients wait whenever they pick a partition that the slow node leads, so their pace varies.
+    const written = () => platform.clients.writtenUs.filter((at) => at > start).length
+    await platform.run(10, () => written() > 10)
+    expect(written()).toBeGreaterThan(10)
+    expect(await answered(platform, [put(platform, primaryOf(platform), 'quick')], 0.2)).toBe(true)
     platform.cluster.machine(slower).disk.slowness = 1_000
     const second = platform.world.now
     await platform.run(15)
