@@ -5,6 +5,7 @@ import { readdirSync } from 'node:fs'
 import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished } from 'vitest'
 import { aether } from '../cli/fixture.ts'
 import { SEED } from '../fixture/seed.ts'
@@ -67,7 +68,12 @@ export class Admin {
       await answer.bytes()
       return answer.status
     }
-    await expect.poll(status).toBe(200)
+    // The mutants call this outside of a test, where `expect.poll` does not work.
+    const deadlineMs = performance.now() + 20_000
+    for (let found = await status(); found !== 200; found = await status()) {
+      if (performance.now() > deadlineMs) throw new Error(`backups still answer ${found}`)
+      await sleep(50)
+    }
   }
 }
 
