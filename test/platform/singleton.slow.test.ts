@@ -99,6 +99,31 @@ test('its node comes back while the leader is frozen: nothing is taken over', as
   expect(overlaps(cluster)).toEqual([])
 })
 
+test('an earlier outage does not shorten the wait after its node is removed', async () => {
+  const { cluster, clock, home } = await running()
+  cluster.kill(home)
+  await clock.advance(4_000)
+  cluster.heal()
+  await clock.advance(2_000)
+  cluster.setLink(home, othersThan(home)[0], 'cut')
+  await clock.advance(10_000)
+  cluster.remove(home)
+  await clock.advance(20_000)
+  expect(cluster.running('job')).toHaveLength(1)
+  expect(overlaps(cluster)).toEqual([])
+})
+
+test('a leader that starts after its node was removed waits for the takeover too', async () => {
+  const { cluster, clock, home } = await running()
+  const [leader] = othersThan(home)
+  cluster.kill(leader)
+  cluster.start(leader)
+  cluster.remove(home)
+  await clock.advance(30_000)
+  expect(cluster.running('job')).toHaveLength(1)
+  expect(overlaps(cluster)).toEqual([])
+})
+
 const seeds = Array.from({ length: rounds(4, 200) }, (_, at) => SEED + at)
 
 test.each(seeds)('seed %i: whatever fails, it never runs twice, and all is back', async (seed) => {

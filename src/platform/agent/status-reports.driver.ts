@@ -34,8 +34,10 @@ export class StatusReports {
   readonly #reports = new Map<NodeId, NodeReport>()
   /** Since when a member is not up, by this process's clock. */
   readonly #downSince = new Map<NodeId, number>()
-  /** Every member that there was since this process has started. */
+  /** Every node that was a member, or had instances, since this process has started. */
   readonly #known = new Set<NodeId>()
+  /** When this process first found that a node is no member. */
+  readonly #removedSince = new Map<NodeId, number>()
   #latest: readonly NodeReport[] | undefined
   #published = ''
   #restarting: () => string | undefined = () => undefined
@@ -73,6 +75,11 @@ export class StatusReports {
   /** A node marked down sent a heartbeat: restart its takeover timer. */
   noteHeartbeat(id: NodeId): void {
     if (this.#downSince.has(id)) this.#downSince.set(id, this.#clock.nowMs())
+  }
+
+  /** A node with instances is a host, even if it was removed before this process started. */
+  noteAssigned(id: NodeId): void {
+    this.#known.add(id)
   }
 
   heard(report: NodeReport): void {
@@ -140,7 +147,10 @@ export class StatusReports {
   hosts(): readonly Host[] {
     const now = this.#clock.nowMs()
     const { members } = this.#options.members.status()
-    for (const { id } of members) this.#known.add(id)
+    for (const { id } of members) {
+      this.#known.add(id)
+      this.#removedSince.delete(id)
+    }
     const removed = [...this.#known]
       .filter((id) => !members.some((member) => member.id === id))
       .map((id) => ({ id, state: 'down' as const, vitals: undefined, isDraining: false }))
@@ -163,11 +173,18 @@ export class StatusReports {
 
   /**
    * The member may have been up since the last call, or during a stall of this node, and renewed
-   * its lease. So only the time counts for which the failure detector has seen it down.
+   * its lease. So only the time counts for which the failure detector has seen it down, or
+   * the time since its removal.
    */
   #noteDown(id: NodeId, nowMs: number): void {
-    const observedMs = this.#options.members.downMs(id) ?? Number.POSITIVE_INFINITY
+    const observedMs = this.#options.members.downMs(id) ?? this.#removedMs(id, nowMs)
     this.#downSince.set(id, Math.max(this.#downSince.get(id) ?? nowMs, nowMs - observedMs))
+  }
+
+  #removedMs(id: NodeId, nowMs: number): number {
+    const sinceMs = this.#removedSince.get(id) ?? nowMs
+    this.#removedSince.set(id, sinceMs)
+    return nowMs - sinceMs
   }
 
   /** Warnings for administrators. */

@@ -148,6 +148,9 @@ export class Reconciler {
   #world(): World {
     const { statusReports, state, isActive } = this.#options
     const { blueprints, assignments } = state.records
+    for (const { record } of assignments.values()) {
+      for (const { node } of record.instances) statusReports.noteAssigned(node)
+    }
     return {
       blueprints,
       assignments,

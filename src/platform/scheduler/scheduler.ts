@@ -203,7 +203,7 @@ function hasEnded({ id, node }: Instance, world: Layout, name: string): boolean 
   return (seen?.get(name) ?? 0) >= revision && statuses?.has(id) === false
 }
 
-/** A removed member never comes back. */
+/** A removed member is a host that is down, since it may still run its instances. */
 function isLost(node: NodeId, { hosts }: World): boolean {
   const host = hosts.find(({ id }) => id === node)
   return host === undefined || host.downMs >= TAKEOVER_MS

@@ -60,6 +60,12 @@ export class VirtualCluster {
     for (const { member } of this.#nodes.values()) member.draining = new Set(ids)
   }
 
+  /** Removes a member by force, without draining it. */
+  remove(id: string): void {
+    this.setLinks(id, 'cut')
+    for (const other of othersThan(id)) this.#nodes.get(other).member.remove(id)
+  }
+
   /** What keeps the node from being removed. */
   remainingOn(id: string): string | undefined {
     return remainingOn(id, this.#nodes.get('n1').platform.state.records)

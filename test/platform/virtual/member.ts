@@ -72,6 +72,12 @@ export class VirtualMember {
     return this.#detector.downMs(id)
   }
 
+  /** Only the failure detector learns of it: two of three voters are a quorum either way. */
+  remove(id: string): void {
+    const members = NODES.filter((other) => other !== id)
+    this.#detect({ kind: 'members', members, voters: members })
+  }
+
   connected(peer: string): void {
     this.#agree({ kind: 'connected', peer })
     this.#detect({ kind: 'connected', peer })
