@@ -5,7 +5,7 @@ import type { ReplicationFactor } from '../partition/index.ts'
 import type { MoveStatus } from '../rebalance/index.ts'
 import type { StorageVitals, Vitals } from '../wire/index.ts'
 import type { CopyStatus } from './copies.ts'
-import type { MemberState } from './detector.ts'
+import type { MemberState } from './member-health.ts'
 
 /** The administrator's view of the cluster, served by any node. */
 export interface ClusterAdmin {

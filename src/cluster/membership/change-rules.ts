@@ -13,7 +13,7 @@ import { FIRST_LEVEL, LEVEL } from '../feature.ts'
 import { contains, type PartitionTable } from '../partition/index.ts'
 import { majority, quorum } from '../rabia/index.ts'
 import type { RemoveRefusal } from './admin.ts'
-import type { MemberHealth } from './detector.ts'
+import type { MemberHealth } from './member-health.ts'
 import { type Observations, reachable, votersOf } from './view.ts'
 
 /** A learner this close lacks only slots in flight, so as a voter it does not delay the others. */

@@ -2,8 +2,8 @@
 import type { NodeId } from '../../base/ids.ts'
 import { behindIn, isDraining, type PartitionTable } from '../partition/index.ts'
 import type { StorageVitals } from '../wire/index.ts'
-import type { MemberHealth } from './detector.ts'
 import { progressOf } from './member-condition.ts'
+import type { MemberHealth } from './member-health.ts'
 
 /** This many partitions or chunks have this number of good copies on members that are up. */
 export type CopyCount = { readonly copies: number; readonly count: number }

@@ -1,7 +1,7 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { Report } from '../report.ts'
 import type { Duplicate } from '../wire/index.ts'
-import type { MemberHealth } from './detector.ts'
+import type { MemberHealth } from './member-health.ts'
 
 /** The second processes of members that this node has refused lately, and the log lines on them. */
 export class Duplicates {

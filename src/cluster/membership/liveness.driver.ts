@@ -9,15 +9,10 @@ import { systemClock } from '../../base/system-clock.driver.ts'
 import type { Situation } from '../partition/directory.driver.ts'
 import type { Report } from '../report.ts'
 import { type Duplicate, decodeHeartbeat, encodeHeartbeat, type Vitals } from '../wire/index.ts'
-import {
-  Detector,
-  type DetectorEffect,
-  type DetectorInput,
-  type MemberHealth,
-  type MemberState,
-} from './detector.ts'
+import { Detector, type DetectorEffect, type DetectorInput } from './detector.ts'
 import { Duplicates } from './duplicates.ts'
 import { conditionsOf, progressOf } from './member-condition.ts'
+import type { MemberHealth, MemberState } from './member-health.ts'
 
 export class Liveness {
   /** Called with the wall clock that a heartbeat reports. */

@@ -25,8 +25,8 @@ import {
   removalRefusal,
 } from './change-rules.ts'
 import { lastChunkCopies } from './copies.ts'
-import type { MemberHealth } from './detector.ts'
 import type { Gate } from './gate.driver.ts'
+import type { MemberHealth } from './member-health.ts'
 import type { Observations } from './view.ts'
 import type { Applicant } from './waiting-list.ts'
 

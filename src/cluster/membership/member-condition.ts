@@ -1,6 +1,6 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { MemberCondition, MemberConditions, Progress } from '../partition/index.ts'
-import type { MemberHealth } from './detector.ts'
+import type { MemberHealth } from './member-health.ts'
 
 export function conditionsOf(health: readonly MemberHealth[]): MemberConditions {
   return new Map(health.map((each) => [each.id, conditionOf(each)]))

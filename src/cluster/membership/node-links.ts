@@ -1,7 +1,7 @@
 /** The links between all members, from this node's connections and the others' heartbeats. */
 import type { NodeId } from '../../base/ids.ts'
 import type { NodeLink } from './admin.ts'
-import type { MemberHealth } from './detector.ts'
+import type { MemberHealth } from './member-health.ts'
 
 export type LinkObservations = {
   readonly self: NodeId

@@ -2,7 +2,6 @@ import { expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
 import type { Member } from '../../../src/cluster/control/index.ts'
 import { LEVEL } from '../../../src/cluster/feature.ts'
-import type { MemberHealth } from '../../../src/cluster/membership/detector.ts'
 import {
   commonLevel,
   missingQuorum,
@@ -10,6 +9,7 @@ import {
   promotion,
   removalRefusal,
 } from '../../../src/cluster/membership/index.ts'
+import type { MemberHealth } from '../../../src/cluster/membership/member-health.ts'
 
 /** `n1 n2 n3*`: the star marks a learner. */
 function members(text: string) {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { NodeId, PartitionId } from '../../../src/base/ids.ts'
-import type { MemberHealth } from '../../../src/cluster/membership/detector.ts'
+import type { MemberHealth } from '../../../src/cluster/membership/member-health.ts'
 import { clusterStatus } from '../../../src/cluster/membership/status.ts'
 import { formTable, partitionSet, plan } from '../../../src/cluster/partition/index.ts'
 import { Moves } from '../../../src/cluster/rebalance/index.ts'
