@@ -134,43 +134,60 @@ for (const { name, edits } of ALL) {
     if (occurrences !== 1) throw new Error(`${name}: ${occurrences} times in ${file}: ${find}`)
   }
 }
-const withoutMutant = await Promise.all([
-  ...[REPLICATION, MOVES, CONSENSUS].map((program) => tryProperties(ROOT, [program])),
-  tryModel(ROOT),
-])
-for (const found of withoutMutant) {
-  // It would count as the death of every mutant.
-  if (found.kind !== 'survived') throw new Error(`without a mutant: ${found.reason}`)
-}
 const wanted = ALL.filter(({ name }) => pattern.test(name))
+
+// A check that fails without a mutant would count as the death of every mutant.
+const checks = new Map(wanted.flatMap(checksOf).map((check) => [check.name, check]))
+await inCopies([...checks.values()], async (check, directory) => {
+  const found = await check.run(directory)
+  if (found.kind !== 'survived') throw new Error(`${check.name} without a mutant: ${found.reason}`)
+  console.log(`passes without a mutant: ${check.name}`)
+})
+
 const width = Math.max(...wanted.map(({ name }) => name.length))
-const waiting = [...wanted.entries()]
 const counts = { killed: 0, survived: 0, inconclusive: 0 }
-await Promise.all(Array.from({ length: availableParallelism() }, tryAll))
+await inCopies([...wanted.entries()], async ([i, mutant], directory) => {
+  const begin = performance.now()
+  const verdict = await tryMutant(mutant, directory)
+  const seconds = ((performance.now() - begin) / 1_000).toFixed(1).padStart(5)
+  const number = String(i + 1).padStart(3)
+  console.log(`${number}  ${mutant.name.padEnd(width)}  ${seconds} s  ${describe(verdict)}`)
+  counts[verdict.kind]++
+})
 console.log(
   `${counts.killed} killed, ${counts.survived} survived, ${counts.inconclusive} inconclusive`,
 )
 if (counts.killed < wanted.length || wanted.length === 0) process.exitCode = 1
 
-/** Tries one mutant after the other, in a copy of its own. */
-async function tryAll(): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'aether-mutants-'))
-  try {
-    for (const name of COPIED) cpSync(join(ROOT, name), join(directory, name), { recursive: true })
-    symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'))
-    writeFileSync(join(directory, 'tsconfig.mutants.json'), JSON.stringify(TSCONFIG))
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-      const [i, mutant] = next
-      const begin = performance.now()
-      const verdict = await tryMutant(mutant, directory)
-      const seconds = ((performance.now() - begin) / 1_000).toFixed(1).padStart(5)
-      const number = String(i + 1).padStart(2)
-      console.log(`${number}  ${mutant.name.padEnd(width)}  ${seconds} s  ${describe(verdict)}`)
-      counts[verdict.kind]++
+/** Works through the items on every core, each core in its own copy of the sources. */
+async function inCopies<T>(
+  items: readonly T[],
+  work: (item: T, directory: string) => Promise<void>,
+): Promise<void> {
+  const waiting = [...items]
+  const workers = Array.from({ length: availableParallelism() }, async () => {
+    const directory = copySources()
+    try {
+      for (let item = waiting.shift(); item !== undefined; item = waiting.shift()) {
+        await work(item, directory)
+      }
+    } finally {
+      // After a failure the other workers begin nothing new.
+      waiting.length = 0
+      rmSync(directory, { recursive: true })
     }
-  } finally {
-    rmSync(directory, { recursive: true })
-  }
+  })
+  // All copies are removed before a failure ends the process.
+  await Promise.allSettled(workers)
+  await Promise.all(workers)
+}
+
+function copySources(): string {
+  const directory = mkdtempSync(join(tmpdir(), 'aether-mutants-'))
+  for (const name of COPIED) cpSync(join(ROOT, name), join(directory, name), { recursive: true })
+  symlinkSync(join(ROOT, 'node_modules'), join(directory, 'node_modules'))
+  writeFileSync(join(directory, 'tsconfig.mutants.json'), JSON.stringify(TSCONFIG))
+  return directory
 }
 
 function describe(verdict: Verdict): string {
@@ -194,24 +211,32 @@ async function tryMutant(mutant: Mutant, directory: string): Promise<Verdict> {
     const check = ['node_modules/typescript/bin/tsc', '--noEmit', '-p', 'tsconfig.mutants.json']
     const { status, output } = await run(directory, check)
     if (status !== 0) throw new Error(`${mutant.name} is no program:\n${output}`)
-    return await judge(checksOf(mutant, directory))
+    return await judge(checksOf(mutant).map((it) => () => it.run(directory)))
   } finally {
     for (const [path, source] of originals) writeFileSync(path, source)
   }
 }
 
+type Check = { readonly name: string; readonly run: (directory: string) => Promise<Verdict> }
+
 /** The cheap ones first. */
-function checksOf(mutant: Mutant, directory: string): (() => Promise<Verdict>)[] {
-  if (REPOSITORY_MUTANTS.includes(mutant)) return [() => tryModel(directory)]
+function checksOf(mutant: Mutant): Check[] {
+  if (REPOSITORY_MUTANTS.includes(mutant)) return [{ name: REPOSITORY, run: tryModel }]
   const other = OTHERS.find(({ mutants }) => mutants.includes(mutant))
   if (other === undefined) {
     const scope = mutant.edits.some(({ file }) => /slot|voterSet/.test(file)) ? 'slot' : 'log'
-    const scenarios = SCENARIOS.map((names) => () => tryScenarios(names, directory))
-    return [() => tryProperties(directory, [CONSENSUS, scope]), ...scenarios]
+    return [properties(CONSENSUS, scope), ...SCENARIOS.map(scenarios)]
   }
   const { program, tests } = other
-  const scenarios = () => tryScenarios(tests, directory)
-  return program ? [() => tryProperties(directory, [program]), scenarios] : [scenarios]
+  return program ? [properties(program), scenarios(tests)] : [scenarios(tests)]
+}
+
+function properties(...command: string[]): Check {
+  return { name: command.join(' '), run: (directory) => tryProperties(directory, command) }
+}
+
+function scenarios(names: readonly string[]): Check {
+  return { name: names.join(', '), run: (directory) => tryScenarios(names, directory) }
 }
 
 /** A node loads the repository from its jar, so that is built first. */
@@ -226,11 +251,8 @@ async function tryProperties(directory: string, command: readonly string[]): Pro
   return verdictOfProperties(status, output)
 }
 
-async function tryScenarios(
-  names: readonly string[],
-  directory: string,
-  report = join(directory, 'report.json'),
-): Promise<Verdict> {
+async function tryScenarios(names: readonly string[], directory: string): Promise<Verdict> {
+  const report = join(directory, 'report.json')
   const files = names.flatMap((name) => [`/${name}.test.ts`, `/${name}.slow.test.ts`])
   // Another mutant's may be there still.
   rmSync(report, { force: true })
@@ -254,9 +276,6 @@ async function tryScenarios(
   if (status === 0) return SURVIVED
   if (status === null) return { kind: 'inconclusive', reason: 'the scenarios timed out' }
   if (existsSync(report)) return verdictOfTests(JSON.parse(readFileSync(report, 'utf8')))
-  if (directory === ROOT) throw new Error(`${names} leave no report without a mutant`)
-  const clean = await tryScenarios(names, ROOT, report)
-  if (clean.kind !== 'survived') throw new Error(`${names} without a mutant: ${clean.reason}`)
   return { kind: 'killed', reason: 'scenarios: the run itself fails' }
 }
 
