@@ -31,8 +31,8 @@ const CLUSTER = 'test/nemesis/scenario'
 const PLATFORM = 'test/platform/cluster'
 const CONTAINERS = 'test/containers'
 
-/** Runs alone: its nodes keep their instances only if they restart within `TAKEOVER_MS`. */
-const UPGRADE = `${PLATFORM}/upgrade.test.ts`
+/** Each runs alone: its nodes keep their instances only if they restart within `TAKEOVER_MS`. */
+const SERIAL = [`${PLATFORM}/upgrade.test.ts`, `${PLATFORM}/visitors.test.ts`]
 
 const MINUTE = 60_000
 
@@ -82,12 +82,13 @@ export default defineConfig({
       project({
         name: 'platform',
         include: [testsIn(PLATFORM)],
-        exclude: [UPGRADE],
+        exclude: SERIAL,
         testTimeout: 10 * MINUTE,
       }),
       project({
-        name: 'upgrade',
-        include: [UPGRADE],
+        name: 'serial',
+        include: SERIAL,
+        maxWorkers: 1,
         testTimeout: 10 * MINUTE,
         sequence: { groupOrder: 2 },
       }),
