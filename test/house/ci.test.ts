@@ -101,6 +101,11 @@ describe('npm run test:all', () => {
     expect(calls[1]).toMatch(/^SEED=9 .* test\/(maven|sim)\/$/)
   })
 
+  test('refuses a second folder instead of ignoring it', async () => {
+    const ran = await run(['.ci/all', 'test/maven', 'test/sim'])
+    expect(ran).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('takes one folder') })
+  })
+
   test('refuses a folder that does not exist, and names those that do', async () => {
     const ran = await run(['.ci/all', 'test/mavn'])
     expect(ran).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('test/maven/') })
