@@ -1,12 +1,8 @@
 /** Everything that speaks against publishing a stage, all at once. */
-import { isAtLeast, NO_ADVISORIES } from '../../api-types/advisories-text.ts'
 import type { StageChecks, StageFault } from '../../api-types/stages.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { describePermission, type Principal } from '../../slice/index.ts'
-import type { ContentsService } from '../advisories/contents/contents-service.ts'
-import { check, describeFindings, isOpen } from '../advisories/findings/checked.ts'
-import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
 import { StoredNeeds } from '../dependencies/stored-needs.ts'
 import { findUnknownModules } from '../lifecycle/promotion/modules.ts'
 import { needsOfRelease } from '../lifecycle/publication/module-needs.ts'
@@ -25,16 +21,15 @@ import type { PlannedModule } from '../lifecycle/publication/publisher.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { artifactAt } from '../policy/access/group-id.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
-import { filesOf } from '../read/stored-versions.ts'
 import type { Repositories } from '../repositories/repository.ts'
+import { checkAdvisories, type GateParts } from './advisory-gate.ts'
 import { inStage } from './stage-access.ts'
 
-export type CheckParts = PlanParts & {
-  readonly repositories: Repositories
-  readonly policy: DownloadPolicy
-  readonly advisories: AdvisoryStore
-  readonly contents: Pick<ContentsService, 'ofStaged'>
-}
+export type CheckParts = PlanParts &
+  GateParts & {
+    readonly repositories: Repositories
+    readonly policy: DownloadPolicy
+  }
 
 export type CheckRequest = Copying &
   StageChecks & {
@@ -88,7 +83,7 @@ export async function checkStage(
     ...faultsIn('rule', room.ok ? [] : [room.error.detail]),
     ...faultsIn('missing', missing),
     ...faultsIn('snapshot', allowSnapshots ? [] : snapshots),
-    ...advisories.value.faults,
+    ...faultsIn('advisory', advisories.value.faults),
   ]
   return ok({
     modules: plans.value.map((plan) => {
@@ -124,36 +119,6 @@ function faultsOf(plan: ModulePlan, destination: string): readonly StageFault[] 
     ),
     ...faultsIn('exists', isTaken ? [exists] : clashes.map(({ detail }) => detail)),
   ]
-}
-
-/** As `aether advisories check --fail-on` for each module. What was not checked does not pass. */
-async function checkAdvisories(
-  { advisories, contents, store }: CheckParts,
-  { from, modules, failOn, principal, onProgress }: CheckRequest,
-): Promise<Result<Verdict, Refusal>> {
-  if (failOn === undefined) return ok({ faults: [], warnings: [] })
-  const matcher = await advisories.current()
-  if (!matcher.ok) return matcher
-  if (matcher.value.status === undefined)
-    return ok({ faults: faultsIn('advisory', [NO_ADVISORIES]), warnings: [] })
-  const faults: string[] = []
-  const warnings: string[] = []
-  for (const [done, module] of modules.entries()) {
-    onProgress({ message: 'checking advisories', done, total: modules.length })
-    const files = filesOf(store, { repository: from.name, ...module }, module.files)
-    const [first] = files
-    if (first === undefined) continue
-    const found = await contents.ofStaged(principal, first, files)
-    if (!found.ok) return found
-    const { findings, doubts, worstGap } = check(matcher.value, found.value)
-    const failing = findings.filter((it) => isOpen(it) && isAtLeast(it.advisory.severity, failOn))
-    const described = describeFindings(moduleName(module), failing)
-    if (described !== undefined) faults.push(described)
-    const gap = `${moduleName(module)} was not checked in full: ${doubts[0]}.`
-    if (worstGap === 'aborted') faults.push(gap)
-    if (worstGap === 'unread') warnings.push(gap)
-  }
-  return ok({ faults: faultsIn('advisory', faults), warnings })
 }
 
 function faultsIn(kind: StageFault['kind'], details: readonly string[]): readonly StageFault[] {
