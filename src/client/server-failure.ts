@@ -1,4 +1,5 @@
 import type { RequestError, Response } from 'got'
+import { describeRoute } from '../outbound/transport.ts'
 import type { Failure } from './failure.ts'
 
 type Refused = Pick<Response, 'statusCode' | 'statusMessage' | 'body' | 'url'> & {
@@ -30,8 +31,9 @@ export function connectionFailure(
   serverUrl: string,
   { code, message }: Pick<RequestError, 'code' | 'message'>,
 ): Failure {
+  const route = describeRoute({ client: 'command-line', env: process.env }, serverUrl)
   const failure = (text: string, next: string): Failure => {
-    return { kind: 'no-connection', message: text, next }
+    return { kind: 'no-connection', message: text, next: route ? `${route}. ${next}` : next }
   }
   if (CUT.has(code)) {
     const orTls = serverUrl.startsWith('http:') ? ' If the server speaks TLS, write https://.' : ''

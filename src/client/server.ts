@@ -8,6 +8,7 @@ import { JSON_LINES } from '../api-types/endpoint.ts'
 import { backOffMs } from '../base/back-off.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { encodePath } from '../maven/index.ts'
+import { Transport } from '../outbound/transport.ts'
 import type { AdminProgress, HttpMethod } from '../slice/index.ts'
 import { type Failure, fileFailure } from './failure.ts'
 import { connectionFailure, refusal } from './server-failure.ts'
@@ -64,6 +65,9 @@ const IDLE_TIMEOUT_MS = 120_000
 
 const CONNECT_TIMEOUT_MS = 10_000
 
+/** As in Node's global agent: servers and proxies keep an idle connection at least this long. */
+const KEEP_ALIVE_MS = 5_000
+
 /**
  * The HTTP client for one server. Every method retries failed connections and answers of 429, 502,
  * 503 and 504 a few times, and honours `Retry-After`. Repeating these requests changes nothing.
@@ -72,6 +76,7 @@ export class Server {
   readonly url: string
   /** The headers of every request, the token among them. */
   readonly headers: Readonly<Record<string, string>>
+  readonly transport = new Transport('command-line', { pool: { timeout: KEEP_ALIVE_MS } })
   readonly #client: Got
   readonly token: string | undefined
 
@@ -88,6 +93,7 @@ export class Server {
     }
     this.#client = got.extend({
       headers: this.headers,
+      hooks: { beforeRequest: [this.transport.assignAgents] },
       decompress: false,
       // A redirected request would lack the token, which would then seem to be wrong.
       followRedirect: false,

@@ -1,8 +1,8 @@
-import http, { type IncomingMessage } from 'node:http'
-import https from 'node:https'
+import type { IncomingMessage } from 'node:http'
 import { setTimeout } from 'node:timers/promises'
 import { backOffMs } from '../base/back-off.ts'
 import { err, ok, type Result } from '../base/result.ts'
+import { Transport } from '../outbound/transport.ts'
 import type { Failure } from './failure.ts'
 import { connectionFailure, refusal } from './server-failure.ts'
 
@@ -35,14 +35,13 @@ type UploadResponse = {
 export class SmallUploads {
   readonly #url: string
   readonly #token: string | undefined
-  readonly #agent: http.Agent
+  readonly #transport: Transport
 
   /** At most `connectionsMax` at once; further uploads wait. */
   constructor(url: string, token: string | undefined, connectionsMax: number) {
-    const { Agent } = url.startsWith('https:') ? https : http
     this.#url = url
     this.#token = token
-    this.#agent = new Agent({ keepAlive: true, maxSockets: connectionsMax })
+    this.#transport = new Transport('command-line', { pool: { maxSockets: connectionsMax } })
   }
 
   /** True when the file is new, false when the server had it already. */
@@ -62,7 +61,7 @@ export class SmallUploads {
   }
 
   close(): void {
-    this.#agent.destroy()
+    this.#transport.close()
   }
 
   /** The message for the user, and the back-off if another attempt may help. */
@@ -87,11 +86,9 @@ export class SmallUploads {
     bytes: Uint8Array,
     headers: Readonly<Record<string, string>>,
   ): Promise<UploadResponse> {
-    const { request } = url.startsWith('https:') ? https : http
     return new Promise((resolve, reject) => {
-      const sent = request(url, {
+      const sent = this.#transport.request(url, {
         method: 'PUT',
-        agent: this.#agent,
         timeout: TIMEOUT_MS,
         headers: {
           ...headers,

@@ -1,20 +1,19 @@
 import { readFile } from 'node:fs/promises'
-import { type AgentOptions, Agent as HttpAgent } from 'node:http'
-import { Agent as HttpsAgent } from 'node:https'
-import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls'
+import type { SecureContext } from 'node:tls'
 import got, { type Got, type Request, RequestError, type Response } from 'got'
 import { err, ok, type Result } from '../base/result.ts'
 import { errorMessage } from '../base/text.ts'
+import { isUnknownAuthority, trustAuthority } from '../outbound/authority.ts'
+import { listProxyHosts } from '../outbound/proxy-selection.ts'
+import { RedirectGate } from '../outbound/redirect-gate.ts'
+import { LOOKUP_TIMEOUT_MS, Transport } from '../outbound/transport.ts'
 import type { Remote, RemoteAnswer, RemoteFailure, Remotes } from '../slice/index.ts'
-import { isExemptFromProxy } from './no-proxy.ts'
-import { RedirectGate } from './redirect-gate.ts'
-import { TunnelAgent } from './tunnel-agent.ts'
 
 /** A public repository counts the connections of an address; more would not make a build faster. */
 const CONNECTIONS_MAX = 20
 
 /** Gradle gives up after 30 s without an answer, and there may be a second attempt. */
-const TIMEOUT = { lookup: 5_000, connect: 5_000, secureConnect: 5_000 }
+const TIMEOUT = { lookup: LOOKUP_TIMEOUT_MS, connect: 5_000, secureConnect: 5_000 }
 const ANSWER_MS_MAX = 10_000
 
 /**
@@ -36,15 +35,19 @@ const PROGRESS_MIN = { bytes: 64 * 1_024, withinMs: 10 * 60_000 }
 
 const REDIRECTS_MAX = 5
 
+const SET_AUTHORITY = 'To trust it for this repository only, set certificate_authority'
+
 /** The page of an error is shorter, and a new connection takes longer than to read this much. */
 const DISCARDED_BYTES_MAX = 64 * 1_024
 const DISCARD_MS_MAX = 5_000
+
+type Connections = { readonly client: Got; readonly transport: Transport }
 
 /** The remotes as a node reaches them. Connections are kept and belong to one remote each. */
 export class HttpRemotes implements Remotes {
   readonly #version: string
   readonly #env: NodeJS.ProcessEnv
-  readonly #connections = new Map<string, Got>()
+  readonly #connections = new Map<string, Connections>()
 
   /**
    * `version` is this program's: some repositories refuse requests that do not say whose they are.
@@ -60,13 +63,15 @@ export class HttpRemotes implements Remotes {
     path: string,
     headers: Readonly<Record<string, string>> = {},
     method: 'GET' | 'HEAD' = 'GET',
+    isRetry = false,
   ): Promise<Result<RemoteAnswer, RemoteFailure>> {
     const authorization = await authorizationOf(remote)
     if (!authorization.ok) return authorization
     const connections = await this.#connectionsOf(remote)
     if (!connections.ok) return connections
     const url = `${remote.url}/${path}`
-    const stream = connections.value.stream(url, {
+    const { client, transport } = connections.value
+    const stream = client.stream(url, {
       method,
       headers: { ...headers, ...authorization.value },
     })
@@ -90,54 +95,53 @@ export class HttpRemotes implements Remotes {
     } catch (cause) {
       stream.destroy()
       if (!(cause instanceof RequestError)) throw cause
-      return noAnswer(reasonOf(cause))
+      if (stream.reusedSocket && (cause.code === 'ECONNRESET' || cause.code === 'EPIPE')) {
+        // A pooled connection that was dropped while idle says nothing about the remote.
+        transport.closeIdle()
+        if (!isRetry) return this.get(remote, path, headers, method, true)
+      }
+      const reason = transport.explain(stream.options.url ?? url, cause)
+      // Only a repository has a name, and settings in which to configure a CA.
+      const canSetAuthority = isUnknownAuthority(cause.code) && 'name' in remote
+      return noAnswer(canSetAuthority ? `${reason}. ${SET_AUTHORITY}` : reason)
     } finally {
       clearTimeout(deadline)
     }
   }
 
   /** The way to a remote changes with its settings. */
-  async #connectionsOf(remote: Remote): Promise<Result<Got, RemoteFailure>> {
+  async #connectionsOf(remote: Remote): Promise<Result<Connections, RemoteFailure>> {
     const { url, certificateAuthority, httpProxy, timeoutMs, header } = remote
     const key = JSON.stringify([url, certificateAuthority, httpProxy, timeoutMs, header])
     const known = this.#connections.get(key)
     if (known !== undefined) return ok(known)
     const authority = await authorityOf(certificateAuthority)
     if (!authority.ok) return authority
-    const proxies = httpProxiesOf(httpProxy, this.#env)
-    if (!proxies.ok) return proxies
+    const transport = new Transport('upstream', {
+      env: this.#env,
+      httpProxy,
+      authority: authority.value,
+      tunnelTimeoutMs: timeoutMs ?? ANSWER_MS_MAX,
+      pool: { maxSockets: CONNECTIONS_MAX },
+    })
     // Requests that begin together must share their connections, or the limit does not hold.
-    const connections =
-      this.#connections.get(key) ??
-      connectionsTo(remote, proxies.value, this.#version, authority.value)
+    const connections = this.#connections.get(key) ?? {
+      client: createClient(remote, transport, this.#version),
+      transport,
+    }
     this.#connections.set(key, connections)
     return ok(connections)
   }
 }
 
-function connectionsTo(
+function createClient(
   { url, header, timeoutMs = ANSWER_MS_MAX }: Remote,
-  { proxyEnv, noProxy }: HttpProxies,
+  transport: Transport,
   version: string,
-  authority: SecureContext | undefined,
 ): Got {
   const home = new URL(url)
-  const proxyHosts = Object.values(proxyEnv).map((proxy) => new URL(proxy).hostname)
-  const gate = new RedirectGate(home, new Set(proxyHosts))
-  const limits = { keepAlive: true, maxSockets: CONNECTIONS_MAX }
-  const secure = authority === undefined ? {} : { secureContext: authority }
-  const agentsWith = (options: AgentOptions) => ({
-    http: new HttpAgent(options),
-    // Node ignores a proxy of another protocol, such as SOCKS.
-    https: /^https?:\/\//.test(options.proxyEnv?.HTTPS_PROXY ?? '')
-      ? new TunnelAgent({ ...options, ...secure }, timeoutMs)
-      : new HttpsAgent({ ...options, ...secure }),
-  })
-  const direct = agentsWith(limits)
-  const proxied = proxyHosts.length === 0 ? direct : agentsWith({ ...limits, proxyEnv })
-  const agentsFor = (target: URL) => (isExemptFromProxy(noProxy, target) ? direct : proxied)
+  const gate = new RedirectGate(home, new Set(listProxyHosts(transport.rules)))
   return got.extend({
-    agent: agentsFor(home),
     headers: { 'user-agent': `Aether/${version}` },
     // Otherwise the whole page of an error is read into memory.
     throwHttpErrors: false,
@@ -148,11 +152,11 @@ function connectionsTo(
     maxRedirects: REDIRECTS_MAX,
     dnsLookup: gate.lookup,
     hooks: {
+      beforeRequest: [transport.assignAgents],
       beforeRedirect: [
         (options) => {
           const target = new URL(options.url as URL | string)
           gate.check(target)
-          options.agent = agentsFor(target)
           // got removes only the credentials that it knows, such as `Authorization`.
           if (header !== undefined && target.origin !== home.origin) {
             delete options.headers[header.toLowerCase()]
@@ -163,35 +167,12 @@ function connectionsTo(
   })
 }
 
-/** `proxyEnv` is for Node's agents, without `NO_PROXY`, which they read unlike curl. */
-type HttpProxies = { readonly proxyEnv: Readonly<Record<string, string>>; readonly noProxy: string }
-
-/** The HTTP proxy of the setting, or else those of the usual variables. */
-function httpProxiesOf(
-  setting: string | undefined,
-  env: NodeJS.ProcessEnv,
-): Result<HttpProxies, RemoteFailure> {
-  const variable = (name: string) => (env[name.toLowerCase()] || env[name] || '').trim()
-  const proxyEnv: Record<string, string> = {}
-  for (const name of ['HTTP_PROXY', 'HTTPS_PROXY']) {
-    const given = setting ?? variable(name)
-    if (given === '') continue
-    // As for curl, `proxy:3128` is enough.
-    proxyEnv[name] = given.includes('://') ? given : `http://${given}`
-    if (URL.canParse(proxyEnv[name])) continue
-    return noAnswer(`${setting === undefined ? name : 'http_proxy'} is not like http://proxy:3128`)
-  }
-  return ok({ proxyEnv, noProxy: setting === undefined ? variable('NO_PROXY') : '' })
-}
-
-/** Made once, since reading some hundred certificates for each connection takes long. */
 async function authorityOf(
   given: string | undefined,
 ): Promise<Result<SecureContext | undefined, RemoteFailure>> {
   if (given === undefined) return ok(undefined)
   try {
-    const own = given.includes('-----BEGIN') ? given : await readFile(given, 'utf8')
-    return ok(createSecureContext({ ca: [...rootCertificates, own] }))
+    return ok(await trustAuthority(given))
   } catch (cause) {
     return noAnswer(`its certificate_authority cannot be read: ${errorMessage(cause)}`)
   }
@@ -268,16 +249,6 @@ async function passwordOf(
   } catch (cause) {
     return noAnswer(`its password cannot be read: ${errorMessage(cause)}`)
   }
-}
-
-/** Codes of a certificate whose authority is not known here. */
-const UNKNOWN_AUTHORITY =
-  /^(?:SELF_SIGNED_CERT_IN_CHAIN|DEPTH_ZERO_SELF_SIGNED_CERT|UNABLE_TO_(?:VERIFY_LEAF_SIGNATURE|GET_ISSUER_CERT(?:_LOCALLY)?))$/
-
-function reasonOf({ code, message }: RequestError): string {
-  return UNKNOWN_AUTHORITY.test(code)
-    ? `nobody known here has signed its certificate; name its certificate_authority (${code})`
-    : message
 }
 
 function noAnswer(reason: string): Result<never, RemoteFailure> {

@@ -10,7 +10,8 @@ import { factsOf, isIoFile, readSources, type SourceFile } from './source.ts'
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
   storage: ['base'],
-  'storage/s3-client': ['base'],
+  outbound: [],
+  'storage/s3-client': ['base', 'outbound'],
   cluster: ['base', 'storage', 'storage/s3-client'],
   slice: ['base'],
   'platform/runner': ['base'],
@@ -43,6 +44,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   ],
   node: [
     'base',
+    'outbound',
     'storage',
     'storage/s3-client',
     'cluster',
@@ -58,7 +60,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'compat',
   ],
   console: ['base', 'slice', 'api-types'],
-  client: ['base', 'slice', 'api-types', 'maven', 'node'],
+  client: ['base', 'outbound', 'slice', 'api-types', 'maven', 'node'],
   'build-tools': ['base', 'slice', 'maven', 'client'],
   configuration: ['base', 'slice', 'api-types', 'maven', 'node', 'client'],
   migration: [
@@ -75,6 +77,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   mirror: ['base', 'bundle-format', 'maven', 'client', 'build-tools', 'migration'],
   cli: [
     'base',
+    'outbound',
     'client',
     'build-tools',
     'configuration',
@@ -163,6 +166,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   '@aws-sdk/client-s3': { in: ['storage/s3-client'], doesIo: true },
   '@hono/node-server': { in: ['node', 'platform/launch'], doesIo: true },
   '@platformatic/wasm-utils': { in: ['messaging', 'storage'] },
+  '@smithy/node-http-handler': { in: ['storage/s3-client'], doesIo: true },
   'ae-cvss-calculator': { in: ['maven'] },
   // The package's own export for authors of slices.
   aether: {

@@ -53,7 +53,9 @@ export function readSources(...folders: string[]): SourceFile[] {
 /** The files that may touch sockets, files, timers, the wall clock or randomness. */
 export function isIoFile(path: string): boolean {
   const inIoFolder =
-    /^src\/(node|cli|console|client|build-tools|configuration|migration|mirror)\//.test(path)
+    /^src\/(node|outbound|cli|console|client|build-tools|configuration|migration|mirror)\//.test(
+      path,
+    )
   return inIoFolder || /[/.](http|tcp|disk|driver|process)\.ts$/.test(path)
 }
 

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { HttpRemotes } from '../../src/node/remotes.ts'
 import type { Remote } from '../../src/slice/index.ts'
 import { describeRemotes } from '../conformance/remotes.ts'
-import { startHttpProxy } from '../fixture/http-proxy.ts'
+import { behindProxy, startHttpProxy } from '../fixture/http-proxy.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
 import { Upstream } from '../fixture/upstream.ts'
 
@@ -80,7 +80,8 @@ describe('over HTTPS', () => {
 
   test('trusts a server by its own authority, a file or the text of one, and no other', async () => {
     const { url } = secure
-    expect(await statusOf({ url }, 'a')).toContain('certificate_authority')
+    expect(await statusOf({ name: 'vendor', url }, 'a')).toContain('certificate_authority')
+    expect(await statusOf({ url }, 'a')).toMatch(/NODE_EXTRA_CA_CERTS$/)
     const text = readFileSync(certificate, 'utf8')
     for (const certificateAuthority of [certificate, text]) {
       expect(await statusOf({ url, certificateAuthority }, 'a')).toBe(200)
@@ -104,14 +105,14 @@ describe('over HTTPS', () => {
   })
 })
 
-test('goes through the HTTP proxy of the usual variables, except to hosts of NO_PROXY', async () => {
+test('goes through the HTTP proxy of the usual variables, except to loopback', async () => {
   const httpProxy = await startHttpProxy()
   vi.stubEnv('http_proxy', httpProxy.url)
   first.answer('a', {})
+  const url = behindProxy(first.url)
+  expect(await statusOf({ url }, 'a')).toBe(200)
   expect(await statusOf(first, 'a')).toBe(200)
-  vi.stubEnv('no_proxy', '127.0.0.1')
-  expect(await statusOf(first, 'a')).toBe(200)
-  expect(httpProxy.requests).toEqual([`GET ${first.url}/a`])
+  expect(httpProxy.requests).toEqual([`GET ${url}/a`])
   vi.unstubAllEnvs()
   httpProxy.close()
 })
@@ -123,13 +124,12 @@ test('decides for each redirect whether it goes through the HTTP proxy', async (
     httpProxy.close()
   })
   vi.stubEnv('http_proxy', httpProxy.url.replace('http://', ''))
-  first.answer('away', { status: 302, headers: { Location: `${second.url}/there` } })
-  second.answer('there', {})
-  for (const noProxy of ['127.0.0.0/8', `127.0.0.1:${first.port}`, `127.0.0.1:${second.port}`]) {
-    vi.stubEnv('no_proxy', noProxy)
-    expect(await statusOf(first, 'away')).toBe(200)
-  }
-  expect(httpProxy.requests).toEqual([`GET ${second.url}/there`, `GET ${first.url}/away`])
+  const far = `${behindProxy(second.url)}/there`
+  first.answer('away', { status: 302, headers: { Location: far } })
+  second.answer('there', { status: 302, headers: { Location: `${first.url}/back` } })
+  first.answer('back', {})
+  expect(await statusOf(first, 'away')).toBe(200)
+  expect(httpProxy.requests).toEqual([`GET ${far}`])
 })
 
 test('names what is wrong with a token or a proxy, without the secret', async () => {

@@ -9,6 +9,10 @@ const ENVIRONMENT = `Commands read these variables. A flag overrides its variabl
   NODE_EXTRA_CA_CERTS  file with further certificate authorities to trust
   XDG_CONFIG_HOME      where aether login keeps its tokens, in aether/; ~/.config if unset
 
+With AETHER_USE_ENV_PROXY=1, commands, S3 and OpenID Connect use the HTTP proxy
+in HTTPS_PROXY or HTTP_PROXY, except for the hosts in NO_PROXY. Upstreams,
+advisories, webhooks and the source of a migration always use that proxy.
+
 aether start also reads:
 
   AETHER_CONFIG        settings file; aether.toml in the working directory if unset

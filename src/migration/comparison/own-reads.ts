@@ -49,6 +49,7 @@ export class OwnReads {
     try {
       const { statusCode: status, rawBody } = await got(url, {
         headers: isAnonymous ? headers : { ...headers, authorization, [UNCOUNTED_HEADER]: 'true' },
+        hooks: { beforeRequest: [this.server.transport.assignAgents] },
         throwHttpErrors: false,
         followRedirect: false,
         retry: { limit: 0 },

@@ -156,12 +156,13 @@ function withClusterVariables(variables: readonly Given[], file: readonly Given[
 const PREFIX = 'AETHER_'
 const CLUSTER_PREFIX = 'cluster_'
 
-/** These variables belong to the client commands and the tests, not to the node. */
+/** These variables are not settings: the commands, the transport or the tests read them. */
 const FOREIGN_VARIABLES = new Set([
   'AETHER_CONFIG',
   'AETHER_SERVER',
   'AETHER_TOKEN',
   'AETHER_DEBUG',
+  'AETHER_USE_ENV_PROXY',
   'AETHER_INFRA',
   'AETHER_REQUIRE_CLIENTS',
 ])

@@ -19,10 +19,7 @@ import {
   type S3Location,
   type StoredObject,
 } from './index.ts'
-
-/** A build waits for a read, so a server that is gone has to be given up before the build does. */
-const CONNECT_MS = 5_000
-const SILENCE_MS = 15_000
+import { RequestHandler } from './request-handler.http.ts'
 
 /** Three attempts with 4 MiB over a slow link. */
 const CALL_MS = 120_000
@@ -54,7 +51,7 @@ export async function openS3(location: S3Location): Promise<ObjectStore> {
     // Many such servers know no checksum trailers. Callers check SHA-256 in both directions.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
-    requestHandler: { connectionTimeout: CONNECT_MS, socketTimeout: SILENCE_MS },
+    requestHandler: new RequestHandler(),
   })
   return new S3Store(client, location)
 }

@@ -3,7 +3,15 @@ import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import {
+  createServer as createTlsServer,
+  getCACertificates,
+  setDefaultCACertificates,
+} from 'node:tls'
 import { generateKeyPair, SignJWT } from 'jose'
+import { vi } from 'vitest'
+import { issueCertificate } from '../../fixture/certificate.ts'
+import { startHttpProxy } from '../../fixture/http-proxy.ts'
 import { temporaryDirectory } from '../../fixture/server.ts'
 
 /**
@@ -52,7 +60,7 @@ const PROVIDERS = {
 
 /**
  * A provider on loopback that behaves as the named one. With `hasRealIssuer` it calls itself by
- * that one's URL, and is reached only by its own `fetch`. The person is the `login_hint`.
+ * that one's URL, and is reached through an HTTP proxy. The person is the `login_hint`.
  */
 export async function startStandIn(name: keyof typeof PROVIDERS, { hasRealIssuer = false } = {}) {
   const behaviour = { decodesBasic: true, onlyInUserInfo: [], ...PROVIDERS[name] }
@@ -69,7 +77,7 @@ export async function startStandIn(name: keyof typeof PROVIDERS, { hasRealIssuer
   const issuer = hasRealIssuer ? behaviour.issuer : url
   const secretFile = join(temporaryDirectory(), 'secret')
   writeFileSync(secretFile, behaviour.secret)
-  const realFetch = fetch
+  const stopProxy = hasRealIssuer ? await routeThroughProxy(issuer, server) : undefined
   const standIn = {
     issuer,
     secretFile,
@@ -83,9 +91,10 @@ export async function startStandIn(name: keyof typeof PROVIDERS, { hasRealIssuer
     /** Sends every request here, whatever its host. */
     fetch(target, options) {
       const { pathname, search } = new URL(target)
-      return realFetch(url + pathname + search, options)
+      return fetch(url + pathname + search, options)
     },
     close() {
+      stopProxy?.()
       server.close()
       server.closeAllConnections()
     },
@@ -161,6 +170,25 @@ export async function startStandIn(name: keyof typeof PROVIDERS, { hasRealIssuer
   }
 
   return standIn
+}
+
+/** Sends the HTTPS requests of this process to `server`, which gets a certificate for `issuer`. */
+async function routeThroughProxy(issuer: string, server) {
+  const { cert, key } = issueCertificate(new URL(issuer).hostname)
+  const tls = createTlsServer({ cert, key }, (socket) => server.emit('connection', socket))
+  await once(tls.listen(0, '127.0.0.1'), 'listening')
+  const proxy = await startHttpProxy(tls.address().port)
+  const defaultCas = getCACertificates('default')
+  setDefaultCACertificates([cert])
+  vi.stubEnv('https_proxy', proxy.url)
+  vi.stubEnv('no_proxy', 'localhost')
+  vi.stubEnv('AETHER_USE_ENV_PROXY', '1')
+  return () => {
+    vi.unstubAllEnvs()
+    setDefaultCACertificates(defaultCas)
+    proxy.close()
+    tls.close()
+  }
 }
 
 function pick(claims: object, isKept: (name: string) => boolean) {

@@ -12,8 +12,8 @@ test('a delivery ends while an HTTP proxy leaves its CONNECT unanswered', async 
   const stop = new AbortController()
   const webhook = { url: 'https://receiver.example/', secret: 'whsec_AAAA' }
   const delivered = deliver(webhook, { id: 'msg_1', body: '{}' }, stop.signal)
-  vi.unstubAllEnvs()
   const [socket] = await once(proxy, 'connection')
+  vi.unstubAllEnvs()
   onTestFinished(() => {
     socket.destroy()
     proxy.close()

@@ -1,5 +1,4 @@
-import http, { type IncomingMessage } from 'node:http'
-import https from 'node:https'
+import type { IncomingMessage } from 'node:http'
 import { ok, type Result } from '../../../base/result.ts'
 import { giveBack } from '../../../base/transient.ts'
 import type { Failure } from '../../../client/failure.ts'
@@ -21,13 +20,13 @@ export async function download(
   url: string,
   into?: Uint8Array,
 ): Promise<Result<Uint8Array | undefined, Failure>> {
-  const body = await getDirectly(url, server.headers, into)
+  const body = await getDirectly(server, url, into)
   return body === undefined ? server.read(url) : ok(body)
 }
 
 function getDirectly(
+  { transport, headers }: Server,
   url: string,
-  headers: Readonly<Record<string, string>>,
   into: Uint8Array | undefined,
 ): Promise<Uint8Array | undefined> {
   const { promise, resolve } = Promise.withResolvers<Uint8Array | undefined>()
@@ -48,8 +47,7 @@ function getDirectly(
       resolve(response.complete && filled === sizeBytes ? body : undefined),
     )
   }
-  const client = url.startsWith('https:') ? https : http
-  const request = client.get(url, { headers, timeout: IDLE_MS }, receive)
+  const request = transport.request(url, { headers, timeout: IDLE_MS }).on('response', receive)
   // The parser has copied what it needs by then. Left to the collector, these reads take 90 MB.
   request.on('socket', (socket) => {
     socket.on('data', giveBack)
@@ -57,5 +55,6 @@ function getDirectly(
   })
   request.on('timeout', () => request.destroy())
   request.on('error', () => resolve(undefined))
+  request.end()
   return promise
 }

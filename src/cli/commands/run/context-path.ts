@@ -1,3 +1,5 @@
+import { fetchAs } from '../../../outbound/fetch.ts'
+
 /**
  * The context path, below which a program expects all of its requests, as its variables or
  * arguments set it. Each is given as `name=value`.
@@ -69,8 +71,8 @@ async function open(url: string): Promise<ProbeResponse | 'missing' | undefined>
 
 async function get(url: URL): Promise<ProbeResponse | undefined> {
   try {
-    const response = await fetch(url, {
-      redirect: 'manual',
+    const response = await fetchAs('command-line', url, {
+      headers: { accept: '*/*' },
       signal: AbortSignal.timeout(ANSWER_MS),
     })
     const { status, headers } = response

@@ -1,5 +1,6 @@
 import * as z from 'zod/mini'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { fetchAs } from '../../../outbound/fetch.ts'
 import type { Log } from '../../../slice/index.ts'
 import { isSecureUrl, reasonOf } from '../secure-url.ts'
 
@@ -72,7 +73,7 @@ const NO_KEYS = 'the signing keys of a trusted issuer cannot be fetched'
 
 async function fetchJson<T>(url: string, schema: z.ZodMiniType<T>): Promise<T> {
   if (!isSecureUrl(url)) throw new Error(`${url} is not an https URL`)
-  const response = await fetch(url, { redirect: 'error', signal: AbortSignal.timeout(TIMEOUT_MS) })
+  const response = await fetchAs('openid', url, { signal: AbortSignal.timeout(TIMEOUT_MS) })
   const pieces: Uint8Array[] = []
   let sizeBytes = 0
   for await (const piece of response.body ?? []) {

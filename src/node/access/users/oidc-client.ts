@@ -1,4 +1,5 @@
 import * as oidc from 'openid-client'
+import { fetchAs } from '../../../outbound/fetch.ts'
 import { PROVIDER_TIMEOUT_MS, readSecretFile } from './identity-provider.ts'
 import type { OidcSettings } from './settings.ts'
 
@@ -23,6 +24,7 @@ export class OidcClient {
     const issuer = new URL(settings.issuer)
     const connect = (authentication: oidc.ClientAuth) =>
       oidc.discovery(issuer, clientId, undefined, authentication, {
+        [oidc.customFetch]: (url, options) => fetchAs('openid', url, options),
         timeout: PROVIDER_TIMEOUT_MS / 1_000,
         // The settings allow plain HTTP on loopback only.
         execute: issuer.protocol === 'http:' ? [oidc.allowInsecureRequests] : [],

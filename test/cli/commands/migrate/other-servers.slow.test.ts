@@ -1,8 +1,10 @@
 /** `aether migrate` from stand-ins of Artifactory and Reposilite into a real node. */
+
 import { hash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { behindProxy } from '../../../fixture/http-proxy.ts'
 import { pomOf, type RunOptions, startServer, temporaryDirectory } from '../../fixture.ts'
 import { metadataOf, Publisher, Side } from '../mirror/sides.ts'
 import { LOGIN, REDIRECT_BYTES_MIN, startArtifactory, startReposilite } from './stand-ins.ts'
@@ -97,7 +99,7 @@ test('the other server is reached through an HTTP proxy, and gets the pause that
     }
     return true
   })
-  const ran = await migrate(reposilite.url, [], { env: { HTTP_PROXY: proxy.url } })
+  const ran = await migrate(behindProxy(reposilite.url), [], { env: { HTTP_PROXY: proxy.url } })
   expect(ran.exitCode, ran.stderr).toBe(0)
   expect(proxy.summary().filter((it) => it === 'GET a-1.pom').length).toBeGreaterThan(1)
   expect(await node.get('f/a/1/a-1.pom', 'far')).toBe(pomOf('f', 'a', '1'))

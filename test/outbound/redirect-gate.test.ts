@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { isInsideAddress } from '../../src/node/inside-address.ts'
-import { RedirectGate } from '../../src/node/redirect-gate.ts'
+import { isInsideAddress } from '../../src/outbound/inside-address.ts'
+import { RedirectGate } from '../../src/outbound/redirect-gate.ts'
 
 const outside = new RedirectGate(new URL('https://192.0.2.1/maven2'))
 const inside = new RedirectGate(new URL('http://127.0.0.1/maven2'))

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { TokenCipher } from '../../../../src/node/access/token-cipher.ts'
 import { OidcProvider } from '../../../../src/node/access/users/oidc.ts'
 import { whyOpenToAnyone } from '../../../../src/node/access/users/open-issuers.ts'
@@ -21,9 +21,7 @@ const SETTINGS = {
 async function connect(name: keyof typeof SETTINGS, given: object = SETTINGS[name]) {
   const standIn = await startStandIn(name, { hasRealIssuer: true })
   const host = hostReplicated(1)
-  vi.stubGlobal('fetch', standIn.fetch)
   onTestFinished(async () => {
-    vi.unstubAllGlobals()
     standIn.close()
     await host.close()
   })

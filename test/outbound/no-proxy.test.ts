@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isExemptFromProxy } from '../../src/node/no-proxy.ts'
+import { isExemptFromProxy } from '../../src/outbound/no-proxy.ts'
 
 test.each([
   ['corp.example', 'corp.example', true],

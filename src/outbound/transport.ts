@@ -1,0 +1,108 @@
+/** The connections of every HTTP request that leaves a node or the command line. */
+import http, { type AgentOptions, type ClientRequest, type RequestOptions } from 'node:http'
+import https from 'node:https'
+import type { SecureContext } from 'node:tls'
+import { isUnknownAuthority } from './authority.ts'
+import { type Client, type ProxyRules, selectProxy, type Variables } from './proxy-selection.ts'
+import { TunnelAgent } from './tunnel-agent.ts'
+
+/** glibc waits five seconds for each name server, so this allows for two that do not respond. */
+export const LOOKUP_TIMEOUT_MS = 12_000
+
+/** Covers the connection to the proxy, CONNECT, and the TLS handshake with the server. */
+const TUNNEL_TIMEOUT_MS = 15_000
+
+export type TransportOptions = {
+  readonly env?: Variables
+  readonly httpProxy?: string | undefined
+  readonly authority?: SecureContext | undefined
+  readonly tunnelTimeoutMs?: number
+  /** Without it, each request has a connection of its own. */
+  readonly pool?: Pick<AgentOptions, 'maxSockets' | 'timeout'>
+}
+
+export type Agents = { readonly http: http.Agent; readonly https: https.Agent }
+
+type ConnectionError = { readonly code?: string | undefined; readonly message: string }
+
+export class Transport {
+  readonly rules: ProxyRules
+  readonly #options: TransportOptions
+  readonly #agentsByProxy = new Map<string | undefined, Agents>()
+
+  constructor(client: Client, options: TransportOptions = {}) {
+    this.rules = { client, env: options.env ?? process.env, httpProxy: options.httpProxy }
+    this.#options = options
+  }
+
+  /** Returns the proxy for a URL, if it has one. Throws if the proxy's setting is invalid. */
+  proxyFor(target: URL): string | undefined {
+    const choice = selectProxy(this.rules, target)
+    if (choice.kind === 'invalid') throw new Error(choice.reason)
+    return choice.kind === 'proxy' ? choice.url.href : undefined
+  }
+
+  agentsFor(target: URL): Agents {
+    const proxy = this.proxyFor(target)
+    const agents = this.#agentsByProxy.get(proxy) ?? this.#createAgents(proxy)
+    this.#agentsByProxy.set(proxy, agents)
+    return agents
+  }
+
+  /** Selects the agents for each request and redirect, as a `beforeRequest` hook of got. */
+  readonly assignAgents = (options: { url: string | URL | undefined; agent: unknown }): void => {
+    options.agent = this.agentsFor(new URL(options.url ?? ''))
+  }
+
+  request(url: string | URL, options: RequestOptions): ClientRequest {
+    const target = new URL(url)
+    const agents = this.agentsFor(target)
+    return target.protocol === 'https:'
+      ? https.request(target, { ...options, agent: agents.https })
+      : http.request(target, { ...options, agent: agents.http })
+  }
+
+  /** Describes a failed connection, with the CA or proxy setting that may fix it. */
+  explain(url: string | URL, { code, message }: ConnectionError): string {
+    const reason = isUnknownAuthority(code)
+      ? `its certificate is signed by an unknown CA (${code}); add that CA to NODE_EXTRA_CA_CERTS`
+      : message || code || 'the connection failed'
+    const hint = describeRoute(this.rules, url)
+    return hint === undefined ? reason : `${reason}. ${hint}`
+  }
+
+  /** Closes pooled connections. When a firewall has dropped one, it has usually dropped all. */
+  closeIdle(): void {
+    for (const agent of this.#allAgents()) {
+      for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy()
+    }
+  }
+
+  close(): void {
+    for (const agent of this.#allAgents()) agent.destroy()
+  }
+
+  #allAgents(): http.Agent[] {
+    return [...this.#agentsByProxy.values()].flatMap((agents) => [agents.http, agents.https])
+  }
+
+  #createAgents(proxy: string | undefined): Agents {
+    const { pool, authority, tunnelTimeoutMs = TUNNEL_TIMEOUT_MS } = this.#options
+    // Node gets no NO_PROXY, because it reads that variable differently from curl.
+    const proxyEnv = proxy === undefined ? undefined : { HTTP_PROXY: proxy, HTTPS_PROXY: proxy }
+    const plain = { ...pool, keepAlive: pool !== undefined, proxyEnv }
+    const secure = { ...plain, secureContext: authority }
+    return {
+      http: new http.Agent(plain),
+      https:
+        proxy === undefined ? new https.Agent(secure) : new TunnelAgent(secure, tunnelTimeoutMs),
+    }
+  }
+}
+
+/** Says which proxy a request used, or why it ignored a proxy. The sentence has no full stop. */
+export function describeRoute(rules: ProxyRules, url: string | URL): string | undefined {
+  const choice = selectProxy(rules, new URL(url))
+  if (choice.kind === 'proxy') return `The request used the HTTP proxy ${choice.url.host}`
+  return choice.kind === 'direct' ? choice.hint : undefined
+}

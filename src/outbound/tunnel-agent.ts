@@ -1,0 +1,78 @@
+import type { ClientRequest } from 'node:http'
+import { Agent, type AgentOptions, type RequestOptions } from 'node:https'
+import type { Duplex } from 'node:stream'
+
+/** The interface between a request and its agent, which Node's type declarations leave out. */
+declare module 'node:http' {
+  interface Agent {
+    addRequest(request: ClientRequest, options: RequestOptions): void
+  }
+  interface ClientRequest {
+    onSocket(socket: undefined): void
+  }
+}
+
+/**
+ * Reaches HTTPS servers through an HTTP proxy, and adds two limits to Node's agent. Node neither
+ * counts a tunnel towards `maxSockets` while it is opening, nor limits the time of its handshake.
+ */
+export class TunnelAgent extends Agent {
+  readonly #timeoutMs: number
+  readonly #queue: [ClientRequest, RequestOptions][] = []
+  #freeSlots: number
+
+  /** `options.proxyEnv` must name a proxy for all hosts: Node calls back only for a tunnel. */
+  constructor({ maxSockets = Infinity, ...options }: AgentOptions, timeoutMs: number) {
+    super(options)
+    this.#freeSlots = maxSockets
+    this.#timeoutMs = timeoutMs
+  }
+
+  override addRequest(request: ClientRequest, options: RequestOptions): void {
+    this.#queue.push([request, options])
+    this.#startQueued()
+  }
+
+  #startQueued(): void {
+    for (const [request, options] of this.#queue.splice(0, this.#freeSlots)) {
+      this.#freeSlots -= 1
+      // Node returns the socket to the pool immediately after this event.
+      request.once('close', () => process.nextTick(() => this.#releaseSlot()))
+      if (request.destroyed) request.onSocket(undefined)
+      else super.addRequest(request, options)
+    }
+  }
+
+  #releaseSlot(): void {
+    this.#freeSlots += 1
+    this.#startQueued()
+  }
+
+  override createConnection(
+    options: RequestOptions,
+    callback?: (error: Error | null, tunnel: Duplex) => void,
+  ): Duplex {
+    const finish = (error: Error | null, tunnel: Duplex) => {
+      clearTimeout(deadline)
+      callback?.(error && describeRejection(error), tunnel)
+      // Node leaves the connection open after a proxy has rejected the tunnel.
+      if (error) socket.destroy()
+    }
+    const socket = super.createConnection(options, finish) as Duplex
+    const deadline = setTimeout(() => {
+      const message = `the HTTP proxy opened no tunnel within the timeout of ${this.#timeoutMs / 1_000} s`
+      finish(new Error(message), socket)
+    }, this.#timeoutMs).unref()
+    return socket
+  }
+}
+
+function describeRejection(error: Error & { readonly statusCode?: number }): Error {
+  const { statusCode } = error
+  if (statusCode === undefined) return error
+  return new Error(
+    statusCode === 407
+      ? 'the HTTP proxy requires a valid user name and password (407)'
+      : `the HTTP proxy rejected the tunnel with status ${statusCode}`,
+  )
+}

@@ -1,0 +1,46 @@
+import { NodeHttpHandler } from '@smithy/node-http-handler'
+import { Transport } from '../../outbound/transport.ts'
+
+/**
+ * A build waits for a read, so three attempts must fail before the build does. The time to connect
+ * includes the DNS lookup, in which an unresponsive name server takes five seconds.
+ */
+const TIMEOUTS = { connectionTimeout: 8_000, socketTimeout: 15_000 }
+
+/** The default of the AWS SDK. */
+const CONNECTIONS_MAX = 50
+
+/** Selects the route for each request of the AWS SDK: a bucket and STS may need different routes. */
+export class RequestHandler {
+  readonly #transport = new Transport('s3', { pool: { maxSockets: CONNECTIONS_MAX } })
+  readonly #handlersByProxy = new Map<string | undefined, NodeHttpHandler>()
+
+  readonly handle: NodeHttpHandler['handle'] = async (request, options) => {
+    const { protocol, hostname, port = '' } = request
+    const target = new URL(`${protocol}//${hostname}:${port}`)
+    try {
+      return await this.#handlerFor(target).handle(request, options)
+    } catch (error) {
+      // The SDK retries by an error's name and code, so only the message changes.
+      if (error instanceof Error) error.message = this.#transport.explain(target, error)
+      throw error
+    }
+  }
+
+  destroy(): void {
+    for (const handler of this.#handlersByProxy.values()) handler.destroy()
+  }
+
+  #handlerFor(target: URL): NodeHttpHandler {
+    const proxy = this.#transport.proxyFor(target)
+    let handler = this.#handlersByProxy.get(proxy)
+    if (handler === undefined) {
+      const { http: httpAgent, https: httpsAgent } = this.#transport.agentsFor(target)
+      // The SDK waits for "100 Continue" only with its own agents, so direct requests keep them.
+      const options = proxy === undefined ? TIMEOUTS : { ...TIMEOUTS, httpAgent, httpsAgent }
+      handler = new NodeHttpHandler(options)
+      this.#handlersByProxy.set(proxy, handler)
+    }
+    return handler
+  }
+}
