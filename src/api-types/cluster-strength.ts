@@ -1,5 +1,5 @@
 import type { ClusterStatus } from './cluster.ts'
-import { describeFailingLink, type Link } from './links.ts'
+import type { Link } from './links.ts'
 
 type Member = ClusterStatus['members'][number]
 
@@ -103,4 +103,9 @@ export function memberUnreadiness(
   if (tolerance.chunksOf(member)) return undefined
   if (vitals.missingChunks > 0) return `${id} lacks ${vitals.missingChunks} chunks`
   return vitals.hasAllChunks ? undefined : `${id} is checking its chunks`
+}
+
+/** `caching on a does not reach b at b.example:18080` */
+export function describeFailingLink({ service, from, to, address }: Link): string {
+  return `${service === undefined ? from : `${service} on ${from}`} does not reach ${to} at ${address}`
 }

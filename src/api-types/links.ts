@@ -17,8 +17,3 @@ export const Link = z.object({
   effect: z.optional(z.string()),
 })
 export type Link = Infer<typeof Link>
-
-/** `caching on a does not reach b at b.example:18080` */
-export function describeFailingLink({ service, from, to, address }: Link): string {
-  return `${service === undefined ? from : `${service} on ${from}`} does not reach ${to} at ${address}`
-}

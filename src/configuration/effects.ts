@@ -1,10 +1,10 @@
 /** What follows from the change of a repository, beyond the settings that it names. Pure. */
 import type { Grant } from '../api-types/grants.ts'
-import { storesBehind } from '../api-types/repositories.ts'
+import { storesBehind } from '../api-types/group-members.ts'
 import { showBytes } from '../base/quantity.ts'
+import { unreadMembers } from '../safeguards/unread-members.ts'
 import type { RepositoryEntry } from './configuration.ts'
 import type { Change, Plan } from './plan.ts'
-import { unreadMembers } from './unread-members.ts'
 
 const PUBLIC = 'public'
 

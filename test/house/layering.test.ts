@@ -59,12 +59,14 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'api-types',
     'compat',
   ],
-  console: ['base', 'slice', 'api-types'],
+  safeguards: ['base', 'slice', 'api-types', 'maven'],
+  console: ['base', 'slice', 'api-types', 'safeguards', 'maven'],
   client: ['base', 'outbound', 'slice', 'api-types', 'maven', 'node'],
-  'build-tools': ['base', 'slice', 'maven', 'client'],
-  configuration: ['base', 'slice', 'api-types', 'maven', 'node', 'client'],
+  'build-tools': ['base', 'safeguards', 'slice', 'maven', 'client'],
+  configuration: ['base', 'safeguards', 'slice', 'api-types', 'maven', 'node', 'client'],
   migration: [
     'base',
+    'safeguards',
     'slice',
     'api-types',
     'bundle-format',
@@ -77,6 +79,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   mirror: ['base', 'bundle-format', 'maven', 'client', 'build-tools', 'migration'],
   cli: [
     'base',
+    'safeguards',
     'outbound',
     'client',
     'build-tools',
@@ -149,7 +152,7 @@ function inOrder(folders: readonly string[]): Record<string, readonly string[]> 
 }
 
 /** Their files are independent of each other, and imported by name. */
-const OPEN_FOLDERS = ['base', 'api-types']
+const OPEN_FOLDERS = ['base', 'api-types', 'safeguards']
 
 /** A type, and constants. */
 const OPEN_FILES = ['src/cluster/feature.ts', 'src/cluster/report.ts']

@@ -1,6 +1,7 @@
 import got from 'got'
+import { storesBehind } from '../../api-types/group-members.ts'
 import { UNCOUNTED_HEADER } from '../../api-types/import.ts'
-import { listRepositories, type Repository, storesBehind } from '../../api-types/repositories.ts'
+import { listRepositories, type Repository } from '../../api-types/repositories.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
 import { callRepository } from '../../client/api.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { describeKeys } from '../../../src/cli/commands/cluster/keys.ts'
 import { keyStatus } from '../../../src/cluster/keys/key-status.ts'
+import { describeKeys } from '../../../src/safeguards/doctor/keys.ts'
 
 /** Members n1, n2, … with these keys in their vitals. */
 function linesOf(keyId: string | undefined, ...all: (object | 'old' | 'down')[]): string {

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { weakness } from '../../../src/api-types/cluster-strength.ts'
 import { ok } from '../../../src/base/result.ts'
-import { describeLinks } from '../../../src/cli/commands/cluster/links.ts'
-import { checkLinkEncryption, checkLinks } from '../../../src/cli/commands/doctor/link-checks.ts'
 import { SERVICE_OWNER } from '../../../src/platform/agent/tasks.ts'
 import { ServiceLinks } from '../../../src/platform/services/service-links.ts'
+import { checkLinkEncryption, checkLinks } from '../../../src/safeguards/doctor/link-checks.ts'
+import { describeLinks } from '../../../src/safeguards/doctor/links.ts'
 
 const NODES = ['a', 'b', 'c']
 const OLD = { descriptor: { subscribe: ['tls'] } }

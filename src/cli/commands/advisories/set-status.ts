@@ -1,8 +1,8 @@
 import type { SetStatus } from '../../../api-types/advisories.ts'
 import { NO_ADVISORIES, staleness } from '../../../api-types/advisories-text.ts'
+import { roughDuration } from '../../../base/duration.ts'
 import { showCount } from '../../../base/text.ts'
 import { plain } from '../../../client/plain.ts'
-import { roughDuration } from '../../output/duration.ts'
 
 /** The line below every answer that depends on advisories: how many, and how old. */
 export function describeSet(status: SetStatus | undefined, nowMs: number): string {

@@ -4,24 +4,18 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { callRepository } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Server } from '../../../client/server.ts'
+import { collectClaims } from '../../../safeguards/doctor/facts.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { showTime } from '../lifecycle/format.ts'
 
 /** Reads page after page, until it has `countMax` claims or more. */
-export async function readClaims(server: Server, target?: string, countMax = Infinity) {
-  const claims: api.Claim[] = []
-  let isComplete = true
-  let after: string | undefined
-  do {
-    const page = await callRepository(server, api.listClaims, { target, after })
-    if (!page.ok) return page
-    claims.push(...page.value.claims)
-    isComplete &&= page.value.isComplete
-    after = page.value.next
-  } while (after !== undefined && claims.length < countMax)
-  return ok({ claims, isComplete: isComplete && after === undefined })
+export function readClaims(server: Server, target?: string, countMax = Infinity) {
+  return collectClaims(
+    (after) => callRepository(server, api.listClaims, { target, after }),
+    countMax,
+  )
 }
 
 /** `aether claim list com.acme` */

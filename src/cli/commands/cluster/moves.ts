@@ -1,7 +1,7 @@
 /** Moves and drains in words. */
 import type { ClusterStatus } from '../../../api-types/cluster.ts'
+import { roughDuration } from '../../../base/duration.ts'
 import { showBytes } from '../../../base/quantity.ts'
-import { roughDuration } from '../../output/duration.ts'
 
 type Member = ClusterStatus['members'][number]
 type Moves = NonNullable<NonNullable<ClusterStatus['partitions']>['moves']>

@@ -1,12 +1,12 @@
 import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { redact } from '../../../base/redaction.ts'
 import { err, ok } from '../../../base/result.ts'
 import { fileFailure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
+import { type NamedFinding, runChecklist } from '../../../safeguards/doctor/checklist.ts'
+import { supportBundle } from '../../../safeguards/doctor/support-bundle.ts'
 import type { Outcome, Session } from '../../session/session.ts'
-import { type NamedFinding, runChecklist } from './checklist.ts'
-import { type Answers, ask } from './facts.ts'
+import { ask } from './facts.ts'
 
 const LABELS = { ok: 'ok', warning: 'warning', problem: 'PROBLEM', 'not-checked': 'not checked' }
 
@@ -15,22 +15,18 @@ export async function doctor(bundle: string | true | undefined, session: Session
   const { url } = session.server
   const answers = await ask(session.server)
   if (!answers.cluster.ok && answers.cluster.error.kind === 'no-connection') return answers.cluster
-  const time = new Date()
-  const findings = runChecklist({ ...answers, url, nowMs: time.getTime() })
+  const facts = { ...answers, url, nowMs: Date.now() }
+  const findings = runChecklist(facts)
   const hasProblem = findings.some(({ status }) => status === 'problem')
   const exitCode = hasProblem || Object.values(answers).some((answer) => !answer.ok) ? 1 : 0
   const lines = [...findings.flatMap(linesOf), '', summaryOf(findings)]
   const data = { server: url, findings }
   if (bundle === undefined) return ok({ data, text: lines.join('\n'), exitCode })
 
-  const stamp = time.toISOString().replace(/[-:]|\.\d+/g, '')
-  const file = resolve(
-    session.environment.cwd,
-    bundle === true ? `aether-doctor-${stamp}.json` : bundle,
-  )
-  const content = redact({ time: time.toISOString(), ...data, status: statusOf(answers) })
+  const { name, text } = supportBundle(facts, findings)
+  const file = resolve(session.environment.cwd, bundle === true ? name : bundle)
   try {
-    await writeFile(file, `${JSON.stringify(content, null, 2)}\n`, { mode: 0o600 })
+    await writeFile(file, text, { mode: 0o600 })
   } catch (cause) {
     return err(fileFailure(file, cause))
   }
@@ -47,12 +43,4 @@ function linesOf({ check, status, summary, next }: NamedFinding): string[] {
 function summaryOf(findings: readonly NamedFinding[]): string {
   const count = (status: string) => findings.filter((it) => it.status === status).length
   return `problems: ${count('problem')}, warnings: ${count('warning')}, not checked: ${count('not-checked')}, ok: ${count('ok')}`
-}
-
-/** Each answer, or why there is none. */
-function statusOf(answers: Answers): object {
-  const entries = Object.entries(answers).map(([name, answer]) => {
-    return [name, answer.ok ? answer.value : { error: answer.error.message }]
-  })
-  return Object.fromEntries(entries)
 }

@@ -10,16 +10,8 @@ import { getStorageStatus } from '../../../api-types/storage.ts'
 import { listTokens } from '../../../api-types/tokens.ts'
 import { callApi, callRepository } from '../../../client/api.ts'
 import type { Server } from '../../../client/server.ts'
+import { CHECKED_CLAIMS_MAX } from '../../../safeguards/doctor/facts.ts'
 import { readClaims } from '../claim/claim.ts'
-
-/** The answers of a server, each of which may be a failure. */
-export type Answers = Awaited<ReturnType<typeof ask>>
-
-/** All that the checks go by. */
-export type Facts = Answers & { readonly url: string; readonly nowMs: number }
-
-/** As many as are read in some seconds. */
-const CLAIMS_MAX = 10_000
 
 /** Only reads. */
 export async function ask(server: Server) {
@@ -46,7 +38,7 @@ export async function ask(server: Server) {
     callApi(server, listGrants),
     callRepository(server, listRepositories, {}),
     callApi(server, getJobs),
-    readClaims(server, undefined, CLAIMS_MAX),
+    readClaims(server, undefined, CHECKED_CLAIMS_MAX),
     callRepository(server, listStoppedCopies, {}),
     callRepository(server, listUpstreams, {}),
   ])

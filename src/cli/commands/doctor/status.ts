@@ -4,9 +4,9 @@ import { ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
+import { type NamedFinding, runChecklist } from '../../../safeguards/doctor/checklist.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { describeRights } from '../access/users.ts'
-import { type NamedFinding, runChecklist } from './checklist.ts'
 import { ask } from './facts.ts'
 
 /** Each of the two lists, so that the answer fits on a screen. */

@@ -1,5 +1,5 @@
+import { roughDuration } from '../../../base/duration.ts'
 import type { Progress } from '../../../migration/import/observers.ts'
-import { roughDuration } from '../../output/duration.ts'
 import { megabytes } from '../../output/progress.ts'
 import { TaskProgress } from '../../output/task-progress.ts'
 import type { Session } from '../../session/session.ts'

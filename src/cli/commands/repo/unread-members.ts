@@ -1,7 +1,7 @@
 import { listGrants } from '../../../api-types/grants.ts'
 import { listRepositories } from '../../../api-types/repositories.ts'
 import { callApi, callRepository } from '../../../client/api.ts'
-import { unreadMembers } from '../../../configuration/unread-members.ts'
+import { unreadMembers } from '../../../safeguards/unread-members.ts'
 import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 

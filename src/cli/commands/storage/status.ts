@@ -3,6 +3,7 @@ import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
 import { callApi } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
+import { failuresOf } from '../../../safeguards/doctor/storage.ts'
 import { plainTable } from '../../output/table.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 
@@ -31,18 +32,6 @@ export async function status({ server }: Session): Outcome {
   })
   const table = plainTable(['node', 'store', 'in the store', 'on disks', 'cached'], rows)
   return ok({ data, text: [table, '', ...failures, summaryOf(data)].join('\n'), exitCode })
-}
-
-export function failuresOf({
-  node,
-  storage,
-  missingStore,
-}: StorageStatus['nodes'][number]): string[] {
-  const { failure = missingStore, deletionFailure } = storage ?? {}
-  if (failure !== undefined) return [`${node}: ${failure}`]
-  return deletionFailure === undefined
-    ? []
-    : [`${node} deletes no unused objects: ${deletionFailure}`]
 }
 
 /** Claims that a move is complete only when every node has said so, and can read the store. */

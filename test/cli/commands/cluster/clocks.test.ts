@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { describeClocks } from '../../../../src/cli/commands/cluster/clocks.ts'
+import { describeClocks } from '../../../../src/safeguards/doctor/clocks.ts'
 
 const DAY_MS = 86_400_000
 const linesOf = (clocks) => describeClocks({ hasQuorum: true, clocks })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { err, ok } from '../../../../src/base/result.ts'
-import { runChecklist } from '../../../../src/cli/commands/doctor/checklist.ts'
+import { runChecklist } from '../../../../src/safeguards/doctor/checklist.ts'
 
 const DAY_MS = 86_400_000
 const NOW_MS = 100 * DAY_MS

@@ -1,5 +1,6 @@
 /** What the routes for rights check before they change something. */
-import { listRepositories, storesBehind } from '../../../../api-types/repositories.ts'
+import { storesBehind } from '../../../../api-types/group-members.ts'
+import { listRepositories } from '../../../../api-types/repositories.ts'
 import type { ScopedRole } from '../../../../api-types/tokens.ts'
 import { err, ok, type Result } from '../../../../base/result.ts'
 import type { Feature } from '../../../../cluster/index.ts'

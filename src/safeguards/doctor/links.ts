@@ -1,6 +1,7 @@
-import type { ClusterStatus } from '../../../api-types/cluster.ts'
-import { describeFailingLink, type Link } from '../../../api-types/links.ts'
-import { shellWord } from '../../../base/shell-word.ts'
+import type { ClusterStatus } from '../../api-types/cluster.ts'
+import { describeFailingLink } from '../../api-types/cluster-strength.ts'
+import type { Link } from '../../api-types/links.ts'
+import { shellWord } from '../../base/shell-word.ts'
 
 /** What is wrong with some links, and what mends it. */
 export type LinkFault = { readonly summary: string; readonly next: string }

@@ -1,6 +1,6 @@
-import type { ClusterStatus } from '../../../api-types/cluster.ts'
-import { CLOCK_OFFSET_MAX_MS } from '../../../base/deletion-clock.ts'
-import { roughDuration } from '../../output/duration.ts'
+import type { ClusterStatus } from '../../api-types/cluster.ts'
+import { CLOCK_OFFSET_MAX_MS } from '../../base/deletion-clock.ts'
+import { roughDuration } from '../../base/duration.ts'
 
 /** A line about clocks that differ or have jumped; none while all that are known agree. */
 export function describeClocks({ clocks, hasQuorum }: ClusterStatus): string[] {

@@ -1,6 +1,6 @@
-import type { UpstreamSummary } from '../../../api-types/repositories.ts'
-import { shownState } from '../../../api-types/upstream-state.ts'
-import { shellWord } from '../../../base/shell-word.ts'
+import type { UpstreamSummary } from '../../api-types/repositories.ts'
+import { shownState } from '../../api-types/upstream-state.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import type { Facts } from './facts.ts'
 import { type Finding, given, good, unanswered, warning } from './finding.ts'
 

@@ -1,4 +1,4 @@
-import type { ClusterStatus } from '../../../api-types/cluster.ts'
+import type { ClusterStatus } from '../../api-types/cluster.ts'
 
 type Keys = NonNullable<ClusterStatus['keys']>
 

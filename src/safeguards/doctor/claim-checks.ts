@@ -1,5 +1,5 @@
 /** What the guard against dependency confusion keeps from builds. */
-import { shareCommand } from '../../../api-types/claims-text.ts'
+import { shareCommand } from '../../api-types/claims-text.ts'
 import type { Facts } from './facts.ts'
 import { type Finding, given, notChecked, orGood, warning } from './finding.ts'
 

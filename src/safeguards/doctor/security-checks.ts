@@ -1,8 +1,6 @@
 /** Who can read and change things: TLS, keys, anonymous access, tokens. */
-import { shellWord } from '../../../base/shell-word.ts'
-import { isSameName } from '../../../slice/index.ts'
-import { roughDuration } from '../../output/duration.ts'
-import { describeEncryption, describeSecretChange } from '../cluster/keys.ts'
+import { roughDuration } from '../../base/duration.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import type { Facts } from './facts.ts'
 import {
   type Finding,
@@ -16,6 +14,7 @@ import {
   THEN_RESTART,
   warning,
 } from './finding.ts'
+import { describeEncryption, describeSecretChange } from './keys.ts'
 
 /** Automatic renewals come a month before the end, so by now several have failed. */
 const CERTIFICATE_WARNING_MS = 14 * 86_400_000
@@ -143,7 +142,7 @@ export function checkPrivateGroups(facts: Facts): Finding[] {
     if (repositories.every(({ type }) => type !== 'proxy')) return []
     return onEachNode(facts, ({ settings }) => {
       const [, groups = ''] =
-        Object.entries(settings).find(([name]) => isSameName(name, 'private_groups')) ?? []
+        Object.entries(settings).find(([name]) => /^private[_-]?groups$/i.test(name)) ?? []
       if (`${groups}` !== '') return good(`no upstream is asked for ${groups}`)
       const next = `set private_groups = ["com.example"], ${THEN_RESTART}`
       return warning('upstreams are asked for your own groups too', next)

@@ -1,9 +1,8 @@
 /** The result of a check, and what all checks share. */
-import type { NodeDiagnostics } from '../../../api-types/diagnostics.ts'
-import type { Result } from '../../../base/result.ts'
-import type { Failure } from '../../../client/failure.ts'
-import type { Immutable } from '../../../slice/index.ts'
-import type { Facts } from './facts.ts'
+import type { NodeDiagnostics } from '../../api-types/diagnostics.ts'
+import type { Result } from '../../base/result.ts'
+import type { Immutable } from '../../slice/index.ts'
+import type { Facts, RequestFailure } from './facts.ts'
 
 /** A `warning` may be what the operator wants; a `problem` endangers data or access. */
 export type Finding = {
@@ -45,7 +44,10 @@ export function orGood(findings: Finding[], summary: string): Finding[] {
 }
 
 /** Judges an answer of the server, or says why there is none. */
-export function given<T>(answer: Result<T, Failure>, judge: (value: T) => Finding[]): Finding[] {
+export function given<T>(
+  answer: Result<T, RequestFailure>,
+  judge: (value: T) => Finding[],
+): Finding[] {
   if (answer.ok) return judge(answer.value)
   const { statusCode, message, next = 'aether cluster status' } = answer.error
   if (statusCode === 404) return [OLD_SERVER]

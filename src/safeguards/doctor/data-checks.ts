@@ -1,11 +1,9 @@
 /** Whether data would survive: backups, copies, clocks, disks, limits and versions. */
-
-import { weakness } from '../../../api-types/cluster-strength.ts'
-import { showBytes } from '../../../base/quantity.ts'
-import { shellWord } from '../../../base/shell-word.ts'
-import { roughDuration } from '../../output/duration.ts'
-import { describeClocks } from '../cluster/clocks.ts'
-import { failuresOf } from '../storage/status.ts'
+import { weakness } from '../../api-types/cluster-strength.ts'
+import { roughDuration } from '../../base/duration.ts'
+import { showBytes } from '../../base/quantity.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import { describeClocks } from './clocks.ts'
 import type { Facts } from './facts.ts'
 import {
   type Finding,
@@ -20,6 +18,7 @@ import {
   unanswered,
   warning,
 } from './finding.ts'
+import { failuresOf } from './storage.ts'
 
 const STATUS = 'aether cluster status'
 

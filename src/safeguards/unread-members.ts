@@ -1,5 +1,6 @@
 import type { Grant } from '../api-types/grants.ts'
-import { type Repository, storesBehind } from '../api-types/repositories.ts'
+import { storesBehind } from '../api-types/group-members.ts'
+import type { Repository } from '../api-types/repositories.ts'
 import { shellWord } from '../base/shell-word.ts'
 
 type Repositories = readonly Pick<Repository, 'name' | 'members'>[]

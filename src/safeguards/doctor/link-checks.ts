@@ -1,9 +1,9 @@
 /** The links between the processes on different nodes. */
-import type { Link } from '../../../api-types/links.ts'
-import { showCount } from '../../../base/text.ts'
-import { clearLinks, failingLinks } from '../cluster/links.ts'
+import type { Link } from '../../api-types/links.ts'
+import { showCount } from '../../base/text.ts'
 import type { Facts } from './facts.ts'
 import { type Finding, given, notChecked, OLD_SERVER, orGood, problem, warning } from './finding.ts'
+import { clearLinks, failingLinks } from './links.ts'
 
 export function checkLinks(facts: Facts): Finding[] {
   return withLinks(facts, (links) => {
