@@ -1,7 +1,7 @@
-import { type Command, InvalidArgumentError } from 'commander'
-import { parseDuration } from '../../../base/quantity.ts'
+import type { Command } from 'commander'
 import { repositoryOption } from '../../input/global-options.ts'
 import { numberFlag } from '../../input/number-flag.ts'
+import { parseTime } from '../../input/time-flag.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import type { AuditFlags } from './audit.ts'
 
@@ -27,15 +27,3 @@ export function defineAudit(
       run(async (session) => (await import('./audit.ts')).audit(flags, session)),
     )
 }
-
-/** `7d` ago, `2026-12-01`, or `2026-12-01 14:30` as the table shows it. */
-function parseTime(text: string): number {
-  const ageMs = parseDuration(text)
-  if (ageMs !== undefined) return Math.max(0, Date.now() - ageMs)
-  const [, date, time = '00:00', zone = 'Z'] = DATE_TIME.exec(text) ?? []
-  const timeMs = Date.parse(`${date}T${time}${zone}`)
-  if (timeMs >= 0) return timeMs
-  throw new InvalidArgumentError('Write 30m, 7d, 2026-12-01 or 2026-12-01T14:30.')
-}
-
-const DATE_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d[\d:.]*)(Z|[+-]\d\d:\d\d)?)?$/

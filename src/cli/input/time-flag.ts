@@ -1,0 +1,14 @@
+import { InvalidArgumentError } from 'commander'
+import { parseDuration } from '../../base/quantity.ts'
+
+/** Parses an age such as `7d`, `2026-12-01`, or `2026-12-01 14:30` as tables show it. */
+export function parseTime(text: string): number {
+  const ageMs = parseDuration(text)
+  if (ageMs !== undefined) return Math.max(0, Date.now() - ageMs)
+  const [, date, time = '00:00', zone = 'Z'] = DATE_TIME.exec(text) ?? []
+  const timeMs = Date.parse(`${date}T${time}${zone}`)
+  if (timeMs >= 0) return timeMs
+  throw new InvalidArgumentError('Write 30m, 7d, 2026-12-01 or 2026-12-01T14:30.')
+}
+
+const DATE_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d[\d:.]*)(Z|[+-]\d\d:\d\d)?)?$/
