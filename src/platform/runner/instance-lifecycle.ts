@@ -28,6 +28,7 @@ export class Instance {
   /** In a row, without a calm time between them. */
   #crashes = 0
   #reason: string | undefined
+  #lastCrash: InstanceStatus['lastCrash']
   #usage: Usage = NO_USAGE
   /** When the others have heard its node last, if that has said so. */
   #heardMs = Number.NEGATIVE_INFINITY
@@ -57,6 +58,7 @@ export class Instance {
       pid: this.#pid,
       startedMs: Math.round(this.#startedMs),
       restarts: this.#restarts,
+      lastCrash: this.#lastCrash,
       healthyMs: this.#healthyMs,
       ...this.#usage,
       reason: this.#reason,
@@ -241,6 +243,7 @@ export class Instance {
     if (spec.revision !== this.#spec.revision) {
       this.#crashes = 0
       this.#restarts = 0
+      this.#lastCrash = undefined
     }
     this.#spec = spec
     this.#next = undefined
@@ -258,8 +261,7 @@ export class Instance {
    * react.
    */
   #fail(reason: string, turn: Turn): void {
-    this.#countCrash(turn)
-    this.#reason = reason
+    this.#recordCrash(reason, turn)
     this.#phase = {
       kind: 'stopping',
       killMs: turn.nowMs + KILL_AGAIN_MS,
@@ -274,8 +276,7 @@ export class Instance {
     this.#pid = undefined
     this.#usage = NO_USAGE
     if (phase.kind === 'starting' || phase.kind === 'up') {
-      this.#countCrash(turn)
-      this.#reason = reason
+      this.#recordCrash(reason, turn)
       this.#pause(turn)
     } else if (phase.kind === 'stopping') {
       if (phase.after === 'pause') this.#pause(turn)
@@ -288,10 +289,12 @@ export class Instance {
     }
   }
 
-  #countCrash({ nowMs }: Turn): void {
+  #recordCrash(reason: string, { nowMs }: Turn): void {
     const phase = this.#phase
     const wasCalm = phase.kind === 'up' && nowMs - phase.sinceMs >= CALM_MS
     this.#crashes = wasCalm ? 1 : this.#crashes + 1
+    this.#reason = reason
+    this.#lastCrash = { atMs: Math.round(nowMs), reason }
   }
 
   #pause({ nowMs }: Turn): void {

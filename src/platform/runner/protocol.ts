@@ -105,6 +105,8 @@ export type InstanceStatus = {
   readonly startedMs: number
   /** The restarts of this revision. */
   readonly restarts: number
+  /** Unlike `reason`, this stays when the instance is healthy again. Older runners omit it. */
+  readonly lastCrash?: { readonly atMs: number; readonly reason: string } | undefined
   /** For how long it had been healthy at its last passed health check. Older runners omit it. */
   readonly healthyMs?: number | undefined
   readonly memoryBytes: number
