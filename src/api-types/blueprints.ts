@@ -44,6 +44,7 @@ export const Instance = z.object({
   startedMs: z.number(),
   healthyMs: z.optional(z.number()),
   restarts: z.number(),
+  lastCrash: z.optional(z.object({ atMs: z.number(), reason: z.string() })),
   memoryBytes: z.number(),
   cpuMs: z.number(),
   requests: z.optional(z.number()),
@@ -79,6 +80,8 @@ const Route = z.object({
 
 const BlueprintSummary = z.object({
   name: z.string(),
+  /** Absent for the default environment. */
+  environment: z.optional(z.string()),
   revision: z.number(),
   state: z.enum(['changing', 'healthy', 'degraded', 'failed', 'deleting']),
   slices: z.array(SliceSummary),
@@ -108,6 +111,7 @@ export const BlueprintStatus = z.extend(BlueprintSummary, {
   minHealthyMs: z.optional(z.number()),
   /** The longest of its slices. */
   startTimeoutMs: z.optional(z.number()),
+  stopTimeoutMs: z.optional(z.number()),
   /** Why the last change was rolled back or has failed. */
   failure: z.optional(
     z.object({
@@ -241,6 +245,30 @@ export const getBlueprintHistory = endpoint({
   }),
 })
 
+export const restartBlueprint = endpoint({
+  method: 'POST',
+  path: '/blueprints/{name}/restart',
+  summary: 'Replace the instances of all slices, or of one slice, step by step',
+  right: 'administer',
+  audit: { action: 'restart' },
+  body: z.strictObject({ slice: z.optional(z.string()) }),
+  usage: 'The body names the slice or is {}.',
+  status: 202,
+  response: Revision,
+})
+
+export const scaleBlueprint = endpoint({
+  method: 'POST',
+  path: '/blueprints/{name}/scale',
+  summary: "Set a slice's instance count until the next apply",
+  right: 'administer',
+  audit: { action: 'scale' },
+  body: z.strictObject({ slice: z.string(), instances: z.int().check(z.gte(0), z.lte(100)) }),
+  usage: 'The body has slice, and instances from 0 to 100.',
+  status: 202,
+  response: Revision,
+})
+
 export const promoteCanary = endpoint({
   method: 'POST',
   path: '/blueprints/{name}/promote',
@@ -271,6 +299,8 @@ export const getBlueprintLog = endpoint({
   query: z.object({
     lines: z.optional(z.string()),
     follow: Switch,
+    /** Only lines from this time on, in milliseconds since 1970. */
+    sinceMs: z.optional(z.coerce.number().check(z.gte(0))),
     slice: z.optional(z.string()),
     instance: z.optional(z.string()),
   }),

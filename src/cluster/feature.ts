@@ -38,6 +38,10 @@ export const FEATURES = {
   'class-paths': 5,
   /** Slices with `secret:<name>` in their `config`. */
   'config-secrets': 6,
+  /** Blueprints with `environment` or `route_host`. */
+  environments: 8,
+  /** Slices with a name of their own or a `stop_timeout`. */
+  'slice-options': 8,
   /** `min_healthy_time`, and `healthyMs` in reports. Sent at once: older nodes just do not wait. */
   'healthy-time': 5,
   /** Settings of remote repositories: tokens, statuses for missing files, checksum overrides. */

@@ -25,6 +25,7 @@ import { SliceMaps } from './calls/slice-maps.driver.ts'
 import { ClientKeys } from './deployments/client-keys.driver.ts'
 import { Deployments, type DeploymentsOptions } from './deployments/deployments.driver.ts'
 import { PlatformHistory } from './deployments/history.driver.ts'
+import { Operations } from './deployments/operations.driver.ts'
 import { instancesOf, statusesOf, type View } from './deployments/overview.ts'
 import { Secrets } from './deployments/secrets.driver.ts'
 import { findJavas } from './launch/javas.process.ts'
@@ -71,6 +72,7 @@ export type PlatformOptions = ServiceOptions & {
  */
 export class Platform {
   readonly deployments: Deployments
+  readonly operations: Operations
   readonly services: Services
   readonly jars: JarFiles
   readonly secrets: Secrets
@@ -155,6 +157,8 @@ export class Platform {
     state.onChange(() => void this.#publishJavas())
     this.#autoscaler = this.#createAutoscaler()
     this.deployments = this.#createDeployments(this.jars, this.history, services)
+    const unknown = (name: string) => this.deployments.unknown(name)
+    this.operations = new Operations({ control, state, newRequestId, statusReports, unknown })
   }
 
   /** Whether this node has heard of the instances of the cluster since it has started. */

@@ -21,6 +21,8 @@ export function unavailable(detail: string): PlatformRefusal {
 const LACKS = {
   instances: 'cannot run applications yet',
   autoscaling: 'has no autoscaling yet',
+  environments: 'supports neither environment nor route_host yet',
+  'slice-options': 'supports neither named slices nor stop_timeout yet',
   canaries: 'has no canaries yet',
   'cache-settings': 'knows no [caches] yet',
   routes: 'knows no hosts in routes yet',

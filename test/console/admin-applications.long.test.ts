@@ -178,6 +178,21 @@ test('applies a blueprint, tries a canary, promotes it and rolls back', {
     .toBe(404)
 })
 
+test('scales and restarts an application, and shows its last crash', async () => {
+  await applyByCommand('operated')
+  const page = await open('/applications/operated')
+  await submit(page, 'Scale slice shop', { Instances: '2' })
+  await rows(page, 'Slices', '2 of 2').waitFor()
+  await submit(page, 'Restart operated')
+  await rows(page, 'Instances', 'operated.shop.4', 'healthy').waitFor()
+  await settled(page, 'operated', '1.0')
+  // The program crashes on a path that it cannot decode.
+  await answerOf('/operated/%ff')
+  await rows(page, 'Instances', 'Last crash', 'code 1').first().waitFor()
+  await checkPage(page, 'application-operations')
+  await admin.ok('blueprint delete operated')
+})
+
 test('follows the log as text, and pauses it', async () => {
   await applyByCommand('logged', { instances: '2' })
   const page = await open('/applications/logged/logs')

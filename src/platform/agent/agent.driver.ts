@@ -3,6 +3,7 @@ import type { MonotonicClock, Timer } from '../../base/clock.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { err, type Result } from '../../base/result.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
+import { DEFAULT_STOP_TIMEOUT_MS } from '../blueprint/index.ts'
 import type { InstanceSpec, InstanceStatus } from '../runner/index.ts'
 import type { InstanceReport } from '../state/report.ts'
 import type { PlatformState } from '../state/state.driver.ts'
@@ -151,7 +152,7 @@ export class Agent {
       isWorker: slice.isWorker,
       mayBeWorker: slice.mayBeWorker,
       startTimeoutMs: slice.startTimeoutMs,
-      graceMs: task.blueprint === SERVICE_OWNER ? DRAIN_MAX_MS + GRACE_MS : GRACE_MS,
+      graceMs: graceMsOf(task),
       outlivesNodeMs,
     }
   }
@@ -254,12 +255,13 @@ function buildIn(revision: string): string {
   return revision.split('/', 1)[0] ?? ''
 }
 
-const PREPARING = 'its jar is being fetched and made ready'
+/** An application finishes its requests before SIGTERM, but a service only after it. */
+function graceMsOf({ blueprint, slice }: Task): number {
+  const drainMs = blueprint === SERVICE_OWNER ? DRAIN_MAX_MS : 0
+  return drainMs + (slice.stopTimeoutMs ?? DEFAULT_STOP_TIMEOUT_MS)
+}
 
-/**
- * From SIGTERM on. The requests of an instance have ended before; those of a service end only then.
- */
-const GRACE_MS = 10_000
+const PREPARING = 'its jar is being fetched and made ready'
 
 /** By then every router has heard that it gets no more requests. */
 const REPORT_WAIT_MS = 1_000

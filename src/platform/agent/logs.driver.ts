@@ -54,11 +54,11 @@ export class InstanceLogs {
   }
 
   /** As `last`, with the nodes that are up and have not answered. */
-  async gather(owner: string, count: number) {
+  async gather(owner: string, count: number, sinceMs?: number) {
     const sources = this.#sources()
     const answers = await Promise.all(sources.map(({ read }) => read(owner, count)))
     return {
-      lines: newest(inOrder(answers.flatMap((it) => it ?? [])), count),
+      lines: newestSince(inOrder(answers.flatMap((it) => it ?? [])), count, sinceMs),
       silent: sources.flatMap(({ node }, at) => (node && answers[at] === undefined ? node : [])),
     }
   }
@@ -81,7 +81,12 @@ export class InstanceLogs {
   }
 
   /** The last lines, and all that follow until `signal` aborts. */
-  async *follow(owner: string, count: number, signal: AbortSignal): AsyncGenerator<InstanceLine> {
+  async *follow(
+    owner: string,
+    count: number,
+    signal: AbortSignal,
+    sinceMs?: number,
+  ): AsyncGenerator<InstanceLine> {
     /** When the last line of each node came that was given out. */
     const seenMs = new Map<NodeId | undefined, number>()
     while (!signal.aborted) {
@@ -96,7 +101,9 @@ export class InstanceLogs {
       })
       const isFirst = seenMs.size === 0
       const lines = inOrder((await Promise.all(found)).flat())
-      yield* isFirst ? newest(lines, count) : lines
+      yield* isFirst
+        ? newestSince(lines, count, sinceMs)
+        : lines.filter(({ timeMs }) => timeMs >= (sinceMs ?? 0))
       await sleep(POLL_MS, undefined, { signal }).catch(() => undefined)
     }
   }
@@ -140,8 +147,26 @@ function newest(lines: readonly InstanceLine[], count: number): readonly Instanc
   return lines.slice(first)
 }
 
+/** Selects the newest lines since a time, after a notice if they fill a whole response. */
+function newestSince(
+  lines: readonly InstanceLine[],
+  count: number,
+  sinceMs: number | undefined,
+): readonly InstanceLine[] {
+  const kept = newest(lines, count)
+  const [first] = kept
+  if (sinceMs === undefined || first === undefined) return kept
+  if (first.timeMs < sinceMs) return kept.filter(({ timeMs }) => timeMs >= sinceMs)
+  const units = kept.reduce((sum, { text }) => sum + text.length + LINE_UNITS, 0)
+  if (kept.length < count && units < FULL_UNITS) return kept
+  const text = `only the newest ${kept.length} lines are shown; earlier lines may be missing`
+  return [{ ...first, stream: 'aether', text }, ...kept]
+}
+
 /** A message between nodes has 9 MB at most, and a character of a JSON text six bytes. */
 const ANSWER_UNITS_MAX = 1_400_000
+/** A response of this size may have had no room for one more long line. */
+const FULL_UNITS = 0.9 * ANSWER_UNITS_MAX
 /** A line without its text. */
 const LINE_UNITS = 150
 

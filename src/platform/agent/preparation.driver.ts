@@ -99,6 +99,8 @@ export class Preparation {
       data,
       memoryBytes: slice.memoryBytes,
       java: slice.java,
+      name: slice.isNamed && slice.name,
+      stopTimeoutMs: slice.stopTimeoutMs,
       args: slice.args,
       env: { ...env, ...given.value.env },
       files: slice.files,

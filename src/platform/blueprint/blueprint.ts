@@ -1,16 +1,20 @@
 import * as z from 'zod'
-import { sliceNameOf } from './artifact.ts'
+import { NAME, NAME_RULE, sliceNameOf } from './artifact.ts'
 import { type CacheConfigs, readCaches } from './caches.ts'
 import type { Fault } from './fault.ts'
 import { DurationOrZero } from './quantities.ts'
 import { type Route, RouteSettings, routeOf } from './route.ts'
-import { routeKey } from './route-pattern.ts'
+import { patternOf, routeKey } from './route-pattern.ts'
 import { contradictionsIn, SliceSettings, sliceOf } from './slice.ts'
-import type { SliceSpec } from './slice-spec.ts'
+import { keyOf, type SliceSpec } from './slice-spec.ts'
 
 /** The applications that a TOML file describes. */
 export type Blueprint = {
   readonly name: string
+  /** The scope of short call names; undefined for the default environment. */
+  readonly environment?: string | undefined
+  /** The host of routes that specify none. It is already applied to `routes` and `slices`. */
+  readonly routeHost?: string | undefined
   /** Infrastructure services that have to run first. */
   readonly requires: readonly Requirement[]
   readonly slices: readonly SliceSpec[]
@@ -42,9 +46,14 @@ export type Requirement = {
   readonly range?: string | undefined
 }
 
-/** Names end up in URLs, file names and environment variables. */
-const NAME = /^[a-z0-9](?:[a-z0-9-]{0,38}[a-z0-9])?$/
-const NAME_RULE = 'lowercase letters, digits and -, at most 40, with a letter or digit at both ends'
+const RouteHost = z.string().transform((host, context) => {
+  const pattern = patternOf({ host, path: '/' })
+  if (pattern.ok) return pattern.value.host
+  context.addIssue('must be a host name without a port, such as "staging.shop.example"')
+  return z.NEVER
+})
+
+export const DEFAULT_ENVIRONMENT = 'default'
 
 /** Programs that fail after opening their port mostly do so within a second or two. */
 const DEFAULT_MIN_HEALTHY_MS = 5_000
@@ -53,6 +62,10 @@ const File = z.strictObject({
   blueprint: z.strictObject({
     /** Required. It has lowercase letters, digits and dashes. */
     name: z.string().regex(NAME, `must have ${NAME_RULE}`),
+    /** Such as `"staging"`. Calls by short name reach only slices of the same environment. */
+    environment: z.string().regex(NAME, `must have ${NAME_RULE}`).default(DEFAULT_ENVIRONMENT),
+    /** The host of all its routes that specify none, self-registered routes included. */
+    routeHost: RouteHost.optional(),
     /** The services that it needs. `"caching@^1.2"` also demands a version. */
     requires: z.array(z.string()).default([]),
     /** How long new instances must stay healthy before old ones leave; 5 seconds by default. */
@@ -71,8 +84,8 @@ export function readBlueprint(file: z.output<typeof File>): {
   readonly blueprint: Blueprint
   readonly faults: readonly Fault[]
 } {
-  const { name, requires, minHealthyTime } = file.blueprint
-  const slices = Object.entries(file.slices).map(([key, given]) => sliceOf(key, given))
+  const { name, environment, routeHost, requires, minHealthyTime } = file.blueprint
+  const slices = Object.entries(file.slices).map(([key, given]) => sliceOf(key, given, routeHost))
   const sound = slices.filter(isSound)
   const routes = Object.entries(file.routing).map(([key, target]) =>
     routeTo(key, target, file, sound),
@@ -92,6 +105,8 @@ export function readBlueprint(file: z.output<typeof File>): {
   ].filter(isFault)
   const blueprint = {
     name,
+    environment: environment === DEFAULT_ENVIRONMENT ? undefined : environment,
+    routeHost,
     requires: requirements.filter(isSound),
     slices: sound,
     routes: routes.filter(isSound),
@@ -118,13 +133,14 @@ function routeTo(
   file: z.output<typeof File>,
   slices: readonly SliceSpec[],
 ): Route | Fault {
-  const artifactIds = Object.keys(file.slices).flatMap((artifact) => artifact.split(':')[1] ?? [])
+  const artifactIds = Object.keys(file.slices).map((slice) => slice.split(':')[1] ?? slice)
   const named = target.slice.replace(/^[^:]*/, (id) =>
     artifactIds.includes(id) ? sliceNameOf(id) : id,
   )
   const route = routeOf(key, { ...target, slice: named }, artifactIds.map(sliceNameOf))
-  const isToWorker = isSound(route) && slices.some((it) => it.name === route.slice && it.isWorker)
-  if (!isToWorker) return route
+  if (isFault(route)) return route
+  const isToWorker = slices.some((it) => it.name === route.slice && it.isWorker)
+  if (!isToWorker) return { ...route, host: route.host ?? file.blueprint.routeHost }
   return { path: ['routing', key], detail: `${named} has port = false, and can take no requests` }
 }
 
@@ -136,15 +152,18 @@ function isSound<T extends object>(value: T | Fault): value is T {
   return !isFault(value)
 }
 
-/** Two versions of a slice in one blueprint could not be told apart. */
+/** Rejects slices with the same name, since routes and calls could not tell them apart. */
 function twice(slices: readonly (SliceSpec | Fault)[]): Fault[] {
   const seen = new Map<string, string>()
   return slices.flatMap((slice) => {
     if (isFault(slice)) return []
     const first = seen.get(slice.name)
-    seen.set(slice.name, slice.artifact)
+    seen.set(slice.name, keyOf(slice))
     if (first === undefined) return []
-    return [{ path: ['slices', slice.artifact], detail: `${first} has the same artifactId` }]
+    const fix = `use another name, as in [slices.worker] with artifact = "${slice.artifact}"`
+    return [
+      { path: ['slices', keyOf(slice)], detail: `${first} is also named ${slice.name}: ${fix}` },
+    ]
   })
 }
 

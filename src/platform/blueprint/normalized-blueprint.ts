@@ -3,7 +3,7 @@ import { type Blueprint, minHealthyMsOf } from './blueprint.ts'
 import type { CacheConfig, CacheConfigs } from './caches.ts'
 import type { Route } from './route.ts'
 import { routeText } from './route-pattern.ts'
-import type { SliceSpec } from './slice-spec.ts'
+import { DEFAULT_STOP_TIMEOUT_MS, keyOf, type SliceSpec } from './slice-spec.ts'
 
 /**
  * The normalized blueprint: the tables of a file that means the same as the blueprint, with all
@@ -14,10 +14,12 @@ export function normalizeBlueprint(blueprint: Blueprint): Readonly<Record<string
   return {
     blueprint: {
       name,
+      environment: blueprint.environment,
+      route_host: blueprint.routeHost,
       requires: requires.map(({ service, range }) => (range ? `${service}@${range}` : service)),
       min_healthy_time: durationText(minHealthyMsOf(blueprint)),
     },
-    slices: Object.fromEntries(slices.map((slice) => [slice.artifact, settingsOf(slice)])),
+    slices: Object.fromEntries(slices.map((slice) => [keyOf(slice), settingsOf(slice)])),
     routing: Object.fromEntries(routes.map((route) => [routeText(route), targetOf(route)])),
     ...(caches && { caches: cacheTablesOf(caches) }),
     ...(services && { services }),
@@ -27,10 +29,12 @@ export function normalizeBlueprint(blueprint: Blueprint): Readonly<Record<string
 function settingsOf(slice: SliceSpec): object {
   const { memoryBytes, health, healthPort, env, args, config } = slice
   return {
+    artifact: slice.isNamed && slice.artifact,
     instances: slice.autoscaling === undefined ? slice.instances : rangeOf(slice.autoscaling),
     memory: sizeText(memoryBytes),
     health: healthPort === undefined ? health : `${healthPort}:${health}`,
     start_timeout: durationText(slice.startTimeoutMs),
+    stop_timeout: durationText(slice.stopTimeoutMs ?? DEFAULT_STOP_TIMEOUT_MS),
     java: slice.java,
     classpath: slice.classpath,
     port: !slice.isWorker,

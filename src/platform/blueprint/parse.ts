@@ -5,6 +5,7 @@ import { readSettings } from '../../slice/index.ts'
 import { type Blueprint, BlueprintFile, readBlueprint } from './blueprint.ts'
 import type { Fault } from './fault.ts'
 import { readLeniently, withDecimalsAsText } from './file-text.ts'
+import { keyOf } from './slice-spec.ts'
 
 /** A parsed blueprint with its text, and the lines of its keys. */
 export type Written = {
@@ -45,7 +46,7 @@ export function examineBlueprint(bytes: Uint8Array): {
     return !(detail.startsWith('there is no port') && isInvalid('slices', artifact, 'ports'))
   })
   const slices = blueprint.slices.map((slice) =>
-    isInvalid('slices', slice.artifact) ? { ...slice, instances: 0 } : slice,
+    isInvalid('slices', keyOf(slice)) ? { ...slice, instances: 0 } : slice,
   )
   const routes = blueprint.name === UNNAMED && invalid.length > 0 ? [] : blueprint.routes
   return {

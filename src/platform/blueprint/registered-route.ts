@@ -41,7 +41,10 @@ const Registered = z.strictObject({
  * The routes in what an instance has sent, in an order that does not depend on its own; or what is
  * wrong.
  */
-export function registeredRoutes(given: unknown): Result<readonly RegisteredRoute[], string> {
+export function registeredRoutes(
+  given: unknown,
+  defaultHost?: string,
+): Result<readonly RegisteredRoute[], string> {
   const list = Registered.safeParse(given)
   if (!list.success) {
     const [issue] = list.error.issues
@@ -49,7 +52,7 @@ export function registeredRoutes(given: unknown): Result<readonly RegisteredRout
   }
   const routes = new Map<string, RegisteredRoute>()
   for (const route of list.data.routes) {
-    const pattern = patternOf(route)
+    const pattern = patternOf({ ...route, host: route.host ?? defaultHost })
     if (!pattern.ok) return err(pattern.error)
     const key = routeKey(pattern.value)
     if (routes.has(key)) return err(`${routeText(pattern.value)} is there twice`)

@@ -2,8 +2,10 @@ import type { Autoscaling } from './autoscaling.ts'
 
 /** A slice as a blueprint wants it. */
 export type SliceSpec = {
-  /** Derived from the artifactId; routes and other slices use it. */
+  /** Routes and other slices use it. Derived from the artifactId unless `isNamed` is set. */
   readonly name: string
+  /** The slice's key in `[slices]` is its name instead of its coordinates. */
+  readonly isNamed?: true | undefined
   /** The coordinates as they were written; see `parseSliceArtifact`. */
   readonly artifact: string
   /** With `autoscaling`, its `min`. */
@@ -18,6 +20,10 @@ export type SliceSpec = {
    */
   readonly health?: string | undefined
   readonly startTimeoutMs: number
+  /** From SIGTERM to SIGKILL; `DEFAULT_STOP_TIMEOUT_MS` if undefined. */
+  readonly stopTimeoutMs?: number | undefined
+  /** The blueprint's `route_host`. Registered routes belong to a build, so their host does too. */
+  readonly routeHost?: string | undefined
   /** The version of Java to run it on; the newest if undefined. */
   readonly java?: number | undefined
   /** Where a thin jar's dependencies are named: `pom`, or the path of a list in the jar. */
@@ -42,4 +48,12 @@ export type SliceSpec = {
   readonly hasData: boolean
   /** Sticky sessions: the router keeps each client on one instance. Not part of the build. */
   readonly isSticky?: true | undefined
+}
+
+/** Routed requests have already finished when an instance gets SIGTERM. */
+export const DEFAULT_STOP_TIMEOUT_MS = 10_000
+
+/** Returns the slice's key in `[slices]`. */
+export function keyOf({ name, artifact, isNamed }: SliceSpec): string {
+  return isNamed ? name : artifact
 }

@@ -1,10 +1,10 @@
 import * as z from 'zod'
-import { parseSliceArtifact, sliceNameOf } from './artifact.ts'
+import { NAME, NAME_RULE, parseSliceArtifact, sliceNameOf } from './artifact.ts'
 import { INSTANCES_MAX, readAutoscaling } from './autoscaling.ts'
 import type { Fault } from './fault.ts'
 import { Bytes, Duration } from './quantities.ts'
 import { secretsBelow } from './secret.ts'
-import type { SliceSpec } from './slice-spec.ts'
+import { DEFAULT_STOP_TIMEOUT_MS, keyOf, type SliceSpec } from './slice-spec.ts'
 
 /** More than any program opens; each is a port of the machine for every instance. */
 const PORTS_MAX = 8
@@ -12,6 +12,12 @@ const PORTS_MAX = 8
 const DEFAULT_MEMORY = '512MB'
 /** A large Spring Boot service takes half a minute on a small machine. */
 const DEFAULT_START_TIMEOUT = '2m'
+
+/** A rollout waits for stopping instances, so a hanging instance must not block it for days. */
+const STOP_TIMEOUT_MS_MAX = 3_600_000
+const StopTimeout = Duration.check(
+  z.refine((ms) => ms <= STOP_TIMEOUT_MS_MAX, 'must be at most "1h"'),
+)
 
 const INSTANCES_RULE = `must be a whole number from 0 to ${INSTANCES_MAX}`
 const Instances = z.int(INSTANCES_RULE).min(0, INSTANCES_RULE).max(INSTANCES_MAX, INSTANCES_RULE)
@@ -43,6 +49,8 @@ const CLASSPATH_RULE =
 const Flag = z.boolean('must be true or false')
 
 const Settings = z.strictObject({
+  /** The coordinates, if the table's key is a name, as in `[slices.worker]`. */
+  artifact: z.string('must be coordinates such as "com.acme:shop:1.0"').optional(),
   /** A number from 0 to 100, or a range for autoscaling. They are spread over zones and nodes. */
   instances: z.union([Instances, z.record(z.string(), z.unknown())], INSTANCES_RULE).default(1),
   /** The limit of one instance with its child processes, and what placement reserves for it. */
@@ -54,6 +62,8 @@ const Settings = z.strictObject({
   health: z.string().regex(HEALTH, HEALTH_RULE).optional(),
   /** An instance that is not healthy by then is restarted. */
   startTimeout: z.prefault(Duration, DEFAULT_START_TIMEOUT),
+  /** The shutdown grace period, from SIGTERM to SIGKILL; 10 seconds by default. */
+  stopTimeout: z.optional(StopTimeout),
   /** The version of Java, such as `21`. The default is the newest that is installed. */
   java: z.int('must be the number of a Java version, such as 21').min(8).optional(),
   /** For a thin jar, `"pom"` or a list in the jar, such as `"gradle.lockfile"`. */
@@ -91,14 +101,33 @@ export const SliceSettings = z.preprocess(
   Settings,
 )
 
-/** The slice under `key` of `[slices]`. */
-export function sliceOf(key: string, settings: z.output<typeof Settings>): SliceSpec | Fault {
-  const name = sliceNameOf(parseSliceArtifact(key)?.artifactId ?? '')
-  if (name === '') {
-    const detail = `"${key}" is not "groupId:artifactId:version", or that with ":classifier"`
-    return { path: ['slices', key], detail }
+/** Derives a slice's name from its key, which is a name if `artifact` is set. */
+function nameOf(key: string, artifact: string | undefined): string | Fault {
+  const path = ['slices', key]
+  const coordinates = artifact ?? key
+  const derived = sliceNameOf(parseSliceArtifact(coordinates)?.artifactId ?? '')
+  if (derived === '') {
+    const detail = `"${coordinates}" is not "groupId:artifactId:version", or that with ":classifier"`
+    if (artifact !== undefined) return { path: [...path, 'artifact'], detail }
+    return {
+      path,
+      detail: NAME.test(key) ? `${detail}; a named slice needs artifact = "…"` : detail,
+    }
   }
-  const { instances } = settings
+  if (artifact === undefined) return derived
+  if (NAME.test(key)) return key
+  return { path, detail: `with artifact, "${key}" is the slice's name, and must have ${NAME_RULE}` }
+}
+
+/** The slice under `key` of `[slices]`. */
+export function sliceOf(
+  key: string,
+  settings: z.output<typeof Settings>,
+  routeHost: string | undefined,
+): SliceSpec | Fault {
+  const { artifact, instances, stopTimeout } = settings
+  const name = nameOf(key, artifact)
+  if (typeof name !== 'string') return name
   const count =
     typeof instances === 'number'
       ? instances
@@ -109,7 +138,7 @@ export function sliceOf(key: string, settings: z.output<typeof Settings>): Slice
   // unused.
   return {
     name,
-    artifact: key,
+    artifact: artifact ?? key,
     instances: typeof count === 'number' ? count : count.min,
     autoscaling: typeof count === 'number' ? undefined : count,
     memoryBytes: settings.memory,
@@ -128,15 +157,18 @@ export function sliceOf(key: string, settings: z.output<typeof Settings>): Slice
     isWorker: !settings.port || undefined,
     classpath: settings.classpath,
     hasConfigSecrets: secretsBelow(settings.config, []).length > 0 || undefined,
+    isNamed: artifact !== undefined || undefined,
+    stopTimeoutMs: stopTimeout === DEFAULT_STOP_TIMEOUT_MS ? undefined : stopTimeout,
+    routeHost,
   }
 }
 
 /** Settings of the slice that contradict each other. */
 export function contradictionsIn(slice: SliceSpec): readonly Fault[] {
-  const { artifact, instances, health, healthPort, ports = [], files = {} } = slice
+  const { instances, health, healthPort, ports = [], files = {} } = slice
   const faults: Fault[] = []
   const refuse = (detail: string, ...path: string[]) => {
-    faults.push({ path: ['slices', artifact, ...path], detail })
+    faults.push({ path: ['slices', keyOf(slice), ...path], detail })
   }
   const checkPort = (name: string, ...path: string[]) => {
     if (ports.includes(name)) return

@@ -2,10 +2,13 @@ import type { NodeId } from '../../base/ids.ts'
 import { nearest } from '../../base/nearest.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { CallFailure } from '../../slice/calls/index.ts'
+import { serviceOwner } from '../agent/instance-token.ts'
 import { SERVICE_OWNER } from '../agent/tasks.ts'
+import { DEFAULT_ENVIRONMENT } from '../blueprint/index.ts'
 import { canarySlices } from '../deployments/canary.ts'
-import type { Assignment, BlueprintRecord, Read } from '../state/records.ts'
+import { type Assignment, type BlueprintRecord, type Read, versionsIn } from '../state/records.ts'
 import type { InstanceReport, NodeReport } from '../state/report.ts'
+import { ownersOf } from './name-ranks.ts'
 
 /** A slice that can be called, with the healthy instances that take its calls. */
 export type Callee = {
@@ -40,13 +43,33 @@ function splitOf(instances: readonly Placed[], record: BlueprintRecord | undefin
   return { instances: others, canary }
 }
 
-/** Resolves the names of slices and services to instances, at one moment. */
+/** The environment of each blueprint; undefined for the default environment. */
+export type Environments = ReadonlyMap<string, string | undefined>
+
+/** Reads the environments. A deleted blueprint keeps its `previous` entry until it has stopped. */
+export function environmentsOf(
+  { blueprints, assignments }: CallView['records'],
+  previous: Environments = new Map(),
+): Environments {
+  const environments = new Map([...previous].filter(([name]) => assignments.has(name)))
+  for (const [name, { record }] of blueprints) environments.set(name, record.desired.environment)
+  return environments
+}
+
+/**
+ * Resolves the names of slices and services to instances, at one moment. Invariant: a short name
+ * never resolves to a slice outside the caller's environment.
+ */
 export class CallNames {
   /** By `blueprint/slice`. */
   readonly #callees: ReadonlyMap<string, Callee>
+  readonly #blueprints: CallView['records']['blueprints']
+  readonly #environments: Environments
 
-  constructor({ records, reports }: CallView) {
+  constructor({ records, reports }: CallView, environments = environmentsOf(records)) {
     const { blueprints, assignments, services } = records
+    this.#blueprints = blueprints
+    this.#environments = environments
     const instances = reports.flatMap(({ node, instances }) =>
       instances.filter(({ state }) => state === 'healthy').map((it) => ({ ...it, node })),
     )
@@ -56,9 +79,9 @@ export class CallNames {
       ),
     )
     const slices = [...blueprints].flatMap(([blueprint, { record }]) =>
-      [...record.desired.slices, ...canarySlices(record)].map(
-        ({ name }) => [blueprint, name] as const,
-      ),
+      versionsIn(record)
+        .flatMap((version) => version.slices)
+        .map(({ name }) => [blueprint, name] as const),
     )
     const owned = [...services.keys()].map((name) => [SERVICE_OWNER, name] as const)
     this.#callees = new Map(
@@ -77,35 +100,57 @@ export class CallNames {
 
   /** `name` as an instance of the blueprint `from` means it, or an administrator. */
   find(name: string, from: string | undefined): Result<Callee, CallFailure> {
-    const exact = this.#callees.get(name)
-    if (exact !== undefined) return ok(exact)
-    const own =
-      this.#callees.get(`${from}/${name}`) ?? this.#callees.get(`${SERVICE_OWNER}/${name}`)
-    if (own !== undefined) return ok(own)
-    const [first, ...others] = [...this.#callees.values()].filter(({ slice }) => slice === name)
-    if (first === undefined) return err(this.#unknown(name))
-    if (others.length === 0) return ok(first)
-    const names = [first, ...others].map(({ blueprint, slice }) => `${blueprint}/${slice}`)
-    return err({
-      kind: 'unknown',
-      detail: `several blueprints have a slice '${name}'; name one of ${names.join(', ')}`,
-    })
+    const found = this.#callees.get(name) ?? this.#resolve(name, from)
+    return found === undefined
+      ? err({ kind: 'unknown', detail: this.#explain(name, from) })
+      : ok(found)
   }
 
   /** All names that an instance of `from` can use, each with what it means. */
   *all(from: string | undefined): Iterable<readonly [string, Callee]> {
     for (const [name, callee] of this.#callees) {
       yield [name, callee]
-      const meant = this.find(callee.slice, from)
-      if (meant.ok && meant.value === callee) yield [callee.slice, callee]
+      if (this.#resolve(callee.slice, from) === callee) yield [callee.slice, callee]
     }
   }
 
-  #unknown(name: string): CallFailure {
-    const known = [...this.#callees.values()].map(({ slice }) => slice)
+  #resolve(name: string, from: string | undefined): Callee | undefined {
+    const own = from === undefined ? undefined : this.#callees.get(`${from}/${name}`)
+    const nearby = own ?? this.#callees.get(`${SERVICE_OWNER}/${name}`)
+    if (nearby !== undefined || this.#isForgotten(from)) return nearby
+    const owners = this.#ownersOf(name, from)
+    return owners.length === 1 ? this.#callees.get(`${owners[0]}/${name}`) : undefined
+  }
+
+  /** Administrators and services are in the default environment. */
+  #ownersOf(name: string, from = ''): readonly string[] {
+    return ownersOf(name, this.#environments.get(from), this.#blueprints)
+  }
+
+  /** Tells whether the caller's blueprint was deleted before this node learned its environment. */
+  #isForgotten(from = ''): boolean {
+    return from !== '' && !from.startsWith(serviceOwner('')) && !this.#environments.has(from)
+  }
+
+  #explain(name: string, from = ''): string {
+    if (this.#isForgotten(from)) return `the calling blueprint ${from} was deleted`
+    const matches = [...this.#callees].flatMap(([full, { slice }]) => (slice === name ? full : []))
+    const choice = `name ${matches.length > 1 ? 'one of ' : ''}${matches.join(', ')}`
+    if (this.#ownersOf(name, from).length > 1) {
+      return `several blueprints have a slice '${name}'; ${choice}`
+    }
+    const environment = this.#environments.get(from)
+    if (matches.length > 0) {
+      return `there is no slice '${name}' in the environment ${environment ?? DEFAULT_ENVIRONMENT}; to call another environment, ${choice}`
+    }
+    const known = [...this.#callees].map(([full, { blueprint, slice }]) => {
+      const isNear =
+        blueprint === SERVICE_OWNER || this.#environments.get(blueprint) === environment
+      return isNear ? slice : full
+    })
     const names = [...new Set(known)].sort()
     const meant = nearest(name, names)
     const hint = meant === undefined ? `there are ${names.join(', ')}` : `did you mean '${meant}'?`
-    return { kind: 'unknown', detail: `there is no slice or service '${name}'; ${hint}` }
+    return `there is no slice or service '${name}'; ${hint}`
   }
 }

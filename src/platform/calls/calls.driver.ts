@@ -18,7 +18,13 @@ import {
 } from '../../slice/calls/link.driver.ts'
 import type { Principal } from '../../slice/index.ts'
 import { SERVICE_OWNER } from '../agent/tasks.ts'
-import { type Callee, CallNames, type CallView } from './call-names.ts'
+import {
+  type Callee,
+  CallNames,
+  type CallView,
+  type Environments,
+  environmentsOf,
+} from './call-names.ts'
 import { CallPeers } from './call-peers.driver.ts'
 
 export type CallsOptions = {
@@ -60,6 +66,7 @@ export class PlatformCalls {
   /** By node and instance. */
   readonly #remote = new Map<string, RemoteInstance>()
   #view: CallView = { records: NOTHING, reports: [] }
+  #environments: Environments = new Map()
   #names = new CallNames(this.#view)
   /** By the owner of the caller, then by the name that it has used. */
   #routes = new Map<string, Map<string, Route>>()
@@ -69,7 +76,10 @@ export class PlatformCalls {
     this.#options = options
     const { network, isKnownByAll } = options
     this.#peers = new CallPeers({ network, isKnownByAll }, (...call) => this.#serveHere(...call))
-    options.changes.listen(() => this.#announce())
+    options.changes.listen(() => {
+      this.#environments = environmentsOf(options.view().records, this.#environments)
+      this.#announce()
+    })
   }
 
   /** Whether new connections of instances are taken. */
@@ -212,7 +222,7 @@ export class PlatformCalls {
     const isSame = view.records === this.#view.records && view.reports === this.#view.reports
     if (isSame) return this.#names
     this.#view = view
-    this.#names = new CallNames(view)
+    this.#names = new CallNames(view, environmentsOf(view.records, this.#environments))
     this.#routes = new Map()
     const own = view.reports.find(({ node }) => node === this.#options.self)?.instances ?? []
     this.#ports = new Map(own.flatMap(({ id, port }) => (port > 0 ? [[id, port]] : [])))

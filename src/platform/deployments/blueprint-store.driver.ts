@@ -3,6 +3,7 @@ import type { RequestId } from '../../base/ids.ts'
 import type { ControlOperation, ControlPrecondition, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
+import { withNameRanks } from '../calls/name-ranks.ts'
 import { type PlatformRefusal, unavailable } from '../refusal.ts'
 import { takenRoutes } from '../routes/owned-routes.ts'
 import {
@@ -55,7 +56,7 @@ export class BlueprintStore {
       if (cleaning !== undefined) return err(stillCleaning(name, cleaning))
       const changed = change(found?.record)
       if (!changed.ok) return changed
-      const after = changed.value
+      const after = changed.value && withNameRanks(changed.value, read.value.blueprints)
       const operations: ControlOperation[] = [
         after === undefined
           ? { kind: 'delete', key }
@@ -69,7 +70,7 @@ export class BlueprintStore {
         operations.push({ kind: 'put', key: INSTANCE_KEY, value: randomBytes(32).toString('hex') })
         preconditions.push({ key: INSTANCE_KEY, revision: 'absent' })
       }
-      if (after !== undefined && routesIn(after) !== routesIn(found?.record)) {
+      if (after !== undefined && claimsIn(after) !== claimsIn(found?.record)) {
         const [taken] = takenRoutes(after.desired, read.value)
         if (taken !== undefined) return err({ kind: 'conflict', detail: taken.detail })
         operations.push({ kind: 'put', key: ROUTE_OWNERS, value: encodeRecord({}) })
@@ -97,8 +98,11 @@ function stillCleaning(name: string, { services }: CleanupRecord): PlatformRefus
   return { kind: 'conflict', detail, next: 'Try again in a moment. If it lasts: aether infra list' }
 }
 
-function routesIn(record: BlueprintRecord | undefined): string {
-  return JSON.stringify(record?.desired.routes ?? [])
+/** Serializes what blueprints compete for, and so must not change in two of them at once. */
+function claimsIn(record: BlueprintRecord | undefined): string {
+  const { desired, canary } = record ?? {}
+  const names = [desired, canary?.version].map((it) => it?.slices.map(({ name }) => name))
+  return JSON.stringify([desired?.routes, desired?.environment, names])
 }
 
 const CONTENDED: PlatformRefusal = {

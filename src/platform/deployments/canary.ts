@@ -35,6 +35,9 @@ export function withVersion(
     return err(refusal(`${version.name} ${why}, and a canary runs beside a healthy version`))
   }
   const { desired, canary } = record
+  if (version.environment !== desired.environment) {
+    return err(refusal(`a canary cannot move ${version.name} to another environment`))
+  }
   const changed = changedSlices(desired, version)
   if (changed.length === 0) return err(refusal(`all slices of ${version.name} run as they are`))
   for (const { name } of changed) {
@@ -68,11 +71,15 @@ export function withoutCanary(record: BlueprintRecord, next?: Deployment): Bluep
 
 /** Whether one could replace the other without anybody noticing. */
 export function isSame(a: Deployment, b: Deployment): boolean {
-  const what = ({ slices, routes, requires }: Deployment) =>
+  const what = ({ slices, routes, requires, environment }: Deployment) =>
     JSON.stringify([
-      slices.map((it) => [it.build, it.autoscaling ?? it.instances]),
+      slices.map((it) => [
+        (it.applied ?? it).build,
+        it.autoscaling ?? (it.applied ?? it).instances,
+      ]),
       routes,
       requires,
+      environment,
     ])
   return what(a) === what(b) && JSON.stringify(a.caches) === JSON.stringify(b.caches)
 }

@@ -6,6 +6,7 @@ import {
   type Blueprint,
   type Fault,
   type Host,
+  keyOf,
   type Route,
   routeText,
   type SliceSpec,
@@ -26,10 +27,11 @@ export type Author = {
 }
 
 /** The secrets that a slice uses, each with the path of its setting. Those of `env` come first. */
-export function secretsIn({ artifact, env, files, config, hasConfigSecrets }: SliceSpec) {
+export function secretsIn(slice: SliceSpec) {
+  const { env, files, config, hasConfigSecrets } = slice
   return Object.entries({ env, files, config: hasConfigSecrets && config }).flatMap(
     ([setting, values]) =>
-      secretsBelow(values, ['slices', artifact, setting]).map((use) => ({ ...use, setting })),
+      secretsBelow(values, ['slices', keyOf(slice), setting]).map((use) => ({ ...use, setting })),
   )
 }
 
@@ -92,25 +94,28 @@ export function usesProgramSettings({ files, ports, isWorker }: SliceSpec): bool
 
 /** Why a `release` token may not make this change; undefined when it may. */
 export function overreachOf(
-  { name, slices, requires, routes, caches, services }: Blueprint,
+  { name, environment, routeHost, slices, requires, routes, caches, services }: Blueprint,
   { by, releases }: Author,
   current: Deployment | undefined,
 ): string | undefined {
   if (releases === undefined) return undefined
   if (releases !== name) return `the token '${by}' may release ${releases}, not ${name}`
   if (current === undefined) return `an administrator has to apply ${name} first`
+  if (environment !== current.environment || routeHost !== current.routeHost) {
+    return `the environment or route_host of ${name} differs: an administrator has to apply that`
+  }
   const textSecretsOf = (all: readonly SliceSpec[]) =>
     all.flatMap(secretsIn).flatMap((it) => (it.setting === 'files' ? [] : `secret:${it.secret}`))
   const values = new Set(textSecretsOf(current.slices))
-  const known = new Set(current.slices.map(({ artifact }) => withoutVersion(artifact)))
+  const known = new Set(current.slices.map(withoutVersion))
   const secret = textSecretsOf(slices).find((value) => !values.has(value))
-  const unknownSlice = slices.find(({ artifact }) => !known.has(withoutVersion(artifact)))
+  const unknownSlice = slices.find((slice) => !known.has(withoutVersion(slice)))
   // Both reach beyond the blueprint: a service runs on every node, and a route may lie within
   // another's.
   const service = requires.find((it) => !current.requires.some((old) => old.service === it.service))
   const places = new Set(current.routes.map(placeOf))
   const place = routes.map(placeOf).find((it) => !places.has(it))
-  const added = secret ?? unknownSlice?.artifact ?? service?.service ?? place
+  const added = secret ?? (unknownSlice && describeSlice(unknownSlice)) ?? service?.service ?? place
   if (added !== undefined) {
     return `${name} has not used ${added} so far: an administrator has to apply that`
   }
@@ -135,8 +140,12 @@ function placeOf({ host, path, keepsPrefix, skipsRewrite }: Route): string {
   return [routeText({ host, path }), ...options].join(' with ')
 }
 
-function withoutVersion(artifact: string): string {
-  return artifact.split(':', 2).join(':')
+function withoutVersion({ name, artifact }: SliceSpec): string {
+  return [name, ...artifact.split(':', 2)].join(':')
+}
+
+function describeSlice({ name, artifact, isNamed }: SliceSpec): string {
+  return isNamed ? `${artifact} as ${name}` : artifact
 }
 
 /**
@@ -188,7 +197,7 @@ export function misfits(
       if (placer.take(wanted) !== undefined) continue
       const which =
         slice.instances === 1 ? '' : `instance ${count + 1} of ${slice.instances} has no place: `
-      return [{ path: ['slices', slice.artifact], detail: which + placer.explain(wanted) }]
+      return [{ path: ['slices', keyOf(slice)], detail: which + placer.explain(wanted) }]
     }
     return []
   })

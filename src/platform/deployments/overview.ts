@@ -2,7 +2,7 @@ import type { BlueprintStatus, Instance, SliceSummary } from '../../api-types/bl
 import type { NodeId } from '../../base/ids.ts'
 import type { SliceState } from '../../slice/index.ts'
 import { scaledSlices } from '../autoscaler/scaled.ts'
-import { minHealthyMsOf } from '../blueprint/index.ts'
+import { DEFAULT_STOP_TIMEOUT_MS, minHealthyMsOf } from '../blueprint/index.ts'
 import {
   ownedRoutes,
   type RouteRecords,
@@ -15,6 +15,7 @@ import {
   type BlueprintRecord,
   type DeployedSlice,
   sliceOf,
+  versionsIn,
 } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
 import { canarySlices } from './canary.ts'
@@ -134,6 +135,7 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
       urls: view.router === undefined ? [] : urlsOf(name, owned, view.router),
       superfluous: superfluousRoutes(desired, owned),
       name,
+      environment: desired.environment,
       revision,
       appliedMs,
       by,
@@ -147,6 +149,7 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
       instances: own,
       minHealthyMs: minHealthyMsOf(latest),
       startTimeoutMs: Math.max(0, ...latest.slices.map(({ startTimeoutMs }) => startTimeoutMs)),
+      stopTimeoutMs: longestStopTimeoutMs(record),
       ...(canary && {
         canary: {
           revision: latest.revision,
@@ -158,6 +161,11 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
       state: state === 'healthy' && !isWhole ? 'degraded' : state,
     }
   })
+}
+
+function longestStopTimeoutMs(record: BlueprintRecord): number {
+  const slices = versionsIn(record).flatMap((version) => version.slices)
+  return Math.max(0, ...slices.map((slice) => slice.stopTimeoutMs ?? DEFAULT_STOP_TIMEOUT_MS))
 }
 
 /** Instances that the autoscaler is starting above the slice's minimum are no sign of a fault. */

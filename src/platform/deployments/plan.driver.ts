@@ -10,6 +10,7 @@ import { readClassPathList } from '../state/class-path-list.ts'
 import type { Deployment } from '../state/records.ts'
 import { changesOf } from './changes.ts'
 import { unreplacedSecrets } from './checks.ts'
+import { environmentWarnings } from './environment-warnings.ts'
 import type { ResolvedSlice } from './slice-resolver.driver.ts'
 
 /** What a new version of a blueprint means. */
@@ -53,6 +54,7 @@ export async function planDeployment(
     classPaths: thin.length > 0 ? classPaths : undefined,
     notes: [
       ...warnings,
+      ...environmentWarnings(next, records),
       ...unreplacedSecrets(next),
       ...(await missingMethods(next, jars)),
       ...(await advisoryWarnings(next, parts)),

@@ -24,6 +24,7 @@ import {
   usesProgramSettings,
 } from './checks.ts'
 import type { KeptJars } from './kept-jars.driver.ts'
+import { keepRestartedBuild } from './operations.ts'
 import { type ResolvedSlice, resolveSlice } from './slice-resolver.driver.ts'
 
 export type PreflightOptions = {
@@ -66,6 +67,9 @@ export class Preflight {
     if (blueprint.slices.some((it) => it.hasConfigSecrets)) features.push('config-secrets')
     if (blueprint.caches !== undefined) features.push('cache-settings')
     if (blueprint.services !== undefined) features.push('service-descriptors')
+    if (blueprint.environment ?? blueprint.routeHost) features.push('environments')
+    if (blueprint.slices.some((it) => it.isNamed ?? it.stopTimeoutMs))
+      features.push('slice-options')
     const lacking = features.find((needed) => !isKnownByAll(needed))
     if (lacking !== undefined) return err(mixedCluster(lacking))
     const read = await state.read()
@@ -109,9 +113,10 @@ export class Preflight {
     }
     const results = await Promise.all(blueprint.slices.map((it) => resolveSlice(it, resolution)))
     const resolved = results.flatMap((result) => (result.ok ? result.value : []))
-    const slices = resolved.map(({ slice }) => slice)
+    const current = records.blueprints.get(blueprint.name)?.record
+    const slices = resolved.map(({ slice }) => keepRestartedBuild(slice, current?.desired))
     const deployment = { ...blueprint, slices, revision: 0, appliedMs: Date.now(), by }
-    const planned = withVersion(records.blueprints.get(blueprint.name)?.record, deployment, percent)
+    const planned = withVersion(current, deployment, percent)
     const wanted = planned.ok
       ? [...planned.value.desired.slices, ...canarySlices(planned.value)]
       : []

@@ -5,6 +5,7 @@ import type { JarFiles } from '../agent/jars.disk.ts'
 import {
   type Blueprint,
   type Fault,
+  keyOf,
   type SliceSpec,
   secretOf,
   secretsBelow,
@@ -37,7 +38,7 @@ export async function resolveSlice(
   resolution: Resolution,
 ): Promise<Result<ResolvedSlice, Fault>> {
   const { blueprint, kept, secrets, clientKeys, running, services } = resolution
-  const path = ['slices', slice.artifact]
+  const path = ['slices', keyOf(slice)]
   const found = await kept.keep(slice.artifact)
   if (!found.ok) return err({ path, detail: found.error })
   const { jar } = found.value

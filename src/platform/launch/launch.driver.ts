@@ -9,7 +9,7 @@ import { extractAll, extractNested, linkClassPath } from './extraction.disk.ts'
 import { inspectJar } from './jar.disk.ts'
 import { findJavas, type Java } from './javas.process.ts'
 import { jvmOptions, ownOptions, sharesClassesItself } from './jvm-options.ts'
-import { LISTENING } from './listening.ts'
+import { LISTENING, shutdownVariables } from './listening.ts'
 import type { HostedModule } from './module-host.driver.ts'
 import type { ClassPath, JarRefusal, Program } from './program.ts'
 import { shareClasses } from './shared-classes.process.ts'
@@ -22,6 +22,10 @@ import {
 export type LaunchOptions = {
   readonly jar: string
   readonly digest: string
+  /** The slice's name, if that is not its artifactId. */
+  readonly name?: string | undefined
+  /** From SIGTERM to SIGKILL, if the blueprint sets it. */
+  readonly stopTimeoutMs?: number | undefined
   /** For a thin jar. */
   readonly classPath?: ClassPath | undefined
   /** The directory for unpacked jars, with a folder for each digest. */
@@ -73,6 +77,7 @@ export async function prepareLaunch(
       LANG: 'C.UTF-8',
       HOME: cwd,
       ...LISTENING,
+      ...(options.stopTimeoutMs && shutdownVariables(options.stopTimeoutMs)),
       AETHER_URL: platform.url,
       AETHER_TOKEN: platform.token,
       ...(data && { DATA_DIR: data }),
@@ -189,7 +194,7 @@ async function startModule(
 ): Promise<Result<Start, JarRefusal>> {
   const { jar, digest, config, env, args, memoryBytes } = options
   await extractAll(jar, files)
-  const identity = { name: artifact.split(':')[1] ?? '', artifact, digest }
+  const identity = { name: options.name ?? artifact.split(':')[1] ?? '', artifact, digest }
   const hosted: HostedModule = {
     main: join(await realpath(files), main),
     identity,

@@ -28,3 +28,17 @@ export const LISTENING: Readonly<Record<string, string>> = {
   PLAY_HTTP_PORT: '{port}',
   PLAY_HTTP_ADDRESS: '127.0.0.1',
 }
+
+/** The rest of the grace period is for closing resources. */
+const DRAIN_SHARE = 0.8
+
+/** Returns the variables that replace the timeouts above for a slice with a `stop_timeout`. */
+export function shutdownVariables(stopTimeoutMs: number): Readonly<Record<string, string>> {
+  const timeout = `${Math.max(1, Math.floor((stopTimeoutMs * DRAIN_SHARE) / 1_000))}s`
+  return {
+    AETHER_STOP_TIMEOUT_MS: `${Math.round(stopTimeoutMs)}`,
+    SPRING_LIFECYCLE_TIMEOUT_PER_SHUTDOWN_PHASE: timeout,
+    QUARKUS_SHUTDOWN_TIMEOUT: timeout,
+    MICRONAUT_LIFECYCLE_GRACEFUL_SHUTDOWN_GRACE_PERIOD: timeout,
+  }
+}

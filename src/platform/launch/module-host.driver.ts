@@ -245,5 +245,5 @@ function logFailure(cause: unknown, message = 'a request failed'): void {
   log.error({ error: errorStack(cause) }, message)
 }
 
-/** The runner kills an instance 10 s after SIGTERM. */
-const ANSWER_MS = 7_000
+/** The runner kills an instance at the end of its grace period. The rest of it is for `stop`. */
+const ANSWER_MS = 0.7 * Number(process.env['AETHER_STOP_TIMEOUT_MS'] ?? 10_000)

@@ -4,9 +4,16 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { Semaphore } from '../../base/semaphore.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { type RegisteredRoute, registeredRoutes } from '../blueprint/index.ts'
+import { registeredRoutes } from '../blueprint/index.ts'
 import type { PlatformRefusal } from '../refusal.ts'
-import { ASSIGNMENTS, BLUEPRINTS, encodeRecord, ROUTE_OWNERS, ROUTES } from '../state/records.ts'
+import {
+  ASSIGNMENTS,
+  BLUEPRINTS,
+  encodeRecord,
+  ROUTE_OWNERS,
+  ROUTES,
+  sliceOf,
+} from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
 import { mayRun, ownedRoutes, rivalOf, rivalText } from './owned-routes.ts'
@@ -40,11 +47,9 @@ export class RouteRegistry {
    * else has one of them. Resolves when that is committed.
    */
   async register(registrar: Registrar, given: unknown): Promise<Result<void, PlatformRefusal>> {
-    const routes = registeredRoutes(given)
-    if (!routes.ok) return err({ kind: 'invalid', detail: routes.error })
     if (!(await waitForFeature(() => this.#options.isKnownByAll('routes'))))
       return err(MIXED_CLUSTER)
-    return (await this.#turns.take(() => this.#replace(registrar, routes.value))) ?? err(BUSY)
+    return (await this.#turns.take(() => this.#replace(registrar, given))) ?? err(BUSY)
   }
 
   /** Removes what builds have registered that are gone for good. */
@@ -71,17 +76,24 @@ export class RouteRegistry {
 
   async #replace(
     { blueprint, slice, build }: Registrar,
-    routes: readonly RegisteredRoute[],
+    given: unknown,
   ): Promise<Result<void, PlatformRefusal>> {
     const { control, state, newRequestId } = this.#options
     const name = `${blueprint}/${slice}/${build}`
     const key = ROUTES + name
-    const value = encodeRecord({ routes })
     return retryOnConflict(err(BUSY), async () => {
       const read = await state.read()
       if (!read.ok) return err({ kind: 'unavailable', detail: read.error.reason })
       const records = read.value
       const known = records.routes.get(name)
+      const record = records.blueprints.get(blueprint)?.record
+      const deployed = sliceOf(record, build)
+      // The host of a build without a revision is unknown, so the build keeps its routes.
+      if (deployed === undefined && known !== undefined) return ok(undefined)
+      const parsed = registeredRoutes(given, (deployed ?? record?.desired)?.routeHost)
+      if (!parsed.ok) return err({ kind: 'invalid', detail: parsed.error })
+      const routes = parsed.value
+      const value = encodeRecord({ routes })
       if (encodeRecord(known?.record ?? { routes: [] }) === value) return ok(undefined)
       const owned = ownedRoutes(records)
       for (const route of routes) {

@@ -10,7 +10,7 @@
  *     platform/placement/<name>     which processes of a service hold which of its rows
  *     platform/cleanup/<name>       the services that have yet to delete a deleted blueprint's data
  *     platform/route/<blueprint>/<slice>/<build>   the routes that its instances have registered
- *     platform/routes               written with every change of who has which route, so that two at a time are noticed
+ *     platform/routes               written with every change of who has which route or slice name, so that two at a time are noticed
  */
 
 import type { BlobReference, Digest, NodeId } from '../../base/ids.ts'
@@ -45,6 +45,8 @@ export type DeployedSlice = SliceSpec & {
   readonly dependencies?: KeptClassPath | undefined
   /** A digest of everything that an instance can notice. */
   readonly build: string
+  /** The values that the blueprint's file gives, if `restart` or `scale` has changed them. */
+  readonly applied?: { readonly build: string; readonly instances: number } | undefined
   /** The least version of Java for its classes; undefined when it needs none. */
   readonly javaLeast?: number | undefined
   /** Nothing is known to need its port, so it counts as a worker if it opens none. */
@@ -56,6 +58,8 @@ export type Deployment = Omit<Blueprint, 'slices'> & {
   /** Grows with each change, a rollback included. */
   readonly revision: number
   readonly slices: readonly DeployedSlice[]
+  /** The rank of each slice name that another blueprint had first; see `calls/name-ranks.ts`. */
+  readonly nameRanks?: readonly { readonly name: string; readonly rank: number }[] | undefined
   readonly appliedMs: number
   readonly by: string
 }

@@ -59,6 +59,8 @@ export const ROUTES = {
   'GET /blueprints/{name}/log': RELEASE,
   'POST /blueprints/{name}/promote': RELEASE,
   'POST /blueprints/{name}/rollback': RELEASE,
+  'POST /blueprints/{name}/restart': ADMIN,
+  'POST /blueprints/{name}/scale': ADMIN,
   'GET /caches': ADMIN,
   'DELETE /caches/{name}': ADMIN,
   'GET /caches/{name}': ADMIN,

@@ -68,7 +68,12 @@ test.each([
   ['"1.5 GB"', '"lots"', 7, /memory: must be an amount of memory such as "512MB", not "lots"/],
   ['"90s"', '"soon"', 7, /start_timeout: must be a duration such as "30s", not "soon"/],
   ['com.acme:job:1.0', 'com.acme:job', 8, /"com.acme:job" is not "groupId:artifactId:version"/],
-  ['com.acme:job:1.0', 'com.acme:web:2.0', 8, /com.acme:web:1.4.0 has the same artifactId/],
+  [
+    'com.acme:job:1.0',
+    'com.acme:web:2.0',
+    8,
+    /com.acme:web:1.4.0 is also named web: use another name/,
+  ],
   ['= "web"', '= "wep"', 11, /no slice "wep"; there are web, job/],
   ['post:', 'send:', 12, /"send" is not a method/],
   ['/api/jobs', '/api/*/jobs', 12, /is not a valid path/],

@@ -10,8 +10,10 @@ import {
   listBlueprints,
   promoteCanary,
   type Revision,
+  restartBlueprint,
   rollBackBlueprint,
   type SliceChange,
+  scaleBlueprint,
 } from '../../../api-types/blueprints.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
@@ -107,14 +109,20 @@ function classPathText({ classPaths = {} }: Applied): readonly string[] {
 export async function list({ server }: Session): Outcome {
   const answer = await callApi(server, listBlueprints)
   if (!answer.ok) return answer
-  const rows = answer.value.blueprints.map(({ name, revision, state, slices, canary }) => {
-    const healthy = slices.reduce((sum, slice) => sum + slice.healthy, 0)
-    const wanted = slices.reduce((sum, slice) => sum + slice.wanted, 0)
-    const tried = canary ? `, revision ${canary.revision} gets ${canary.percent}%` : ''
-    return [name, String(revision), `${state}${tried}`, `${healthy} of ${wanted}`]
-  })
+  const { blueprints } = answer.value
+  const hasEnvironments = blueprints.some(({ environment }) => environment !== undefined)
+  const rows = blueprints.map(
+    ({ name, environment = 'default', revision, state, slices, canary }) => {
+      const healthy = slices.reduce((sum, slice) => sum + slice.healthy, 0)
+      const wanted = slices.reduce((sum, slice) => sum + slice.wanted, 0)
+      const tried = canary ? `, revision ${canary.revision} gets ${canary.percent}%` : ''
+      const row = [name, String(revision), `${state}${tried}`, `${healthy} of ${wanted}`]
+      return hasEnvironments ? [...row, environment] : row
+    },
+  )
   const none = 'There is no blueprint yet: aether run app.jar, or aether blueprint apply <file>.'
-  const text = plainTable(['blueprint', 'revision', 'state', 'healthy'], rows)
+  const columns = ['blueprint', 'revision', 'state', 'healthy']
+  const text = plainTable(hasEnvironments ? [...columns, 'environment'] : columns, rows)
   return ok({ data: answer.value, text: rows.length === 0 ? none : text })
 }
 
@@ -134,6 +142,26 @@ export async function history(name: string, { server }: Session): Outcome {
   ])
   const text = plainTable(['revision', 'applied (UTC)', 'by', 'slices'], rows)
   return ok({ data: answer.value, text })
+}
+
+export async function restart(name: string, slice: string | undefined, session: Session): Outcome {
+  const args = { params: { name }, body: { slice } }
+  return untilRunning(await callApi(session.server, restartBlueprint, args), session)
+}
+
+export async function scale(
+  name: string,
+  slice: string,
+  instances: number,
+  session: Session,
+): Outcome {
+  const args = { params: { name }, body: { slice, instances } }
+  const scaled = await callApi(session.server, scaleBlueprint, args)
+  if (scaled.ok && !session.json) {
+    const note = `the next apply resets the count, unless its file has instances = ${instances}`
+    session.environment.stderr.write(`note: ${note}\n`)
+  }
+  return untilRunning(scaled, session)
 }
 
 export async function promote(name: string, session: Session): Outcome {
@@ -193,6 +221,7 @@ function describe(status: BlueprintStatus): string {
     shownReasonOf(instance) ?? '',
   ])
   const lines = [`${name} revision ${revision} is ${state}: ${countsOf(slices)}`]
+  if (status.environment !== undefined) lines.push(plain(`environment: ${status.environment}`))
   if (status.unplaced !== undefined) lines.push(plain(status.unplaced))
   if (canary !== undefined) {
     const share = `revision ${canary.revision} gets ${canary.percent}% of the requests`
@@ -205,6 +234,7 @@ function describe(status: BlueprintStatus): string {
   const compared = canary ? ['revision', 'requests', 'failed'] : []
   const columns = ['instance', ...compared, 'node', 'state', 'restarts', 'memory', 'reason']
   if (rows.length > 0) lines.push('', plainTable(columns, rows))
+  lines.push(...crashText(status))
   for (const { id, ports = {} } of instances) {
     const named = Object.entries(ports).map(([port, number]) => `${port} ${number}`)
     if (named.length > 0) lines.push(plain(`ports of ${id}: ${named.join(', ')}`))
@@ -222,6 +252,13 @@ function describe(status: BlueprintStatus): string {
     )
   }
   return lines.join('\n')
+}
+
+function crashText({ instances }: BlueprintStatus): readonly string[] {
+  return instances.flatMap(({ id, lastCrash }) => {
+    if (lastCrash === undefined) return []
+    return plain(`last crash of ${id}, ${showTime(lastCrash.atMs)} UTC: ${lastCrash.reason}`)
+  })
 }
 
 /** The latest decisions of the autoscaler; `--json` has more of them. */

@@ -54,7 +54,8 @@ function patienceMsOf(status: BlueprintStatus): number {
   const { instances, minHealthyMs = 0, startTimeoutMs = USUAL_START_TIMEOUT_MS } = status
   const others = instances.filter(({ state }) => state !== 'failed' && state !== 'lost')
   const isStuck = others.length < instances.length && others.every((it) => it.state === 'healthy')
-  return minHealthyMs + (isStuck ? TAKEOVER_MS : startTimeoutMs + PREPARATION_MS)
+  const stopMs = isStuck ? 0 : (status.stopTimeoutMs ?? 0)
+  return minHealthyMs + stopMs + (isStuck ? TAKEOVER_MS : startTimeoutMs + PREPARATION_MS)
 }
 
 /** After that many restarts a new version is rolled back. */

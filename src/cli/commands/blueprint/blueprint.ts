@@ -2,9 +2,11 @@ import type { Command } from 'commander'
 import { collect } from '../../input/collect.ts'
 import { repositoryOption } from '../../input/global-options.ts'
 import { numberFlag, percentage } from '../../input/number-flag.ts'
+import { parseTime } from '../../input/time-flag.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import type { UpgradeFlags } from '../infra/infra.ts'
 import type { RunFlags } from '../run/run.ts'
+import type { LogFlags } from './logs.ts'
 
 type Run = (work: (session: Session) => Outcome) => Promise<void>
 
@@ -19,8 +21,13 @@ export function definePlatform(program: Command, run: Run): void {
     .command('logs <blueprint> [slice]')
     .description('print the output of all instances, crashed ones too')
     .option('-f, --follow', 'keep printing until Ctrl-C')
-    .option('-n, --lines <number>', 'number of lines', numberFlag(0, 10_000), 100)
-    .action((name: string, slice: string | undefined, flags: { follow?: true; lines: number }) =>
+    .option(
+      '-n, --lines <number>',
+      'number of lines (default: 100, or 10000 with --since)',
+      numberFlag(0, 10_000),
+    )
+    .option('--since <time>', 'an age such as 30m, or a date or time in UTC', parseTime)
+    .action((name: string, slice: string | undefined, flags: LogFlags) =>
       run(async (session) => (await import('./logs.ts')).logs(name, slice, flags, session)),
     )
   program
@@ -95,6 +102,7 @@ function defineBlueprint(program: Command, run: Run): void {
     .command('history <name>')
     .description('show the applied revisions')
     .action((name: string) => run(async (session) => (await admin()).history(name, session)))
+  defineOperations(blueprint, run)
   blueprint
     .command('promote <name>')
     .description('have the canary replace the version beside it')
@@ -113,6 +121,23 @@ function defineBlueprint(program: Command, run: Run): void {
     .option('--data', 'delete their maps and data directories too')
     .action((name: string, { data = false }: { data?: boolean }) =>
       run(async (session) => (await admin()).remove(name, data, session)),
+    )
+}
+
+function defineOperations(blueprint: Command, run: Run): void {
+  const admin = () => import('./blueprint-admin.ts')
+  blueprint
+    .command('restart <name> [slice]')
+    .description('replace its instances step by step, with the same jars and secret values')
+    .action((name: string, slice: string | undefined) =>
+      run(async (session) => (await admin()).restart(name, slice, session)),
+    )
+  blueprint
+    .command('scale <name> <slice>')
+    .argument('<instances>', 'from 0, which pauses the slice, to 100', numberFlag(0, 100))
+    .description("set a slice's instance count until the next apply")
+    .action((name: string, slice: string, instances: number) =>
+      run(async (session) => (await admin()).scale(name, slice, instances, session)),
     )
 }
 

@@ -7,16 +7,24 @@ import { refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { connectionFailure } from '../../../client/server-failure.ts'
 import type { Outcome, Session } from '../../session/session.ts'
+import { showTime } from '../lifecycle/format.ts'
+
+export type LogFlags = {
+  readonly follow?: boolean
+  readonly lines?: number
+  /** In milliseconds since 1970. */
+  readonly since?: number
+}
 
 /** `aether logs shop --follow`: prints the output of all instances on all nodes. */
 export async function logs(
   blueprint: string,
   slice: string | undefined,
-  { follow = false, lines }: { readonly follow?: boolean; readonly lines: number },
+  { follow = false, lines, since }: LogFlags,
   { server, environment, json }: Session,
 ): Outcome {
   const params = { name: blueprint }
-  const query = { lines, slice, follow: follow || undefined }
+  const query = { lines, slice, sinceMs: since, follow: follow || undefined }
   const download = await server.open(urlOf(server, getBlueprintLog, { params, query }))
   if (!download.ok) return download
   if (download.value === undefined) {
@@ -30,8 +38,11 @@ export async function logs(
   let count = 0
   try {
     for await (const text of linesOf(download.value.stream)) {
+      const line = JSON.parse(text) as LogLine
+      // Servers up to 0.5.0 ignore `sinceMs`.
+      if (line.timeMs < (since ?? 0)) continue
       count++
-      stdout.write(json ? `${text}\n` : `${format(JSON.parse(text) as LogLine)}\n`)
+      stdout.write(json ? `${text}\n` : `${format(line)}\n`)
     }
   } catch (error) {
     return err(connectionFailure(server.url, error as RequestError))
@@ -40,7 +51,8 @@ export async function logs(
     const next = 'Go on with another one, which knows the same logs: --server <url>.'
     return err({ kind: 'no-connection', message: `${server.url} is stopping`, next })
   }
-  const nothing = count === 0 && !json ? `${blueprint} has no output yet.` : ''
+  const when = since === undefined ? 'yet' : `since ${showTime(since)} UTC`
+  const nothing = count === 0 && !json ? `${blueprint} has no output ${when}.` : ''
   // The lines were printed as they came.
   return ok({ data: undefined, text: nothing })
 }

@@ -56,8 +56,8 @@ export function devBlueprint(
   for (const file of tomlFilesNear(folder)) {
     const read = readBlueprintTable(readFileSync(file))
     const table: Table = read.ok ? read.value.table : {}
-    const named = ({ groupId, artifactId }: Project) =>
-      Object.keys(table.slices ?? {}).some((key) => key.startsWith(`${groupId}:${artifactId}:`))
+    const named = (project: Project) =>
+      Object.entries(table.slices ?? {}).some((entry) => runs(entry, project))
     if (table.blueprint === undefined || !own.some(named)) continue
     const known = [...own, ...neighbours.filter((it) => own.every(isOther(it)))]
     return { ...adapted(table, known.filter(named), debugging), file }
@@ -116,6 +116,12 @@ export function usefulUrls(
   return registered.length > 0 ? registered : urls
 }
 
+/** Tells whether an entry of `[slices]` runs the project's artifact. */
+function runs([key, settings]: [string, unknown], { groupId, artifactId }: Project): boolean {
+  const { artifact = key } = Object(settings) as SliceTable
+  return `${artifact}`.startsWith(`${groupId}:${artifactId}:`)
+}
+
 function isOther({ folder }: Project) {
   return (other: Project) => other.folder !== folder
 }
@@ -128,13 +134,17 @@ function adapted(
 ): Omit<DevBlueprint, 'file'> {
   const ports = debugging === undefined ? [] : debugPorts(projects, debugging)
   const name = devName(table.blueprint?.name ?? '')
-  const slices = Object.entries(table.slices ?? {}).map(([key, given]) => {
-    const project = projects.find(({ groupId, artifactId }) =>
-      key.startsWith(`${groupId}:${artifactId}:`),
-    )
+  const entries = Object.entries(table.slices ?? {})
+  const slices = entries.map((entry) => {
+    const [key, given] = entry
+    const project = projects.find((it) => runs(entry, it))
     const settings = typeof given === 'object' && given !== null ? given : {}
     if (project === undefined) return [key, { ...settings, instances: 1 }]
-    return [devArtifact(project), settingsOf(project, { ...settings }, ports)]
+    // A project has one debug port, which goes to the first slice that runs it.
+    const isFirst = entries.find((it) => runs(it, project)) === entry
+    const dev = settingsOf(project, { ...settings }, isFirst ? ports : [])
+    const artifact = devArtifact(project)
+    return 'artifact' in settings ? [key, { ...dev, artifact }] : [artifact, dev]
   })
   const blueprint = { ...table.blueprint, name, ...AT_ONCE }
   const text = stringify({ ...table, blueprint, slices: Object.fromEntries(slices) })

@@ -24,6 +24,7 @@ import { Contents } from './contents.tsx'
 import { useFindings } from './findings.tsx'
 import { currentOf, History, loadHistory } from './history.tsx'
 import { Logs } from './logs.tsx'
+import { RestartButton } from './operation-buttons.tsx'
 import { Overview } from './overview.tsx'
 import { RollBackButton } from './rollout-buttons.tsx'
 
@@ -47,6 +48,9 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
   const actions = status && (
     <>
       {isAdministrator && <DeleteButton name={name} />}
+      {isAdministrator && status.canary === undefined && (
+        <RestartButton name={name} onChange={loading.reload} />
+      )}
       {status.revision > 1 && status.canary === undefined && (
         <RollBackButton name={name} onChange={loading.reload} />
       )}
@@ -62,6 +66,7 @@ export function ApplicationPage({ params: { name, tab } }: PageProps<'name' | 't
         status && (
           <>
             Revision {status.revision}, applied <Time ms={status.appliedMs} /> by {status.by}
+            {status.environment && `, in the environment ${status.environment}`}
           </>
         )
       }

@@ -70,7 +70,12 @@ const COLUMNS: readonly Column<Summary>[] = [
   {
     title: 'Name',
     sortBy: ({ name }) => name,
-    cell: ({ name }) => <Link href={href`/applications/${name}`}>{name}</Link>,
+    cell: ({ name, environment }) => (
+      <div class="row">
+        <Link href={href`/applications/${name}`}>{name}</Link>
+        {environment && <Badge tone="info">{environment}</Badge>}
+      </div>
+    ),
   },
   {
     title: 'State',

@@ -1,5 +1,6 @@
 import { Link } from 'wouter-preact'
 import type { BlueprintStatus, Instance, SliceSummary } from '../../../api-types/blueprints.ts'
+import { useSession } from '../../api/session.ts'
 import { CodeBlock } from '../../components/code.tsx'
 import { Badge, Empty, Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
@@ -8,6 +9,7 @@ import { Time } from '../../components/time.tsx'
 import { showBytes, showDuration, showNumber } from '../../format.ts'
 import { href } from '../../location.ts'
 import { StateBadge } from '../components/state-badge.tsx'
+import { RestartButton, ScaleButton } from './operation-buttons.tsx'
 import { CanaryButtons } from './rollout-buttons.tsx'
 import { NO_ROUTE, showRoute, showTarget } from './routes-card.tsx'
 
@@ -33,7 +35,7 @@ export function Overview({ status, onChange }: OverviewProps) {
         </Card>
       )}
       <Card title="Slices">
-        <Table label="Slices" columns={SLICES} rows={slices} keyOf={(it) => it.name} />
+        <SliceTable status={status} onChange={onChange} />
       </Card>
       <Card title="Instances">
         <Table
@@ -77,6 +79,25 @@ export function Overview({ status, onChange }: OverviewProps) {
       </Card>
     </>
   )
+}
+
+function SliceTable({ status: { name, slices, canary }, onChange }: OverviewProps) {
+  const actions: Column<SliceSummary> = {
+    title: 'Actions',
+    kind: 'actions',
+    cell: (slice) => (
+      <>
+        {slice.autoscaling === undefined && (
+          <ScaleButton name={name} slice={slice} onChange={onChange} />
+        )}
+        {canary === undefined && slice.wanted > 0 && (
+          <RestartButton name={name} slice={slice.name} onChange={onChange} />
+        )}
+      </>
+    ),
+  }
+  const columns = useSession().may('administer') ? [...SLICES, actions] : SLICES
+  return <Table label="Slices" columns={columns} rows={slices} keyOf={(it) => it.name} />
 }
 
 function Trouble({ status }: { readonly status: BlueprintStatus }) {
@@ -157,10 +178,15 @@ const INSTANCES: readonly Column<Instance>[] = [
   {
     title: 'State',
     sortBy: ({ state }) => state,
-    cell: ({ state, reason }) => (
+    cell: ({ state, reason, lastCrash }) => (
       <>
         <StateBadge state={state} />
         {reason && <div class="faint small">{reason}</div>}
+        {lastCrash && lastCrash.reason !== reason && (
+          <div class="faint small">
+            Last crash <Time ms={lastCrash.atMs} />: {lastCrash.reason}
+          </div>
+        )}
       </>
     ),
   },

@@ -7,7 +7,9 @@ import {
   listInstances,
   promoteCanary,
   type Revision,
+  restartBlueprint,
   rollBackBlueprint,
+  scaleBlueprint,
 } from '../../../api-types/blueprints.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { Author, PlatformRefusal } from '../../../platform/index.ts'
@@ -32,7 +34,7 @@ const TROUBLED: ReadonlySet<string> = new Set(['waiting', 'failed'])
 const EXCERPT_LINES = 10
 
 export function blueprintRoutes(platform: Platform): Route[] {
-  return [...readRoutes(platform), ...changeRoutes(platform)]
+  return [...readRoutes(platform), ...changeRoutes(platform), ...operationRoutes(platform)]
 }
 
 function readRoutes(platform: Platform): Route[] {
@@ -40,9 +42,11 @@ function readRoutes(platform: Platform): Route[] {
   return [
     route(listBlueprints, () => {
       const statuses = platform.statuses()
-      const blueprints = statuses.map(({ name, revision, state, slices, routes, canary }) => {
-        return { name, revision, state, slices, routes, canary }
-      })
+      const blueprints = statuses.map(
+        ({ name, environment, revision, state, slices, routes, canary }) => {
+          return { name, environment, revision, state, slices, routes, canary }
+        },
+      )
       return ok({ blueprints })
     }),
 
@@ -104,6 +108,22 @@ function changeRoutes(platform: Platform): Route[] {
     route(rollBackBlueprint, async ({ params, body, exchange }) =>
       summarized(await deployments.rollback(params.name, body.revision, authorOf(exchange))),
     ),
+  ]
+}
+
+function operationRoutes({ operations }: Platform): Route[] {
+  return [
+    route(restartBlueprint, async ({ params: { name }, body: { slice }, audit }) => {
+      const restarted = await operations.restart(name, slice)
+      if (restarted.ok) await audit(`blueprint ${name}`, { detail: slice ?? 'all slices' })
+      return summarized(restarted)
+    }),
+
+    route(scaleBlueprint, async ({ params: { name }, body: { slice, instances }, audit }) => {
+      const scaled = await operations.scale(name, slice, instances)
+      if (scaled.ok) await audit(`blueprint ${name}`, { detail: `${slice} to ${instances}` })
+      return summarized(scaled)
+    }),
   ]
 }
 

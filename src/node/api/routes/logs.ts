@@ -21,8 +21,12 @@ export function logRoutes(platform: Platform, authenticator: Authenticator): Rou
     rawRoute(getBlueprintLog, async ({ params: { name }, query, exchange }) => {
       const { request, response } = exchange
       const owner = [name, query.slice, query.instance].filter(Boolean).join('.')
-      const count = Math.max(0, Math.min(Number(query.lines ?? LINES_DEFAULT) || 0, LINES_MAX))
-      const { lines = [], silent = [] } = query.follow ? {} : await logs.gather(owner, count)
+      const { sinceMs } = query
+      const requested = query.lines ?? (sinceMs === undefined ? LINES_DEFAULT : LINES_MAX)
+      const count = Math.max(0, Math.min(Number(requested) || 0, LINES_MAX))
+      const { lines = [], silent = [] } = query.follow
+        ? {}
+        : await logs.gather(owner, count, sinceMs)
       // A deleted blueprint has left its logs.
       const hasLogs = lines.length > 0 || (await logs.last(owner, 1)).length > 0
       const refusal = hasLogs ? undefined : refuseUnknown(platform, name, query.slice)
@@ -31,7 +35,7 @@ export function logRoutes(platform: Platform, authenticator: Authenticator): Rou
       response.write(missingOutput(platform, owner, silent).map(jsonLine).join(''))
       if (query.follow && request.method !== 'HEAD') {
         closeWhenUnauthorized(authenticator, exchange)
-        await follow(response, platform, owner, count)
+        await follow(response, platform, (signal) => logs.follow(owner, count, signal, sinceMs))
       }
       response.end(lines.map(jsonLine).join(''))
       return undefined
@@ -60,14 +64,18 @@ function refuseUnknown(platform: Platform, name: string, slice?: string): ApiRef
 }
 
 /** Sends lines until the client disconnects or the node stops. */
-async function follow(response: ServerResponse, platform: Platform, owner: string, count: number) {
+async function follow(
+  response: ServerResponse,
+  platform: Platform,
+  read: (signal: AbortSignal) => AsyncIterable<LogLine>,
+) {
   if (response.destroyed) return
   const disconnected = new AbortController()
   response.on('close', () => disconnected.abort())
   const signal = AbortSignal.any([disconnected.signal, platform.stopping])
   response.flushHeaders()
   using _heartbeat = setInterval(() => response.write('\n'), HEARTBEAT_MS)
-  for await (const line of platform.logs.follow(owner, count, signal)) {
+  for await (const line of read(signal)) {
     if (signal.aborted) break
     if (!response.write(jsonLine(line))) await once(response, 'drain', { signal }).catch(() => {})
   }

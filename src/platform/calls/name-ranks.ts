@@ -1,0 +1,66 @@
+/**
+ * Decides who owns a slice name that several blueprints of one environment use. A blueprint that
+ * starts to use a name is ranked behind all current users, and the lowest rank owns the name.
+ * Ranks are stored in each revision, so a failed rollout restores them.
+ */
+import {
+  type BlueprintRecord,
+  type Deployment,
+  type Records,
+  versionsIn,
+} from '../state/records.ts'
+
+type Blueprints = Records['blueprints']
+
+/** Returns the blueprint's rank for a name; undefined if none of its revisions uses it there. */
+function rankOf(
+  record: BlueprintRecord,
+  name: string,
+  environment: string | undefined,
+): number | undefined {
+  const version = versionsIn(record).find(
+    (it) => it.environment === environment && it.slices.some((slice) => slice.name === name),
+  )
+  return version && (version.nameRanks?.find((it) => it.name === name)?.rank ?? 0)
+}
+
+/** Ranks the names of a record that is about to replace its predecessor in `blueprints`. */
+export function withNameRanks(record: BlueprintRecord, blueprints: Blueprints): BlueprintRecord {
+  const { desired, canary } = record
+  return {
+    ...record,
+    desired: ranked(desired, blueprints),
+    canary: canary && { ...canary, version: ranked(canary.version, blueprints) },
+  }
+}
+
+function ranked(version: Deployment, blueprints: Blueprints): Deployment {
+  const { environment } = version
+  const previous = blueprints.get(version.name)?.record
+  const nameRanks = version.slices.flatMap(({ name }) => {
+    const taken = [...blueprints.values()].flatMap(
+      ({ record }) => rankOf(record, name, environment) ?? [],
+    )
+    const rank = (previous && rankOf(previous, name, environment)) ?? Math.max(-1, ...taken) + 1
+    return rank === 0 ? [] : { name, rank }
+  })
+  return { ...version, nameRanks: nameRanks.length > 0 ? nameRanks : undefined }
+}
+
+/**
+ * Lists the blueprints that own a name in an environment. There are several only if a release up to
+ * 0.5.0 applied them, which recorded no order.
+ */
+export function ownersOf(
+  name: string,
+  environment: string | undefined,
+  blueprints: Blueprints,
+): readonly string[] {
+  const users = [...blueprints].flatMap(([blueprint, { record }]) => {
+    if (record.desired.environment !== environment) return []
+    const rank = rankOf(record, name, environment)
+    return rank === undefined ? [] : { blueprint, rank }
+  })
+  const lowest = Math.min(...users.map(({ rank }) => rank))
+  return users.flatMap(({ blueprint, rank }) => (rank === lowest ? blueprint : []))
+}

@@ -1,0 +1,47 @@
+import { DEFAULT_ENVIRONMENT } from '../blueprint/index.ts'
+import { ownersOf } from '../calls/name-ranks.ts'
+import { ownedRoutes, type RouteRecords, rivalText } from '../routes/owned-routes.ts'
+import { type Deployment, sliceOf } from '../state/records.ts'
+
+/** Warns where a revision competes with other blueprints for call names or registered routes. */
+export function environmentWarnings(next: Deployment, records: RouteRecords): readonly string[] {
+  return [
+    ...moveWarnings(next, records),
+    ...nameWarnings(next, records),
+    ...routeWarnings(next, records),
+  ]
+}
+
+function moveWarnings({ name, environment }: Deployment, { blueprints }: RouteRecords): string[] {
+  const current = blueprints.get(name)?.record.desired
+  if (current === undefined || current.environment === environment) return []
+  const from = current.environment ?? DEFAULT_ENVIRONMENT
+  return [
+    `${name} moves from the environment ${from} to ${environment ?? DEFAULT_ENVIRONMENT}: calls by short name between it and the blueprints of ${from} stop working`,
+  ]
+}
+
+function nameWarnings(next: Deployment, { blueprints }: RouteRecords): string[] {
+  return next.slices.flatMap(({ name }) => {
+    const owners = ownersOf(name, next.environment, blueprints)
+    const other = owners.find((owner) => owner !== next.name)
+    if (other === undefined) return []
+    const effect = owners.length > 1 ? 'fail' : `keep going to ${other}/${name}`
+    return `the blueprint ${other} also has a slice ${name}, so other blueprints' calls to "${name}" ${effect}. Call this slice as ${next.name}/${name}, or set another environment in [blueprint]`
+  })
+}
+
+/** Predicts a conflict from the routes that the same jar has registered in another blueprint. */
+function routeWarnings(next: Deployment, records: RouteRecords): string[] {
+  const competing = ownedRoutes(records).filter(
+    (it) => it.source === 'registered' && it.blueprint !== next.name && it.host === next.routeHost,
+  )
+  return next.slices.flatMap(({ name, jar }) => {
+    const rival = competing.find(({ blueprint, builds = [] }) => {
+      const record = records.blueprints.get(blueprint)?.record
+      return builds.some((build) => sliceOf(record, build)?.jar.digest === jar.digest)
+    })
+    if (rival === undefined) return []
+    return `${rivalText(rival)}, which runs the same jar. If ${name} registers that route too, it will not start: set another route_host in [blueprint]`
+  })
+}

@@ -1,0 +1,65 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import type { StatusReports } from '../agent/status-reports.driver.ts'
+import { scaledSlices } from '../autoscaler/scaled.ts'
+import type { PlatformRefusal } from '../refusal.ts'
+import type { BlueprintRecord, Deployment } from '../state/records.ts'
+import { BlueprintStore, type BlueprintStoreOptions } from './blueprint-store.driver.ts'
+import { canarySlices } from './canary.ts'
+import { misfits, oversizeOf } from './checks.ts'
+import { withRestart, withScale } from './operations.ts'
+
+type OperationsOptions = BlueprintStoreOptions & {
+  readonly statusReports: StatusReports
+  readonly unknown: (name: string) => PlatformRefusal
+}
+
+type Committed = Promise<Result<Deployment, PlatformRefusal>>
+
+/** Commits `aether blueprint restart` and `scale`. The reconciler carries them out. */
+export class Operations {
+  readonly #options: OperationsOptions
+  readonly #store: BlueprintStore
+
+  constructor(options: OperationsOptions) {
+    this.#options = options
+    this.#store = new BlueprintStore(options)
+  }
+
+  restart(name: string, slice: string | undefined): Committed {
+    return this.#commit(name, (record) => withRestart(record, slice))
+  }
+
+  async scale(name: string, slice: string, instances: number): Committed {
+    await this.#options.statusReports.ask()
+    return this.#commit(name, (record) => {
+      const scaled = withScale(record, slice, instances)
+      const grows = record.desired.slices.some(
+        (it) => it.name === slice && it.instances < instances,
+      )
+      const problem = scaled.ok && grows ? this.#capacityProblem(scaled.value) : undefined
+      if (problem === undefined) return scaled
+      return err({
+        kind: 'invalid',
+        detail: `${slice} cannot be scaled to ${instances}: ${problem}`,
+      })
+    })
+  }
+
+  #capacityProblem(record: BlueprintRecord): string | undefined {
+    const { state, statusReports } = this.#options
+    const { desired, scaled } = record
+    const running = [...scaledSlices(desired.slices, scaled), ...canarySlices(record)]
+    const [misfit] = misfits(desired.name, running, state.records, statusReports.hosts())
+    return misfit?.detail ?? oversizeOf(desired, running)
+  }
+
+  async #commit(
+    name: string,
+    change: (record: BlueprintRecord) => Result<BlueprintRecord, PlatformRefusal>,
+  ): Committed {
+    const written = await this.#store.change(name, (record) =>
+      record === undefined ? err(this.#options.unknown(name)) : change(record),
+    )
+    return written.ok ? ok((written.value.after as BlueprintRecord).desired) : written
+  }
+}

@@ -1,0 +1,104 @@
+/**
+ * Restarts and scales the slices of a running revision. Both keep its jars and secrets, and add
+ * nothing to the history, so that `rollback` still returns to the previous release.
+ */
+import { sha256Hex } from '../../base/hash.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import type { PlatformRefusal } from '../refusal.ts'
+import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
+import { withVersion } from './canary.ts'
+
+type Changed = Result<BlueprintRecord, PlatformRefusal>
+
+/** Gives one slice, or all, a new build, which the reconciler rolls out like any other build. */
+export function withRestart(record: BlueprintRecord, sliceName: string | undefined): Changed {
+  const selected = select(record, sliceName)
+  if (!selected.ok) return selected
+  const { name, slices } = record.desired
+  if (record.canary !== undefined) {
+    const next = `aether blueprint promote ${shellWord(name)}, or aether blueprint rollback ${shellWord(name)}`
+    return err({
+      kind: 'conflict',
+      detail: `${name} has a canary, which a restart would end`,
+      next,
+    })
+  }
+  if (selected.value.every(({ instances }) => instances === 0)) {
+    const next = `aether blueprint scale ${shellWord(name)} <slice> <instances>`
+    return err({
+      kind: 'conflict',
+      detail: `${sliceName ?? name} has no instances to restart`,
+      next,
+    })
+  }
+  const revision = nextRevisionOf(record)
+  const restarted = slices.map((slice) => {
+    if (!selected.value.includes(slice)) return slice
+    const build = sha256Hex(`${slice.build} ${revision}`).slice(0, slice.build.length)
+    return { ...slice, build, applied: appliedOf(slice) }
+  })
+  return withVersion(record, { ...record.desired, slices: restarted, revision }, undefined)
+}
+
+/**
+ * Sets a slice's instance count until the next apply. In a healthy revision this starts no rollout,
+ * so that a failing neighbor slice cannot undo it.
+ */
+export function withScale(record: BlueprintRecord, sliceName: string, instances: number): Changed {
+  const selected = select(record, sliceName)
+  if (!selected.ok) return selected
+  if (selected.value.some(({ autoscaling }) => autoscaling !== undefined)) {
+    const detail = `the autoscaler sets the instance count of ${sliceName}`
+    const next = 'Change its min and max, and run: aether blueprint apply <file>'
+    return err({ kind: 'conflict', detail, next })
+  }
+  if (instances > 1 && selected.value.some(({ isSingleton }) => isSingleton)) {
+    return err({ kind: 'invalid', detail: `${sliceName} is a singleton, and has 0 or 1 instances` })
+  }
+  const slices = record.desired.slices.map((slice) =>
+    slice.name === sliceName ? { ...slice, instances, applied: appliedOf(slice) } : slice,
+  )
+  const desired = { ...record.desired, slices }
+  if (record.state === 'failed') {
+    return withVersion(record, { ...desired, revision: nextRevisionOf(record) }, undefined)
+  }
+  return ok({ ...record, desired, good: record.good && desired, failure: undefined })
+}
+
+/** Keeps the build of a restarted slice that is applied unchanged, so that it keeps running. */
+export function keepRestartedBuild(
+  slice: DeployedSlice,
+  current: Deployment | undefined,
+): DeployedSlice {
+  const running = current?.slices.find(({ applied }) => applied?.build === slice.build)
+  if (running === undefined || running.build === slice.build) return slice
+  return { ...slice, build: running.build, applied: appliedOf(slice) }
+}
+
+function select(
+  { desired, state }: BlueprintRecord,
+  sliceName: string | undefined,
+): Result<readonly DeployedSlice[], PlatformRefusal> {
+  const { name, revision, slices } = desired
+  const selected = slices.filter((slice) => slice.name === (sliceName ?? slice.name))
+  if (sliceName !== undefined && selected.length === 0) {
+    const names = slices.map((slice) => slice.name).join(', ') || 'none'
+    return err({
+      kind: 'not-found',
+      detail: `${name} has no slice "${sliceName}"; it has ${names}`,
+    })
+  }
+  if (state !== 'changing') return ok(selected)
+  const next = `Try again when it has finished: aether blueprint status ${shellWord(name)}`
+  return err({ kind: 'conflict', detail: `revision ${revision} of ${name} is rolling out`, next })
+}
+
+function appliedOf({ applied, build, instances }: DeployedSlice): DeployedSlice['applied'] {
+  return applied ?? { build, instances }
+}
+
+/** Skips the numbers of ended canaries, which are above the desired revision. */
+function nextRevisionOf({ desired, failed = [] }: BlueprintRecord): number {
+  return 1 + Math.max(desired.revision, ...failed)
+}
