@@ -1,23 +1,23 @@
 /** The repositories of Artifactory and Reposilite. Their rights and rules stay out. */
 
-import * as z from 'zod/mini'
 import { err, ok, type Result } from '../base/result.ts'
 import { shellWord } from '../base/shell-word.ts'
 import { type Failure, refused } from '../client/failure.ts'
 import type { RepositoryEntry } from '../configuration/configuration.ts'
 import { CLEANUP_SETTINGS } from '../configuration/plan.ts'
-import { childrenOf, hasRules, parseXml, textOf, textsOf, type XmlElement } from '../maven/index.ts'
-import { CATALOGS, itemsOf, jsonIn, mirrorsIn, REPOSILITE_SETTINGS } from './import/catalog.ts'
+import { hasRules } from '../maven/index.ts'
+import { withArtifactorySettings } from './artifactory.ts'
+import { CATALOGS, itemsOf } from './import/catalog.ts'
 import { type OtherServer, SIGN_IN } from './other-server.ts'
+import { withReposiliteMirrors } from './reposilite.ts'
 import {
   chooseNames,
+  type NamedEntry,
   type Target,
   type Translation,
   withoutEmptyGroups,
   withoutLogin,
 } from './translation.ts'
-
-type Seen = RepositoryEntry & { readonly name: string }
 
 const NOT_READ =
   'Only the repositories that the server shows to this account come along. Their rights, clean-up rules, filters and the passwords of upstreams do not: add grants and settings to the file.'
@@ -29,7 +29,7 @@ export async function translateCatalog(
   target: Target,
 ): Promise<Result<{ product: Product; translation: Translation }, Failure>> {
   const remarks = [NOT_READ]
-  const found = await repositoriesOf(server, remarks)
+  const found = await repositoriesOf(server, target, remarks)
   if (!found.ok) return found
   const { product, seen } = found.value
   const taken = withoutEmptyGroups(seen, ({ members = [] }) => members, remarks)
@@ -56,8 +56,9 @@ export async function translateCatalog(
 
 async function repositoriesOf(
   server: OtherServer,
+  target: Target,
   remarks: string[],
-): Promise<Result<{ product: Product; seen: readonly Seen[] }, Failure>> {
+): Promise<Result<{ product: Product; seen: readonly NamedEntry[] }, Failure>> {
   let isRefused = false
   for (const { path, read } of CATALOGS) {
     const answer = await server.get(path)
@@ -65,20 +66,17 @@ async function repositoriesOf(
     isRefused ||= answer.value.status === 401 || answer.value.status === 403
     const items = itemsOf(answer.value.status === 200 ? answer.value.body : undefined)
     const cataloged = read(items)
-    const stores = cataloged.map(({ name, origin }): Seen => {
+    const stores = cataloged.map(({ name, origin }): NamedEntry => {
       const url = typeof origin === 'object' ? origin.url : undefined
       if (url === undefined) return { name, type: 'hosted' }
       return { name, type: 'proxy', url: withoutLogin(url) }
     })
     if (stores.length === 0) continue
     if (cataloged[0]?.details !== undefined) {
-      remarks.push(...(await remarksOnMirrors(server)))
-      return ok({ product: 'Reposilite', seen: stores })
+      const seen = await withReposiliteMirrors(server, stores, target, remarks)
+      return ok({ product: 'Reposilite', seen })
     }
-    const virtuals = items.flatMap(({ key, type, packageType = 'Maven' }) =>
-      type === 'VIRTUAL' && /maven|gradle|ivy|sbt/i.test(packageType) ? (key ?? []) : [],
-    )
-    const seen = await withArtifactorySettings(server, stores, virtuals, remarks)
+    const seen = await withArtifactorySettings(server, stores, items, remarks)
     return seen.ok ? ok({ product: 'Artifactory', seen: seen.value }) : seen
   }
   return err(await whyNoCatalog(server, isRefused))
@@ -98,83 +96,4 @@ async function whyNoCatalog(server: OtherServer, isRefused: boolean): Promise<Fa
   }
   const next = `Name it with its path, such as /nexus or /artifactory. For the files of any other server: aether import ${shellWord(server.url)}`
   return refused(message, next)
-}
-
-async function remarksOnMirrors(server: OtherServer): Promise<readonly string[]> {
-  const settings = await server.get(REPOSILITE_SETTINGS)
-  const mirrors = mirrorsIn(settings.ok ? settings.value.body : undefined)
-  const mirroring = [...mirrors].filter(([, references]) => references.length > 0)
-  if (mirrors.size > 0 && mirroring.length === 0) return []
-  const named = mirroring.map(
-    ([name, references]) => `${name} mirrors ${references.map(withoutLogin).join(', ')}.`,
-  )
-  return [
-    [
-      ...(mirrors.size > 0 ? named : ['Only a token that manages Reposilite sees its mirrors.']),
-      'Add a proxy for each: aether repo add <name> --url <its address>',
-      'What Reposilite has stored of a mirror counts as deployed here, and hides the other versions.',
-      `Put your own groups into private_groups, and then: aether import ${shellWord(server.url)} --as-cached`,
-    ].join('\n'),
-  ]
-}
-
-const Settings = z.object({
-  repositories: z.optional(z.readonly(z.array(z.string()))),
-  handleReleases: z.optional(z.boolean()),
-  handleSnapshots: z.optional(z.boolean()),
-})
-type Settings = z.output<typeof Settings>
-
-const WITHOUT_MEMBERS =
-  'Artifactory tells the members of a virtual repository only to administrators, and its free edition only while they are in artifactory.config.xml.'
-
-/** Adds the version policies and the virtual repositories, as far as Artifactory tells them. */
-async function withArtifactorySettings(
-  server: OtherServer,
-  stores: readonly Seen[],
-  virtuals: readonly string[],
-  remarks: string[],
-): Promise<Result<readonly Seen[], Failure>> {
-  const descriptor = await server.get('api/system/configuration')
-  const settings = settingsInDescriptor(descriptor.ok ? descriptor.value.body : Buffer.alloc(0))
-  for (const key of [...stores.map(({ name }) => name), ...virtuals]) {
-    if (settings.has(key)) continue
-    // Only the paid editions answer this.
-    const answer = await server.get(`api/repositories/${encodeURIComponent(key)}`)
-    if (!answer.ok) return answer
-    settings.set(key, z.safeParse(Settings, jsonIn(answer.value.body)).data ?? {})
-  }
-  // A virtual repository looks into its local members first, whatever their place in its list.
-  const isLocal = (key: string) =>
-    stores.some(({ name, type }) => name === key && type === 'hosted')
-  const groups = virtuals.map((name): Seen => {
-    const members = settings.get(name)?.repositories ?? []
-    return { name, type: 'group', members: members.toSorted((a, b) => +isLocal(b) - +isLocal(a)) }
-  })
-  if (virtuals.some((key) => !settings.get(key)?.repositories)) remarks.push(WITHOUT_MEMBERS)
-  const known = stores.map((each) => ({ ...each, versions: versionsOf(settings.get(each.name)) }))
-  return ok([...known, ...groups])
-}
-
-function versionsOf({ handleReleases, handleSnapshots }: Settings = {}): Seen['versions'] {
-  if (handleReleases === undefined && handleSnapshots === undefined) return undefined
-  if (handleSnapshots === false) return 'release'
-  return handleReleases === false ? 'snapshot' : 'any'
-}
-
-/** The configuration of a thousand repositories is smaller. */
-const DESCRIPTOR_BYTES_MAX = 16 * 1_024 * 1_024
-
-function settingsInDescriptor(bytes: Uint8Array): Map<string, Settings> {
-  const config = parseXml(bytes, { root: 'config', bytesMax: DESCRIPTOR_BYTES_MAX })
-  const repositories = ['local', 'remote', 'virtual'].flatMap((kind) => {
-    const [list] = childrenOf(config.ok ? config.value : undefined, `${kind}Repositories`)
-    return childrenOf(list, `${kind}Repository`)
-  })
-  const settingsOf = (repository: XmlElement): Settings => ({
-    repositories: textsOf(childrenOf(repository, 'repositories')[0], 'repositoryRef'),
-    handleReleases: textOf(repository, 'handleReleases') !== 'false',
-    handleSnapshots: textOf(repository, 'handleSnapshots') !== 'false',
-  })
-  return new Map(repositories.map((each) => [textOf(each, 'key') ?? '', settingsOf(each)]))
 }

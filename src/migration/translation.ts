@@ -1,5 +1,5 @@
 import type { RepositoryType } from '../api-types/repository-settings.ts'
-import type { Configuration, ServerState } from '../configuration/configuration.ts'
+import type { Configuration, RepositoryEntry, ServerState } from '../configuration/configuration.ts'
 import { repositoryNameFor } from '../maven/index.ts'
 import type { WhyWithheld } from './inventory.ts'
 import type { MigratedUser } from './local-users.ts'
@@ -15,6 +15,9 @@ export type Translation = Pick<Configuration, 'repositories' | 'grants'> & {
   /** Commands that make a token for each local user. */
   readonly tokenCommands?: readonly string[]
 }
+
+/** A repository of the other server, under its name there. */
+export type NamedEntry = RepositoryEntry & { readonly name: string }
 
 /** The repositories of this server, whose names may be taken. */
 export type Target = Pick<ServerState, 'repositories' | 'declared'>

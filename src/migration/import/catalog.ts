@@ -7,8 +7,8 @@ export type Cataloged = {
   /** The address below that of the server. */
   readonly path: string
   readonly origin: Origin
-  /** A raw repository of Nexus, which is copied only if it is named. */
-  readonly isRaw?: true
+  /** A raw repository of Nexus, or a generic repository of Artifactory: copied only if named. */
+  readonly plainFormat?: 'raw' | 'generic' | undefined
   /** Where Reposilite lists it as JSON, also below the server's address. */
   readonly details?: string
 }
@@ -16,7 +16,7 @@ export type Cataloged = {
 /** Where servers list their repositories, below their own address, and how. */
 export const CATALOGS: readonly {
   readonly path: string
-  readonly read: (list: readonly Item[]) => readonly Cataloged[]
+  readonly read: (list: readonly CatalogItem[]) => readonly Cataloged[]
 }[] = [
   { path: 'service/rest/v1/repositories', read: readNexus },
   { path: 'api/repositories', read: readArtifactory },
@@ -24,7 +24,7 @@ export const CATALOGS: readonly {
 ]
 
 /** Only what is needed of each entry; any part can be missing. */
-type Item = {
+export type CatalogItem = {
   readonly name?: string
   readonly key?: string
   readonly type?: string
@@ -44,7 +44,7 @@ export function jsonIn(document: Uint8Array | undefined): unknown {
 }
 
 /** The entries of a catalog; none when the document is something else. */
-export function itemsOf(document: Uint8Array | undefined): readonly Item[] {
+export function itemsOf(document: Uint8Array | undefined): readonly CatalogItem[] {
   const value = jsonIn(document)
   const list = Array.isArray(value) ? value : (value as { files?: unknown } | null)?.files
   return Array.isArray(list) ? list.filter((item) => typeof item === 'object' && item !== null) : []
@@ -53,26 +53,39 @@ export function itemsOf(document: Uint8Array | undefined): readonly Item[] {
 export const NEXUS_FORMATS: readonly string[] = ['maven2', 'raw']
 
 /** Groups have nothing of their own. */
-function readNexus(list: readonly Item[]): readonly Cataloged[] {
+function readNexus(list: readonly CatalogItem[]): readonly Cataloged[] {
   return list.flatMap(({ name, type, format, attributes }) => {
     if (name === undefined || !NEXUS_FORMATS.includes(format ?? '') || type === 'group') return []
     const url = attributes?.proxy?.remoteUrl
     const origin = type === 'proxy' ? { remote: name, ...(url && { url }) } : 'deployed'
-    return [{ name, path: `repository/${name}/`, origin, ...(format === 'raw' && { isRaw: true }) }]
+    return [
+      {
+        name,
+        path: `repository/${name}/`,
+        origin,
+        plainFormat: format === 'raw' ? format : undefined,
+      },
+    ]
   })
 }
 
-function readArtifactory(list: readonly Item[]): readonly Cataloged[] {
-  return list.flatMap(({ key, type, packageType = 'Maven', url }): readonly Cataloged[] => {
-    if (key === undefined || !/maven|gradle|ivy|sbt/i.test(packageType) || type === 'VIRTUAL')
-      return []
-    if (type !== 'REMOTE') return [{ name: key, path: `${key}/`, origin: 'deployed' }]
-    return [{ name: key, path: `${key}-cache/`, origin: { remote: key, ...(url && { url }) } }]
+/** Checks a package type of Artifactory, whose oldest versions report none. */
+export function isSupportedPackageType(packageType = 'Maven'): boolean {
+  return /maven|gradle|ivy|sbt|generic/i.test(packageType)
+}
+
+function readArtifactory(list: readonly CatalogItem[]): readonly Cataloged[] {
+  return list.flatMap(({ key, type, packageType, url }): readonly Cataloged[] => {
+    if (key === undefined || !isSupportedPackageType(packageType) || type === 'VIRTUAL') return []
+    const plainFormat = packageType?.toLowerCase() === 'generic' ? 'generic' : undefined
+    if (type !== 'REMOTE') return [{ name: key, path: `${key}/`, origin: 'deployed', plainFormat }]
+    const origin = { remote: key, ...(url && { url }) }
+    return [{ name: key, path: `${key}-cache/`, origin, plainFormat }]
   })
 }
 
 /** Reposilite keeps what it has fetched among the files that were deployed. */
-function readReposilite(list: readonly Item[]): readonly Cataloged[] {
+function readReposilite(list: readonly CatalogItem[]): readonly Cataloged[] {
   return list.flatMap(({ name, type }) =>
     name === undefined || type !== 'DIRECTORY'
       ? []

@@ -82,12 +82,13 @@ export class ListingTree implements FileTree<At> {
       .map((name) => ({ place: name, why: `${rootUrl} shows this account no such repository` }))
     const settings = found[0]?.details && this.remote.read(rootUrl + REPOSILITE_SETTINGS)
     const mirrors = mirrorsIn(settings ? await settings.catch(() => undefined) : undefined)
-    for (const { name, path, origin, isRaw, details } of found) {
-      if (!(wanted?.includes(name) ?? !isRaw)) continue
+    for (const { name, path, origin, plainFormat, details } of found) {
+      if (!(wanted?.includes(name) ?? plainFormat === undefined)) continue
       const skipsMetadata = mirrors.get(name)?.length !== 0
       try {
         const ofReposilite = { listing: rootUrl + details, isDetails: true, skipsMetadata }
-        const known = isRaw ? { listing: browseUrl(rootUrl, name) } : details && ofReposilite
+        const known =
+          plainFormat === 'raw' ? { listing: browseUrl(rootUrl, name) } : details && ofReposilite
         const directory = known
           ? rootAt(rootUrl + path, known)
           : await directoryAt(rootUrl + path, this.remote)
@@ -98,7 +99,7 @@ export class ListingTree implements FileTree<At> {
     }
     const others = wanted
       ? []
-      : found.filter(({ isRaw }) => isRaw).map(({ path }) => rootUrl + path)
+      : found.filter(({ plainFormat }) => plainFormat).map(({ path }) => rootUrl + path)
     return { positions, leftOut, others }
   }
 

@@ -21,6 +21,7 @@ import { sourceAt } from '../../../migration/import/sources.ts'
 import { StoredFiles } from '../../../migration/import/stored-files.ts'
 import { Inventory } from '../../../migration/inventory.ts'
 import { readNexus } from '../../../migration/nexus/api.ts'
+import { listOtherFormats } from '../../../migration/nexus/other-formats.ts'
 import { translateNexus } from '../../../migration/nexus/translate.ts'
 import { OtherServer } from '../../../migration/other-server.ts'
 import {
@@ -54,10 +55,13 @@ export type MigrateFlags = {
 type Translated = { readonly product: Product; readonly translation: Translation }
 
 export async function migrate(url: string, flags: MigrateFlags, session: Session): Outcome {
-  if (flags.replay !== undefined) return replay(flags.replay, session)
   const other = await OtherServer.open(url, flags.user, session.environment, (question) =>
     askLine(question, session.environment, { isSecret: true }),
   )
+  if (flags.replay !== undefined) {
+    // A replay also works after Nexus has been shut down.
+    return replay(flags.replay, other.ok ? await listOtherFormats(other.value) : [], session)
+  }
   if (!other.ok) return other
   const translated = await translate(other.value, session)
   if (!translated.ok) return translated

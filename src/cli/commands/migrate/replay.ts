@@ -38,6 +38,9 @@ const LINE = /^\S+ \S+ (.+?) \[[^\]]+\] "([A-Z]+) (\S+) HTTP[^"]*" (\d{3}) (.*)/
 
 const FILE_URL = /^.*?\/(?:repository|content\/(?:repositories|groups))\/([^/]+)\/+(.*[^/])$/
 
+/** The server generates this file, so no repository stores it and no upstream gets the request. */
+const PREFIXES_FILE = /^\.meta\/prefixes\.txt(\.(md5|sha1|sha256|sha512))?$/
+
 /** Undefined for any other line, and for the reads of a migration. */
 function readIn(line: string): LoggedRead | undefined {
   const [, user, method, url = '', status, rest = ''] = LINE.exec(line) ?? []
@@ -59,7 +62,12 @@ function decoded(path: string): string {
   }
 }
 
-export async function replay(logs: readonly string[], session: Session): Outcome {
+/** Replays the logs, except for reads of the repositories in `otherFormats`. */
+export async function replay(
+  logs: readonly string[],
+  otherFormats: readonly string[],
+  session: Session,
+): Outcome {
   const stored = await StoredFiles.open(session.server)
   if (!stored.ok) return stored
   if (typeof stored.value === 'string') {
@@ -68,7 +76,7 @@ export async function replay(logs: readonly string[], session: Session): Outcome
   const reads = await OwnReads.open(session.server, stored.value)
   if (!reads.ok) return reads
   using progress = new TaskProgress(session)
-  const run = new Replay(reads.value)
+  const run = new Replay(reads.value, new Set(otherFormats))
   for (const log of logs) {
     try {
       const file = createReadStream(resolve(session.environment.cwd, log))
@@ -83,6 +91,8 @@ export async function replay(logs: readonly string[], session: Session): Outcome
 
 class Replay {
   readonly #reads: OwnReads
+  readonly #otherFormats: ReadonlySet<string>
+  readonly #skipped = new Set<string>()
   readonly #seen = new BloomFilter()
   readonly #failed: FailedRead[] = []
   /** The reads by the names of the repositories that this server lacks. */
@@ -90,7 +100,8 @@ class Replay {
   #count = 0
   #failedCount = 0
 
-  constructor(reads: OwnReads) {
+  constructor(reads: OwnReads, otherFormats: ReadonlySet<string>) {
+    this.#otherFormats = otherFormats
     this.#reads = reads
   }
 
@@ -100,6 +111,10 @@ class Replay {
       const read = readIn(line)
       const key = `${read?.isAnonymous} ${read?.target}`
       if (read === undefined || this.#seen.has(key)) continue
+      if (this.#otherFormats.has(read.repository)) {
+        this.#skipped.add(read.repository)
+        continue
+      }
       this.#seen.add(key)
       this.#count += 1
       if (this.#count % 100 === 0) onRead(this.#count)
@@ -117,7 +132,7 @@ class Replay {
       this.#lacking.set(repository, (this.#lacking.get(repository) ?? 0) + 1)
       return
     }
-    const reach = await reads.reach(repository, path)
+    const reach = PREFIXES_FILE.test(path) ? 'safe' : await reads.reach(repository, path)
     if (reach === 'hosted') return
     let why = 'no repository has it. Upstreams were not asked, since its name may be internal.'
     if (reach === 'safe') {
@@ -135,13 +150,23 @@ class Replay {
   outcome(): Awaited<Outcome> {
     if (this.#count === 0) {
       const next = 'Name log/request.log in the data directory of Nexus, or its .gz files.'
-      return err(refused('the log has no read of a file that Nexus has served', next))
+      return err(refused('the log has no read of a Maven or raw file that Nexus has served', next))
     }
     const failed = this.#failed.toSorted((a, b) => a.target.localeCompare(b.target))
     const lackingRepositories = Object.fromEntries(this.#lacking)
-    const data = { reads: this.#count, failedReads: this.#failedCount, failed, lackingRepositories }
+    const skippedRepositories = [...this.#skipped].sort()
+    const skipped = `Skipped repositories of other formats: ${plain(skippedRepositories.join(', '))}`
+    const notes = skippedRepositories.length > 0 ? [skipped, OF_LOGINS] : [OF_LOGINS]
+    const data = {
+      reads: this.#count,
+      failedReads: this.#failedCount,
+      failed,
+      lackingRepositories,
+      skippedRepositories,
+    }
     const reads = showCount(this.#count, 'different read')
-    if (this.#failedCount === 0) return ok({ data, text: `All ${reads} would pass.\n${OF_LOGINS}` })
+    if (this.#failedCount === 0)
+      return ok({ data, text: [`All ${reads} would pass.`, ...notes].join('\n') })
     const ofLacking = [...this.#lacking.values()].reduce((sum, count) => sum + count, 0)
     const lines = [
       ...[...this.#lacking].map(
@@ -153,7 +178,8 @@ class Replay {
         ),
         this.#failedCount - ofLacking,
       ),
-      OF_LOGINS,
+      ...(ofLacking > 0 ? [UNKNOWN_FORMAT] : []),
+      ...notes,
     ]
     const next = 'What Nexus has got since the last run comes with the next: aether migrate <url>'
     return err({
@@ -163,6 +189,9 @@ class Replay {
     })
   }
 }
+
+const UNKNOWN_FORMAT =
+  'Repositories of other formats are skipped only if Nexus lists them. To sign in there, add --user <name>.'
 
 const OF_LOGINS =
   "Reads with a login were asked with your token. For a user's rights: aether access check"

@@ -251,6 +251,22 @@ test('import --repository takes the files of a repository of Nexus, also of a ra
   expect(whole.stdout).toContain('Files go to releases instead of mine')
 })
 
+test('a replay skips repositories of other formats, and finds the prefixes file', async () => {
+  await migrate()
+  nexus.answers.get('v1/repositorySettings').push({ name: 'JS.all', format: 'npm', type: 'group' })
+  const paths = [
+    'JS.all/a/-/a-1.tgz',
+    'public/.meta/prefixes.txt',
+    'public/.meta/prefixes.txt.sha1',
+  ]
+  const line = (path) =>
+    `10.0.0.7 - ci [02/Jan/2025:03:04:05 +0000] "GET /repository/${path} HTTP/1.1" 200 - 1 4 "a"\n`
+  writeFileSync(join(cwd, 'request.log'), paths.map(line).join(''))
+  const output = await migrate('--replay request.log')
+  expect(output).toContain('All 2 different reads would pass')
+  expect(output).toContain('Skipped repositories of other formats: js-all')
+})
+
 test('a replay names the reads that would fail, counts no use, and tells upstreams nothing', async () => {
   const copied = publish('releases', 'net.secret:app:1')
   await migrate()

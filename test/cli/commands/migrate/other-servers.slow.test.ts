@@ -65,6 +65,50 @@ test.each(['free', 'paid'] as const)(
   },
 )
 
+test('generic repositories are copied, and the plan names other formats and failing deploy URLs', async () => {
+  const virtual = { type: 'VIRTUAL', defaultDeploymentRepo: 'own' }
+  const artifactory = await startArtifactory(
+    'paid',
+    [
+      { key: 'own', type: 'LOCAL' },
+      { key: 'vendors', type: 'LOCAL' },
+      { key: 'installers', type: 'LOCAL', packageType: 'Generic' },
+      { key: 'scripts', type: 'LOCAL', packageType: 'Npm' },
+      { ...virtual, key: 'single', repositories: ['own'] },
+      { ...virtual, key: 'nested', repositories: ['single', 'vendors'] },
+    ],
+    new Map([
+      ['installers/tools/setup.exe', 'setup'],
+      ['installers/README', 'text'],
+    ]),
+  )
+  const ran = await migrate(artifactory.url)
+  expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0)
+  expect(await node.get('tools/setup.exe', 'installers')).toBe('setup')
+  expect(await node.get('README', 'installers')).toBe('text')
+  expect(ran.stdout).toContain('scripts is left out')
+  expect(ran.stdout.match(/\w+ forwards deploys to own/g)).toEqual([
+    'nested forwards deploys to own',
+  ])
+})
+
+test('local mirrors of Reposilite become a group, and the plan names the new URLs', async () => {
+  const reposilite = await startReposilite(
+    { team: [], combined: ['team'], both: ['team'] },
+    new Map([
+      ['team/t/a/1/a-1.pom', pomOf('t', 'a', '1')],
+      ['both/u/a/1/a-1.pom', pomOf('u', 'a', '1')],
+    ]),
+  )
+  const ran = await migrate(reposilite.url)
+  expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0)
+  expect(await node.get('t/a/1/a-1.pom', 'combined')).toBe(pomOf('t', 'a', '1'))
+  expect(await node.get('u/a/1/a-1.pom', 'both')).toBe(pomOf('u', 'a', '1'))
+  expect(ran.stdout).toContain('--members both,team')
+  expect(ran.stdout).toContain('/repository/<name>/')
+  expect(ran.stdout).not.toContain('Add a proxy')
+})
+
 test('a Reposilite fills the repositories that exist, and changes none of their settings', async () => {
   await node.json('repo', 'set', 'releases', '--quota', '1GB')
   const pom = pomOf('r', 'a', '1')

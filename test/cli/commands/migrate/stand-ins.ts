@@ -32,6 +32,8 @@ type ArtifactoryRepository = {
   readonly type: 'LOCAL' | 'REMOTE' | 'VIRTUAL'
   readonly url?: string
   readonly repositories?: readonly string[]
+  readonly packageType?: string
+  readonly defaultDeploymentRepo?: string
   readonly handleSnapshots?: boolean
 }
 
@@ -82,7 +84,7 @@ export async function startArtifactory(
     }
     if (path === 'api/repositories') {
       const listed = repositories.map(({ key, type, url = `${server.url}/artifactory/${key}` }) => {
-        return { key, type, url, packageType: 'Maven' }
+        return { key, type, url, packageType: find(key).packageType ?? 'Maven' }
       })
       return send(response, 200, listed)
     }

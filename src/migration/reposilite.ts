@@ -1,0 +1,65 @@
+/** Translates the mirrors of Reposilite, each of which is a URL or another of its repositories. */
+import { shellWord } from '../base/shell-word.ts'
+import { repositoryNameFor } from '../maven/index.ts'
+import { itemsOf, mirrorsIn, REPOSILITE_SETTINGS } from './import/catalog.ts'
+import type { OtherServer } from './other-server.ts'
+import { type NamedEntry, type Target, withoutLogin } from './translation.ts'
+
+type Mirrors = ReadonlyMap<string, readonly string[]>
+
+const NEW_URLS =
+  'The URLs change: Reposilite serves /<name>/, and Aether serves /repository/<name>/. Update the URLs in builds, or rewrite them in your reverse proxy.'
+
+/** Turns each repository that mirrors local repositories and has no files into a group. */
+export async function withReposiliteMirrors(
+  server: OtherServer,
+  stores: readonly NamedEntry[],
+  target: Target,
+  remarks: string[],
+): Promise<readonly NamedEntry[]> {
+  const settings = await server.get(REPOSILITE_SETTINGS)
+  const mirrors = mirrorsIn(settings.ok ? settings.value.body : undefined)
+  remarks.push(NEW_URLS, ...remarksOnRemoteMirrors(server.url, mirrors))
+  const entries: NamedEntry[] = []
+  for (const store of stores) {
+    const { name } = store
+    const members = listLocalMirrors(name, mirrors)
+    const isHostedHere = target.repositories.get(repositoryNameFor(name))?.type === 'hosted'
+    const isGroup = members.length > 0 && !isHostedHere && (await isEmpty(server, name))
+    entries.push(isGroup ? { name, type: 'group', members } : store)
+    if (isGroup || members.length === 0) continue
+    const all = [name, ...members].map(repositoryNameFor).join(',')
+    remarks.push(
+      `${name} mirrors ${members.join(', ')}, but here it serves only its own files. Point its readers at a new group: aether repo add <name> --members ${shellWord(all)}`,
+    )
+  }
+  return entries
+}
+
+function listLocalMirrors(name: string, mirrors: Mirrors): string[] {
+  return (mirrors.get(name) ?? []).filter(
+    (reference) => reference !== name && mirrors.has(reference),
+  )
+}
+
+/** Returns false if the listing fails, so that the copy reports the failure. */
+async function isEmpty(server: OtherServer, name: string): Promise<boolean> {
+  const listing = await server.get(`api/maven/details/${encodeURIComponent(name)}`)
+  return listing.ok && listing.value.status === 200 && itemsOf(listing.value.body).length === 0
+}
+
+function remarksOnRemoteMirrors(serverUrl: string, mirrors: Mirrors): string[] {
+  const named = [...mirrors].flatMap(([name, references]) => {
+    const urls = references.filter((reference) => !mirrors.has(reference)).map(withoutLogin)
+    return urls.length === 0 ? [] : `${name} mirrors ${urls.join(', ')}.`
+  })
+  if (mirrors.size > 0 && named.length === 0) return []
+  return [
+    [
+      ...(mirrors.size > 0 ? named : ['Only a token that manages Reposilite sees its mirrors.']),
+      'Add a proxy for each: aether repo add <name> --url <its address>',
+      'What Reposilite has stored of a mirror counts as deployed here, and hides the other versions.',
+      `Put your own groups into private_groups, and then: aether import ${shellWord(serverUrl)} --as-cached`,
+    ].join('\n'),
+  ]
+}
