@@ -55,6 +55,7 @@ const CHECK_ONLY = 'CHECK_NODE_OF_AETHER'
 const ANCESTRY_CHECK_MS = 250
 
 const platform = `${process.platform}-${process.arch}`
+const nodeMajor = Number.parseInt(process.versions.node, 10)
 const isWindows = process.platform === 'win32'
 
 if (process.env[LAUNCHER] === `${process.ppid}` || isAwaitedByNpm()) endWithAncestors()
@@ -62,7 +63,7 @@ if (process.env[LAUNCHER] === `${process.ppid}` || isAwaitedByNpm()) endWithAnce
 if (process.env[CHECK_ONLY] !== undefined) {
   const node = findPinnedNode()
   if (node !== undefined) checkStart(node)
-} else if (Number.parseInt(process.versions.node, 10) >= NODE_MAJOR_NEEDED) {
+} else if (nodeMajor >= NODE_MAJOR_NEEDED && !prefersPinnedNode()) {
   process.env['UV_THREADPOOL_SIZE'] ??= `${BLOCKING_THREADS}`
   if (process.pid === 1) endBySignals()
   const entry = await entryPoint()
@@ -105,6 +106,14 @@ function findPinnedNode() {
   } catch {
     return undefined
   }
+}
+
+/** Checks whether this Node is a later, untested major version, and the bundled Node starts. */
+function prefersPinnedNode() {
+  const node = nodeMajor > NODE_MAJOR_NEEDED ? findPinnedNode() : undefined
+  if (node === undefined) return false
+  const { stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' })
+  return stdout?.startsWith(`v${NODE_MAJOR_NEEDED}.`) === true
 }
 
 /** Has `node` run this command, in this very process where that is possible. */

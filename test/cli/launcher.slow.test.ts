@@ -141,6 +141,20 @@ describe.each([
   })
 })
 
+test.each([
+  ['the bundled Node if it starts', 'echo v25.0.0', 'bundled'],
+  ['itself if the bundled Node fails', 'exit 127', 'system'],
+])('a later major version of Node uses %s', async (_case, versionCheck, expected) => {
+  const root = temporaryDirectory()
+  const text = readFileSync(LAUNCHER, 'utf8').replace('NEEDED = 26', 'NEEDED = 25')
+  plant(root, 'dist/cli/main.js', "console.log('system')")
+  plant(root, `node_modules/${PACKAGE}/package.json`, '{}')
+  const node = `#!/bin/sh\nif [ "$1" = --version ]; then ${versionCheck}; else echo bundled; fi\n`
+  chmodSync(plant(root, `node_modules/${PACKAGE}/bin/node`, node), 0o755)
+  const ran = await run(plant(root, 'bin/aether.mjs', text), [])
+  expect(ran).toMatchObject({ exitCode: 0, stdout: `${expected}\n`, stderr: '' })
+})
+
 test('the check before a build is silent when the installed Node starts', async () => {
   const env = { CHECK_NODE_OF_AETHER: '1' }
   const ran = await watch(spawn(process.execPath, [LAUNCHER], { env }))
