@@ -4,6 +4,8 @@ import { gzipSync } from 'node:zlib'
 import { build, type Metafile } from 'esbuild'
 import type { ConsoleManifest } from '../src/node/ui/console.ts'
 
+export const BROWSERS = ['chrome120', 'firefox121', 'safari17.4']
+
 const SCRIPT = 'src/console/main.tsx'
 const STYLE = 'src/console/style.css'
 
@@ -20,7 +22,7 @@ export async function buildConsole(root: string) {
     write: false,
     metafile: true,
     format: 'esm',
-    target: ['chrome120', 'firefox121', 'safari17.4'],
+    target: BROWSERS,
     // Said here too, since esbuild reads no tsconfig.json of a package that is installed.
     jsx: 'automatic',
     jsxImportSource: 'preact',

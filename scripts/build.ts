@@ -25,6 +25,8 @@ import { DESCRIPTOR_PATH, parseDescriptor } from '../src/slice/service/index.ts'
 import { buildConsole } from './build-console.ts'
 import { buildJava, JAVA_OUTPUT, NO_JDK } from './build-java.ts'
 import { httpWithoutFetch } from './http-without-fetch.ts'
+import { buildManual } from './manual/build.ts'
+import { describeProgram, SBOM } from './sbom.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const quiet = process.argv.includes('--quiet')
@@ -59,6 +61,9 @@ type Service = {
 
 type File = { readonly name: string; readonly contents: Uint8Array }
 
+/** The directories of the packages in all bundles so far. */
+const bundledPackages = new Set<string>()
+
 const { version } = JSON.parse(await readFile(`${root}package.json`, 'utf8')) as { version: string }
 await fill('lib/infra', await Promise.all(SERVICES.map(jarOf)))
 
@@ -78,10 +83,15 @@ await fill(
 const web = await buildConsole(root)
 await fill('dist/console', [await licencesOf(web.inputs), ...web.files])
 
+const manual = await buildManual(root, version)
+await fill('dist/manual', [await licencesOf(manual.inputs), ...manual.files])
+
 // As deep below the root as the sources, which find package.json and lib/infra from where they are.
 // What only some commands need is a part of its own: a node does not carry the client about with
 // it.
 const program = await bundle('src/cli/main.ts', { splitting: true, external: [...UNBUNDLED] })
+const sbom = JSON.stringify(describeProgram(root, bundledPackages), null, 2)
+await fill(SBOM.directory, [{ name: SBOM.name, contents: Buffer.from(sbom) }])
 await fill('dist/cli', program)
 
 /** The entry comes last, after all that it imports. */
@@ -125,6 +135,7 @@ async function licencesOf(inputs: readonly string[]): Promise<File> {
   const directories = paths
     .flatMap((path) => PACKAGE.exec(path) ?? [])
     .filter((directory) => directory !== resolve(root))
+  for (const directory of directories) bundledPackages.add(directory)
   const texts = [...new Set(directories)].sort().map(async (directory) => {
     const about = JSON.parse(await readFile(`${directory}/package.json`, 'utf8'))
     const file = (await readdir(directory)).find((name) => /^licen[cs]e/i.test(name))

@@ -2,6 +2,8 @@
  * Builds the container image `aether:<version>` from what is on this machine and from nothing else:
  * the Node that runs this with the libraries that it loads, the packages that `npm ci` has brought,
  * and what `npm run compile` has made.
+ *
+ *     node scripts/image.ts [--quiet] [file that gets a copy of the image's SBOM]
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import {
@@ -20,6 +22,8 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { neededPackages, ROOT, UNUSED, VERSION } from './packages.ts'
+import { SBOM } from './sbom.ts'
+import { describeSystemLibraries } from './system-libraries.ts'
 
 /** Of the one user of the image; any number that is nobody's on the machines that run it. */
 const USER = 10_001
@@ -49,6 +53,7 @@ CMD ["start"]
 `
 
 const quiet = process.argv.includes('--quiet')
+const sbomCopy = process.argv.slice(2).find((arg) => !arg.startsWith('--'))
 
 if (process.platform !== 'linux') {
   refuse('the image runs the Node of this machine, which has to be Linux.')
@@ -65,16 +70,48 @@ function buildImage(image: string): void {
   const context = mkdtempSync(join(tmpdir(), 'aether-image-'))
   try {
     const packages = placePackages(join(context, 'packages', HOME))
-    placeRuntime(join(context, 'runtime'), packages)
+    const libraries = placeRuntime(join(context, 'runtime'), packages)
     placeProgram(join(context, 'program'))
+    placeSbom(join(context, 'program'), libraries)
     mkdirSync(join(context, 'data'))
     writeFileSync(join(context, 'Dockerfile'), DOCKERFILE)
     // Piped, so that its standard error is seen when it fails, and then only.
-    execFileSync('docker', ['build', '--quiet', '--tag', image, context], { stdio: 'pipe' })
+    execFileSync('docker', ['build', '--quiet', ...labelFlags(), '--tag', image, context], {
+      stdio: 'pipe',
+    })
   } finally {
     rmSync(context, { recursive: true })
   }
   if (!quiet) process.stdout.write(`${image}\n`)
+}
+
+function labelFlags(): string[] {
+  const { description, license } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
+  const commit = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: ROOT, encoding: 'utf8' })
+  const labels = {
+    title: 'Aether',
+    description,
+    version: VERSION,
+    licenses: license,
+    created: new Date().toISOString(),
+    ...(commit.status === 0 && { revision: commit.stdout.trim() }),
+  }
+  return Object.entries(labels).map(
+    ([key, value]) => `--label=org.opencontainers.image.${key}=${value}`,
+  )
+}
+
+/** Adds the system libraries to the program's SBOM, and removes esbuild, which the image omits. */
+function placeSbom(to: string, libraries: readonly string[]): void {
+  const { components, records } = describeSystemLibraries(libraries)
+  for (const [path, text] of records) write(join(to, path), text)
+  const sbom = JSON.parse(readFileSync(join(ROOT, SBOM.directory, SBOM.name), 'utf8'))
+  const packages = sbom.components.filter(
+    ({ name }: { name: string }) => !/^@?esbuild\b/.test(name),
+  )
+  const text = JSON.stringify({ ...sbom, components: [...packages, ...components] }, null, 2)
+  write(join(to, HOME, SBOM.directory, SBOM.name), text)
+  if (sbomCopy !== undefined) write(sbomCopy, text)
 }
 
 /** The packages that the program loads from outside of itself; gives their native modules. */
@@ -95,19 +132,19 @@ function isOfThisPlatform(path: string): boolean {
 
 /**
  * This Node, whatever it and the native modules load, and the few files by which glibc knows user
- * and names.
+ * and names. Returns the paths of the libraries.
  */
-function placeRuntime(to: string, nativeModules: readonly string[]): void {
+function placeRuntime(to: string, nativeModules: readonly string[]): string[] {
   place(process.execPath, join(to, 'usr/bin/node'))
   const loaded = [process.execPath, ...nativeModules].flatMap(librariesOf)
   const libc = loaded.find((path) => path.endsWith('/libc.so.6'))
   const onDemand = NAME_SERVICE.map((name) => join(dirname(libc ?? '/'), name))
-  for (const path of new Set([...loaded, ...onDemand.filter(existsSync)])) {
-    place(path, join(to, path))
-  }
+  const libraries = [...new Set([...loaded, ...onDemand.filter(existsSync)])]
+  for (const path of libraries) place(path, join(to, path))
   write(join(to, 'etc/passwd'), `aether:x:${USER}:${USER}::/var/lib/aether:\n`)
   write(join(to, 'etc/group'), `aether:x:${USER}:\n`)
   write(join(to, 'etc/nsswitch.conf'), 'hosts: files dns\n')
+  return libraries
 }
 
 /** The paths that the dynamic loader finds, itself included. */

@@ -18,7 +18,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { stageProgram } from '../src/cli/own-package.ts'
+import { parsePackOutput, stageProgram } from '../src/cli/own-package.ts'
 import { JAVA_OUTPUT, NO_JDK } from './build-java.ts'
 import { type Locked, neededPackages, pinnedNodes, ROOT, UNUSED, VERSION } from './packages.ts'
 
@@ -116,8 +116,8 @@ function fetch(path: string, { version, integrity }: Locked, to: string): string
   const name = path.replace(/^.*node_modules\//, '')
   const flags = ['--json', '--prefer-offline', '--pack-destination', to]
   const output = execFileSync('npm', ['pack', `${name}@${version}`, ...flags], { encoding: 'utf8' })
-  const [packed] = JSON.parse(output) as { filename: string; integrity: string }[]
-  if (packed === undefined || packed.integrity !== integrity) {
+  const packed = parsePackOutput(output)
+  if (packed.integrity !== integrity) {
     throw new Error(`${name} is not the package that package-lock.json names`)
   }
   const directory = join(to, `fetched-${name.replace('/', '-')}`)

@@ -1,6 +1,6 @@
 /**
  * Builds all files of a release into `release`, with their checksums in `SHA256SUMS`: the package
- * for npm, the offline archives, the Java library, the Helm chart and the container image.
+ * for npm, the offline archives, the Java library, the Helm chart, the container image and SBOMs.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { JAVA_OUTPUT } from './build-java.ts'
 import { ROOT, VERSION } from './packages.ts'
+import { SBOM } from './sbom.ts'
 
 const OUTPUT = join(ROOT, 'release')
 
@@ -39,7 +40,8 @@ async function release(): Promise<void> {
   }
   // Helm names the chart as npm names the package, so it gets a directory of its own.
   run('helm', 'package', join(ROOT, 'deploy/helm'), '--destination', 'chart')
-  runScript('image.ts')
+  cpSync(join(ROOT, SBOM.directory, SBOM.name), join(OUTPUT, `aether-${VERSION}.cdx.json`))
+  runScript('image.ts', `aether-${VERSION}-image.cdx.json`)
   run('docker', 'save', '--output', `aether-${VERSION}-image.tar`, `aether:${VERSION}`)
   await writeChecksums()
   process.stdout.write(`Aether ${VERSION} is in ${OUTPUT}\n`)

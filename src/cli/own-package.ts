@@ -33,9 +33,11 @@ const FILES = [
   'deploy/compose.yaml',
   'deploy/helm',
   'dist',
+  'docs',
   'lib',
   'LICENSE',
   'README.md',
+  'SECURITY.md',
 ]
 
 /**
@@ -50,11 +52,19 @@ export async function packProgram(directory: string): Promise<string> {
     const { stdout } = await packing.catch((cause) => {
       throw cause.code === 'ENOENT' ? new Error('npm is missing, which comes with Node') : cause
     })
-    const [{ filename }] = JSON.parse(stdout) as [{ readonly filename: string }]
-    return filename
+    return parsePackOutput(stdout).filename
   } finally {
     rmSync(stage, { recursive: true })
   }
+}
+
+type Packed = { readonly filename: string; readonly integrity: string }
+
+/** Reads the output of `npm pack --json`: an array until npm 11, and an object since npm 12. */
+export function parsePackOutput(json: string): Packed {
+  const [packed] = Object.values<Packed>(JSON.parse(json))
+  if (packed === undefined) throw new Error('npm pack produced no package')
+  return packed
 }
 
 /**

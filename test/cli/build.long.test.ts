@@ -69,7 +69,7 @@ async function buildElsewhere(): Promise<string> {
 function checkout(): string {
   const root = temporaryDirectory()
   for (const name of [
-    ...['bin', 'lib/java', 'lib/slice', 'scripts', 'package.json'],
+    ...['bin', 'lib/java', 'lib/slice', 'scripts', 'docs', 'package.json'],
     ...['.npmrc', 'LICENSE', 'README.md'],
   ])
     cpSync(join(ROOT, name), join(root, name), { recursive: true })

@@ -69,6 +69,7 @@ function installFromGit(): string {
     'lib/java',
     'lib/slice',
     'scripts',
+    'docs',
     'src',
     'package.json',
     'LICENSE',

@@ -44,6 +44,19 @@ test('has the command line, on the Node that it brings', async () => {
   expect(exitCode).toBe(0)
 })
 
+test('has OCI labels, and an SBOM with its system libraries', async () => {
+  expect(container.getLabels()['org.opencontainers.image.version']).toBe(IMAGE.split(':')[1])
+  const program =
+    "require('/opt/aether/dist/sbom/aether.cdx.json').components.map(({ name }) => name).join()"
+  const { output } = await container.exec(['node', '-p', program])
+  expect(output.split(',')).toEqual(expect.arrayContaining(['node', 'hono', 'libc6']))
+})
+
+test('serves the manual', async () => {
+  const url = `http://${container.getHost()}:${container.getMappedPort(8080)}/console/manual/`
+  expect((await sendRequest(url)).status).toBe(200)
+})
+
 test('lets nobody in without a token', async () => {
   const url = `http://${container.getHost()}:${container.getMappedPort(8080)}/repository/releases/`
   expect((await sendRequest(url)).status).toBe(401)

@@ -197,6 +197,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   ldapts: { in: ['node'], doesIo: true },
   level: { in: ['storage'], doesIo: true },
   'lru-cache': { in: ['base', 'storage', 'maven'] },
+  minisearch: { in: ['console'] },
   msgpackr: { in: ['storage', 'cluster', 'maven', 'cache'] },
   'openid-client': { in: ['node'], doesIo: true },
   'packageurl-js': { in: ['bundle-format', 'maven'] },

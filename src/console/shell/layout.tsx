@@ -6,6 +6,7 @@ import { useAction } from '../api/use-action.ts'
 import { Button } from '../components/button.tsx'
 import { Icon } from '../components/icon.tsx'
 import { Toasts } from '../components/toast.tsx'
+import { CONSOLE_PATH } from '../location.ts'
 import type { PageRoute } from '../page-route.ts'
 import { SearchBox } from './search-box.tsx'
 
@@ -83,6 +84,12 @@ function Navigation({ links, path, isOpen }: NavigationProps) {
           ))}
         </div>
       ))}
+      <div>
+        <a href={`${CONSOLE_PATH}/manual/`}>
+          <Icon name="book" />
+          Manual
+        </a>
+      </div>
     </nav>
   )
 }

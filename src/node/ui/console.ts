@@ -19,6 +19,16 @@ export type ConsoleManifest = {
 
 const ROOT = '/console/'
 const ASSET = /^\/console\/assets\/([\w-]+\.(js|css))$/
+const MANUAL = '/console/manual'
+const MANUAL_FILE = /^\/([\w-]+\.(html|js|css|json|png))?$/
+
+const MEDIA_TYPES: Readonly<Record<string, string>> = {
+  html: 'text/html; charset=utf-8',
+  js: 'text/javascript; charset=utf-8',
+  css: 'text/css; charset=utf-8',
+  json: 'application/json',
+  png: 'image/png',
+}
 
 /**
  * Serves the web console: its assets, and one document for all pages. They hold no data, so they
@@ -31,6 +41,8 @@ export function createConsole(parts: ConsoleParts): HttpHandler {
     if (method !== 'GET' && method !== 'HEAD') exchange.refuse(READ_ONLY, { Allow: 'GET, HEAD' })
     else if (!path.startsWith(ROOT)) redirect(exchange, path, query, parts)
     else if (path.startsWith(`${ROOT}assets/`)) await sendAsset(exchange, path, parts)
+    else if (path === MANUAL) exchange.response.writeHead(302, { Location: 'manual/' }).end()
+    else if (path.startsWith(`${MANUAL}/`)) await sendManual(exchange, path, parts)
     else await sendDocument(exchange, path, parts)
   }
 }
@@ -50,18 +62,38 @@ function redirect(
 }
 
 async function sendAsset(exchange: Exchange, path: string, { directory }: ConsoleParts) {
-  const [, name, extension] = ASSET.exec(path) ?? []
+  const [, name, extension = ''] = ASSET.exec(path) ?? []
   const packed = name && (await readIfPresent(new URL(`${name}.gz`, directory)))
   if (!packed) return exchange.refuse(NO_ASSET, { 'Cache-Control': 'no-store' })
+  // The name has a digest of the content.
+  await sendCompressed(exchange, packed, extension, {
+    'Cache-Control': 'public, max-age=31536000, immutable',
+  })
+}
+
+/** Serves the static pages that the build has put beside the console. */
+async function sendManual(exchange: Exchange, path: string, { directory }: ConsoleParts) {
+  const [match, name = 'index.html', extension = 'html'] =
+    MANUAL_FILE.exec(path.slice(MANUAL.length)) ?? []
+  const packed = match && (await readIfPresent(new URL(`../manual/${name}.gz`, directory)))
+  if (!packed) return exchange.refuse(NO_MANUAL_PAGE)
+  await sendCompressed(exchange, packed, extension, DOCUMENT_HEADERS)
+}
+
+async function sendCompressed(
+  exchange: Exchange,
+  packed: Buffer,
+  extension: string,
+  headers: Readonly<Record<string, string>>,
+) {
   const takesGzip = /\bgzip\b(?!;\s*q=0(?:\.0*)?\s*(?:,|$))/.test(
     `${exchange.request.headers['accept-encoding']}`,
   )
   send(exchange, takesGzip ? packed : await promisify(gunzip)(packed), {
-    'Content-Type': `text/${extension === 'js' ? 'javascript' : 'css'}; charset=utf-8`,
+    'Content-Type': MEDIA_TYPES[extension] ?? 'application/octet-stream',
     ...(takesGzip && { 'Content-Encoding': 'gzip' }),
     Vary: 'Accept-Encoding',
-    // The name has a digest of the content.
-    'Cache-Control': 'public, max-age=31536000, immutable',
+    ...headers,
   })
 }
 
@@ -72,10 +104,7 @@ async function sendDocument(exchange: Exchange, path: string, { directory }: Con
   const document = documentOf(JSON.parse(`${manifest}`), `${'../'.repeat(depth)}assets`)
   send(exchange, Buffer.from(document), {
     'Content-Type': 'text/html; charset=utf-8',
-    'Content-Security-Policy': POLICY,
-    'Cross-Origin-Opener-Policy': 'same-origin',
-    'Referrer-Policy': 'same-origin',
-    'Cache-Control': 'no-cache',
+    ...DOCUMENT_HEADERS,
   })
 }
 
@@ -123,6 +152,13 @@ const POLICY = [
   "require-trusted-types-for 'script'",
 ].join('; ')
 
+const DOCUMENT_HEADERS = {
+  'Content-Security-Policy': POLICY,
+  'Cross-Origin-Opener-Policy': 'same-origin',
+  'Referrer-Policy': 'same-origin',
+  'Cache-Control': 'no-cache',
+}
+
 const ICON = `data:image/svg+xml,${encodeURIComponent(
   '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 24 24"><path d="M12 3 3.5 20h17zM7.5 14.5c3-2.5 6 2.5 9 0" fill="none" stroke="#4a7be8" stroke-width="2.5" stroke-linejoin="round"/></svg>',
 )}`
@@ -137,6 +173,12 @@ const NO_ASSET: Problem = {
   status: 404,
   title: 'Not found',
   detail: 'This version of the console has no such file. Reload the page.',
+}
+
+const NO_MANUAL_PAGE: Problem = {
+  status: 404,
+  title: 'Not found',
+  detail: 'The manual has no such page. Its table of contents is at /console/manual/.',
 }
 
 const NOT_BUILT: Problem = {

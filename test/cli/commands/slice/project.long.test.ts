@@ -60,6 +60,7 @@ test('an installation from Git packs itself too', async () => {
     'lib/java',
     'lib/slice',
     'scripts',
+    'docs',
     'src',
     'package.json',
     'LICENSE',

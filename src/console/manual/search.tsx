@@ -1,0 +1,56 @@
+/** The search box of the manual. It downloads the text of all pages at the first keystroke. */
+import { render } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { indexSections, type Section } from './search-index.ts'
+
+type Index = { readonly search?: (query: string) => Section[]; readonly status: string }
+
+async function loadIndex(): Promise<Index> {
+  try {
+    const response = await fetch('sections.json')
+    return { search: indexSections(await response.json()), status: 'No results. Try fewer words.' }
+  } catch {
+    return { status: 'The search index could not be loaded. Reload the page.' }
+  }
+}
+
+function SearchBox() {
+  const [query, setQuery] = useState('')
+  const [index, setIndex] = useState<Index>({ status: 'Loading…' })
+  const isOpen = query.trim() !== ''
+  useEffect(() => {
+    if (isOpen && index.search === undefined) void loadIndex().then(setIndex)
+  }, [isOpen])
+  const results = index.search?.(query) ?? []
+  const openFirst = () => {
+    if (results[0] === undefined) return
+    location.assign(results[0].href)
+    setQuery('')
+  }
+  return (
+    <>
+      <input
+        type="search"
+        aria-label="Search the manual"
+        placeholder="Search the manual"
+        value={query}
+        onInput={(event) => setQuery(event.currentTarget.value)}
+        onKeyDown={(event) => event.key === 'Enter' && openFirst()}
+      />
+      {isOpen && (
+        <section class="results" aria-label="Search results">
+          {results.length === 0 && <p role="status">{index.status}</p>}
+          {results.map(({ href, page, heading, text }) => (
+            <a key={href} href={href} onClick={() => setQuery('')}>
+              <strong>{page === heading ? page : `${page} › ${heading}`}</strong>
+              <span class="faint">{text}</span>
+            </a>
+          ))}
+        </section>
+      )}
+    </>
+  )
+}
+
+const container = document.querySelector('search')
+if (container !== null) render(<SearchBox />, container)

@@ -1,0 +1,32 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { gunzipSync } from 'node:zlib'
+import { expect, test } from 'vitest'
+import { indexSections } from '../../src/console/manual/search-index.ts'
+
+const DIRECTORY = new URL('../../dist/manual/', import.meta.url)
+const FILES = new Map(
+  readdirSync(DIRECTORY)
+    .filter((name) => name.endsWith('.gz'))
+    .map((name) => [name.slice(0, -3), `${gunzipSync(readFileSync(new URL(name, DIRECTORY)))}`]),
+)
+
+test('every link and image of the built manual has a target', () => {
+  const pages = [...FILES].filter(([name]) => name.endsWith('.html'))
+  const links = pages.flatMap(([name, html]) =>
+    [...html.matchAll(/(?:href|src)="(?!https?:|data:|\.\.\/")([^"#]*)(?:#([^"]*))?"/g)].map(
+      ([, file, anchor]) => [file || name, anchor ? `id="${anchor}"` : ''],
+    ),
+  )
+  expect(links.length).toBeGreaterThan(500)
+  expect(links.filter(([file, anchor]) => !FILES.get(file)?.includes(anchor))).toEqual([])
+})
+
+const search = indexSections(JSON.parse(FILES.get('sections.json')))
+
+test.each([
+  ['permissions', 'operate-access.html'],
+  ['retention', 'repository-clean-up.html'],
+  ['HTTP proxy', 'operate-proxies-and-cas.html'],
+])('a search for "%s" finds %s first', (query, page) => {
+  expect(search(query)[0].href).toContain(page)
+})
