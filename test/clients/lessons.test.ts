@@ -1,15 +1,15 @@
-/** The lessons of the manual: their commands run as they are printed, but on free ports. */
+/** The README and the lessons: their commands run as printed, but on free ports. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { cleanEnvironment } from '../fixture/environment.ts'
-import { freePort } from '../fixture/port.ts'
+import { freePort, withLock } from '../fixture/port.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
 import { Upstream } from '../fixture/upstream.ts'
 import { GRADLE_OPTS } from './gradle.ts'
-import { isInstalled, Maven, missingMaven, PLUGIN_CACHE } from './maven.ts'
+import { isInstalled, Maven, missingMaven, PLUGIN_CACHE, run } from './maven.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 
@@ -19,6 +19,8 @@ const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 /** The shell commands of a lesson, as one script. What belongs in a first terminal runs behind it. */
 function scriptOf(lesson: string): string {
   const page = readFileSync(join(ROOT, 'docs/start', lesson), 'utf8')
+    // This test runs in an installed checkout, which other tests use at the same time.
+    .replace(/^npm ci && npm start.*\nnpm ci && npm test.*/m, 'aether start # leave it running')
   const blocks = [...page.matchAll(/^```sh\n(.*?)^```/gms)].map(([, text]) => text)
   const wait = 'until curl -fso /dev/null http://127.0.0.1:8080/health/ready; do sleep 0.2; done'
   return blocks.join('').replace(/ +# leave it running.*/, ` 2>node.log &\n${wait}`)
@@ -78,19 +80,41 @@ function endGroup(pid: number): void {
   } catch {}
 }
 
+/** Makes the plugin cache the Central of the user in `home`. */
+async function serveCentralTo(home: string): Promise<Maven> {
+  const maven = new Maven(temporaryDirectory(), 'http://127.0.0.1:1')
+  expect(await maven.fetchPlugins()).toMatchObject({ code: 0 })
+  const central = await Upstream.start()
+  onTestFinished(() => central.close())
+  central.serve(PLUGIN_CACHE)
+  const mirror = `<mirror><id>c</id><mirrorOf>central</mirrorOf><url>${central.url}</url></mirror>`
+  writeFileSync(join(home, '.m2/settings.xml'), `<settings><mirrors>${mirror}</mirrors></settings>`)
+  return maven
+}
+
 describe.skipIf(isMissing && !isRequired)('a newcomer', () => {
+  test('deploys and runs a plain project with the commands of the README', {
+    tags: ['ci'],
+  }, async () => {
+    const { home, work, follow } = newcomer()
+    const project = join(work, 'examples/hello')
+    cpSync(join(ROOT, 'examples/hello'), project, { recursive: true })
+    mkdirSync(join(work, 'node_modules'))
+    symlinkSync(join(home, 'bin'), join(work, 'node_modules/.bin'))
+    await serveCentralTo(home)
+    const fetchJarPlugin = ['-B', `-Dmaven.repo.local=${PLUGIN_CACHE}`, 'jar:help']
+    await withLock('maven-plugins', () => run('mvn', fetchJarPlugin, { cwd: project }))
+
+    const env = { MAVEN_OPTS: `${GRADLE_OPTS} -Duser.home=${home}`, npm_config_offline: 'true' }
+    const output = await follow('../../README.md', env)
+    expect(output).toMatch(/Uploaded to aether: .*hello-1\.0-.*\.jar/)
+    expect(output).toContain('Hello from Aether')
+  })
+
   test('publishes and resolves a library with Maven and Gradle', { tags: ['ci'] }, async () => {
     const { home, follow } = newcomer()
-    const maven = new Maven(temporaryDirectory(), 'http://127.0.0.1:1')
-    expect(await maven.fetchPlugins()).toMatchObject({ code: 0 })
+    const maven = await serveCentralTo(home)
     await maven.fetchLibraries(['org.apache.commons:commons-lang3:3.18.0'])
-    const central = await Upstream.start()
-    onTestFinished(() => central.close())
-    central.serve(PLUGIN_CACHE)
-    const mirror = `<mirror><id>c</id><mirrorOf>central</mirrorOf><url>${central.url}</url></mirror>`
-    const settings = `<settings><mirrors>${mirror}</mirrors></settings>`
-    writeFileSync(join(home, '.m2/settings.xml'), settings)
-
     const MAVEN_OPTS = `${GRADLE_OPTS} -Duser.home=${home}`
     const output = await follow('publish-a-library.md', { MAVEN_OPTS })
     expect(output).toContain('Hello, World')
