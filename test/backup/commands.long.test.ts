@@ -58,7 +58,9 @@ function flipByte(file: string) {
   writeFileSync(file, bytes)
 }
 
-test('restores files, repositories in their order, tokens, secrets and maps', async () => {
+test('restores files, repositories in their order, tokens, secrets and maps', {
+  tags: ['ci'],
+}, async () => {
   const old = await startNode()
   const shared = bytesOf('shared', 200_000)
   const files = new Map([

@@ -40,7 +40,9 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds and a refusal by a
 
   afterAll(() => Promise.all([server.stop(), central.upstream.close()]))
 
-  it('Maven shows the advisory and the fix, and builds once the fix wins the conflict', async () => {
+  it('Maven shows the advisory and the fix, and builds once the fix wins the conflict', {
+    tags: ['ci'],
+  }, async () => {
     const build = (...dependencies) => {
       const body = dependencies.join('').replaceAll('</dependencies><dependencies>', '')
       const project = maven.project({

@@ -215,7 +215,10 @@ describe.skipIf(missing !== undefined && !isRequired)('a build cache on three no
     await expectReleased('released')
   })
 
-  it('lets Maven install and deploy a module that it has restored', BUILDS, async () => {
+  it('lets Maven install and deploy a module that it has restored', {
+    ...BUILDS,
+    tags: ['ci'],
+  }, async () => {
     const files = library('restored', FLATTEN)
     const installed = join(PLUGIN_CACHE, GROUP_PATH, 'restored')
     await succeed(files, '-Drevision=1.0', '-Dmaven.deploy.skip=true', 'deploy')

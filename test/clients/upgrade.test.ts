@@ -1,4 +1,4 @@
-/** Real Maven and Gradle deploy and resolve at each stage of an upgrade from 0.4.0. */
+/** Real Maven and Gradle deploy and resolve at each stage of an upgrade from an earlier release. */
 import { hash } from 'node:crypto'
 import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import manifest from '../../package.json' with { type: 'json' }
 import { ClusterFixture } from '../fixture/cluster.ts'
 import { freePort } from '../fixture/port.ts'
-import { unpackReleased040Program } from '../fixture/released.ts'
+import { unpackReleased040Program, unpackReleased050Program } from '../fixture/released.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
 import { Upstream } from '../fixture/upstream.ts'
 import { pomOf } from '../maven/dependencies/poms.ts'
@@ -24,7 +24,12 @@ const missing =
 const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 if (missing !== undefined) console.log(`skipped: ${missing}, so no build runs during an upgrade`)
 
-describe.skipIf(missing !== undefined && !isRequired)('builds during an upgrade from 0.4.0', () => {
+describe.skipIf(missing !== undefined && !isRequired).each([
+  { version: '0.4.0', unpack: unpackReleased040Program, tags: [] },
+  { version: '0.5.0', unpack: unpackReleased050Program, tags: ['ci'] },
+])('builds during an upgrade from $version', ({ unpack, tags }) => {
+  const releasedLauncher = () => join(unpack(temporaryDirectory()), 'bin/aether.mjs')
+
   test('deploy and resolve on one node', BUILDS, async () => {
     const { server, admin } = await startCompany('', { launcher: releasedLauncher() })
     const build = await setUpBuilds(admin)
@@ -36,7 +41,7 @@ describe.skipIf(missing !== undefined && !isRequired)('builds during an upgrade 
     await build(url, url)
   })
 
-  test('deploy and resolve on three nodes', BUILDS, async () => {
+  test('deploy and resolve on three nodes', { ...BUILDS, tags }, async () => {
     const [old, links] = [releasedLauncher(), temporaryDirectory()]
     const launcher = (id: string) => join(links, `${id}.mjs`)
     for (const id of NODES) symlinkSync(old, launcher(id))
@@ -70,10 +75,6 @@ describe.skipIf(missing !== undefined && !isRequired)('builds during an upgrade 
   })
 })
 
-function releasedLauncher(): string {
-  return join(unpackReleased040Program(temporaryDirectory()), 'bin/aether.mjs')
-}
-
 async function upgradeRepository(admin: Actor) {
   expect(await admin.ok('infra upgrade artifact-repo')).toContain(manifest.version)
 }
@@ -88,7 +89,7 @@ async function setUpBuilds(admin: Actor) {
   onTestFinished(() => upstream.close())
   const maven = new Maven(temporaryDirectory(), admin.url)
   succeeded(await maven.fetchPlugins())
-  await expect.poll(async () => (await admin.run('infra list')).stdout).toContain('0.4.0')
+  await expect.poll(async () => (await admin.run('infra list')).stdout).toContain('0.5.0')
   await admin.ok('repo add staging --type hosted')
   await admin.ok('repo set public --members releases,snapshots')
   await admin.ok(`repo add vendor --url ${upstream.url}`)

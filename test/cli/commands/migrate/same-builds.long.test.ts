@@ -75,7 +75,11 @@ function asCi(path: string, init: RequestInit = {}) {
 
 const requestLog = () => join(nexus.data, 'log/request.log')
 
-describe('the steps of one migration', { shuffle: false, timeout: 10 * 60_000 }, () => {
+describe('the steps of one migration', {
+  tags: ['ci'],
+  shuffle: false,
+  timeout: 10 * 60_000,
+}, () => {
   test('the plan names what is stricter here, and how many requests it makes', async () => {
     const logged = () => readFileSync(requestLog(), 'utf8').split('"Aether/').length
     plan = await succeed(`migrate ${nexus.url} --dry-run`)
