@@ -84,3 +84,10 @@ export function describeHosted({ artifacts, totalArtifacts, totalVersions }: Hos
   if (totalVersions === 0) return ''
   return `${showCount(totalVersions, 'version')} of ${firstOf(artifacts, 2, totalArtifacts)}`
 }
+
+/** Recognizes a search for an advisory, and returns its id as the databases spell it. */
+export function advisoryIdIn(query: string): string | undefined {
+  const text = query.trim()
+  if (/^(?:CVE|MAL)-\d{4}-\d+$/i.test(text)) return text.toUpperCase()
+  return /^GHSA(?:-\w{4}){3}$/i.test(text) ? `GHSA${text.slice(4).toLowerCase()}` : undefined
+}

@@ -33,6 +33,7 @@ const CLASS_LENGTH_MIN = 3
 export function parseQuery(given: string): Query {
   // Typographic quotes count as plain ones.
   const text = given
+    .replace(/\*+/g, '*')
     .replace(/[\u201c\u201d]/g, '"')
     .replace(/[\u2018\u2019]/g, "'")
     .replace(/\p{Cf}/gu, '')

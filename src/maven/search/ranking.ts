@@ -65,6 +65,10 @@ export function rankByWords(
 ): number | undefined {
   const { groupText, artifactText, proseText } = line
   const isInIds = (word: string) =>
+    (word.includes('*') &&
+      (matchesGlob(artifactText, word) ||
+        matchesGlob(groupText, word) ||
+        matchesGlob(`${groupText}.`, word))) ||
     artifactText.includes(word) ||
     groupText.includes(word) ||
     (word.includes('.') && `${groupText}.${artifactText}`.includes(word))
@@ -81,13 +85,31 @@ export function rankByWords(
 export function rankByIds(line: StoredCatalogEntry, wanted: WantedArtifact): number | undefined {
   const { groupId, artifactId, version } = wanted
   const { groupText, artifactText } = line
-  if (!groupText.includes(groupId) || !artifactText.includes(artifactId)) return undefined
+  if (!matchesId(groupText, groupId) || !matchesId(artifactText, artifactId)) return undefined
   const ofGroup = groupText === groupId ? 0 : 3
-  if (artifactText === artifactId) return ofGroup
+  if (artifactText === artifactId || artifactId.includes('*')) return ofGroup
   if (version !== undefined) {
     return artifactText.startsWith(`${artifactId}_`) ? ofGroup + 1 : undefined
   }
   return ofGroup + (artifactText.startsWith(artifactId) ? 1 : 2)
+}
+
+function matchesId(id: string, wanted: string): boolean {
+  return wanted.includes('*') ? matchesGlob(id, wanted) : id.includes(wanted)
+}
+
+/** Matches the whole text against a pattern with at least one `*`, without backtracking. */
+function matchesGlob(text: string, pattern: string): boolean {
+  const [first = '', ...middle] = pattern.split('*')
+  const last = middle.pop() ?? ''
+  if (!text.startsWith(first)) return false
+  let end = first.length
+  for (const part of middle) {
+    const start = text.indexOf(part, end)
+    if (start < 0) return false
+    end = start + part.length
+  }
+  return text.slice(end).endsWith(last)
 }
 
 /** Ranks that place classes among the matches of words. */

@@ -1,11 +1,15 @@
+import { advisoryIdIn } from '../../../api-types/advisories-text.ts'
 import { findArtifacts, reindex, type SearchHit } from '../../../api-types/catalog.ts'
+import { getAffected } from '../../../api-types/contents.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { ok } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
+import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
 import type { Outcome, Session } from '../../session/session.ts'
+import { describeAffected } from '../contents/affected.ts'
 import { showTime } from '../lifecycle/format.ts'
 
 export type SearchFlags = { readonly limit?: number; readonly reindex?: true }
@@ -32,6 +36,13 @@ export async function search(
   const found = await callAdmin(session, ARTIFACT_REPO, findArtifacts, input)
   if (!found.ok) return found
   const { hits, hasMore, isIndexing } = found.value
+  const advisory = hits.length === 0 ? advisoryIdIn(input.q) : undefined
+  if (advisory !== undefined) {
+    const affected = await callAdmin(session, ARTIFACT_REPO, getAffected, { target: advisory })
+    if (!affected.ok) return ok({ data: found.value, text: plain(affected.error.message) })
+    const data = { ...found.value, affected: affected.value }
+    return ok({ data, text: describeAffected(affected.value) })
+  }
   const rows = hits.map((hit) => [
     `${hit.groupId}:${hit.artifactId}:${hit.version}`,
     hit.repositories.join(', '),
