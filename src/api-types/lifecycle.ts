@@ -21,6 +21,8 @@ export const deleteArtifacts = adminSpec({
     purge: z.optional(z.boolean()),
     /** Also the modules of a version, and all artifacts that inherit from it. */
     modules: z.optional(z.boolean()),
+    /** Only reports what would be deleted. */
+    dryRun: z.optional(z.boolean()),
   }),
   output: z.object({
     repository: z.string(),
@@ -31,6 +33,8 @@ export const deleteArtifacts = adminSpec({
     ...Amount,
     /** The files that did not go to the trash. */
     purgedFiles: z.int(),
+    /** Of a dry run: how many versions and other paths it affects, and the first thousand. */
+    preview: z.optional(z.object({ total: z.int(), listed: z.array(z.string()) })),
     deletion: z.optional(z.string()),
   }),
 })

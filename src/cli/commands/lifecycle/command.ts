@@ -64,6 +64,7 @@ function defineTrash(program: Command, run: Run): void {
       `move g:a:v, g:a, a group or a path to the trash, where it stays for ${TRASH_DAYS} days`,
     )
     .option('--purge', 'delete it for good')
+    .option('--dry-run', 'only show what would be deleted')
     .option('--modules', 'g:a:v with its modules, and all artifacts that inherit from it')
     .action((target: string, flags: DeleteFlags) =>
       run(async (session) => (await commands()).remove(target, flags, session)),

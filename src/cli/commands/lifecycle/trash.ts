@@ -24,19 +24,22 @@ export type TrashFlags = {
   readonly all?: true
 }
 
-export type DeleteFlags = { readonly purge?: true; readonly modules?: true }
+export type DeleteFlags = { readonly purge?: true; readonly modules?: true; readonly dryRun?: true }
 
 /** `aether delete com.acme:app:1.0` */
 export async function remove(target: string, flags: DeleteFlags, session: Session): Outcome {
   const input = { target, repository: session.repository, ...flags }
   const deleted = await callAdmin(session, ARTIFACT_REPO, deleteArtifacts, input)
   if (!deleted.ok) return deleted
-  const { repository, artifacts, remainingParent, purgedFiles, deletion } = deleted.value
+  const { repository, artifacts, remainingParent, purgedFiles, deletion, preview } = deleted.value
   const what = artifacts === undefined ? target : showCount(artifacts.length, 'artifact')
   const lines = [
-    `Deleted ${what} from ${repository}: ${showAmount(deleted.value)}.`,
-    ...(artifacts ?? []).map((artifact) => `  ${artifact}`),
+    `${flags.dryRun ? 'Would delete' : 'Deleted'} ${what} from ${repository}: ${showAmount(deleted.value)}.`,
+    ...(preview?.listed ?? artifacts ?? []).map((artifact) => `  ${artifact}`),
   ]
+  if (preview !== undefined && preview.total > preview.listed.length) {
+    lines.push(`  and ${preview.total - preview.listed.length} more`)
+  }
   if (remainingParent !== undefined) {
     lines.push(
       `Its parent stays. To delete the rest of that build: aether delete ${shellWord(remainingParent)} --modules --repository ${shellWord(repository)}`,

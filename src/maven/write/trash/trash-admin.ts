@@ -1,5 +1,4 @@
 /** The admin methods behind `aether delete` and `aether trash`. */
-
 import type * as z from 'zod/mini'
 import {
   deleteArtifacts,
@@ -23,6 +22,7 @@ import { describeAmount } from '../../store/entry-move.ts'
 import { clientActor } from '../entry-points.ts'
 import type { Outbox } from '../outbox.ts'
 import { addRemoved, NOTHING_REMOVED, newRemovalCause } from '../removal.ts'
+import { previewDelete } from './delete-preview.ts'
 import { type DeleteParts, findTarget } from './delete-target.ts'
 import type { Remover } from './remover.ts'
 import { type ItemFilter, isSelected, type Trash } from './trash.ts'
@@ -60,7 +60,13 @@ async function remove(
     ? findModules(parts, principal, input)
     : findTarget(parts, principal, input))
   if (!found.ok) return found
-  const { repository, selectors } = found.value
+  const { repository, selectors, artifacts, remainingParent } = found.value
+  const target = { repository: repository.name, artifacts, remainingParent }
+  if (input.dryRun) {
+    const counted = await previewDelete(parts, found.value)
+    if (!counted.ok) return counted
+    return ok({ ...target, ...counted.value, purgedFiles: input.purge ? counted.value.files : 0 })
+  }
   const cause = newRemovalCause(
     parts.store,
     clientActor(input.purge ? 'purge' : 'delete', principal, from),
@@ -77,9 +83,7 @@ async function remove(
   }
   const id = total.purgedFiles < total.files ? cause.deletion?.id : undefined
   return ok({
-    repository: repository.name,
-    artifacts: found.value.artifacts,
-    remainingParent: found.value.remainingParent,
+    ...target,
     ...total,
     deletion: id,
   })
