@@ -12,6 +12,8 @@ const ScheduleStatus = z.object({
   keyId: z.optional(z.string()),
   /** Why the latest attempt has failed, or the directory cannot be read. */
   failure: z.optional(z.string()),
+  /** A backup that an administrator has requested is waiting or running. */
+  isRequested: z.optional(z.boolean()),
 })
 export type ScheduleStatus = Infer<typeof ScheduleStatus>
 
@@ -29,3 +31,14 @@ export const getBackupStatus = endpoint({
   }),
 })
 export type BackupStatus = Infer<typeof getBackupStatus.response>
+
+export const startBackup = endpoint({
+  method: 'POST',
+  path: '/backup',
+  summary: "Start a node's configured backup now, without waiting for its end",
+  right: 'administer',
+  audit: { action: 'start', subject: 'backup on {node}' },
+  body: z.strictObject({ node: z.string() }),
+  status: 202,
+  response: z.object({ node: z.string() }),
+})

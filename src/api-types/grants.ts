@@ -105,3 +105,16 @@ export const checkAccess = endpoint({
     warning: Warning,
   }),
 })
+
+export const requireTokens = endpoint({
+  method: 'PUT',
+  path: '/access/tokens-required',
+  summary: 'Require tokens on loopback too, on all nodes and without a restart',
+  right: 'administer',
+  audit: { action: 'set', subject: 'tokens required on loopback: {isRequired}' },
+  body: z.strictObject({ isRequired: z.boolean() }),
+  response: z.object({
+    /** What this node now allows without a token, apart from grants to `anonymous`. */
+    anonymous: z.enum(['all', 'read', 'none']),
+  }),
+})

@@ -47,6 +47,8 @@ export const Token = z.extend(ScopedRole, {
   blueprint: z.optional(z.string()),
   /** By the clock of the node that made it; unknown for old tokens. */
   createdMs: z.optional(z.number()),
+  /** Who created a cluster token: `user:<name>` or a token's name. Unknown before 0.6.0. */
+  createdBy: z.optional(z.string()),
   /** Absent for a token that never expires. */
   expiresMs: z.optional(z.number()),
   /** Up to ten minutes earlier than the true last use; absent when none is known. */

@@ -20,6 +20,12 @@ export const User = z.object({
   isLocal: z.optional(z.boolean()),
   /** The local user has no password yet, and can set one by their link until then. */
   linkExpiresMs: z.optional(z.number()),
+  /** When an administrator disabled the user, who can neither sign in nor use a token. */
+  disabledMs: z.optional(z.number()),
+  /** After too many wrong passwords, a node rejects the user's sign-ins until then. */
+  lockedUntilMs: z.optional(z.number()),
+  /** The valid cluster tokens that the user created, directly or with such a token. */
+  clusterTokens: z.optional(z.array(Token)),
 })
 export type User = Infer<typeof User>
 
@@ -119,6 +125,8 @@ export const whoAmI = endpoint({
     loginToken: z.optional(Word),
     /** The one blueprint that the token of a release may update. */
     releases: z.optional(z.string()),
+    /** The server's URL for links and build files. Absent without the setting `public_url`. */
+    publicUrl: z.optional(z.string()),
   }),
 })
 
@@ -141,4 +149,40 @@ export const removeUser = endpoint({
   right: 'administer',
   audit: { action: 'remove', subject: 'user:{name}' },
   response: User,
+})
+
+export const disableUser = endpoint({
+  method: 'POST',
+  path: '/users/{name}/disable',
+  summary: 'Reject the sign-ins and personal tokens of a user, and delete nothing',
+  right: 'administer',
+  audit: { action: 'disable', subject: 'user:{name}' },
+  response: User,
+})
+
+export const enableUser = endpoint({
+  method: 'POST',
+  path: '/users/{name}/enable',
+  summary: 'Accept the sign-ins and personal tokens of a disabled user again',
+  right: 'administer',
+  audit: { action: 'enable', subject: 'user:{name}' },
+  response: User,
+})
+
+export const unlockUser = endpoint({
+  method: 'POST',
+  path: '/users/{name}/unlock',
+  summary: 'Forget the failed sign-ins of a user on all nodes',
+  right: 'administer',
+  audit: { action: 'unlock', subject: 'user:{name}' },
+  response: User,
+})
+
+export const revokeUserToken = endpoint({
+  method: 'DELETE',
+  path: '/users/{name}/tokens/{token}',
+  summary: 'Revoke one personal token of a user',
+  right: 'administer',
+  audit: { action: 'revoke', subject: 'personal token {token} of user:{name}' },
+  response: Token,
 })

@@ -108,6 +108,12 @@ export const FEATURES = {
   'group-challenges': 7,
   /** Users with a password here, and the control key `access/local-users`. */
   'local-users': 7,
+  /** Disabled and unlocked users, and the creator of a token with limits. */
+  offboarding: 8,
+  /** The control key `access/tokens-required`, which older nodes would ignore. */
+  'required-tokens': 8,
+  /** The request `start-backup`. Sent at once: older nodes reject it. */
+  'backup-requests': 8,
   /** The keys `event:` and `removal:` of artifacts. Written at once: older nodes never read them. */
   'artifact-events': 7,
   /** Stages, which need a node to tell of backups. Older ones ignore what `promote` reserves. */

@@ -1,5 +1,4 @@
 /** Brings the local users of another server. It tells no passwords, so each gets a link. */
-
 import { appendFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { addUser, changeUser } from '../api-types/local-users.ts'
@@ -14,7 +13,7 @@ import type { Caller } from '../client/caller.ts'
 import { type Failure, fileFailure } from '../client/failure.ts'
 import { plain } from '../client/plain.ts'
 import type { Server } from '../client/server.ts'
-import { describeGroups, remarksOnAddress } from '../client/user-text.ts'
+import { describeGroups, remarksOnAddress } from '../safeguards/user-text.ts'
 
 export type MigratedUser = { readonly name: string; readonly groups: readonly string[] }
 

@@ -4,7 +4,6 @@ import { statSync } from 'node:fs'
 import type { NodeDiagnostics } from '../api-types/diagnostics.ts'
 import { BackupKey, isInside } from '../backup/key.disk.ts'
 import { redact } from '../base/redaction.ts'
-import { anonymousAccess } from './access-options.ts'
 import { isOpenToOthers } from './config/cluster-section.ts'
 import type { Config } from './config/config.ts'
 import { openFilesMax } from './http/connection-limit.ts'
@@ -16,7 +15,7 @@ export async function diagnosticsOf(
   config: Config,
   certificateEndsMs: number | undefined,
   log: readonly string[],
-): Promise<NodeDiagnostics> {
+): Promise<Omit<NodeDiagnostics, 'anonymous'>> {
   const { encryptionKeyFile, previousEncryptionKeyFile, tlsKey, backup, cluster } = config
   const keyFiles = [
     encryptionKeyFile,
@@ -30,7 +29,7 @@ export async function diagnosticsOf(
     version: VERSION,
     runtime: `Node ${process.version} on ${process.platform} ${process.arch}`,
     isLocalOnly: isForThisMachine(config),
-    anonymous: anonymousAccess(config),
+
     certificateEndsMs,
     clusterCertificateEndsMs: endOf(cluster?.tls?.certificate),
     openFilesMax: openFilesMax(),

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from 'pino'
+import type { NodeDiagnostics } from '../api-types/diagnostics.ts'
 import type { PublicProxies } from '../base/build-setup.ts'
 import { closeInOrder } from '../base/closing.ts'
 import { makeDirectory } from '../base/directory.disk.ts'
@@ -21,6 +22,7 @@ import type { BackupParts } from './backup/cluster-access.ts'
 import { NodeBackups } from './backup/node-backups.ts'
 import { BringUp } from './bring-up.ts'
 import type { Config } from './config/config.ts'
+import { publicPathOf } from './config/public-url.ts'
 import { Certificates } from './http/certificates.ts'
 import { lazyHandler } from './http/lazy-handler.ts'
 import type { RequestLog } from './http/request-log.ts'
@@ -49,6 +51,7 @@ import { LoadedSlices } from './slices.ts'
 import { isForThisMachine, stopDelaySeconds } from './stop-delay.ts'
 import { type OperationParts, operationListener } from './ui/operation.ts'
 import type { PublicAddress } from './ui/shown-url.ts'
+import { rootUrlOf } from './ui/shown-url.ts'
 
 export type NodeOptions = {
   readonly config: Config
@@ -200,11 +203,17 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
       requests: async () => metrics.history.read(Date.now()),
       jobs: async () => metrics.jobs(),
       backups: () => backups.schedules(),
+      'start-backup': () => backups.startNow(),
       storage: () => storageReportOf(cluster),
       'restart-check': () => checkRestart(config, cluster, options.restart),
-      diagnostics: async () => {
+      diagnostics: async (): Promise<NodeDiagnostics> => {
         const { diagnosticsOf } = await import('./diagnostics.ts')
-        return diagnosticsOf(config, http.tls?.current[0]?.untilMs, options.recentLog ?? [])
+        const own = await diagnosticsOf(
+          config,
+          http.tls?.current[0]?.untilMs,
+          options.recentLog ?? [],
+        )
+        return { ...own, anonymous: bringUp.access.anonymous }
       },
     },
   }
@@ -262,7 +271,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     calls,
     ...metricsOfInstances(metrics, () => platform.own()),
     repository: loaded.repository,
-    publicUrl: config.publicUrl,
+    publicUrlFor: (request) => config.publicUrl && rootUrlOf(request, placeOf(config)),
   }
   http.mount(
     '/api/',
@@ -274,7 +283,11 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   http.showConsole(
     lazyHandler(
       () => import('./ui/console.ts'),
-      ({ createConsole }) => createConsole({ directory: CONSOLE, pathPrefix: config.pathPrefix }),
+      ({ createConsole }) =>
+        createConsole({
+          directory: CONSOLE,
+          pathPrefix: publicPathOf(config) || config.pathPrefix,
+        }),
     ),
   )
   await listen(http, vitals, parts, config)
@@ -283,7 +296,9 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   return {
     url,
     publicUrl: publicUrlOf(config, url),
-    anonymous: authenticator.anonymous({}),
+    get anonymous() {
+      return authenticator.anonymous({})
+    },
     publicProxies,
     ready,
     failed: Promise.race([applications.clusterFailed, failureOf(ready, url, options)]),
@@ -348,6 +363,7 @@ function httpOf(
     authenticator,
     metrics,
     pathPrefix,
+    publicPath: publicPathOf(config),
     realm: config.realm,
     trustedProxies: new Networks(config.trustedProxies),
     logger,
@@ -359,9 +375,9 @@ function httpOf(
 }
 
 /** Under which addresses readers know the node. */
-function placeOf({ host, hosts, pathPrefix }: Config): PublicAddress {
+function placeOf({ host, hosts, pathPrefix, publicUrl }: Config): PublicAddress {
   const guard = new Guard(host, hosts)
-  return { knows: (name) => guard.knows(name), pathPrefix }
+  return { knows: (name) => guard.knows(name), pathPrefix, publicUrl, hosts }
 }
 
 /** Takes the port, then connects to the other nodes. */

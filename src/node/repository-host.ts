@@ -7,7 +7,7 @@ import type { IndexerReport, RepositoryHost } from '../slice/index.ts'
 import { type RightStores, rightsOn } from './access/repository-rights.ts'
 import type { TokenStore } from './access/token-store.ts'
 import { unanswered } from './api/api-refusal.ts'
-import { type PublicAddress, shownUrl } from './ui/shown-url.ts'
+import { type PublicAddress, rootUrlOf } from './ui/shown-url.ts'
 
 type HostParts = {
   readonly cluster: Pick<Cluster, 'isKnownByAll'>
@@ -41,10 +41,7 @@ export function repositoryHost({
         if (cluster.isKnownByAll('artifact-locations')) await platform.announceLocations(locations)
       },
     },
-    rootUrlOf: ({ headers, socket }) => {
-      const url = `${'encrypted' in socket ? 'https' : 'http'}://${headers.host ?? 'localhost'}`
-      return shownUrl({ url, headers }, address)
-    },
+    rootUrlOf: (request) => rootUrlOf(request, address),
     rightsOn: async (repository) => {
       const rights = await rightsOn(repository, access)
       return rights.ok

@@ -387,6 +387,7 @@ export class Platform {
       case 'remotes':
       case 'requests':
       case 'backups':
+      case 'start-backup':
       case 'storage':
       case 'jobs':
       case 'diagnostics':

@@ -49,6 +49,8 @@ export type Principal = {
   readonly permissions?: readonly Permission[] | undefined
   /** The person and the name of the token, if the token comes straight from a sign-in. */
   readonly login?: { readonly user: string; readonly token: string } | undefined
+  /** When an earlier user with this name was removed. Older records mean that user. */
+  readonly nameReusedMs?: number | undefined
   /** The one blueprint that it may update; administrators may apply any. */
   readonly releases?: string | undefined
   /** The closed site for which the files that it asks for are noted, if any. */

@@ -7,7 +7,8 @@ import type { StageRecord } from '../repositories/stage-store.ts'
 
 /** Whether the principal may fill, publish and drop it. Each file needs its own right as well. */
 export function mayManage(principal: Principal, stage: StageRecord): boolean {
-  const { name } = principal
+  const { name, nameReusedMs = -Infinity } = principal
+  if (stage.openedMs <= nameReusedMs) return principal.may('administer')
   return name === stage.openedBy || stage.with.includes(name) || principal.may('administer')
 }
 

@@ -1,6 +1,7 @@
 import type { TrustRule } from '../../api-types/trust.ts'
 import type { Jobs } from '../../base/jobs.ts'
 import type { DistributedMap } from '../../base/port.ts'
+import { ok } from '../../base/result.ts'
 import type { Feature } from '../../cluster/index.ts'
 import type { Log } from '../../slice/index.ts'
 import type { AccessState } from './authenticator.ts'
@@ -11,6 +12,7 @@ import { LastUse } from './last-use.ts'
 import { AccessPolicy, type AnonymousAccess } from './policy.ts'
 import type { TokenRecord } from './token.ts'
 import { TokenCipher } from './token-cipher.ts'
+import { TokenRequirement } from './token-requirement.ts'
 import { TokenStore } from './token-store.ts'
 import { ExchangedTokens } from './trust/exchanged-tokens.ts'
 import { JobTokens } from './trust/job-tokens.ts'
@@ -22,7 +24,7 @@ import { PersonalTokens } from './users/personal-tokens.ts'
 import { Recheck } from './users/recheck.ts'
 import { SignInSection, type SignInSettings } from './users/settings.ts'
 import { SignInAttempts } from './users/sign-in-attempts.ts'
-import { type UserChange, UserStore } from './users/user-store.ts'
+import { type UserChange, type UserRecord, UserStore } from './users/user-store.ts'
 
 export type AccessSettings = {
   readonly anonymous: AnonymousAccess
@@ -52,6 +54,7 @@ export class AccessControl {
   readonly grants: GrantStore
   readonly trust: TrustStore
   readonly users: UserStore
+  readonly tokenRequirement: TokenRequirement
   readonly lastUse: LastUse
   readonly accounts: Accounts
   readonly localAccounts: LocalAccounts
@@ -85,6 +88,7 @@ export class AccessControl {
       this.#rules = rules
       this.#publish()
     })
+    this.tokenRequirement = new TokenRequirement(control, () => this.#publish())
     const users = new UserStore({ map, newRequestId, onChange: (it) => this.#onUserChange(it) })
     this.users = users
     this.lastUse = new LastUse({ map, newRequestId, canWrite: () => isKnownByAll('access') })
@@ -92,7 +96,12 @@ export class AccessControl {
     const exchanged = new ExchangedTokens(new TokenCipher(control, 'access/job-key'))
     this.exchangedTokens = exchanged
     this.jobTokens = new JobTokens({ rules: () => this.#rules, policy, exchanged, log })
-    const attempts = new SignInAttempts(log)
+    const attempts = new SignInAttempts(log, (user, untilMs) => {
+      // Not awaited, so that the response time does not reveal which names exist.
+      this.#recordLock(user, untilMs).catch((cause) =>
+        log.warn({ err: cause }, 'a lockout could not be recorded'),
+      )
+    })
     const local = new LocalAccounts({
       users,
       control,
@@ -135,9 +144,11 @@ export class AccessControl {
     return this.#policy
   }
 
-  /** What the settings allow to a direct request without a token. */
+  /** What a direct request without a token may do, apart from grants. */
   get anonymous(): AnonymousAccess {
-    return this.#options.settings.anonymous
+    const { anonymous, anonymousRead } = this.#options.settings
+    if (!this.tokenRequirement.isSet) return anonymous
+    return anonymousRead ? 'read' : 'none'
   }
 
   /** The realm of this node's challenges. */
@@ -147,7 +158,12 @@ export class AccessControl {
 
   /** Resolves when requests can be decided. Tokens come last, so that none lacks its grants. */
   async open(): Promise<void> {
-    await Promise.all([this.grants.open(), this.trust.open(), this.localAccounts.open()])
+    await Promise.all([
+      this.grants.open(),
+      this.trust.open(),
+      this.localAccounts.open(),
+      this.tokenRequirement.open(),
+    ])
     await this.tokens.open()
     this.#recheck?.start()
     for (const warning of [this.accounts.warning, ...this.#rules.map(warningOn)]) {
@@ -160,6 +176,7 @@ export class AccessControl {
     this.grants.close()
     this.trust.close()
     this.localAccounts.close()
+    this.tokenRequirement.close()
     await this.#recheck?.close()
   }
 
@@ -173,7 +190,15 @@ export class AccessControl {
       verifiers: this.#verifiers,
       onUse: this.#onUse,
       hasSignIn: this.accounts.hasSignIn,
+      requiresTokens: this.tokenRequirement.isSet,
     })
+  }
+
+  async #recordLock({ name, unlockedMs }: UserRecord, lockedUntilMs: number): Promise<void> {
+    await this.users.change<never>(name, (user) =>
+      ok(user && user.unlockedMs === unlockedMs ? { ...user, lockedUntilMs } : user),
+    )
+    await this.#options.audit('lock', `user:${name}`)
   }
 
   #onUserChange({ before, after }: UserChange): void {
@@ -181,7 +206,9 @@ export class AccessControl {
     const remaining = new Set(after?.tokens.map(({ sha256 }) => sha256))
     const ended = before.tokens.filter(({ sha256 }) => !remaining.has(sha256))
     const hasSameRights =
-      before.groups.join('\n') === after?.groups.join('\n') && before.leftMs === after.leftMs
+      before.groups.join('\n') === after?.groups.join('\n') &&
+      before.leftMs === after.leftMs &&
+      before.disabledMs === after.disabledMs
     if (ended.length === 0 && hasSameRights) return
     for (const { sha256 } of ended) this.lastUse.forget(sha256)
     this.#personalTokens.forget(before.name)

@@ -37,6 +37,8 @@ export type AccessState = {
   /** Called with the digest of one of `tokens` when it is used, at most once a minute. */
   readonly onUse?: (sha256: string) => void
   readonly hasSignIn?: boolean
+  /** Direct requests without a token get no more than forwarded requests. */
+  readonly requiresTokens?: boolean
 }
 
 /** After this time a token of the cluster is looked up again, which notes its use. */
@@ -230,7 +232,8 @@ export class Authenticator {
   }
 
   #anonymousPrincipals() {
-    const { direct, forwarded } = this.#access
+    const { forwarded } = this.#access
+    const direct = this.#state?.requiresTokens ? forwarded : this.#access.direct
     const principalWith = (access: AnonymousAccess) =>
       createPrincipal({ ...ANONYMOUS, permissions: this.#policy.ofAnonymous(access) })
     return { direct: principalWith(direct), forwarded: principalWith(forwarded) }

@@ -1,3 +1,4 @@
+import type { IncomingHttpHeaders } from 'node:http'
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 
@@ -74,6 +75,14 @@ export class Guard {
     const asked = `${protocol}//${host}`
     return URL.canParse(asked) && new URL(asked).host === originHost
   }
+}
+
+/**
+ * Returns the `Origin` to check. A proxy may replace `Host`, so the browser's own comparison wins.
+ * Browsers send it only to HTTPS and loopback URLs, which DNS rebinding cannot use.
+ */
+export function originOf(headers: IncomingHttpHeaders): string | undefined {
+  return headers['sec-fetch-site'] === 'same-origin' ? undefined : headers.origin
 }
 
 /** Whether only this machine can reach `host`, which may be in the brackets of a URL. */

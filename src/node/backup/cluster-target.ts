@@ -17,6 +17,7 @@ import { OPERATIONS_MAX, WRITE_BYTES_MAX } from '../../base/port.ts'
 import { err } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { LAST_USE_SPACE } from '../access/last-use.ts'
+import { USER_SPACE, withExpiredLink } from '../access/users/user-store.ts'
 import {
   type BackupParts,
   BackupRefusal,
@@ -85,13 +86,17 @@ export class ClusterTarget implements RestoreTarget {
     if (entries === undefined || entries.some(({ space }) => internalSpaces.includes(space))) {
       return unwrap(err({ kind: 'invalid', reason: 'it is no page of records' }))
     }
-    await concurrently(byPartitionKey(entries), WRITES_AT_ONCE, async (group) => {
-      // Of two plugins with one prefix the later wins, so directories keep their separate writes.
-      const countMax = group[0]?.space === DIRECTORY_SPACE ? 1 : OPERATIONS_MAX
-      for (const batch of batches(group, { countMax, bytesMax: WRITE_BYTES_MAX })) {
-        unwrap(await map.write(batch))
-      }
-    })
+    await concurrently(
+      byPartitionKey(entries.map(restoredEntry)),
+      WRITES_AT_ONCE,
+      async (group) => {
+        // Of two plugins with one prefix the later wins, so directories keep their separate writes.
+        const countMax = group[0]?.space === DIRECTORY_SPACE ? 1 : OPERATIONS_MAX
+        for (const batch of batches(group, { countMax, bytesMax: WRITE_BYTES_MAX })) {
+          unwrap(await map.write(batch))
+        }
+      },
+    )
   }
 
   async finish(backup: string, saved: readonly ControlRecord[]): Promise<RestoreEnd> {
@@ -154,6 +159,10 @@ export class ClusterTarget implements RestoreTarget {
       after = page?.next
     }
   }
+}
+
+function restoredEntry(entry: Entry): Entry {
+  return entry.space === USER_SPACE ? { ...entry, value: withExpiredLink(entry.value) } : entry
 }
 
 /**

@@ -1,8 +1,8 @@
 /** Which keys of the control state go into a backup, and what a restore makes of them. Pure. */
-
 import type { ControlRecord, RestoreEnd } from '../../backup/index.ts'
 import { parseJsonObject } from '../../base/json.ts'
 import type { ControlOperation } from '../../base/port.ts'
+import { TOKENS_REQUIRED } from '../access/token-requirement.ts'
 
 /** A random name of this installation, made for its first backup. A restore passes it on. */
 export const ORIGIN = 'backup/origin'
@@ -33,7 +33,8 @@ export function isBackedUp(key: string): boolean {
 
 /** Whether a cluster with this key may still count as empty. */
 export function isOfEmptyCluster(key: string): boolean {
-  return !isBackedUp(key) || key === ORIGIN || key.startsWith(TOKENS) || key.startsWith(SERVICES)
+  if (key === ORIGIN || key === TOKENS_REQUIRED) return true
+  return !isBackedUp(key) || key.startsWith(TOKENS) || key.startsWith(SERVICES)
 }
 
 export type ControlPlan = RestoreEnd & {

@@ -8,6 +8,7 @@ import type { AuditRecorder } from '../../slice/index.ts'
 import type { BackupSchedule } from '../config/backup-section.ts'
 import type { BackupParts } from './cluster-access.ts'
 import { LAST_BACKUP } from './control-keys.ts'
+import type { BackupRequests } from './schedule.ts'
 
 export type NodeBackupsOptions = {
   readonly parts: BackupParts
@@ -26,6 +27,7 @@ export class NodeBackups {
   readonly #options: NodeBackupsOptions
   readonly #follower: ControlFollower
   #isClosed = false
+  readonly #requests: BackupRequests = { made: 0, handled: 0 }
   #job: Promise<Job> | undefined
   /** Why the latest scheduled backup has failed. */
   #failure: string | undefined
@@ -44,17 +46,27 @@ export class NodeBackups {
     if (schedule !== undefined) this.#job = this.#startJob(schedule)
   }
 
+  /** Starts the configured backup even if it is not due. False without `[backup]`. */
+  async startNow(): Promise<boolean> {
+    if (this.#options.schedule === undefined) return false
+    this.#requests.made += 1
+    const job = await this.#job
+    job?.wake()
+    return true
+  }
+
   /** This node's schedule with its backups; empty without one. Never rejects. */
   async schedules(): Promise<readonly ScheduleStatus[]> {
     const { schedule } = this.#options
     if (schedule === undefined) return []
     const { directory, every: everyMs, keep } = schedule
+    const isRequested = this.#requests.made > this.#requests.handled || undefined
     const { listBackups } = await import('./schedule.ts')
     const found = await listBackups(schedule).then(
       (listed) => ({ ...listed, failure: this.#failure }),
       (error: Error) => ({ backups: [], failure: this.#failure ?? error.message }),
     )
-    return [{ directory, everyMs, keep, ...found }]
+    return [{ directory, everyMs, keep, isRequested, ...found }]
   }
 
   /** Interrupts a scheduled backup; the next one resumes it. */
@@ -76,7 +88,7 @@ export class NodeBackups {
       this.#failure = failure
       if (failure !== undefined) failures.inc()
     }
-    return startSchedule({ schedule, parts, audit, log, jobs, onOutcome })
+    return startSchedule({ schedule, parts, audit, log, jobs, onOutcome, requests: this.#requests })
   }
 
   /** The metric appears with the first backup, or with a schedule. */

@@ -15,7 +15,11 @@ import type { BackupParts } from './cluster-access.ts'
 import { ClusterSource } from './cluster-source.ts'
 import { requireOutsideStore } from './outside-store.ts'
 
+/** Counts the requests for an immediate backup. A request during a backup causes another one. */
+export type BackupRequests = { made: number; handled: number }
+
 export type ScheduleOptions = {
+  readonly requests: BackupRequests
   readonly schedule: BackupSchedule
   readonly parts: BackupParts
   readonly audit: AuditRecorder
@@ -39,27 +43,32 @@ const CONCURRENCY = 1
  * directory is the only state, so nodes that share one take turns.
  */
 export function startSchedule(options: ScheduleOptions): Job {
-  const { schedule, parts, log, jobs } = options
+  const { schedule, parts, log, jobs, requests } = options
   // Nodes that share the directory must not all ask for its lock at the same moment.
   const pauseMs = (waitMs: number) => Math.min(waitMs, RETRY_MS) + Math.random() * POLL_MS
-  const retryMs = pauseMs(schedule.every)
+
   const run = async (signal: AbortSignal): Promise<void> => {
+    if (!parts.isKnownByAll('backup')) return job.wake(pauseMs(POLL_MS))
+    const { made } = requests
     try {
-      job.wake(pauseMs(parts.isKnownByAll('backup') ? await backUpIfDue(options, signal) : POLL_MS))
+      job.wake(pauseMs(await backUpIfDue(options, made > requests.handled, signal)))
+      requests.handled = made
     } catch (error) {
       if (signal.aborted) return
+      job.wake(pauseMs(schedule.every))
       const next = error instanceof AetherError ? error.next : undefined
       const detail = { directory: schedule.directory, reason: errorMessage(error), next }
       if (error instanceof DirectoryBusy) {
         log.info(detail, 'the scheduled backup waits')
-        return job.wake(pauseMs(schedule.every))
+        return
       }
+      requests.handled = made
       options.onOutcome(detail.reason)
       log.error(detail, 'the scheduled backup has failed')
       throw error
     }
   }
-  const job = jobs.start({ name: 'backup', run, backOff: { firstMs: retryMs, maxMs: retryMs } }, 0)
+  const job = jobs.start({ name: 'backup', run, backOff: 'none' }, 0)
   return job
 }
 
@@ -79,14 +88,18 @@ export async function listBackups(
 }
 
 /** Resolves with the time until the next backup is due. */
-async function backUpIfDue(options: ScheduleOptions, signal: AbortSignal): Promise<number> {
+async function backUpIfDue(
+  options: ScheduleOptions,
+  isRequested: boolean,
+  signal: AbortSignal,
+): Promise<number> {
   const { schedule, parts, log } = options
   const { directory, keyFile, keep, every } = schedule
   using backups = await openBackups(directory, '.')
   // A store that does not answer must not hold up the end of the node.
   using _ = addAbortListener(signal, () => backups.storage.close())
   const ageMs = await newestAgeMs(backups, parts.deletionClock.stampMs())
-  if (ageMs < every) return every - ageMs
+  if (ageMs < every && !isRequested) return every - ageMs
   const { backup, addedBytes, archivedCount, removed, damage, isNewKey } = await createBackup({
     source: new ClusterSource(parts),
     directory: backups,

@@ -1,4 +1,5 @@
 import * as z from 'zod'
+import { PathPrefix } from './path-prefix.ts'
 
 /** The setting `public_url`, without a slash at its end. It is pasted into build files. */
 export const PublicUrl = z
@@ -16,4 +17,9 @@ export function publicHostOf({
   publicUrl?: string | undefined
 }): string | undefined {
   return publicUrl === undefined ? undefined : new URL(publicUrl).hostname
+}
+
+/** Returns the path of `public_url`. Empty if it has none, or if the node's own paths begin so. */
+export function publicPathOf({ publicUrl }: { publicUrl?: string | undefined }): string {
+  return PathPrefix.safeParse(publicUrl && new URL(publicUrl).pathname).data ?? ''
 }

@@ -3,6 +3,7 @@ import type { Networks } from '../../base/networks.tcp.ts'
 import { challengeFor, DEFAULT_REALM } from '../../slice/challenge.http.ts'
 import type { Exchange, Principal, Problem } from '../../slice/index.ts'
 import { trustedAddressOf } from '../access/users/client-address.ts'
+import { consolePageFor } from './private-link.ts'
 import { refuse, refuseAndClose } from './refusal.ts'
 
 export type ExchangeSettings = {
@@ -66,6 +67,12 @@ export class HttpExchange implements Exchange {
 
   refuse(problem: Problem, given: Readonly<Record<string, string>> = {}): void {
     const { requestId, bodyHeldBack } = this
+    const page = problem.status === 401 ? consolePageFor(this.request) : undefined
+    if (page !== undefined) {
+      const redirect = { status: 302, title: 'Found', detail: 'The console opens this file.' }
+      this.refuse(redirect, { Location: page, 'Cache-Control': 'no-store' })
+      return
+    }
     this.problem = problem
     const headers = 'WWW-Authenticate' in given ? { ...given, ...challengeFor(this.#realm) } : given
     refuse(this.request, this.response, problem, { requestId, bodyHeldBack, headers })

@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http'
+import { JSON_LINES } from '../../api-types/endpoint.ts'
 
 /** Answers with the value as a JSON document. Node leaves out the body for HEAD. */
 export function sendJson(response: ServerResponse, status: number, value: object): void {
@@ -23,3 +24,6 @@ export const HEARTBEAT_MS = 15_000
 export function jsonLine(value: object): string {
   return `${JSON.stringify(value)}\n`
 }
+
+/** nginx holds back a response until its buffer is full, unless this header tells it not to. */
+export const JSON_LINES_HEADERS = { 'Content-Type': JSON_LINES, 'X-Accel-Buffering': 'no' }

@@ -13,6 +13,7 @@ import { CONTEXT_PROTOCOL } from '../../slice/context/index.ts'
 import type { HttpHandler, Principal, Problem } from '../../slice/index.ts'
 import type { AccessState, Authenticator } from '../access/authenticator.ts'
 import type { Guard } from '../access/guard.ts'
+import { originOf } from '../access/guard.ts'
 import { mayReadStartPage } from '../access/rights.ts'
 import type { NodeMetrics } from '../metrics/metrics.ts'
 import type { Certificates } from './certificates.ts'
@@ -53,6 +54,8 @@ export type HttpParts = ExchangeSettings & {
    * The prefix that a proxy leaves in each path; empty, or with a slash in front and none behind.
    */
   readonly pathPrefix: string
+  /** The path of `public_url`, which a proxy may or may not remove. */
+  readonly publicPath?: string
   /** Serves what no slice has mounted: health, metrics, unknown paths. */
   readonly fallback: (request: IncomingMessage, response: ServerResponse, sender: Principal) => void
 }
@@ -223,7 +226,7 @@ export class HttpServer {
     // `*` means the server as a whole (RFC 9110 §9.3.7).
     if (method === 'OPTIONS' && request.url === '*') request.url = '/'
     // Here and for all that follow.
-    request.url = routedTarget(request.url ?? '', this.#parts.pathPrefix)
+    request.url = routedTarget(request.url ?? '', this.#parts.pathPrefix, this.#parts.publicPath)
     const { path, authority } = splitTarget(request.url)
     const violation = violationOf(request)
     if (violation !== undefined) {
@@ -236,7 +239,7 @@ export class HttpServer {
     // `http://x?/health/live`.
     const isOpen = isProbe && authority === undefined && PROBE_METHODS.has(method)
     const host = authority ?? headers.host
-    const refusal = isOpen ? undefined : this.#parts.guard.check(method, host, headers.origin)
+    const refusal = isOpen ? undefined : this.#parts.guard.check(method, host, originOf(headers))
     if (refusal) {
       exchange.refuse(GUARD_PROBLEMS[refusal.kind](refusal.detail))
       return

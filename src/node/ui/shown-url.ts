@@ -1,4 +1,5 @@
-import type { IncomingHttpHeaders } from 'node:http'
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import { isLoopback } from '../access/guard.ts'
 
 export type Asked = {
   /**
@@ -16,6 +17,32 @@ export type PublicAddress = {
    * The default path of the node behind proxies. Empty, or with a slash in front and none behind.
    */
   readonly pathPrefix: string
+  /** The setting `public_url`. */
+  readonly publicUrl?: string | undefined
+  /** The setting `hosts`. A client that uses another of these names is shown that name. */
+  readonly hosts?: readonly string[]
+}
+
+/** Returns the node's URL for one client: `public_url`, unless the client uses another name. */
+export function shownUrl(asked: Asked, address: PublicAddress): string {
+  const requested = requestedUrl(asked, address)
+  const { publicUrl, hosts = [], pathPrefix } = address
+  if (publicUrl === undefined) return requested
+  const { origin, hostname, pathname } = new URL(publicUrl)
+  const name = new URL(requested).hostname
+  // A proxy without a `Host` line sends the loopback address of the node.
+  const isOtherHost =
+    name !== hostname && !isLoopback(name) && hosts.some((host) => host.toLowerCase() === name)
+  if (isOtherHost) return requested
+  return (
+    origin + shownPrefix(asked.headers, { pathPrefix: pathname === '/' ? pathPrefix : pathname })
+  )
+}
+
+/** As `shownUrl`, for a request of the node's HTTP server. */
+export function rootUrlOf({ headers, socket }: IncomingMessage, address: PublicAddress): string {
+  const url = `${'encrypted' in socket ? 'https' : 'http'}://${headers.host ?? 'localhost'}`
+  return shownUrl({ url, headers }, address)
 }
 
 /**
@@ -23,7 +50,7 @@ export type PublicAddress = {
  * send them by default, nginx and HAProxy when configured. Anybody can send these headers, so this
  * is for display only, and a host is shown only if it is ours.
  */
-export function shownUrl({ url, headers }: Asked, { knows, pathPrefix }: PublicAddress): string {
+function requestedUrl({ url, headers }: Asked, { knows, pathPrefix }: PublicAddress): string {
   const direct = new URL(url)
   const forwarded = forwardedOf(headers)
   const protocol = forwarded.scheme === undefined ? direct.protocol : `${forwarded.scheme}:`

@@ -41,6 +41,7 @@ export type NodeTopic =
   | 'remotes'
   | 'requests'
   | 'backups'
+  | 'start-backup'
   | 'storage'
   | 'indexer'
   | 'jobs'

@@ -107,8 +107,8 @@ export function checkAnonymousAccess(facts: Facts): Finding[] {
     return anonymous === 'read'
       ? warning('anyone may read without a token', `set anonymous_read = false, ${THEN_RESTART}`)
       : problem(
-          'every user of its machine may deploy and delete without a token',
-          `set hosts = ["<name of the server>"] in aether.toml, ${THEN_RESTART}`,
+          'every user of its machine, and of a proxy that adds no forwarding headers, may deploy and delete without a token',
+          'aether access require-tokens',
         )
   })
   const byGrants = given(facts.grants, ({ grants, artifactGrants = [] }) => {

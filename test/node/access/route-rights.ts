@@ -24,6 +24,7 @@ const ANYONE = [...READ_PART, 'user without grants', 'instance', 'anonymous']
 /** By method and path below `/api/v1`. */
 export const ROUTES = {
   'GET /access': ADMIN,
+  'PUT /access/tokens-required': ADMIN,
   'PUT /advisories': ADMIN,
   'GET /affected': READ_PART,
   'GET /artifacts/{artifact}': READ_PART,
@@ -39,6 +40,7 @@ export const ROUTES = {
   'POST /search/reindex': ADMIN,
   'GET /audit': ADMIN,
   'GET /backup': ADMIN,
+  'POST /backup': ADMIN,
   'GET /backup/blob': ADMIN,
   'GET /backup/control': ADMIN,
   'GET /backup/cursors': ADMIN,
@@ -164,6 +166,10 @@ export const ROUTES = {
   'POST /users': ADMIN,
   'PATCH /users/{name}': ADMIN,
   'POST /users/{name}/reset': ADMIN,
+  'POST /users/{name}/disable': ADMIN,
+  'POST /users/{name}/enable': ADMIN,
+  'POST /users/{name}/unlock': ADMIN,
+  'DELETE /users/{name}/tokens/{token}': ADMIN,
   'DELETE /users/{name}': ADMIN,
   'GET /webhooks': ADMIN,
   'POST /webhooks': ADMIN,

@@ -5,6 +5,7 @@ import { repositoriesOption } from '../../input/global-options.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import type { GrantFlags } from './grants.ts'
 import type { UserFlags } from './local-users.ts'
+import type { OffboardingFlags } from './offboarding.ts'
 import type { TokenFlags } from './tokens.ts'
 import type { TrustFlags } from './trust.ts'
 
@@ -26,6 +27,8 @@ function defineToken(program: Command, run: Run): void {
       "manage access tokens: your own after aether login, an administrator the cluster's",
     )
   const personal = ['--personal', 'your own tokens, although you are an administrator'] as const
+  const ofUser = () =>
+    new Option('--user <name>', 'the personal tokens of this user').conflicts('personal')
   withRole(token.command('create <name>').alias('add'))
     .description('make a token and print it, only now; --repository and --group limit it')
     .option('--expires <time>', 'its lifetime, such as 12h or 90d')
@@ -39,7 +42,8 @@ function defineToken(program: Command, run: Run): void {
     )
   token
     .command('list')
-    .description('list the tokens with their roles, expiry and last use')
+    .description('list the tokens with their roles, expiry, last use and creator')
+    .addOption(ofUser())
     .option(...personal)
     .action((flags: TokenFlags) =>
       run(async (session) => (await tokens()).tokenList(flags, session)),
@@ -48,6 +52,7 @@ function defineToken(program: Command, run: Run): void {
     .command('revoke <name>')
     .alias('remove')
     .description('make a token invalid')
+    .addOption(ofUser())
     .option(...personal)
     .action((name: string, flags: TokenFlags) =>
       run(async (session) => (await tokens()).tokenRevoke(name, flags, session)),
@@ -78,6 +83,13 @@ function defineGrants(program: Command, run: Run): void {
     .description('remove a grant, named as it was given')
     .action((who: string, action: string, flags: GrantFlags) =>
       run(async (session) => (await grants()).revoke(who, action, flags, session)),
+    )
+  access
+    .command('require-tokens')
+    .description('require tokens on loopback too, at once and on all nodes')
+    .option('--off', 'open loopback nodes again')
+    .action(({ off }: { off?: true }) =>
+      run(async (session) => (await grants()).setTokensRequired(!off, session)),
     )
   withGrant(access.command('check'))
     .description('explain whether someone may do something; exits with 1 if not')
@@ -117,6 +129,10 @@ function defineUser(program: Command, run: Run): void {
   const user = program
     .command('user')
     .description('manage local users, and those who have signed in at the identity provider')
+  const revokeTokens = [
+    '--revoke-tokens',
+    'also revoke the cluster tokens that they created',
+  ] as const
   const memberOf = [
     '--member-of <groups>',
     'their groups, with commas; repeatable',
@@ -140,8 +156,23 @@ function defineUser(program: Command, run: Run): void {
     )
   user
     .command('reset <name>')
-    .description('end the password and all tokens of a local user, and print a new link')
-    .action((name: string) => run(async (session) => (await local()).userReset(name, session)))
+    .description('end the password and personal tokens of a local user, and print a new link')
+    .option(...revokeTokens)
+    .action((name: string, flags: OffboardingFlags) =>
+      run(async (session) => (await local()).userReset(name, flags, session)),
+    )
+  for (const [change, description] of [
+    ['disable', 'reject the sign-ins and personal tokens of a user, and delete nothing'],
+    ['enable', 'undo user disable'],
+    ['unlock', 'let a user sign in again after too many wrong passwords'],
+  ] as const) {
+    user
+      .command(`${change} <name>`)
+      .description(description)
+      .action((name: string) =>
+        run(async (session) => (await users()).userChangeState(change, name, session)),
+      )
+  }
   user
     .command('password')
     .description('change your own password; without a terminal, stdin has the old and the new one')
@@ -152,8 +183,11 @@ function defineUser(program: Command, run: Run): void {
     .action(() => run(async (session) => (await users()).userList(session)))
   user
     .command('remove <name>')
-    .description('end all tokens of a user at once, and remove their grants')
-    .action((name: string) => run(async (session) => (await users()).userRemove(name, session)))
+    .description('end the personal tokens of a user at once, and remove their grants')
+    .option(...revokeTokens)
+    .action((name: string, flags: OffboardingFlags) =>
+      run(async (session) => (await users()).userRemove(name, flags, session)),
+    )
   program
     .command('whoami')
     .description('say who the server takes you for, and what you may do')

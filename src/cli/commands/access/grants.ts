@@ -5,6 +5,7 @@ import {
   Grant,
   listGrants,
   removeGrant,
+  requireTokens,
 } from '../../../api-types/grants.ts'
 import { suggestNear } from '../../../base/nearest.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -16,6 +17,7 @@ import { describePermission, isForArtifact, type Permission } from '../../../sli
 import { plainTable } from '../../output/table.ts'
 import { warn as warnOfOption } from '../../output/warn.ts'
 import type { Outcome, Session } from '../../session/session.ts'
+import { confirmAccessChange } from './lockout.ts'
 import { checkUsage, warn } from './role.ts'
 
 export type GrantFlags = {
@@ -48,10 +50,27 @@ export async function revoke(
 ): Outcome {
   const query = grantOf(who, action, flags, session)
   if (!query.ok) return query
+  const confirmed = await confirmAccessChange(
+    { kind: 'revoke-grants', grants: [query.value] },
+    session,
+  )
+  if (!confirmed.ok) return confirmed
   const removed = await callApi(session.server, removeGrant, { query: query.value })
   if (!removed.ok) return removed
   const text = `The grant to ${who} to ${describePermission(query.value)} is removed.`
   return ok({ data: removed.value, text })
+}
+
+const ANONYMOUS_ACCESS = {
+  all: 'Requests on loopback may read, deploy and delete without a token.',
+  read: 'Changes need a token. Anyone may read, because of the setting anonymous_read.',
+  none: 'Every request needs a token, unless a grant to anonymous allows it.',
+}
+
+/** `aether access require-tokens` */
+export async function setTokensRequired(isRequired: boolean, { server }: Session): Outcome {
+  const set = await callApi(server, requireTokens, { body: { isRequired } })
+  return set.ok ? ok({ data: set.value, text: ANONYMOUS_ACCESS[set.value.anonymous] }) : set
 }
 
 export async function list(who: string | undefined, { server }: Session): Outcome {

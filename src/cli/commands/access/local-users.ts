@@ -11,9 +11,11 @@ import { splitList } from '../../../base/text.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
-import { describeGroups, remarksOnAddress } from '../../../client/user-text.ts'
+import { describeGroups, remarksOnAddress } from '../../../safeguards/user-text.ts'
 import { askSecrets } from '../../input/prompt.ts'
 import type { CliEnvironment, Outcome, Session } from '../../session/session.ts'
+import { confirmAccessChange } from './lockout.ts'
+import { type OffboardingFlags, offerToRevoke } from './offboarding.ts'
 import { checkUsage, showDay, warn } from './role.ts'
 import { userNameOf } from './users.ts'
 
@@ -29,7 +31,11 @@ export async function userAdd(given: string, flags: UserFlags, session: Session)
 }
 
 export async function userSet(given: string, flags: UserFlags, session: Session): Outcome {
-  const request = { params: { name: userNameOf(given) }, body: { groups: groupsOf(flags) } }
+  const name = userNameOf(given)
+  const groups = groupsOf(flags)
+  const confirmed = await confirmAccessChange({ kind: 'set-groups', name, groups }, session)
+  if (!confirmed.ok) return confirmed
+  const request = { params: { name }, body: { groups } }
   const changed = await callApi(session.server, changeUser, request)
   if (!changed.ok) return changed
   const { user, warning } = changed.value
@@ -37,11 +43,16 @@ export async function userSet(given: string, flags: UserFlags, session: Session)
   return ok({ data: changed.value, text: plain(`${user.name} is ${describeGroups(user.groups)}.`) })
 }
 
-export async function userReset(given: string, session: Session): Outcome {
-  const reset = await callApi(session.server, resetUser, { params: { name: userNameOf(given) } })
+export async function userReset(given: string, flags: OffboardingFlags, session: Session): Outcome {
+  const name = userNameOf(given)
+  const confirmed = await confirmAccessChange({ kind: 'reset-user', name }, session)
+  if (!confirmed.ok) return confirmed
+  const reset = await callApi(session.server, resetUser, { params: { name } })
   if (!reset.ok) return reset
-  const done = `The password and all tokens of ${reset.value.user.name} have ended.`
-  return showLink(done, reset.value, session)
+  const { revokedTokens, exitCode } = await offerToRevoke(reset.value.user, flags, session)
+  const done = `The password and all personal tokens of ${reset.value.user.name} have ended.`
+  const { data, text } = showLink(done, reset.value, session).value
+  return ok({ data: { ...data, revokedTokens }, text, exitCode })
 }
 
 export async function userPassword({ server, environment }: Session): Outcome {

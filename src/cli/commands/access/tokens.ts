@@ -12,21 +12,24 @@ import {
   type Token,
   TokenRequest,
 } from '../../../api-types/tokens.ts'
-import { whoAmI } from '../../../api-types/users.ts'
+import { listUsers, revokeUserToken, whoAmI } from '../../../api-types/users.ts'
 import { parseDuration } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
-import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
-import { badUsage, type Failure } from '../../../client/failure.ts'
+import { badUsage, type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
+import { CLUSTER_TOKEN_NOTE, limitedReadingNote } from '../../../safeguards/credentials.ts'
 import { askLine } from '../../input/prompt.ts'
 import { plainTable } from '../../output/table.ts'
 import type { Outcome, Session } from '../../session/session.ts'
+import { confirmAccessChange } from './lockout.ts'
 import { checkUsage, type RoleFlags, scopedRoleOf, showDay, warn } from './role.ts'
+import { userNameOf } from './users.ts'
 
 export type TokenFlags = RoleFlags & {
   readonly expires?: string
   readonly personal?: boolean
+  readonly user?: string
   readonly keepPassword?: string
 }
 
@@ -48,14 +51,12 @@ export async function tokenCreate(name: string, flags: TokenFlags, session: Sess
   warn(session, warning)
   const until = expiresMs === undefined ? '' : `, until ${showDay(expiresMs, '')}`
   const heading = `The token ${name} (${describeRole(body.value)}${until}), shown this once:`
-  const isLimited = !isOwn && (flags.group !== undefined || session.repositories.length > 0)
-  const lines = [...(isLimited ? [noteOnReading(name)] : []), plain(heading)]
+  const notes = isOwn
+    ? []
+    : [`${CLUSTER_TOKEN_NOTE} For your own, add --personal.`, limitedReadingNote(body.value)]
+  const lines = [...notes, plain(heading)].filter((line) => line !== undefined)
   if (!session.json) session.environment.stderr.write(`${lines.join('\n')}\n`)
   return ok({ data: created.value, text: token })
-}
-
-function noteOnReading(name: string): string {
-  return `The limits hold for reading too. For a build's other libraries: aether grant token:${shellWord(name)} read`
 }
 
 /** `aether token create ci --keep-password jenkins`: the password is read from stdin. */
@@ -90,21 +91,49 @@ async function passwordKeep(
 
 /** `aether token list`: never the tokens themselves. */
 export async function tokenList(flags: TokenFlags, session: Session): Outcome {
+  if (flags.user !== undefined) return listTokensOf(userNameOf(flags.user), session)
   const isOwn = await isPersonal(flags, session)
   const listed = await callApi(session.server, isOwn ? listOwnTokens : listTokens)
   if (!listed.ok) return err(explained(listed.error, isOwn))
-  const headings = ['name', 'role', 'created', 'expires', 'last used']
-  return ok({ data: listed.value, text: plainTable(headings, listed.value.tokens.map(rowOf)) })
+  const { tokens } = listed.value
+  const withCreator = (token: Token) => [...rowOf(token), token.createdBy ?? 'unknown']
+  const text = isOwn
+    ? plainTable(HEADINGS, tokens.map(rowOf))
+    : plainTable([...HEADINGS, 'created by'], tokens.map(withCreator))
+  return ok({ data: listed.value, text })
+}
+
+const HEADINGS = ['name', 'role', 'created', 'expires', 'last used']
+
+async function listTokensOf(user: string, { server }: Session): Outcome {
+  const listed = await callApi(server, listUsers)
+  if (!listed.ok) return listed
+  const tokens = listed.value.users.find(({ name }) => name === user.toLowerCase())?.tokens
+  if (tokens === undefined) return err(refused(`there is no user ${user}`, 'See aether user list'))
+  return ok({ data: { tokens }, text: plainTable(HEADINGS, tokens.map(rowOf)) })
 }
 
 /** `aether token revoke ci`: for good; a new token may get its name. */
 export async function tokenRevoke(name: string, flags: TokenFlags, session: Session): Outcome {
   if (!isTokenName(name)) return err(notAName(name))
-  const isOwn = await isPersonal(flags, session)
-  const endpoint = isOwn ? revokeOwnToken : revokeToken
-  const revoked = await callApi(session.server, endpoint, { params: { name } })
-  if (!revoked.ok) return err(explained(revoked.error, isOwn))
+  const revoked = await sendRevocation(name, flags, session)
+  if (!revoked.ok) return revoked
   return ok({ data: revoked.value, text: `${name} is revoked and no longer valid.` })
+}
+
+async function sendRevocation(name: string, flags: TokenFlags, session: Session) {
+  const { server } = session
+  if (flags.user !== undefined) {
+    return callApi(server, revokeUserToken, {
+      params: { name: userNameOf(flags.user), token: name },
+    })
+  }
+  if (await isPersonal(flags, session)) {
+    const revoked = await callApi(server, revokeOwnToken, { params: { name } })
+    return revoked.ok ? revoked : err(explained(revoked.error, true))
+  }
+  const confirmed = await confirmAccessChange({ kind: 'revoke-token', name }, session)
+  return confirmed.ok ? callApi(server, revokeToken, { params: { name } }) : confirmed
 }
 
 /** People mean their own tokens, unless they are administrators. */

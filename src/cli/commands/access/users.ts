@@ -1,11 +1,22 @@
-import { listUsers, removeUser, type User, whoAmI } from '../../../api-types/users.ts'
+import {
+  disableUser,
+  enableUser,
+  listUsers,
+  removeUser,
+  type User,
+  unlockUser,
+  whoAmI,
+} from '../../../api-types/users.ts'
 import { ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
+import { remainingTokensWarning } from '../../../safeguards/credentials.ts'
 import { describePermission, type Permission } from '../../../slice/index.ts'
 import { plainTable } from '../../output/table.ts'
 import type { Outcome, Session } from '../../session/session.ts'
+import { confirmAccessChange } from './lockout.ts'
+import { type OffboardingFlags, offerToRevoke } from './offboarding.ts'
 import { showDay, warn } from './role.ts'
 
 export async function userList(session: Session): Outcome {
@@ -29,7 +40,16 @@ export async function userList(session: Session): Outcome {
 
 const NO_USERS = 'There are no users. To add a local user: aether user add <name>'
 
-function notesOn({ name, suspendedBecause, warning, linkExpiresMs }: User): string[] {
+function notesOn(user: User): string[] {
+  const { name, suspendedBecause, warning, linkExpiresMs } = user
+  if (user.disabledMs !== undefined) {
+    return [`${name} is disabled: aether user enable ${shellWord(name)}`]
+  }
+  if (user.lockedUntilMs !== undefined) {
+    return [
+      `${name} is locked after too many wrong passwords: aether user unlock ${shellWord(name)}`,
+    ]
+  }
   if (linkExpiresMs !== undefined) {
     const link =
       linkExpiresMs > Date.now()
@@ -46,14 +66,43 @@ export function userNameOf(given: string): string {
   return given.replace(/^user:/, '')
 }
 
-export async function userRemove(given: string, { server }: Session): Outcome {
+export async function userRemove(
+  given: string,
+  flags: OffboardingFlags,
+  session: Session,
+): Outcome {
   const name = userNameOf(given)
-  const removed = await callApi(server, removeUser, { params: { name } })
+  const confirmed = await confirmAccessChange({ kind: 'remove-user', name }, session)
+  if (!confirmed.ok) return confirmed
+  const removed = await callApi(session.server, removeUser, { params: { name } })
   if (!removed.ok) return removed
-  const done = `${name} is removed, with their tokens and grants.`
+  const done = `${name} is removed, with their personal tokens and grants.`
   const again = 'They can sign in again for as long as the identity provider accepts them.'
   const text = removed.value.isLocal ? done : `${done}\n${again}`
-  return ok({ data: removed.value, text })
+  const { revokedTokens, exitCode } = await offerToRevoke(removed.value, flags, session)
+  return ok({ data: { ...removed.value, revokedTokens }, text, exitCode })
+}
+
+const STATE_CHANGES = {
+  disable: {
+    endpoint: disableUser,
+    result: 'is disabled, and can neither sign in nor use a personal token',
+  },
+  enable: { endpoint: enableUser, result: 'is enabled' },
+  unlock: { endpoint: unlockUser, result: 'is unlocked' },
+}
+
+/** `aether user disable ann`, `enable` and `unlock` */
+export async function userChangeState(
+  change: keyof typeof STATE_CHANGES,
+  given: string,
+  session: Session,
+): Outcome {
+  const { endpoint, result } = STATE_CHANGES[change]
+  const user = await callApi(session.server, endpoint, { params: { name: userNameOf(given) } })
+  if (!user.ok) return user
+  if (change === 'disable') warn(session, remainingTokensWarning(user.value))
+  return ok({ data: user.value, text: plain(`${user.value.name} ${result}.`) })
 }
 
 export async function whoami({ server }: Session): Outcome {

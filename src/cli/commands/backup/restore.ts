@@ -14,6 +14,7 @@ import { badUsage, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { targetOf } from './client.ts'
+import { restoredAccess } from './restored-access.ts'
 import {
   archiveAdvice,
   chooseBackups,
@@ -42,10 +43,11 @@ export async function restore(
   return runBackupCommand(given, session, async (directory, onProgress) => {
     const backup = await chooseBackup(directory, wanted)
     const { id, createdMs, sizeBytes, unreadableBlobs, unreadableRecords } = backup
+    const control = flags.withoutKey ? [] : await decrypt(backup, keyFileOf(flags.key, session))
     const { damage, end } = await new BackupRestore({
       directory,
       backup,
-      control: flags.withoutKey ? [] : await decrypt(backup, keyFileOf(flags.key, session)),
+      control,
       target: targetOf(session.server),
       skipsDamaged: flags.skipDamaged === true,
       onProgress,
@@ -63,12 +65,14 @@ export async function restore(
     for (const { from, to } of end.renamedTokens) {
       lines.push(plain(`This server's own token ${from} stays valid under the name ${to}.`))
     }
+    const access = await restoredAccess(control, session.server)
+    lines.push(...access.lines)
     if (flags.withoutKey) lines.push(WITHOUT_KEY)
     if (damage.length > 0) lines.push('Left out:', ...damageLines(damage))
     if (countUnreadable(backup) > 0) {
       lines.push('Damaged before the backup was made:', ...unreadableLines(backup))
     }
-    return ok({ data, text: lines.join('\n') })
+    return ok({ data: { ...data, ...access.data }, text: lines.join('\n') })
   })
 }
 

@@ -1,5 +1,4 @@
 /** `aether config export`, `plan` and `apply`: one more client of the management API. */
-
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -18,6 +17,7 @@ import { readServerState } from '../../../configuration/server-state.ts'
 import { tablesOf, writeConfiguration } from '../../../configuration/write-file.ts'
 import { warn } from '../../output/warn.ts'
 import type { Outcome, Session } from '../../session/session.ts'
+import { confirmAccessChange } from '../access/lockout.ts'
 import { showChanges } from './show-plan.ts'
 
 export type ConfigFlags = { readonly prune?: boolean }
@@ -63,6 +63,10 @@ export async function configApply(path: string, flags: ConfigFlags, session: Ses
   for (const warning of plan.value.warnings ?? []) warn(session, warning)
   const shown = await showChanges(plan.value, session)
   if (!shown.ok) return shown
+  const calls = plan.value.changes.flatMap((change) => change.calls)
+  const grants = calls.flatMap((call) => (call.kind === 'revoke' ? call.grant : []))
+  const confirmed = await confirmAccessChange({ kind: 'revoke-grants', grants }, session)
+  if (!confirmed.ok) return confirmed
   const applied = await applyChanges(plan.value.changes, session, (text) => warn(session, text))
   if (!applied.ok) return applied
   const { warnings, signingSecrets } = applied.value

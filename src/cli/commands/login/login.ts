@@ -14,7 +14,8 @@ import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { Server } from '../../../client/server.ts'
-import { describeGroups } from '../../../client/user-text.ts'
+import { clearTextWarning } from '../../../safeguards/credentials.ts'
+import { describeGroups } from '../../../safeguards/user-text.ts'
 import { askLine, askYesNo } from '../../input/prompt.ts'
 import { keepLogin, keptLogin, userFile } from '../../session/kept-tokens.ts'
 import type { CliEnvironment, Outcome, Session } from '../../session/session.ts'
@@ -125,9 +126,8 @@ async function signInByLink(
 }
 
 function warnWithoutTls({ url }: Server, { stderr }: CliEnvironment): void {
-  if (/^http:\/\/(?!localhost\b|127\.|\[::1\])/.test(url)) {
-    stderr.write(`aether: ${url} has no TLS: others can read your password\n`)
-  }
+  const warning = clearTextWarning(url)
+  if (warning !== undefined) stderr.write(`aether: ${warning}\n`)
 }
 
 async function askForPassword(

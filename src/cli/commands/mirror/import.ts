@@ -12,6 +12,7 @@ import { ADVISORIES, frameHead, inBlocks, nameOf, SET } from '../../../bundle-fo
 import { callRepository, repositoryUrl } from '../../../client/api.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
+import { publicUrlOf } from '../../../client/public-url.ts'
 import { type Part, withPart } from '../../../mirror/part.ts'
 import { Progress } from '../../output/progress.ts'
 import type { Outcome, Session } from '../../session/session.ts'
@@ -84,7 +85,7 @@ export async function importParts(
     const remedy = `aether repo set ${shellWord(name)} --offline`
     lines.push(`${name} still asks its upstream. If that cannot be reached from here: ${remedy}`)
   }
-  lines.push(`Builds resolve through ${session.server.url}/repository/public`)
+  lines.push(`Builds resolve through ${await publicUrlOf(session.server)}/repository/public`)
   return ok({ data: { parts }, text: lines.join('\n') })
 }
 

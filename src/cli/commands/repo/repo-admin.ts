@@ -20,6 +20,7 @@ import { findCentral } from '../../../build-tools/maven-central.ts'
 import { callRepository } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
+import { publicUrlOf } from '../../../client/public-url.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
@@ -53,7 +54,10 @@ export async function repoAdd(
   const added = await warnOfUnreadMembers('public', session, add)
   if (!added.ok) return added
   warnOf([added.value], session)
-  return ok({ data: added.value, text: textOfAdded(added.value, server.url, joinsPublic) })
+  return ok({
+    data: added.value,
+    text: textOfAdded(added.value, await publicUrlOf(server), joinsPublic),
+  })
 }
 
 function impliedType({ members, size }: RepoFlags): string {

@@ -10,6 +10,7 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure, refused } from '../../../client/failure.ts'
+import { ADMIN_TOKEN_IN_BUILDS } from '../../../safeguards/credentials.ts'
 import { warn } from '../../output/warn.ts'
 import { keptToken } from '../../session/kept-tokens.ts'
 import type { Outcome, Session } from '../../session/session.ts'
@@ -82,7 +83,7 @@ async function tokenFor(
   // A node keeps its administrator's token for the commands of its user, and not for builds.
   const isGiven = token !== undefined && token !== keptToken(server.url, environment.env)
   if (isGiven && isAdministrator) {
-    warn(session, `builds run other people's code, and get an administrator's token. ${WEAKER}`)
+    warn(session, `${ADMIN_TOKEN_IN_BUILDS}. ${WEAKER}`)
   }
   if (isGiven || mayDeploy) return ok({ token: isGiven ? token : undefined })
   if (!mayRead) {

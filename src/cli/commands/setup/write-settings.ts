@@ -12,6 +12,7 @@ import {
 import { err, ok, type Result } from '../../../base/result.ts'
 import { callApi, callRepository } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
+import { publicUrlOf } from '../../../client/public-url.ts'
 import { Server } from '../../../client/server.ts'
 import { PermissionIndex } from '../../../slice/index.ts'
 import type { CliEnvironment } from '../../session/session.ts'
@@ -127,7 +128,7 @@ export async function accessTo(
   const rights = new PermissionIndex(anonymous.ok ? anonymous.value.permissions : [])
   return ok({
     id,
-    baseUrl: server.url,
+    baseUrl: await publicUrlOf(server),
     mayRead: rights.find('read', {}) !== undefined,
     mayDeploy: rights.find('deploy', {}) !== undefined,
     realm: signIn.value.realm,

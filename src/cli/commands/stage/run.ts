@@ -21,7 +21,9 @@ export async function runStaged(
   const opened = await open(flags, session)
   if (!opened.ok) return opened
   const stage = opened.value.data
-  const { id, repository, url } = stage
+  const { id, repository } = stage
+  // The build runs on this machine, which may not reach `public_url`.
+  const url = session.server.url + stage.path
   const { environment, server } = session
   environment.stderr.write(`aether: ${plain(`deploying to stage ${id} for ${repository}`)}\n`)
   const ran = await inPrivateDirectory('aether-stage-', async (directory) => {
@@ -46,7 +48,7 @@ async function finish(stage: Stage, flags: RunFlags, session: Session): Outcome 
   const bypassing = await findBypassing(shown.value, session)
   if (!bypassing.ok) return err(withStage(bypassing.error, stage))
   if (bypassing.value.length > 0) return err(bypassed(shown.value, bypassing.value))
-  if (flags.hold) return ok(reportOf(shown.value, session))
+  if (flags.hold) return ok(await reportOf(shown.value, session))
   const published = await publish(stage.id, flags, session)
   return published.ok ? published : err(withStage(published.error, stage))
 }

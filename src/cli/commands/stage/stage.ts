@@ -19,6 +19,7 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
 import type { Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
+import { publicUrlOf } from '../../../client/public-url.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
@@ -32,8 +33,8 @@ export type ListFlags = { readonly all?: true }
 const REPEATS_MAX = 15
 const REPEAT_AFTER_MS = 2_000
 
-export function stageUrl({ server }: Session, { path }: Stage): string {
-  return server.url + path
+async function stageUrl({ server }: Session, { path }: Stage): Promise<string> {
+  return (await publicUrlOf(server)) + path
 }
 
 /** `aether stage open --with user:alice` */
@@ -42,7 +43,7 @@ export async function open(flags: OpenFlags, session: Session) {
   const opened = await callAdmin(session, ARTIFACT_REPO, openStage, input)
   if (!opened.ok) return opened
   const { id, repository, expiresMs } = opened.value
-  const url = stageUrl(session, opened.value)
+  const url = await stageUrl(session, opened.value)
   const lines = [
     `Opened stage ${id} for ${repository}. It expires on ${showTime(expiresMs)} UTC.`,
     `Deploy to: ${url}`,
@@ -57,7 +58,8 @@ export async function list({ all }: ListFlags, session: Session) {
   const input = { repository: session.repository, all }
   const listed = await callAdmin(session, ARTIFACT_REPO, listStages, input)
   if (!listed.ok) return listed
-  const stages = listed.value.stages.map((stage) => ({ ...stage, url: stageUrl(session, stage) }))
+  const root = await publicUrlOf(session.server)
+  const stages = listed.value.stages.map((stage) => ({ ...stage, url: root + stage.path }))
   const rows = stages.map(({ id, state, repository, artifact = '', openedBy, openedMs }) => [
     id,
     state,
@@ -74,7 +76,7 @@ export async function list({ all }: ListFlags, session: Session) {
 /** `aether stage show 3fa9c1d07b52`. Exits with 1 if the stage has faults. */
 export async function show(stage: string, checks: StageChecks, session: Session) {
   const shown = await read(stage, checks, session)
-  return shown.ok ? ok(reportOf(shown.value, session)) : shown
+  return shown.ok ? ok(await reportOf(shown.value, session)) : shown
 }
 
 export function read(stage: string, checks: StageChecks, session: Session) {
@@ -82,10 +84,10 @@ export function read(stage: string, checks: StageChecks, session: Session) {
 }
 
 /** Also prints the warnings. */
-export function reportOf(shown: ShownStage, session: Session): Report {
+export async function reportOf(shown: ShownStage, session: Session): Promise<Report> {
   const { id, repository, state, outcome, openedBy, expiresMs, faults, warnings } = shown
   for (const warning of warnings) warn(session, warning)
-  const url = stageUrl(session, shown)
+  const url = await stageUrl(session, shown)
   const verdict =
     faults.length === 0
       ? [`It has no faults. To publish it: aether stage publish ${shellWord(id)}`]

@@ -20,7 +20,7 @@ import type { AuthorizationRequest, AuthorizationResponse, OidcProvider } from '
 import { whyOpenToAnyone } from './open-issuers.ts'
 import { makeLoginToken, makePersonalTokenText } from './personal-tokens.ts'
 import type { SignInSettings } from './settings.ts'
-import type { SignInAttempts } from './sign-in-attempts.ts'
+import type { Sender, SignInAttempts } from './sign-in-attempts.ts'
 import { suspendIfUnconfirmed, UNCONFIRMED_MS_MAX } from './suspension.ts'
 import { afterSignIn, type UserRefusal, withoutToken, withToken } from './user.ts'
 import { type UserRecord, type UserStore, userIdOf } from './user-store.ts'
@@ -74,7 +74,9 @@ export class Accounts {
 
   /** The user as requests find them now: a suspension by time holds before it is stored. */
   current(user: UserRecord): UserRecord {
-    return suspendIfUnconfirmed(user, this.#options.settings.recheck, Date.now())
+    const nowMs = Date.now()
+    const lockedUntilMs = (user.lockedUntilMs ?? 0) > nowMs ? user.lockedUntilMs : undefined
+    return suspendIfUnconfirmed({ ...user, lockedUntilMs }, this.#options.settings.recheck, nowMs)
   }
 
   /** Only for a `method` other than `none`. Its library is loaded with the first call. */
@@ -98,7 +100,7 @@ export class Accounts {
     const isOfDirectory = this.method === 'ldap' && user.value?.local === undefined
     const provider = isOfDirectory ? await this.provider() : undefined
     if (provider?.method !== 'ldap') return local.signIn(name, user.value, password, address)
-    return this.#signIn({ address, name }, () => provider.signIn(name, password))
+    return this.#signIn({ address, name, user: user.value }, () => provider.signIn(name, password))
   }
 
   async authorizationUrl(request: AuthorizationRequest): Promise<Result<string, AccountRefusal>> {
@@ -129,6 +131,7 @@ export class Accounts {
     let token: Token = fields
     const changed = await users.change<AccountRefusal>(name, (user) => {
       if (user === undefined || user.leftMs !== undefined) return err({ kind: 'signed-out' })
+      if (user.disabledMs !== undefined) return err({ kind: 'disabled' })
       const staysConfirmed = user.local !== undefined || provider?.canRecheck(user) === true
       const uncheckedMs = staysConfirmed ? Infinity : UNCONFIRMED_MS_MAX
       const lifetimeMsMax = Math.min(settings.tokenLifetime, user.signedInMs + uncheckedMs - nowMs)
@@ -160,7 +163,7 @@ export class Accounts {
   }
 
   async #signIn(
-    sender: { readonly address: ClientAddress; readonly name?: string },
+    sender: Sender,
     askProvider: () => Promise<SignInResult>,
   ): Promise<Result<SignedIn, AccountRefusal>> {
     const account = await this.#options.attempts.run(sender, askProvider)

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import type { Invitation } from '../../../api-types/local-users.ts'
+
 import type { SignedIn } from '../../../api-types/users.ts'
 import { assert } from '../../../base/assert.ts'
 import { Mutex } from '../../../base/mutex.ts'
@@ -22,7 +22,7 @@ import {
 } from './local-user.ts'
 import { makeLoginToken } from './personal-tokens.ts'
 import type { AttemptRefusal, SignInAttempts } from './sign-in-attempts.ts'
-import { showUser } from './user.ts'
+import { type UserRefusal, unlocked } from './user.ts'
 import { type UserRecord, type UserStore, userIdOf } from './user-store.ts'
 
 export type LocalAccountsOptions = {
@@ -36,7 +36,9 @@ export type LocalAccountsOptions = {
   readonly onChange: () => void
 }
 
-export type LocalRefusal = LocalUserRefusal | AttemptRefusal | NoAnswer
+export type LocalRefusal = LocalUserRefusal | AttemptRefusal | UserRefusal | NoAnswer
+
+type Invitation = { readonly user: UserRecord; readonly code: string; readonly expiresMs: number }
 
 type Answer<T> = Promise<Result<T, LocalRefusal>>
 
@@ -94,7 +96,7 @@ export class LocalAccounts {
   }
 
   reset(name: string): Answer<Invitation> {
-    return this.#invite(name, afterReset)
+    return this.#invite(name, (user, link) => afterReset(user && unlocked(user, Date.now()), link))
   }
 
   setGroups(name: string, groups: readonly string[]): Answer<UserRecord> {
@@ -157,7 +159,7 @@ export class LocalAccounts {
       current !== undefined && current.local?.passwordHash === hash
         ? ok(current)
         : err(WRONG_PASSWORD)
-    return this.#options.attempts.run<Decide, LocalRefusal>({ address, name }, async () => {
+    return this.#options.attempts.run<Decide, LocalRefusal>({ address, name, user }, async () => {
       const isRight = await this.#inTurn(() => matchesHash(password, hash))
       if (!isRight.ok) return isRight
       return isRight.value ? ok(unchanged) : err(WRONG_PASSWORD)
@@ -180,6 +182,7 @@ export class LocalAccounts {
     const { shown, record } = makeLoginToken(name, nowMs, tokenLifetimeMs)
     const changed = await this.#change(name, (current) => {
       const user = decide(current)
+      if (user.ok && user.value.disabledMs !== undefined) return err({ kind: 'disabled' })
       return user.ok ? ok(afterLocalSignIn(user.value, record, nowMs, reachedMs())) : user
     })
     return changed.ok ? ok({ ...shown, user: name, groups: changed.value.groups }) : changed
@@ -193,7 +196,7 @@ export class LocalAccounts {
     const expiresMs = Date.now() + LINK_LIFETIME_MS
     const link = { sha256: digestOf(code), expiresMs }
     const changed = await this.#change(name, (user) => decide(user, link))
-    return changed.ok ? ok({ user: showUser(changed.value), code, expiresMs }) : changed
+    return changed.ok ? ok({ user: changed.value, code, expiresMs }) : changed
   }
 
   async #change(name: string, decide: Decide): Answer<UserRecord> {

@@ -69,6 +69,7 @@ export class PersonalTokens implements TokenVerifier {
     const token = user?.tokens.find((each) => each.sha256 === sha256)
     if (user === undefined || token === undefined) return err(isCurrent ? ENDED : UNAVAILABLE)
     if (user.local === undefined && !this.#options.hasProvider) return err(PROVIDER_GONE)
+    if (user.disabledMs !== undefined) return err(DISABLED)
     const { expiresMs = 0 } = token
     const nowMs = Date.now()
     if (expiresMs <= nowMs) return err(expiredToken(expiresMs, SIGN_IN_AGAIN))
@@ -98,6 +99,7 @@ export class PersonalTokens implements TokenVerifier {
     return createPrincipal({
       name: `user:${user.name}`,
       isAnonymous: false,
+      nameReusedMs: user.nameReusedMs,
       permissions: this.#options.policy().ofUser(user, token),
       login: token.isLogin ? { user: user.name, token: token.name } : undefined,
     })
@@ -114,6 +116,13 @@ function suspended(reason: string): Problem {
     detail: `This token is suspended: ${reason}. It works again after aether login.`,
     next: 'Sign in again: aether login',
   }
+}
+
+const DISABLED: Problem = {
+  status: 401,
+  title: 'User disabled',
+  kind: 'disabled',
+  detail: 'An administrator has disabled the user of this token.',
 }
 
 const ENDED: Problem = {

@@ -19,6 +19,11 @@ export class SignInLimits {
   readonly #failuresOfClient = new FailureLimit(FAILURES_OF_CLIENT_MAX)
   readonly #failuresOfPeer = new FailureLimit(FAILURES_OF_PEER_MAX)
 
+  /** Returns how long the name stays locked; 0 if it is not. */
+  lockMs(name: string): number {
+    return this.#failuresOfName.waitMs(name, performance.now())
+  }
+
   /** Counts an attempt as failed. Call the returned function if it does not fail. */
   begin(address: ClientAddress, name: string | undefined): Result<() => void, RateLimited> {
     const nowMs = performance.now()

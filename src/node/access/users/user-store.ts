@@ -24,22 +24,32 @@ const LocalLogin = z.strictObject({
   link: z.optional(z.strictObject({ sha256: z.string(), expiresMs: z.number() })),
 })
 
-const UserRecord = z.extend(z.omit(User, { isLocal: true, linkExpiresMs: true }), {
-  /** Local users have 2. Nodes before 0.5.0 refuse it, or they would ask the provider about them. */
-  format: z.literal([1, 2]),
-  subject: z.string(),
-  /** Encrypted by `TokenCipher`. */
-  refreshToken: z.optional(z.string()),
-  /** When a node last began to ask the provider. */
-  checkedMs: z.number(),
-  /** That node has not stored the answer yet, and no other may ask meanwhile. */
-  isBeingChecked: z.optional(z.boolean()),
-  tokens: Tokens,
-  local: z.optional(LocalLogin),
-})
+const UserRecord = z.extend(
+  z.omit(User, { isLocal: true, linkExpiresMs: true, clusterTokens: true }),
+  {
+    /** Local users have 2. Nodes before 0.5.0 refuse it, or they would ask the provider about them. */
+    format: z.literal([1, 2]),
+    subject: z.string(),
+    /** Encrypted by `TokenCipher`. */
+    refreshToken: z.optional(z.string()),
+    /** When a node last began to ask the provider. */
+    checkedMs: z.number(),
+    /** That node has not stored the answer yet, and no other may ask meanwhile. */
+    isBeingChecked: z.optional(z.boolean()),
+    tokens: Tokens,
+    local: z.optional(LocalLogin),
+    /** When an earlier user with this name was removed. */
+    nameReusedMs: z.optional(z.number()),
+    /** Failed sign-ins before this time do not count. */
+    unlockedMs: z.optional(z.number()),
+  },
+)
 
 /** Nodes of 0.3.0 accept all `tokens`, so those of a suspended user are stored beside them. */
 const StoredUser = z.extend(UserRecord, { suspendedTokens: z.optional(Tokens) })
+
+/** Replaces the record of a removed user. Older nodes treat it as no user, too. */
+const Tombstone = z.object({ removedMs: z.number() })
 
 /** A person with all their tokens, so that one write ends them all. */
 export type UserRecord = Infer<typeof UserRecord>
@@ -55,6 +65,8 @@ export type UserStoreOptions = {
   /** Called after each change that this node has made. */
   readonly onChange: (change: UserChange) => void
 }
+
+export const USER_SPACE = 'users'
 
 const PARTITION_KEY = 'users'
 
@@ -98,7 +110,7 @@ export class UserStore {
     name: string,
     decide: (user: UserRecord | undefined) => Result<UserRecord | undefined, E>,
   ): Promise<Result<UserChange, E | Unavailable | OutcomeUnknown>> {
-    const { newRequestId, onChange } = this.#options
+    const { onChange } = this.#options
     const sortKey = userIdOf(name)
     return retryOnConflict(CONTENDED, async () => {
       const entry = await this.#space.get(PARTITION_KEY, sortKey)
@@ -106,17 +118,20 @@ export class UserStore {
       const before = entry.value && decode(entry.value.value)
       const decided = decide(before)
       if (!decided.ok) return decided
-      const change = { before, after: decided.value }
-      if (change.after === before) return ok(change)
-      const value = change.after && encode(change.after)
-      if (value !== undefined && value.length > VALUE_BYTES_MAX) return err(TOO_LARGE)
+      if (decided.value === before) return ok({ before, after: before })
+      const nameReusedMs = before?.nameReusedMs ?? (entry.value && removalTimeOf(entry.value.value))
+      const change = { before, after: decided.value && { ...decided.value, nameReusedMs } }
+      const value = change.after
+        ? encode(change.after)
+        : Buffer.from(JSON.stringify({ removedMs: Date.now() }))
+      if (value.length > VALUE_BYTES_MAX) return err(TOO_LARGE)
       const condition = entry.value?.version ?? 'absent'
-      const operation: MapOperation =
-        value === undefined
-          ? { kind: 'delete', sortKey, condition }
-          : { kind: 'put', sortKey, value, condition }
-      const options = { requestId: newRequestId() }
-      const written = await this.#space.write(PARTITION_KEY, [operation], options)
+      const operation: MapOperation = { kind: 'put', sortKey, value, condition }
+      let written = await this.#write(operation)
+      // A full disk accepts only deletes, and must not prevent a removal.
+      if (!written.ok && written.error.kind === 'no-space' && change.after === undefined) {
+        written = await this.#write({ kind: 'delete', sortKey, condition })
+      }
       if (written.ok) {
         onChange(change)
         return ok(change)
@@ -126,8 +141,14 @@ export class UserStore {
     })
   }
 
+  #write(operation: MapOperation) {
+    return this.#space.write(PARTITION_KEY, [operation], {
+      requestId: this.#options.newRequestId(),
+    })
+  }
+
   get #space(): MapSpace {
-    return this.#options.map.space('users')
+    return this.#options.map.space(USER_SPACE)
   }
 }
 
@@ -146,4 +167,15 @@ function decode(bytes: Uint8Array): UserRecord | undefined {
   if (stored === undefined) return undefined
   const { suspendedTokens, ...user } = stored
   return { ...user, tokens: suspendedTokens ?? user.tokens }
+}
+
+function removalTimeOf(bytes: Uint8Array): number | undefined {
+  return Tombstone.safeParse(JSON.parse(Buffer.from(bytes).toString())).data?.removedMs
+}
+
+/** Invalidates the invitation link in a record from a backup: it may have been used since. */
+export function withExpiredLink(bytes: Uint8Array): Uint8Array {
+  const user = decode(bytes)
+  if (user?.local?.link === undefined) return bytes
+  return encode({ ...user, local: { link: { sha256: '', expiresMs: 0 } } })
 }

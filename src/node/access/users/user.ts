@@ -1,4 +1,5 @@
 /** How the record of a user changes. Pure. */
+import type { Token } from '../../../api-types/tokens.ts'
 import type { User } from '../../../api-types/users.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { isExpired, showToken, type TokenRecord } from '../token.ts'
@@ -19,6 +20,7 @@ export type UserRefusal = {
     | 'too-many'
     | 'unknown-token'
     | 'signed-out'
+    | 'disabled'
 }
 
 /**
@@ -35,6 +37,7 @@ export function afterSignIn(
   if (user?.local !== undefined) return err({ kind: 'local-account' })
   // A new person with the name of an earlier one must not inherit their grants.
   if (user !== undefined && user.subject !== account.subject) return err({ kind: 'other-account' })
+  if (user?.disabledMs !== undefined) return err({ kind: 'disabled' })
   // Some providers issue a refresh token only at the first consent. A refused one is of no use.
   const earlierRefreshToken = user?.leftMs === undefined ? user?.refreshToken : undefined
   return ok({
@@ -47,6 +50,7 @@ export function afterSignIn(
     signedInMs: nowMs,
     confirmedMs: nowMs,
     checkedMs: nowMs,
+    unlockedMs: user?.unlockedMs,
     tokens: withLogin(user?.tokens ?? [], token, reachedMs),
   })
 }
@@ -81,6 +85,25 @@ export function withoutToken(user: UserRecord, name: string): Result<UserRecord,
     : err({ kind: 'unknown-token' })
 }
 
+export function unlocked(user: UserRecord, nowMs: number): UserRecord {
+  return { ...user, lockedUntilMs: undefined, unlockedMs: nowMs }
+}
+
+/** Finds the valid cluster tokens that a user created, directly or with such a token. */
+export function clusterTokensOf(
+  user: UserRecord,
+  all: readonly TokenRecord[],
+  nowMs: number,
+): Token[] {
+  const createdBy = (creator: string, sinceMs = 0) =>
+    all.filter((token) => token.createdBy === creator && (token.createdMs ?? 0) >= sinceMs)
+  const found = new Set(createdBy(`user:${user.name}`, user.nameReusedMs))
+  for (const { name, createdMs } of found) {
+    for (const token of createdBy(name, createdMs)) found.add(token)
+  }
+  return [...found].filter((token) => !isExpired(token, nowMs)).map((token) => showToken(token))
+}
+
 /** Ascending and each once, without those that no grant could name. */
 export function normalGroups(groups: readonly string[]): string[] {
   return [...new Set(groups.filter(isPrintableName))].sort()
@@ -99,6 +122,8 @@ export function showUser(user: UserRecord, lastUses?: ReadonlyMap<string, number
     leftMs,
     suspendedBecause,
     warning,
+    disabledMs: user.disabledMs,
+    lockedUntilMs: user.lockedUntilMs,
     tokens,
     ...local,
   }

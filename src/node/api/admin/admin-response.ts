@@ -2,7 +2,7 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { BYTES, JSON_LINES } from '../../../api-types/endpoint.ts'
 import type { AdminProgress, Download, Exchange } from '../../../slice/index.ts'
-import { HEARTBEAT_MS, jsonLine, sendJson } from '../../http/json.ts'
+import { HEARTBEAT_MS, JSON_LINES_HEADERS, jsonLine, sendJson } from '../../http/json.ts'
 import type { ApiRefusal } from '../api-refusal.ts'
 
 /** How often a person needs to see progress. Calls that end sooner get a plain answer. */
@@ -76,7 +76,7 @@ export class AdminResponse implements Disposable {
     const progress = this.#unsent
     const isQuiet = progress === undefined && performance.now() - this.#lastWriteMs < HEARTBEAT_MS
     if (isQuiet || response.writableNeedDrain) return
-    if (!response.headersSent) response.writeHead(200, { 'Content-Type': JSON_LINES })
+    if (!response.headersSent) response.writeHead(200, JSON_LINES_HEADERS)
     response.write(progress === undefined ? '\n' : jsonLine({ progress }))
     this.#unsent = undefined
     this.#lastWriteMs = performance.now()

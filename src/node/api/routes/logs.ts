@@ -1,11 +1,10 @@
 import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { getBlueprintLog, type LogLine } from '../../../api-types/blueprints.ts'
-import { JSON_LINES } from '../../../api-types/endpoint.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import type { Authenticator } from '../../access/authenticator.ts'
 import { closeWhenUnauthorized } from '../../http/credentials.ts'
-import { HEARTBEAT_MS, jsonLine } from '../../http/json.ts'
+import { HEARTBEAT_MS, JSON_LINES_HEADERS, jsonLine } from '../../http/json.ts'
 import { type ApiRefusal, notFound } from '../api-refusal.ts'
 import { platformRefusal } from '../platform-refusal.ts'
 import { type Route, rawRoute } from '../route.ts'
@@ -31,7 +30,7 @@ export function logRoutes(platform: Platform, authenticator: Authenticator): Rou
       const hasLogs = lines.length > 0 || (await logs.last(owner, 1)).length > 0
       const refusal = hasLogs ? undefined : refuseUnknown(platform, name, query.slice)
       if (refusal !== undefined) return refusal
-      response.writeHead(200, { 'Content-Type': JSON_LINES })
+      response.writeHead(200, JSON_LINES_HEADERS)
       response.write(missingOutput(platform, owner, silent).map(jsonLine).join(''))
       if (query.follow && request.method !== 'HEAD') {
         closeWhenUnauthorized(authenticator, exchange)

@@ -1,17 +1,25 @@
-import { getBackupStatus, type ScheduleStatus } from '../../../api-types/backup-status.ts'
+import {
+  getBackupStatus,
+  type ScheduleStatus,
+  startBackup,
+} from '../../../api-types/backup-status.ts'
 import { getDiagnostics, type NodeDiagnostics } from '../../../api-types/diagnostics.ts'
 import { getJobs } from '../../../api-types/jobs.ts'
 import { getRequestHistory, type NodeHistory } from '../../../api-types/request-history.ts'
 import { getStorageStatus, type StorageReport } from '../../../api-types/storage.ts'
+import type { NodeId } from '../../../base/ids.ts'
 import type { JobStatus } from '../../../base/jobs.ts'
 import type { ControlStore } from '../../../base/port.ts'
 import { err, ok } from '../../../base/result.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import { LAST_BACKUP } from '../../backup/control-keys.ts'
 import { HISTORY_STEP_MS, HISTORY_WINDOW_MS } from '../../metrics/request-history.ts'
-import { unanswered } from '../api-refusal.ts'
+import { conflict, unanswered } from '../api-refusal.ts'
 import { type Route, route } from '../route.ts'
 import { FILES } from './s3-keys.ts'
+
+/** The node only wakes its backup job before it responds. */
+const START_TIMEOUT_MS = 5_000
 
 /** What each node knows only of itself, collected from all by the node that is asked. */
 export function nodeReportRoutes(platform: Platform, control: ControlStore): Route[] {
@@ -38,6 +46,17 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
       const { told, silent } = await platform.askAll<NodeDiagnostics>('diagnostics')
       const nodes = told.map(({ node, answer }) => ({ node, ...answer }))
       return ok({ nodes, silent, oldS3Keys: platform.clientKeys.withPrevious(FILES) })
+    }),
+
+    route(startBackup, async ({ body: { node } }) => {
+      const started = await platform.ask<boolean>(node as NodeId, 'start-backup', START_TIMEOUT_MS)
+      if (!started.ok) {
+        const reason = `${node} is no member, is down, or runs an older version`
+        return err(unanswered({ kind: 'unavailable', reason }, 'See aether cluster status'))
+      }
+      if (started.value) return ok({ node })
+      const next = 'Add [backup] to its aether.toml, or run: aether backup create <directory>'
+      return err(conflict('no-schedule', `${node} has no configured backup.`, next))
     }),
 
     route(getBackupStatus, async () => {

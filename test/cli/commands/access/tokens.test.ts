@@ -8,7 +8,9 @@ test('create gives a script the token alone, and tells people what it is', async
   expect(await run(['create', 'ci', '--role', 'deploy', '--token', 'secret'])).toEqual({
     exitCode: 0,
     stdout: 'aether_new\n',
-    stderr: 'The token ci (deploy), shown this once:\n',
+    stderr: expect.stringMatching(
+      /^This is a cluster token.*\nThe token ci \(deploy\), shown this once:\n$/,
+    ),
   })
   const [request] = server.requests
   expect(request?.line).toBe('POST /api/v1/tokens')
@@ -40,7 +42,7 @@ test('list shows a table', async () => {
     exitCode: 0,
     stderr: '',
     stdout:
-      'name   role    created     expires  last used\nadmin  admin   ?           never    -\nci     deploy  2026-03-01  never    -\n',
+      'name   role    created     expires  last used  created by\nadmin  admin   ?           never    -          unknown\nci     deploy  2026-03-01  never    -          unknown\n',
   })
 })
 
@@ -48,14 +50,17 @@ test('list names the blueprint that a token may release', async () => {
   const token = { name: 'shop-ci', role: 'release', blueprint: 'shop' }
   const { run } = await answering({ tokens: [token] })
   expect((await run(['list'])).stdout).toBe(
-    'name     role          created  expires  last used\nshop-ci  release shop  ?        never    -\n',
+    'name     role          created  expires  last used  created by\nshop-ci  release shop  ?        never    -          unknown\n',
   )
 })
 
 test('revoke names the token that it takes away', async () => {
   const { server, run } = await answering(CI)
   expect((await run(['revoke', 'ci'])).stdout).toMatch(/^ci is revoked/)
-  expect(server.requests.map(({ line }) => line)).toEqual(['DELETE /api/v1/tokens/ci'])
+  expect(server.requests.map(({ line }) => line)).toEqual([
+    'GET /api/v1/me',
+    'DELETE /api/v1/tokens/ci',
+  ])
 })
 
 test.each([

@@ -65,6 +65,8 @@ export function refusalOfAccount(refusal: AccountRefusal): ApiRefusal {
         'Another account of the identity provider has used this name here before.',
         'An administrator frees it, without its grants: aether user remove <name>',
       )
+    case 'disabled':
+      return problem(403, 'User disabled', kind, 'An administrator has disabled this user.')
     case 'signed-out':
       return conflict(kind, 'Your sign-in has ended.', 'Sign in again: aether login')
     case 'name-taken':

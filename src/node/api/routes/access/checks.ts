@@ -1,4 +1,5 @@
 /** What the routes for rights check before they change something. */
+import type { IncomingMessage } from 'node:http'
 import { storesBehind } from '../../../../api-types/group-members.ts'
 import { listRepositories } from '../../../../api-types/repositories.ts'
 import type { ScopedRole } from '../../../../api-types/tokens.ts'
@@ -15,7 +16,8 @@ export type AccessRouteParts = {
   readonly access: AccessControl
   readonly repository: InlineService
   readonly platform: Platform
-  readonly publicUrl: string | undefined
+  /** Returns undefined without the setting `public_url`. */
+  readonly publicUrlFor: (request: IncomingMessage) => string | undefined
 }
 
 /** Older nodes would refuse what is created, so that builds fail now and then. */
@@ -64,4 +66,20 @@ export async function membersOf(
   const names = all.map((each) => each.name)
   if (names.includes(name)) return ok(storesBehind(all, name))
   return err(notFound(`There is no repository '${name}'. There are ${names.join(', ')}.`))
+}
+
+/** Warns that users and grants restrict nobody while loopback needs no token. */
+export function openAccessWarning({ anonymous }: AccessControl): string | undefined {
+  if (anonymous !== 'all') return undefined
+  return 'anyone who reaches this node can still read, deploy and delete without a token, also through a proxy that adds no forwarding headers: aether access require-tokens'
+}
+
+/** Joins clauses, since a response has a single warning. */
+export function joinWarnings(...clauses: readonly (string | undefined)[]): string | undefined {
+  const [first, ...others] = clauses.filter((clause) => clause !== undefined)
+  if (first === undefined) return undefined
+  return others.reduce(
+    (text, next) => `${text}${text.endsWith('?') ? '' : '.'} Also, ${next}`,
+    first,
+  )
 }

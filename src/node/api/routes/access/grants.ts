@@ -4,6 +4,7 @@ import {
   type Grant,
   listGrants,
   removeGrant,
+  requireTokens,
   splitByArtifact,
 } from '../../../../api-types/grants.ts'
 import { ARTIFACT_REPO } from '../../../../api-types/repositories.ts'
@@ -22,7 +23,9 @@ import { type Route, route } from '../../route.ts'
 import {
   type AccessRouteParts,
   checkRepositories,
+  joinWarnings,
   membersOf,
+  openAccessWarning,
   refusalFor,
   requireUpgrade,
 } from './checks.ts'
@@ -53,9 +56,10 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
         return err(added.error.kind === 'too-many' ? TOO_MANY : unanswered(added.error, SEE_GRANTS))
       }
       if (added.value) await audit(describeGrant(grant))
-      const warning = both(
+      const warning = joinWarnings(
         whyNotInEffect(parts, grant) ?? rights.value.warning,
         await warningOnTarget(parts.repository, grant),
+        openAccessWarning(access),
       )
       return ok({ grant, isNew: added.value, warning })
     }),
@@ -70,6 +74,13 @@ export function grantRoutes(parts: AccessRouteParts): Route[] {
       }
       await audit(describeGrant(grant))
       return ok({ grant })
+    }),
+
+    route(requireTokens, async ({ body: { isRequired } }) => {
+      const refusal = await requireUpgrade(access, 'required-tokens')
+      if (refusal !== undefined) return err(refusal)
+      const set = await access.tokenRequirement.set(isRequired)
+      return set.ok ? ok({ anonymous: access.anonymous }) : err(unanswered(set.error, 'Try again.'))
     }),
 
     route(checkAccess, async ({ query }) => {
@@ -108,12 +119,6 @@ function whyNotInEffect({ platform }: AccessRouteParts, grant: Grant): string | 
   if (!isForArtifact(grant) || !WITHOUT_ARTIFACT_GRANTS.test(version)) return undefined
   const remedy = `aether infra upgrade ${ARTIFACT_REPO}`
   return `${ARTIFACT_REPO} ${version} allows nothing by a grant on one artifact: ${remedy}`
-}
-
-/** An answer has one warning. */
-function both(first: string | undefined, second: string | undefined): string | undefined {
-  if (first === undefined || second === undefined) return first ?? second
-  return `${first}${first.endsWith('?') ? '' : '.'} Also, ${second}`
 }
 
 function describeGrant(grant: Grant): string {

@@ -2,10 +2,11 @@ import type { Route } from '../../route.ts'
 import type { AccessRouteParts } from './checks.ts'
 import { grantRoutes } from './grants.ts'
 import { localUserRoutes } from './local-users.ts'
+import { ownRoutes } from './own-account.ts'
 import { signInRoutes } from './sign-in.ts'
 import { tokenRoutes } from './tokens.ts'
 import { trustRoutes } from './trust.ts'
-import { ownRoutes, userRoutes } from './users.ts'
+import { userRoutes } from './users.ts'
 
 export type { AccessRouteParts }
 

@@ -17,16 +17,16 @@ import { userIdOf } from '../../../access/users/user-store.ts'
 import { type ApiRefusal, conflict, unanswered } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
 import { NO_PROVIDER, refusalOfAccount } from './account-refusal.ts'
-import { type AccessRouteParts, requireUpgrade } from './checks.ts'
-import { unknownUser } from './users.ts'
+import { type AccessRouteParts, joinWarnings, openAccessWarning, requireUpgrade } from './checks.ts'
+import { describeUser, unknownUser } from './users.ts'
 
 /** What only local users have: a password and groups that are set here. */
-export function localUserRoutes({ access, publicUrl }: AccessRouteParts): Route[] {
+export function localUserRoutes({ access, publicUrlFor }: AccessRouteParts): Route[] {
   const { localAccounts, users } = access
   const refusalFor = async (name: string, refusal: LocalRefusal) =>
     refusal.kind === 'unknown-user' ? await unknownUser(users, name) : refusalOfAccount(refusal)
   return [
-    route(addUser, async ({ body, audit }) => {
+    route(addUser, async ({ body, exchange, audit }) => {
       const name = normalUserName(body.name)
       const refusal =
         (await requireUpgrade(access, 'local-users')) ?? (await requireFreeName(access, name))
@@ -35,7 +35,13 @@ export function localUserRoutes({ access, publicUrl }: AccessRouteParts): Route[
       if (!added.ok) return err(refusalOfAccount(added.error))
       const { groups } = added.value.user
       await audit(`user:${name} (groups: ${groups.join(', ')})`)
-      return ok({ ...added.value, publicUrl, warning: await warningOnGroups(access, groups) })
+      const warning = joinWarnings(await warningOnGroups(access, groups), openAccessWarning(access))
+      return ok({
+        ...added.value,
+        user: showUser(added.value.user),
+        publicUrl: publicUrlFor(exchange.request),
+        warning,
+      })
     }),
 
     route(changeUser, async ({ params, body, audit }) => {
@@ -47,12 +53,13 @@ export function localUserRoutes({ access, publicUrl }: AccessRouteParts): Route[
       return ok({ user, warning: await warningOnGroups(access, user.groups) })
     }),
 
-    route(resetUser, async ({ params, audit }) => {
+    route(resetUser, async ({ params, exchange, audit }) => {
       const name = normalUserName(params.name)
       const reset = await localAccounts.reset(name)
       if (!reset.ok) return err(await refusalFor(name, reset.error))
       await audit(`user:${name}`)
-      return ok({ ...reset.value, publicUrl })
+      const user = describeUser(access, reset.value.user)
+      return ok({ ...reset.value, user, publicUrl: publicUrlFor(exchange.request) })
     }),
 
     route(changePassword, async ({ principal: { login }, body, exchange, audit }) => {

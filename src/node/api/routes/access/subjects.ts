@@ -69,7 +69,8 @@ export async function rightsOf({ access, platform }: AccessRouteParts, subject: 
 }
 
 const WHILE_REQUIRED = 'The grants of a blueprint count while its `requires` names the repository.'
-const ONLY_ON_LOOPBACK = 'Requests through a proxy lack what loopback allows.'
+const ONLY_ON_LOOPBACK =
+  'Requests through a proxy that adds no forwarding headers count as loopback. To close it: aether access require-tokens'
 
 async function rightsOfUser(access: AccessControl, name: string): Explained {
   const { accounts, users, policy } = access
@@ -79,6 +80,9 @@ async function rightsOfUser(access: AccessControl, name: string): Explained {
     const note = `${name} has never signed in, so their groups are not known.`
     const warning = await whyNobody(access, `user:${name}`)
     return ok({ permissions: policy.ofUser({ name, groups: [] }), note, warning })
+  }
+  if (user.value.disabledMs !== undefined) {
+    return ok({ permissions: [], warning: `${name} is disabled` })
   }
   const reason = suspensionOf(accounts.current(user.value))
   if (reason !== undefined)

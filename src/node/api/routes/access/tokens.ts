@@ -4,9 +4,11 @@ import {
   keepPassword,
   listTokens,
   revokeToken,
+  type Token,
 } from '../../../../api-types/tokens.ts'
 import { err, ok } from '../../../../base/result.ts'
 import { shellWord } from '../../../../base/shell-word.ts'
+import type { Principal } from '../../../../slice/index.ts'
 import type { NoAnswer } from '../../../access/control-table.ts'
 import { hashPassword } from '../../../access/password-hash.ts'
 import { isRestricted, showToken } from '../../../access/token.ts'
@@ -19,6 +21,11 @@ import { type AccessRouteParts, checkRepositories, checkRole, requireUpgrade } f
 export function tokenRoutes(parts: AccessRouteParts): Route[] {
   const { access } = parts
   const { tokens, grants, lastUse } = access
+  // Older nodes reject a token with limits if it has a field that they do not know.
+  const withCreator = (token: Token, { name }: Principal): Token =>
+    isRestricted(token) && !access.isKnownByAll('offboarding')
+      ? token
+      : { ...token, createdBy: name }
   return [
     route(listTokens, async () => {
       const [listed, lastUses] = await Promise.all([tokens.list(), lastUse.all()])
@@ -28,7 +35,7 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
       return ok({ tokens: listed.value.map((token) => showToken(token, times)) })
     }),
 
-    route(createToken, async ({ body: { lifetimeMs, ...fields }, audit }) => {
+    route(createToken, async ({ body: { lifetimeMs, ...fields }, principal, audit }) => {
       const { name } = fields
       const token = { ...fields, expiresMs: lifetimeMs && Date.now() + lifetimeMs }
       const refusal =
@@ -36,7 +43,7 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
         (await checkRepositories(parts, token.repositories)) ??
         (isRestricted(token) ? await requireUpgrade(access) : undefined)
       if (refusal !== undefined) return err(refusal)
-      const created = await tokens.create(token)
+      const created = await tokens.create(withCreator(token, principal))
       if (created.ok) {
         await audit(`token ${name} (${describeRole(token)})`)
         return created
@@ -44,7 +51,7 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
       return err(notCreated(name, created.error))
     }),
 
-    route(keepPassword, async ({ body: { lifetimeMs, password, ...fields }, audit }) => {
+    route(keepPassword, async ({ body: { lifetimeMs, password, ...fields }, principal, audit }) => {
       const { name, userName } = fields
       const token = { ...fields, expiresMs: Date.now() + lifetimeMs }
       const refusal =
@@ -63,7 +70,10 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
           ),
         )
       }
-      const created = await tokens.create(token, await hashPassword(password))
+      const created = await tokens.create(
+        withCreator(token, principal),
+        await hashPassword(password),
+      )
       if (!created.ok) return err(notCreated(name, created.error))
       await audit(`token ${name} (${describeRole(token)}, the password of ${userName})`)
       const { token: _text, ...shown } = created.value

@@ -1,110 +1,113 @@
-import { splitByArtifact } from '../../../../api-types/grants.ts'
 import {
-  createOwnToken,
-  describeRole,
-  listOwnTokens,
-  revokeOwnToken,
-  type ScopedRole,
-} from '../../../../api-types/tokens.ts'
-import { listUsers, removeUser, whoAmI } from '../../../../api-types/users.ts'
+  disableUser,
+  enableUser,
+  listUsers,
+  removeUser,
+  revokeUserToken,
+  type User,
+  unlockUser,
+} from '../../../../api-types/users.ts'
 import { suggestNear } from '../../../../base/nearest.ts'
-import { err, ok } from '../../../../base/result.ts'
-import { maySomewhere, type Principal } from '../../../../slice/index.ts'
+import { err, ok, type Result } from '../../../../base/result.ts'
 import type { AccessControl } from '../../../access/access-control.ts'
-import { showToken } from '../../../access/token.ts'
 import { normalUserName } from '../../../access/users/identity-provider.ts'
-import { showUser } from '../../../access/users/user.ts'
-import { type UserStore, userIdOf } from '../../../access/users/user-store.ts'
-import { type ApiRefusal, badRequest, notFound, unanswered } from '../../api-refusal.ts'
+import { clusterTokensOf, showUser, unlocked } from '../../../access/users/user.ts'
+import { type UserRecord, type UserStore, userIdOf } from '../../../access/users/user-store.ts'
+import { type ApiRefusal, conflict, notFound, unanswered } from '../../api-refusal.ts'
 import { type Route, route } from '../../route.ts'
-import { NO_PROVIDER, refusalOfAccount, SEE_USERS } from './account-refusal.ts'
-import { type AccessRouteParts, checkRepositories, checkRole } from './checks.ts'
+import { refusalOfAccount, SEE_USERS } from './account-refusal.ts'
+import { requireUpgrade } from './checks.ts'
 
-/** What people do for themselves. */
-export function ownRoutes(parts: AccessRouteParts): Route[] {
-  const { accounts, users, lastUse } = parts.access
-  return [
-    route(whoAmI, ({ principal: { name, permissions: all = [], login, releases } }) => {
-      const shown = all.map(({ action, repository, groupId }) => ({
-        action,
-        repository,
-        groupId,
-      }))
-      const [permissions, artifactPermissions] = splitByArtifact(shown)
-      return ok({ name, permissions, artifactPermissions, loginToken: login?.token, releases })
-    }),
-
-    route(listOwnTokens, async ({ principal: { login } }) => {
-      const [user, times] = await Promise.all([
-        users.get(userIdOf(`${login?.user}`)),
-        lastUse.all(),
-      ])
-      if (!user.ok) return err(unanswered(user.error, 'Try again.'))
-      const lastUses = times.ok ? times.value : undefined
-      const tokens = (user.value?.tokens ?? []).map((it) => showToken(it, lastUses))
-      return ok({ tokens, isLocalUser: user.value?.local && true })
-    }),
-
-    route(createOwnToken, async ({ principal, body, audit }) => {
-      const { login } = principal
-      if (login === undefined) return err(NO_PROVIDER)
-      const refusal = body.role === 'release' ? NOT_PERSONAL : checkRole(body)
-      if (refusal !== undefined) return err(refusal)
-      const created = await accounts.createToken(login.user, body)
-      if (!created.ok) return err(refusalOfAccount(created.error))
-      await audit(`personal token ${body.name} (${describeRole(body)})`)
-      return ok({ ...created.value, warning: await whyUseless(parts, principal, body) })
-    }),
-
-    route(revokeOwnToken, async ({ principal: { login }, params: { name } }) => {
-      if (login === undefined) return err(NO_PROVIDER)
-      const revoked = await accounts.revokeToken(login.user, name)
-      return revoked.ok ? revoked : err(refusalOfAccount(revoked.error))
-    }),
-  ]
-}
-
-/** A limit of a personal token that leaves none of its owner's rights. It names nothing hidden. */
-async function whyUseless(
-  parts: AccessRouteParts,
-  owner: Principal,
-  { repositories = [], groupIds = [] }: ScopedRole,
-): Promise<string | undefined> {
-  for (const repository of repositories) {
-    const isReadable = maySomewhere(owner, 'read', { repository })
-    if (isReadable && (await checkRepositories(parts, [repository])) === undefined) continue
-    return `you may read no hosted or proxy repository ${repository}, so that limit allows nothing`
-  }
-  const groupId = groupIds.find((each) => !maySomewhere(owner, 'read', { groupId: each }))
-  return groupId && `you may read nothing in ${groupId}, so that limit allows nothing`
-}
-
-const NOT_PERSONAL = badRequest('Only an administrator makes tokens with the role release.')
-
-/** What administrators do with people. */
-export function userRoutes({ accounts, users, grants, lastUse }: AccessControl): Route[] {
+/** What administrators do with users, whether local or of an identity provider. */
+export function userRoutes(access: AccessControl): Route[] {
+  const { accounts, users, grants, lastUse } = access
   return [
     route(listUsers, async () => {
       const [listed, times] = await Promise.all([users.list(), lastUse.all()])
       if (!listed.ok) return err(unanswered(listed.error, 'Try again.'))
       const lastUses = times.ok ? times.value : undefined
-      const shown = listed.value.map((user) => showUser(accounts.current(user), lastUses))
+      const shown = listed.value.map((user) => describeUser(access, user, lastUses))
       return ok({ users: shown, warning: accounts.warning })
     }),
 
     route(removeUser, async ({ params }) => {
-      const name = normalUserName(params.name)
+      const user = await findUser(users, params.name)
+      if (!user.ok) return user
+      const { name } = user.value
       // The grants go first: whoever gets the free name must not find them.
-      const removed = await users.get(userIdOf(name))
-      if (!removed.ok) return err(unanswered(removed.error, SEE_USERS))
-      if (removed.value === undefined) return err(await unknownUser(users, name))
       const ungranted = await grants.removeAllOf(`user:${name}`)
       const changed = ungranted.ok
         ? await users.change<never>(name, () => ok(undefined))
         : ungranted
-      return changed.ok ? ok(showUser(removed.value)) : err(unanswered(changed.error, SEE_USERS))
+      return changed.ok
+        ? ok(describeUser(access, user.value))
+        : err(unanswered(changed.error, SEE_USERS))
+    }),
+
+    route(disableUser, ({ params: { name }, principal }) => {
+      if (principal.name === `user:${normalUserName(name)}`) return err(OWN_ACCOUNT)
+      return updateUser(access, name, (user) => ({
+        ...user,
+        disabledMs: user.disabledMs ?? Date.now(),
+      }))
+    }),
+
+    route(enableUser, ({ params: { name } }) =>
+      updateUser(access, name, (user) => ({ ...user, disabledMs: undefined })),
+    ),
+
+    route(unlockUser, ({ params: { name } }) =>
+      updateUser(access, name, (user) => unlocked(user, Date.now())),
+    ),
+
+    route(revokeUserToken, async ({ params }) => {
+      const user = await findUser(users, params.name)
+      if (!user.ok) return user
+      const { name, tokens } = user.value
+      const revoked = await accounts.revokeToken(name, params.token)
+      if (revoked.ok) return revoked
+      if (revoked.error.kind !== 'unknown-token') return err(refusalOfAccount(revoked.error))
+      const names = tokens.map((token) => token.name).join(', ') || 'none'
+      return err(notFound(`${name} has no such token. Their tokens: ${names}.`))
     }),
   ]
+}
+
+const OWN_ACCOUNT = conflict(
+  'own-account',
+  'You cannot disable yourself.',
+  'Ask another administrator.',
+)
+
+/** Shows a user to an administrator, with the cluster tokens that would outlive the account. */
+export function describeUser(
+  { accounts, tokens }: AccessControl,
+  user: UserRecord,
+  lastUses?: ReadonlyMap<string, number>,
+): User {
+  const clusterTokens = clusterTokensOf(user, tokens.all, Date.now())
+  return { ...showUser(accounts.current(user), lastUses), clusterTokens }
+}
+
+async function findUser(users: UserStore, given: string): Promise<Result<UserRecord, ApiRefusal>> {
+  const name = normalUserName(given)
+  const user = await users.get(userIdOf(name))
+  if (!user.ok) return err(unanswered(user.error, SEE_USERS))
+  return user.value === undefined ? err(await unknownUser(users, name)) : ok(user.value)
+}
+
+async function updateUser(
+  access: AccessControl,
+  given: string,
+  update: (user: UserRecord) => UserRecord,
+): Promise<Result<User, ApiRefusal>> {
+  const refusal = await requireUpgrade(access, 'offboarding')
+  if (refusal !== undefined) return err(refusal)
+  const name = normalUserName(given)
+  const changed = await access.users.change<never>(name, (user) => ok(user && update(user)))
+  if (!changed.ok) return err(unanswered(changed.error, SEE_USERS))
+  const { after } = changed.value
+  return after ? ok(describeUser(access, after)) : err(await unknownUser(access.users, name))
 }
 
 export async function unknownUser(users: UserStore, name: string): Promise<ApiRefusal> {

@@ -1,0 +1,41 @@
+import { listGrants } from '../../../api-types/grants.ts'
+import { listTokens } from '../../../api-types/tokens.ts'
+import { listUsers, whoAmI } from '../../../api-types/users.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { callApi } from '../../../client/api.ts'
+import { type Failure, refused } from '../../../client/failure.ts'
+import type { Server } from '../../../client/server.ts'
+import { type AccessChange, type AccessLists, lockoutWarning } from '../../../safeguards/lockout.ts'
+import { askYesNo } from '../../input/prompt.ts'
+import { warn } from '../../output/warn.ts'
+import type { Session } from '../../session/session.ts'
+
+/** Warns of a change that ends the caller's own access, and on a terminal asks first. */
+export async function confirmAccessChange(
+  change: AccessChange,
+  session: Session,
+): Promise<Result<void, Failure>> {
+  const { server, environment } = session
+  const me = await callApi(server, whoAmI)
+  if (!me.ok) return me.error.kind === 'no-connection' ? me : ok(undefined)
+  const warning = await lockoutWarning(change, me.value.name, () => readAccessLists(server))
+  if (warning === undefined) return ok(undefined)
+  warn(session, warning)
+  const isConfirmed =
+    environment.stdin.isTTY !== true || (await askYesNo('Continue anyway?', environment))
+  return isConfirmed ? ok(undefined) : err(refused('nothing was changed'))
+}
+
+/** Ignores failures: the change itself reports a missing permission or an outage. */
+async function readAccessLists(server: Server): Promise<AccessLists> {
+  const [users, tokens, grants] = await Promise.all([
+    callApi(server, listUsers),
+    callApi(server, listTokens),
+    callApi(server, listGrants),
+  ])
+  return {
+    users: users.ok ? users.value.users : [],
+    tokens: tokens.ok ? tokens.value.tokens : [],
+    grants: grants.ok ? grants.value.grants : [],
+  }
+}

@@ -1,0 +1,39 @@
+import { revokeToken } from '../../../api-types/tokens.ts'
+import type { User } from '../../../api-types/users.ts'
+import { shellWord } from '../../../base/shell-word.ts'
+import { callApi } from '../../../client/api.ts'
+import { remainingTokensWarning } from '../../../safeguards/credentials.ts'
+import { askYesNo } from '../../input/prompt.ts'
+import { warn } from '../../output/warn.ts'
+import type { Session } from '../../session/session.ts'
+import { confirmAccessChange } from './lockout.ts'
+
+export type OffboardingFlags = { readonly revokeTokens?: true }
+
+/** Lists the cluster tokens that a user created, and revokes them on request. */
+export async function offerToRevoke(user: User, flags: OffboardingFlags, session: Session) {
+  const { server, environment } = session
+  const revokedTokens: string[] = []
+  let exitCode = 0
+  const warning = remainingTokensWarning(user)
+  if (warning !== undefined && !flags.revokeTokens) warn(session, warning)
+  for (const { name } of user.clusterTokens ?? []) {
+    const isWanted = flags.revokeTokens || (await askYesNo(`Revoke ${name}?`, environment))
+    if (!isWanted) {
+      environment.stderr.write(`  aether token revoke ${shellWord(name)}\n`)
+      continue
+    }
+    const confirmed = await confirmAccessChange({ kind: 'revoke-token', name }, session)
+    const revoked = confirmed.ok
+      ? await callApi(server, revokeToken, { params: { name } })
+      : confirmed
+    if (revoked.ok) {
+      revokedTokens.push(name)
+      environment.stderr.write(`Revoked the cluster token ${name}.\n`)
+    } else {
+      exitCode = 1
+      warn(session, `the cluster token ${name} is still valid: ${revoked.error.message}`)
+    }
+  }
+  return { revokedTokens, exitCode }
+}

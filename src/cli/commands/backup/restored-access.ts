@@ -1,0 +1,30 @@
+import { listUsers, type User } from '../../../api-types/users.ts'
+import type { ControlRecord } from '../../../backup/index.ts'
+import { shellWord } from '../../../base/shell-word.ts'
+import { callApi } from '../../../client/api.ts'
+import { plain } from '../../../client/plain.ts'
+import type { Server } from '../../../client/server.ts'
+
+/** Lists who has access again after a restore, since some may have left after the backup. */
+export async function restoredAccess(control: readonly ControlRecord[], server: Server) {
+  const tokens = control.flatMap(({ key }) => /^tokens\/(.+)/.exec(key)?.[1] ?? [])
+  const listed = await callApi(server, listUsers)
+  const users = listed.ok ? listed.value.users : []
+  const entries = [...tokens.map((name) => `  cluster token ${name}`), ...users.map(lineOf)]
+  const lines = entries.length === 0 ? [] : [HEADING, ...entries]
+  if (!listed.ok) lines.push('The restored users could not be listed. Check them: aether user list')
+  return {
+    data: { tokens, users: listed.ok ? users.map(({ name }) => name) : undefined },
+    lines: lines.map(plain),
+  }
+}
+
+const HEADING =
+  'These are back as they were in the backup. Repeat any later removal, revocation or reset:'
+
+function lineOf({ name, tokens, linkExpiresMs, disabledMs }: User): string {
+  const user = `  user ${name}${disabledMs === undefined ? '' : ' (disabled)'}`
+  if (linkExpiresMs !== undefined)
+    return `${user}, who needs a new link: aether user reset ${shellWord(name)}`
+  return `${user}, personal tokens: ${tokens.map((token) => token.name).join(', ') || 'none'}`
+}

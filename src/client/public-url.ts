@@ -1,0 +1,10 @@
+import { whoAmI } from '../api-types/users.ts'
+import { callApi } from './api.ts'
+import { plain } from './plain.ts'
+import type { Server } from './server.ts'
+
+/** Returns the URL to print for links and build files: `public_url`, if the server has one. */
+export async function publicUrlOf(server: Server): Promise<string> {
+  const me = await callApi(server, whoAmI)
+  return plain((me.ok && me.value.publicUrl) || server.url)
+}

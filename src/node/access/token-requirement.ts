@@ -1,0 +1,33 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import { type ControlAccess, ControlTable, type NoAnswer } from './control-table.ts'
+
+export const TOKENS_REQUIRED = 'access/tokens-required'
+
+/** Whether an administrator has turned off the anonymous access of loopback nodes. */
+export class TokenRequirement {
+  readonly #table: ControlTable<true>
+
+  constructor(access: ControlAccess, onChange: () => void) {
+    this.#table = new ControlTable({ access, prefix: TOKENS_REQUIRED, parse: () => true, onChange })
+  }
+
+  open(): Promise<void> {
+    return this.#table.open()
+  }
+
+  close(): void {
+    this.#table.close()
+  }
+
+  get isSet(): boolean {
+    return this.#table.rows.length > 0
+  }
+
+  async set(isRequired: boolean): Promise<Result<void, NoAnswer>> {
+    const key = TOKENS_REQUIRED
+    const written = await this.#table.write([
+      isRequired ? { kind: 'put', key, value: 'true' } : { kind: 'delete', key },
+    ])
+    return written.ok || written.error.kind === 'conflict' ? ok(undefined) : err(written.error)
+  }
+}

@@ -1,0 +1,86 @@
+import { splitByArtifact } from '../../../../api-types/grants.ts'
+import {
+  createOwnToken,
+  describeRole,
+  listOwnTokens,
+  revokeOwnToken,
+  type ScopedRole,
+} from '../../../../api-types/tokens.ts'
+import { whoAmI } from '../../../../api-types/users.ts'
+import { err, ok } from '../../../../base/result.ts'
+import { maySomewhere, type Principal } from '../../../../slice/index.ts'
+import { showToken } from '../../../access/token.ts'
+import { userIdOf } from '../../../access/users/user-store.ts'
+import { badRequest, unanswered } from '../../api-refusal.ts'
+import { type Route, route } from '../../route.ts'
+import { NO_PROVIDER, refusalOfAccount } from './account-refusal.ts'
+import { type AccessRouteParts, checkRepositories, checkRole } from './checks.ts'
+
+/** What people do for themselves. */
+export function ownRoutes(parts: AccessRouteParts): Route[] {
+  const { accounts, users, lastUse } = parts.access
+  return [
+    route(whoAmI, ({ principal, exchange }) => {
+      const { name, permissions: all = [], login, releases } = principal
+      const shown = all.map(({ action, repository, groupId }) => ({
+        action,
+        repository,
+        groupId,
+      }))
+      const [permissions, artifactPermissions] = splitByArtifact(shown)
+      return ok({
+        name,
+        permissions,
+        artifactPermissions,
+        loginToken: login?.token,
+        releases,
+        publicUrl: parts.publicUrlFor(exchange.request),
+      })
+    }),
+
+    route(listOwnTokens, async ({ principal: { login } }) => {
+      const [user, times] = await Promise.all([
+        users.get(userIdOf(`${login?.user}`)),
+        lastUse.all(),
+      ])
+      if (!user.ok) return err(unanswered(user.error, 'Try again.'))
+      const lastUses = times.ok ? times.value : undefined
+      const tokens = (user.value?.tokens ?? []).map((it) => showToken(it, lastUses))
+      return ok({ tokens, isLocalUser: user.value?.local && true })
+    }),
+
+    route(createOwnToken, async ({ principal, body, audit }) => {
+      const { login } = principal
+      if (login === undefined) return err(NO_PROVIDER)
+      const refusal = body.role === 'release' ? NOT_PERSONAL : checkRole(body)
+      if (refusal !== undefined) return err(refusal)
+      const created = await accounts.createToken(login.user, body)
+      if (!created.ok) return err(refusalOfAccount(created.error))
+      await audit(`personal token ${body.name} (${describeRole(body)})`)
+      return ok({ ...created.value, warning: await whyUseless(parts, principal, body) })
+    }),
+
+    route(revokeOwnToken, async ({ principal: { login }, params: { name } }) => {
+      if (login === undefined) return err(NO_PROVIDER)
+      const revoked = await accounts.revokeToken(login.user, name)
+      return revoked.ok ? revoked : err(refusalOfAccount(revoked.error))
+    }),
+  ]
+}
+
+/** A limit of a personal token that leaves none of its owner's rights. It names nothing hidden. */
+async function whyUseless(
+  parts: AccessRouteParts,
+  owner: Principal,
+  { repositories = [], groupIds = [] }: ScopedRole,
+): Promise<string | undefined> {
+  for (const repository of repositories) {
+    const isReadable = maySomewhere(owner, 'read', { repository })
+    if (isReadable && (await checkRepositories(parts, [repository])) === undefined) continue
+    return `you may read no hosted or proxy repository ${repository}, so that limit allows nothing`
+  }
+  const groupId = groupIds.find((each) => !maySomewhere(owner, 'read', { groupId: each }))
+  return groupId && `you may read nothing in ${groupId}, so that limit allows nothing`
+}
+
+const NOT_PERSONAL = badRequest('Only an administrator makes tokens with the role release.')

@@ -1,0 +1,29 @@
+/** What both clients say about tokens and passwords. */
+import type { Token } from '../api-types/tokens.ts'
+import type { User } from '../api-types/users.ts'
+import { shellWord } from '../base/shell-word.ts'
+import { isLoopbackUrl } from './user-text.ts'
+
+export const CLUSTER_TOKEN_NOTE =
+  'This is a cluster token, not a personal one: it stays valid when its creator leaves.'
+
+export const ADMIN_TOKEN_IN_BUILDS =
+  "builds run other people's code, and get an administrator's token"
+
+/** Explains why a build with this new cluster token may get 403 for its dependencies. */
+export function limitedReadingNote({ name, groupIds, repositories }: Token): string | undefined {
+  if ((groupIds ?? repositories) === undefined) return undefined
+  return `The limits hold for reading too. For a build's other libraries: aether grant token:${shellWord(name)} read`
+}
+
+/** Names the cluster tokens that outlive the removal, reset or disabling of their creator. */
+export function remainingTokensWarning({ name, clusterTokens = [] }: User): string | undefined {
+  if (clusterTokens.length === 0) return undefined
+  const tokens = clusterTokens.map((token) => `${token.name} (${token.role})`).join(', ')
+  return `${name} has created cluster tokens, which stay valid until they are revoked: ${tokens}`
+}
+
+export function clearTextWarning(url: string): string | undefined {
+  if (!url.startsWith('http:') || isLoopbackUrl(url)) return undefined
+  return `${url} has no TLS: others can read your password`
+}

@@ -1,0 +1,79 @@
+/** Keeps administrators from ending their own access by accident. */
+import type { Grant } from '../api-types/grants.ts'
+import type { Token } from '../api-types/tokens.ts'
+import type { User } from '../api-types/users.ts'
+
+export type AccessChange =
+  | { readonly kind: 'remove-user' | 'reset-user' | 'revoke-token'; readonly name: string }
+  | { readonly kind: 'set-groups'; readonly name: string; readonly groups: readonly string[] }
+  | { readonly kind: 'revoke-grants'; readonly grants: readonly Grant[] }
+
+/** What the permission to administer comes from. */
+export type AccessLists = {
+  readonly users: readonly User[]
+  readonly tokens: readonly Token[]
+  readonly grants: readonly Grant[]
+}
+
+/**
+ * Returns a clause if the change ends the access of `caller`, which is the name that `/me` reports.
+ * Clients then ask for a confirmation.
+ */
+export async function lockoutWarning(
+  change: AccessChange,
+  caller: string,
+  readLists: () => Promise<AccessLists>,
+): Promise<string | undefined> {
+  switch (change.kind) {
+    case 'revoke-token':
+      return change.name === caller
+        ? `you are signed in with this token. ${NO_WAY_BACK}`
+        : undefined
+    case 'remove-user':
+      return subjectOf(change.name) === caller
+        ? `this is your own account. ${NO_WAY_BACK}`
+        : undefined
+    case 'reset-user':
+      return subjectOf(change.name) === caller ? OWN_RESET : undefined
+    case 'set-groups': {
+      if (subjectOf(change.name) !== caller) return undefined
+      const lists = await readLists()
+      const users = lists.users.map((user) => ({ ...user, groups: change.groups }))
+      return lossOfPermission(caller, lists, { ...lists, users })
+    }
+    case 'revoke-grants': {
+      const revoked = change.grants
+        .filter(({ action }) => action === 'administer')
+        .map(({ subject }) => subject.replace(/^user:(.*)/, (_, name) => subjectOf(name)))
+      if (revoked.length === 0) return undefined
+      const lists = await readLists()
+      const grants = lists.grants.filter(({ subject }) => !revoked.includes(subject))
+      return lossOfPermission(caller, lists, { ...lists, grants })
+    }
+  }
+}
+
+const NO_WAY_BACK = 'Only another administrator can give you access again'
+
+const OWN_RESET =
+  'this is your own account. You are signed out, and need the new link to sign in again'
+
+function subjectOf(userName: string): string {
+  return `user:${userName.trim().normalize().toLowerCase()}`
+}
+
+function lossOfPermission(
+  caller: string,
+  before: AccessLists,
+  after: AccessLists,
+): string | undefined {
+  if (!isAdministrator(caller, before) || isAdministrator(caller, after)) return undefined
+  return `this ends your own permission to administer. ${NO_WAY_BACK}`
+}
+
+function isAdministrator(name: string, { users, tokens, grants }: AccessLists): boolean {
+  if (tokens.some((token) => token.name === name && token.role === 'admin')) return true
+  const groups = users.find((user) => `user:${user.name}` === name)?.groups ?? []
+  const subjects = [name, `token:${name}`, 'authenticated', ...groups.map((it) => `group:${it}`)]
+  return grants.some(({ subject, action }) => action === 'administer' && subjects.includes(subject))
+}
