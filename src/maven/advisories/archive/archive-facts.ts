@@ -3,7 +3,7 @@ import type { Inventory } from '../../../api-types/contents.ts'
 import { text, utf8 } from '../../../base/bytes.ts'
 import { showCount } from '../../../base/text.ts'
 import { decodeUserText } from '../../../base/user-text.ts'
-import { parseSbom } from '../../dependencies/lists/sbom-list.ts'
+import { parseSbom, unlistedComponentsOf } from '../../dependencies/lists/sbom-list.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { decodeXml } from '../../model/xml.ts'
 import { isFileOf, isIndexable, organisationOf, ownAmong, parseGav } from '../contents/names.ts'
@@ -136,7 +136,10 @@ export function listedIn(sbom: Uint8Array): { listed: Gav[]; fault?: string } {
   const content = decodeUserText(sbom)
   const parsed = parseSbom(content, () => unusable++, true)
   const isWhole = /^\s*\{|^SPDXVersion:|<\/(?:\w+:)?(?:bom|RDF|Document|project)>/m.test(content)
-  const all = parsed.ok ? parsed.value.wanted : []
+  const withoutPurl = unlistedComponentsOf(content)
+  // A group without a dot may be a vendor's name, which no advisory knows.
+  unusable += withoutPurl.filter((it) => isIndexable(it) && !it.groupId.includes('.')).length
+  const all = [...(parsed.ok ? parsed.value.wanted : []), ...withoutPurl]
   const listed = all
     .map(({ groupId, artifactId, version }) => ({ groupId, artifactId, version }))
     .filter(isIndexable)

@@ -1,7 +1,8 @@
 import { PackageURL } from 'packageurl-js'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { errorMessage } from '../../../base/text.ts'
-import { parseCoordinates } from '../../model/coordinates.ts'
+import { type Gav, parseCoordinates } from '../../model/coordinates.ts'
+import { componentsWithoutPurl } from './sbom-without-purl.ts'
 import { type Listing, type ListRefusal, ofType, type Wanted } from './wanted.ts'
 
 /**
@@ -13,9 +14,7 @@ export function parseSbom(
   notice: (line: string) => void,
   isRuntimeOnly: boolean,
 ): Result<Listing, ListRefusal> {
-  const parts = /^\s*\{/.test(text)
-    ? partsOfJson(text, isRuntimeOnly)
-    : ok(partsOfText(text, isRuntimeOnly))
+  const parts = partsOf(text, isRuntimeOnly)
   if (!parts.ok) return parts
   const wanted = [...new Set(purlsIn(parts.value.components))].flatMap((purl) => {
     const named = wantedBy(purl)
@@ -24,6 +23,18 @@ export function parseSbom(
   })
   const projects = purlsIn(parts.value.subject).flatMap((purl) => wantedBy(purl) ?? [])
   return ok({ wanted, projects })
+}
+
+/** Returns the runtime components that `parseSbom` does not see, since they have no package URL. */
+export function unlistedComponentsOf(text: string): readonly Gav[] {
+  const parts = partsOf(text, true)
+  return parts.ok ? componentsWithoutPurl(parts.value.components, parts.value.subject) : []
+}
+
+function partsOf(text: string, isRuntimeOnly: boolean): Result<Parts, ListRefusal> {
+  return /^\s*\{/.test(text)
+    ? partsOfJson(text, isRuntimeOnly)
+    : ok(partsOfText(text, isRuntimeOnly))
 }
 
 /** The texts that describe what the SBOM is of, and what that is made of. */

@@ -1,0 +1,44 @@
+import { expect, test } from 'vitest'
+import { listedIn } from '../../../../src/maven/advisories/archive/archive-facts.ts'
+
+const LIBRARY = { type: 'library', group: 'org.lib', name: 'core', version: '1.0' }
+const cycloneDx = (...components) =>
+  JSON.stringify({ metadata: { component: { name: 'shop' } }, components })
+const xml = (fields) =>
+  `<bom><components><component type="library">${fields}</component></components></bom>`
+const spdx = (...packages) =>
+  JSON.stringify({
+    documentDescribes: ['own'],
+    packages: [{ SPDXID: 'own', name: 'shop' }, ...packages],
+  })
+
+test.each([
+  cycloneDx(LIBRARY),
+  cycloneDx({ type: 'container', name: 'image', components: [LIBRARY] }),
+  xml(
+    '<supplier><name>Lib</name></supplier><group>org.lib</group><name>core</name><version>1.0</version>',
+  ),
+])('a component without a package URL is known by its coordinates in %s', (sbom) => {
+  expect(listedIn(Buffer.from(sbom))).toEqual({
+    listed: [{ groupId: 'org.lib', artifactId: 'core', version: '1.0' }],
+  })
+})
+
+test.each([
+  cycloneDx({ ...LIBRARY, group: undefined }),
+  cycloneDx({ ...LIBRARY, group: 'Vendor' }),
+  cycloneDx({ ...LIBRARY, version: undefined }),
+  xml('<name>core</name>'),
+  spdx({ SPDXID: 'core', name: 'core', versionInfo: '1.0' }),
+  'SPDXVersion: SPDX-2.3\nPackageName: core\nSPDXID: core\n',
+])('a component with neither is a gap in %s', (sbom) => {
+  expect(listedIn(Buffer.from(sbom)).fault).toBe('lists 1 component without usable coordinates')
+})
+
+test.each([
+  cycloneDx({ name: 'left-pad', purl: 'pkg:npm/left-pad@1.0.0' }),
+  cycloneDx({ type: 'file', name: 'README' }, { ...LIBRARY, scope: 'excluded' }),
+  spdx(),
+])('what is no Maven library at run time leaves no gap in %s', (sbom) => {
+  expect(listedIn(Buffer.from(sbom))).toEqual({ listed: [] })
+})
