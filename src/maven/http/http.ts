@@ -214,7 +214,11 @@ export class MavenHttp {
     if (found.ok && layout.kind === 'other') {
       const page = await this.#parts.reader.file(found.value, layout, useOf(exchange))
       if (page.ok) return this.#sender.file(exchange, page.value, layout.path)
-      if (page.error.kind !== 'not-found') return page.error
+      const request = { name: target.repository, layout }
+      const why = await withoutHiddenBlock(this.#parts, exchange.principal, request, page.error)
+      if (why.kind !== 'not-found' && why.kind !== 'blocked') return why
+      const unlisted = await this.#directories.list(exchange, target)
+      return unlisted?.kind === 'not-found' && why.kind === 'blocked' ? why : unlisted
     }
     return this.#directories.list(exchange, target)
   }

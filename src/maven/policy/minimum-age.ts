@@ -12,8 +12,9 @@ import {
 import { type Metadata, parseTime, withoutVersions } from '../model/metadata/metadata.ts'
 import { checkPath } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { parentOf, versionName } from '../model/selector.ts'
+import { versionName } from '../model/selector.ts'
 import { isSnapshot, sortVersions } from '../model/version.ts'
+import { mavenDirectoryOf, versionOfFile } from '../model/version-membership.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { partitionKeyOf } from '../store/partition-key.ts'
 import { type FileTimes, publishedMs, timesOf } from '../store/published.ts'
@@ -55,11 +56,12 @@ export class MinimumAge {
     layout: LayoutPath,
     file: FileTimes,
   ): Promise<Refusal | undefined> {
-    const release = releaseOf(layout)
+    const release = versionOfFile(layout)
     const ownMs = publishedMs(file)
     if (release === undefined || !this.#isFresh(proxy, ownMs)) return undefined
-    const { artifactDirectory, baseVersion } = release
-    if (isExempt(proxy, artifactDirectory, baseVersion)) return undefined
+    const { artifactDirectory, version: baseVersion } = release
+    if (isSnapshot(baseVersion)) return undefined
+    if (isExempt(proxy, mavenDirectoryOf(artifactDirectory), baseVersion)) return undefined
     const sinceMs = Math.min(
       ownMs,
       (await this.#publishedMs(proxy, artifactDirectory, baseVersion)) ?? ownMs,
@@ -122,15 +124,6 @@ export class MinimumAge {
     const record = found.ok ? found.value?.record : undefined
     return record && publishedMs(timesOf(record))
   }
-}
-
-/** The files of an sbt plugin are outside Maven's layout, but lie in the directory of a version. */
-function releaseOf(
-  layout: LayoutPath,
-): Pick<ArtifactPath, 'artifactDirectory' | 'baseVersion'> | undefined {
-  if (layout.kind === 'artifact') return layout.snapshot === undefined ? layout : undefined
-  if (layout.kind !== 'other' || !layout.version || isSnapshot(layout.version)) return undefined
-  return { artifactDirectory: parentOf(layout.artifactDirectory), baseVersion: layout.version }
 }
 
 function isExempt(

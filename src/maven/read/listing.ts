@@ -6,6 +6,7 @@ import { encodePath } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
 import { sortVersions } from '../model/version.ts'
+import { isVersionNumber } from '../model/version-membership.ts'
 import { maySeeDirectory, maySeeFile, withoutHiddenMetadata } from '../policy/access/readable.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import {
@@ -70,6 +71,7 @@ export async function listDirectory(
     if (!below.ok) return below
     const unknown = below.value.filter(
       (name) =>
+        !(isVersionNumber(name) && parts.policy.blockOnVersion(directory, name, [])) &&
         !directories.has(name) &&
         !versions.has(name) &&
         maySeeDirectory(principal, member, under(directory, name)),
@@ -87,7 +89,7 @@ export async function listDirectory(
     const own = await withoutHiddenMetadata(parts.store, principal, hosted, layout)
     const metadata = own.ok ? await parts.reader.metadata(own.value, layout) : own
     if (metadata.ok) files.add(METADATA_FILE)
-    else if (metadata.error.kind !== 'not-found') return metadata
+    else if (!['not-found', 'blocked'].includes(metadata.error.kind)) return metadata
   }
   if (files.size + directories.size + versions.size === 0) return ok(undefined)
   const others = [...directories].filter((name) => !versions.has(name)).sort()

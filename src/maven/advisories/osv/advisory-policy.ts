@@ -3,9 +3,11 @@ import type { Finding, Severity } from '../../../api-types/advisories.ts'
 import { commonName, isAtLeast, SEVERITIES } from '../../../api-types/advisories-text.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
-import type { ArtifactPath, LayoutPath } from '../../model/layout.ts'
+import type { LayoutPath } from '../../model/layout.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { compareVersions } from '../../model/version.ts'
+import { versionOfFile, withSbtAlias } from '../../model/version-membership.ts'
+import { idsOf } from '../../policy/access/scope.ts'
 import { proxiesOf, type Repositories, type Repository } from '../../repositories/repository.ts'
 import type { AdvisoryStore } from './advisory-store.ts'
 import type { Matcher } from './matcher.ts'
@@ -13,6 +15,9 @@ import type { Matcher } from './matcher.ts'
 /** Builds also read these of a version that loses a conflict, and whose code never runs. */
 const DESCRIPTIONS: ReadonlySet<string> = new Set(['pom', 'module', 'json', 'xml'])
 const DOCUMENTATION: ReadonlySet<string | undefined> = new Set(['sources', 'javadoc'])
+
+/** The same for files without Maven names, and their signatures and pages. */
+const NO_CODE = /(?:\.(?:pom|module|json|xml|asc|sigstore|html?)|-(?:sources|javadoc)\.\w+)$/
 
 /** Named in one refusal. */
 const ADVISORIES_SHOWN = 5
@@ -40,13 +45,15 @@ export class AdvisoryPolicy {
   check(repository: string, layout: LayoutPath): Refusal | undefined {
     const settings = this.#repositories.settings[repository]
     const threshold = settings?.type === 'proxy' ? thresholdOf(settings.refuse) : undefined
-    if (threshold === undefined || layout.kind !== 'artifact' || !isCode(layout)) return undefined
+    if (threshold === undefined) return undefined
     const { matcher } = this.#advisories
-    if (matcher === undefined) return LOADING
-    const library = { ...layout.coordinates, version: layout.baseVersion }
-    const findings = refusedFor(matcher, library, threshold)
-    if (findings.length === 0) return undefined
-    return refusalOf(repository, library, findings, nextServed(matcher, library, threshold))
+    for (const library of librariesWithCodeIn(layout)) {
+      if (matcher === undefined) return LOADING
+      const findings = refusedFor(matcher, library, threshold)
+      if (findings.length > 0)
+        return refusalOf(repository, library, findings, nextServed(matcher, library, threshold))
+    }
+    return undefined
   }
 
   /** A file that all proxies of a repository refuse is not even fetched. */
@@ -90,7 +97,16 @@ export function nextServed(
   return undefined
 }
 
-function isCode({ coordinates, signatureOf }: ArtifactPath): boolean {
+/** Returns the names of the file's version, or none if the file has no code. */
+function librariesWithCodeIn(layout: LayoutPath): readonly Gav[] {
+  const owner = isCode(layout) ? versionOfFile(layout) : undefined
+  if (owner === undefined) return []
+  return withSbtAlias({ ...idsOf(owner.artifactDirectory), version: owner.version })
+}
+
+function isCode(layout: LayoutPath): boolean {
+  if (layout.kind !== 'artifact') return layout.kind === 'other' && !NO_CODE.test(layout.path)
+  const { coordinates, signatureOf } = layout
   if (signatureOf !== undefined) return false
   return !DESCRIPTIONS.has(coordinates.extension) && !DOCUMENTATION.has(coordinates.classifier)
 }

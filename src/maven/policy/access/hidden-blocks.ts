@@ -5,7 +5,7 @@ import { ok, type Result } from '../../../base/result.ts'
 import type { Principal } from '../../../slice/index.ts'
 import type { LayoutPath } from '../../model/layout.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
-import { parentOf } from '../../model/selector.ts'
+import { mavenDirectoryOf, versionsContaining } from '../../model/version-membership.ts'
 import type { Member, Repositories } from '../../repositories/repository.ts'
 import type { Tree } from '../../store/tree.ts'
 import { artifactAt, mayUseFile } from './group-id.ts'
@@ -33,14 +33,14 @@ export async function withoutHiddenBlock(
 ): Promise<Refusal> {
   if (why.kind !== 'blocked' || principal.may('read')) return why
   const file = layout.kind === 'checksum' ? layout.target : layout
-  // A file outside the layout is blocked with the version in whose directory it lies.
-  const artifactDirectory =
-    file.kind === 'other' ? parentOf(file.artifactDirectory) : file.artifactDirectory
-  const visible = await isVisible(parts, artifactDirectory, (it) =>
-    mayUseFile(principal, 'read', it.name, file),
-  )
-  if (!visible.ok) return visible.error
-  return visible.value ? why : refusal('not-found', `'${name}' has no ${file.path}.`)
+  const mayRead = (member: Member) => mayUseFile(principal, 'read', member.name, file)
+  const versions = versionsContaining(file)
+  for (const { artifactDirectory } of versions.length > 0 ? versions : [file]) {
+    const visible = await isVisible(parts, artifactDirectory, mayRead)
+    if (!visible.ok) return visible.error
+    if (!visible.value) return refusal('not-found', `'${name}' has no ${file.path}.`)
+  }
+  return why
 }
 
 /**
@@ -55,10 +55,18 @@ async function isVisible(
   const members = [...repositories.hosted(), ...repositories.proxies()]
   if (!members.some(mayRead)) return ok(false)
   const holders: Member[] = []
-  for (const member of members) {
-    const has = await tree.has(member.name, artifactDirectory)
-    if (!has.ok) return has
-    if (has.value) holders.push(member)
+  for (const directory of spellingsOf(artifactDirectory)) {
+    for (const member of members) {
+      const has = await tree.has(member.name, directory)
+      if (!has.ok) return has
+      if (has.value) holders.push(member)
+    }
   }
   return ok(holders.some(mayRead) || holders.every(({ type }) => type === 'proxy'))
+}
+
+/** Returns the artifact's directories in the layouts of Maven and Ivy. A block covers both. */
+function spellingsOf(artifactDirectory: string): ReadonlySet<string> {
+  const ofIvy = artifactDirectory.replace(/\/(?=.*\/)/g, '.')
+  return new Set([artifactDirectory, mavenDirectoryOf(artifactDirectory), ofIvy])
 }

@@ -2,8 +2,9 @@
 import { ok, type Result } from '../../../base/result.ts'
 import type { LayoutPath } from '../../model/layout.ts'
 import { invalid, type Refusal } from '../../model/refusal.ts'
-import { parentOf, parseArtifactSelector } from '../../model/selector.ts'
+import { parseArtifactSelector } from '../../model/selector.ts'
 import { compareVersions } from '../../model/version.ts'
+import { mavenDirectoryOf, versionsContaining } from '../../model/version-membership.ts'
 import { parseVersionRange, type VersionRange } from '../../model/version-range.ts'
 import type { Sums } from '../../store/record.ts'
 
@@ -140,25 +141,19 @@ export class Blocks {
     return this.hasChecksums || this.#byArtifact.has(artifactDirectory)
   }
 
+  /** An artifact's version list stays readable: the deploy of a fixed version needs it. */
   #onPath(layout: LayoutPath): Block | undefined {
-    const { artifactDirectory } = layout
-    switch (layout.kind) {
-      case 'artifact':
-        return (
-          this.onVersion(artifactDirectory, layout.baseVersion) ??
-          this.onVersion(artifactDirectory, layout.fileVersion)
-        )
-      case 'checksum':
-        return this.#onPath(layout.target)
-      case 'metadata':
-        // An artifact's list of versions stays readable: the deploy of a fixed version needs it.
-        if (layout.level.kind !== 'version') return undefined
-        return this.onVersion(artifactDirectory, layout.level.baseVersion)
-      case 'other':
-        return this.onVersion(
-          parentOf(artifactDirectory),
-          artifactDirectory.slice(artifactDirectory.lastIndexOf('/') + 1),
-        )
+    if (layout.kind === 'checksum') return this.#onPath(layout.target)
+    if (layout.kind === 'artifact') {
+      return (
+        this.onVersion(layout.artifactDirectory, layout.baseVersion) ??
+        this.onVersion(layout.artifactDirectory, layout.fileVersion)
+      )
     }
+    return versionsContaining(layout)
+      .map(({ artifactDirectory, version }) =>
+        this.onVersion(mavenDirectoryOf(artifactDirectory), version),
+      )
+      .find(Boolean)
   }
 }

@@ -1,6 +1,7 @@
 import type { Clock } from '../../../base/clock.ts'
 import { Mutex } from '../../../base/mutex.ts'
-import type { ArtifactPath } from '../../model/layout.ts'
+import type { ArtifactPath, LayoutPath } from '../../model/layout.ts'
+import { versionOfFile, withCoordinates } from '../../model/version-membership.ts'
 import { type PartitionKey, parsePartitionKey, partitionKeyOf } from '../../store/partition-key.ts'
 import type { CountGaps } from './count-gaps.ts'
 import { type Counted, type DownloadStore, sortKeyOf } from './download-store.ts'
@@ -47,16 +48,21 @@ export class DownloadCounter {
    * A client has asked for a file. Without `isDownload`, as for a HEAD, it counts only as a use.
    */
   count(partitionKey: PartitionKey, layout: ArtifactPath, user: string, isDownload: boolean): void {
-    const tally =
-      this.#pending.get(partitionKey)?.get(layout.baseVersion) ??
-      this.#newTally(partitionKey, layout.baseVersion)
-    if (tally === undefined) return
-    tally.lastMs = this.#clock.nowMs()
-    if (tally.users.size < USERS_MAX) tally.users.set(user, tally.lastMs)
-    if (!isDownload || layout.signatureOf !== undefined) return
+    const tally = this.#used(partitionKey, layout.baseVersion, user)
+    if (tally === undefined || !isDownload || layout.signatureOf !== undefined) return
     const { extension } = layout.coordinates
     if (extension === 'pom') tally.pomDownloads += 1
     else if (extension !== 'module') tally.downloads += 1
+  }
+
+  /** Counts a file without a Maven name for its version. Without coordinates it is only a use. */
+  countOther(repository: string, layout: LayoutPath, user: string, isDownload: boolean): void {
+    const owner = versionOfFile(layout)
+    if (owner === undefined) return
+    const partitionKey = partitionKeyOf(repository, owner.artifactDirectory)
+    const named = withCoordinates(layout)
+    if (named === undefined) this.#used(partitionKey, owner.version, user)
+    else this.count(partitionKey, named, user, isDownload)
   }
 
   /** Something was stored: from now on, no downloads means that nobody uses it. */
@@ -70,6 +76,15 @@ export class DownloadCounter {
    */
   flush(): Promise<boolean> {
     return this.#flushes.run(() => this.#write())
+  }
+
+  #used(partitionKey: PartitionKey, version: string, user: string): Tally | undefined {
+    const tally =
+      this.#pending.get(partitionKey)?.get(version) ?? this.#newTally(partitionKey, version)
+    if (tally === undefined) return undefined
+    tally.lastMs = this.#clock.nowMs()
+    if (tally.users.size < USERS_MAX) tally.users.set(user, tally.lastMs)
+    return tally
   }
 
   #newTally(partitionKey: PartitionKey, version: string): Tally | undefined {

@@ -32,11 +32,13 @@ export class DownloadStore {
   readonly #store: ArtifactStore
   readonly #space: MapSpace
   readonly #since: JsonEntry<number>
+  readonly #otherFilesSince: JsonEntry<number>
 
   constructor(store: ArtifactStore, map: DistributedMap) {
     this.#store = store
     this.#space = map.space('downloads')
     this.#since = new JsonEntry(store, this.#space, 'all', 'since')
+    this.#otherFilesSince = new JsonEntry(store, this.#space, 'all', 'other-files-since')
   }
 
   /** Nothing is known of downloads before this time. Undefined until `begin` was called. */
@@ -44,9 +46,16 @@ export class DownloadStore {
     return this.#since.read()
   }
 
+  /** The same for files without Maven names, which releases before 0.6.0 did not count. */
+  otherFilesSinceMs(): Promise<Result<number | undefined, Refusal>> {
+    return this.#otherFilesSince.read()
+  }
+
   /** Notes that downloads are counted from `timeMs` on, unless they were before. */
-  begin(timeMs: number): Promise<Result<number | undefined, Refusal>> {
-    return this.#since.update((known) => (known === undefined ? timeMs : undefined))
+  async begin(timeMs: number): Promise<Result<number | undefined, Refusal>> {
+    const unlessKnown = (known: number | undefined) => (known === undefined ? timeMs : undefined)
+    const begun = await this.#otherFilesSince.update(unlessKnown)
+    return begun.ok ? this.#since.update(unlessKnown) : begun
   }
 
   async of(key: VersionKey): Promise<Result<Downloads | undefined, Refusal>> {

@@ -12,7 +12,7 @@ import { checksumOf } from '../../store/content.ts'
 import { partitionKeyOf, type RecordKey } from '../../store/partition-key.ts'
 import { earlySumsKey, encodeEarlySums, encodeRecord, type FileRecord } from '../../store/record.ts'
 import type { StoredFile } from '../../store/store.ts'
-import { isInUse, isRecent } from './replacement.ts'
+import { isInUse, isRecent, releaseMarkOf } from './replacement.ts'
 import { readBody } from './request-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
@@ -138,7 +138,12 @@ export class ChecksumUpload implements Upload {
   ): Promise<Result<boolean, Refusal>> {
     if (record.verified.length > 0 || record.publisher !== this.#request.actor.name) return ok(true)
     const nowMs = this.#parts.store.nowMs()
-    if (target.kind !== 'artifact') return ok(isImmutable(target) && !isRecent(record, [], nowMs))
+    if (record.publication !== undefined) return ok(true)
+    if (target.kind !== 'artifact') {
+      if (isImmutable(target) && !isRecent(record, [], nowMs)) return ok(true)
+      const mark = await releaseMarkOf(this.#parts.store, this.#request.repository.name, target)
+      return mark.ok ? ok(isNamed([record], mark.value)) : mark
+    }
     if (target.snapshot !== undefined) return ok(false)
     const facts = await this.#parts.facts.of(
       this.#request.repository.name,

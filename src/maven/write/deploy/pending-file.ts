@@ -124,7 +124,9 @@ export class PendingFile {
       const isFound = before !== undefined && isSameVersion(version, before.version)
       if (!isFound) return err(existsRefusal(this.request, 'they came at the same time'))
     }
-    return checkReplacement(this.#parts, this.request, record)
+    const allowed = await checkReplacement(this.#parts, this.request, record)
+    const isSame = record.sums.sha256 === digest && !isQuarantined(record)
+    return !allowed.ok && allowed.error.kind === 'exists' && isSame ? ok('unchanged') : allowed
   }
 
   async #planWrite(

@@ -13,8 +13,11 @@ import { isImmutable } from '../../model/media-type.ts'
 import { isComplete, isNamed, newestTimeMs } from '../../model/metadata/metadata.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { parentOf, versionName } from '../../model/selector.ts'
+import { isSnapshot } from '../../model/version.ts'
+import { versionOfFile } from '../../model/version-membership.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import { completeKey, type FileRecord, isQuarantined } from '../../store/record.ts'
+import type { ArtifactStore } from '../../store/store.ts'
 import type { DeployerParts, UploadOf } from './upload.ts'
 
 /** No deploy pauses this long between two files of one version. */
@@ -56,6 +59,12 @@ export async function checkReplacement(
   if (repository.destination !== undefined) return ok([])
   const isOwn = existing.publisher === actor.name
   if (isQuarantined(existing)) return isOwn ? ok([]) : refuse(request, OF_ANOTHER)
+  if (layout.kind === 'other') {
+    const mark = await releaseMarkOf(store, repository.name, layout)
+    if (!mark.ok) return mark
+    const isPublished = existing.publication !== undefined && versionOfFile(layout) !== undefined
+    if (isPublished || mark.value !== undefined) return refuse(request, COMPLETE)
+  }
   if (!isImmutable(layout)) return ok([])
   if (layout.kind === 'other') {
     if (existing.isDownloaded || !isRecent(existing, [], store.nowMs()))
@@ -78,6 +87,19 @@ export async function checkReplacement(
   if (!isUnderWay) return refuse(request, COMPLETE)
   if (!isOwn) return refuse(request, OF_ANOTHER)
   return ok([{ kind: 'check', sortKey: completeKey(artifactDirectory, baseVersion), condition }])
+}
+
+/** Reads the mark of the release that contains a file without a Maven name. */
+export async function releaseMarkOf(
+  store: ArtifactStore,
+  repository: string,
+  layout: OtherPath,
+): Promise<Result<VersionMark | undefined, Refusal>> {
+  const owner = versionOfFile(layout)
+  if (owner === undefined || isSnapshot(owner.version)) return ok(undefined)
+  const partitionKey = partitionKeyOf(repository, owner.artifactDirectory)
+  const marked = await store.mark({ partitionKey, path: layout.path }, owner.version)
+  return marked.ok ? ok(marked.value.mark) : marked
 }
 
 /**

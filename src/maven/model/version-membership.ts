@@ -1,0 +1,104 @@
+/**
+ * Which version a file belongs to. A version consists of all files in and below its directory,
+ * whatever their names. `store/whole-versions.ts` reads them by the same rule.
+ */
+
+import type { Gav } from './coordinates.ts'
+import { type ArtifactPath, type LayoutPath, parseLayout } from './layout.ts'
+import { parentOf } from './selector.ts'
+
+export type VersionRef = { readonly artifactDirectory: string; readonly version: string }
+
+/** `1.0`, `v2` and `main-SNAPSHOT`, but not the group `3rdparty`. */
+const VERSION_NUMBER = /^v?\d+(?:[.+_-]|$)|-SNAPSHOT$/
+
+/** The Scala and sbt versions in a plugin's directory name, as in `tool_2.12_1.0`. */
+const SBT_SUFFIX = /_\d[\d.]*_\d[\d.]*$/
+
+/** A group and an artifact precede every version. */
+const VERSION_DEPTH_MIN = 2
+
+export function isVersionNumber(name: string): boolean {
+  return VERSION_NUMBER.test(name)
+}
+
+/** Returns the versions that may contain the file. Only a Maven file name leaves no doubt. */
+export function versionsContaining(layout: LayoutPath): readonly VersionRef[] {
+  const { artifactDirectory } = layout
+  switch (layout.kind) {
+    case 'artifact':
+      return [{ artifactDirectory, version: layout.baseVersion }]
+    case 'checksum':
+      return versionsContaining(layout.target)
+    case 'metadata':
+      if (layout.level.kind !== 'version') return []
+      return [{ artifactDirectory, version: layout.level.baseVersion }]
+    case 'other':
+      return versionsAt(artifactDirectory)
+  }
+}
+
+/** Returns the file's version if its path shows one, for rules that apply to all versions. */
+export function versionOfFile(layout: LayoutPath): VersionRef | undefined {
+  const candidates = versionsContaining(layout)
+  if (layout.kind !== 'other') return candidates[0]
+  if (layout.version !== undefined)
+    return { artifactDirectory: parentOf(layout.artifactDirectory), version: layout.version }
+  const numbered = candidates.filter(({ version }) => isVersionNumber(version))
+  // No directory of a group has a dot.
+  return numbered.find(({ version }) => version.includes('.')) ?? numbered[0]
+}
+
+/**
+ * Returns the versions that may contain a directory's files without Maven names, outermost first.
+ * If no directory on the path has a version number, any of them may be a version such as `Final`.
+ */
+export function versionsAt(directory: string): readonly VersionRef[] {
+  const names = directory.split('/')
+  const all = names.slice(VERSION_DEPTH_MIN).map((version, at) => ({
+    artifactDirectory: names.slice(0, VERSION_DEPTH_MIN + at).join('/'),
+    version,
+  }))
+  const numbered = all.filter(({ version }) => isVersionNumber(version))
+  return numbered.length > 0 ? numbered : all
+}
+
+/** Tells whether a directory belongs to a version, or without `version` to any of the artifact. */
+export function isDirectoryOf(
+  owner: { readonly artifactDirectory: string; readonly version: string | undefined },
+  directory: string,
+): boolean {
+  return versionsAt(directory).some(
+    ({ artifactDirectory, version }) =>
+      artifactDirectory === owner.artifactDirectory && version === (owner.version ?? version),
+  )
+}
+
+/** Converts Ivy's `com.acme/lib` to Maven's `com/acme/lib`. */
+export function mavenDirectoryOf(artifactDirectory: string): string {
+  return artifactDirectory.replace(/^[^/]*/, (organisation) => organisation.replaceAll('.', '/'))
+}
+
+export function sbtSuffixOf(artifactDirectory: string): string | undefined {
+  return SBT_SUFFIX.exec(artifactDirectory)?.[0]
+}
+
+/** Adds the name that an sbt plugin has in its POM, which advisories may use too. */
+export function withSbtAlias(gav: Gav): readonly Gav[] {
+  const artifactId = gav.artifactId.replace(SBT_SUFFIX, '')
+  return artifactId === gav.artifactId ? [gav] : [gav, { ...gav, artifactId }]
+}
+
+/**
+ * Reads the coordinates in a Maven file name, or in the older name of an sbt plugin's file. The
+ * record of the latter is not stored with the result's `artifactDirectory`.
+ */
+export function withCoordinates(layout: LayoutPath): ArtifactPath | undefined {
+  if (layout.kind === 'artifact') return layout
+  if (layout.kind !== 'other' || layout.version === undefined) return undefined
+  const { path, artifactDirectory: directory } = layout
+  const artifactId = directory.split('/').at(-2) ?? ''
+  const ending = path.slice(`${directory}/${artifactId.replace(SBT_SUFFIX, '')}`.length)
+  const renamed = parseLayout(`${directory}/${artifactId}${ending}`)
+  return renamed.kind === 'artifact' ? { ...renamed, path } : undefined
+}
