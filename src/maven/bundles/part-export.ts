@@ -19,6 +19,7 @@ import { isMainFile } from '../model/file-fact.ts'
 import { type ArtifactPath, type MetadataPath, parseLayout } from '../model/layout.ts'
 import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { withCoordinates } from '../model/version-membership.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { Reader } from '../read/reader.ts'
 import type { Repository } from '../repositories/repository.ts'
@@ -42,12 +43,6 @@ type PartExportParts = SharedClaimsParts & {
  * Small enough for slow scanners and for FAT32, and little is lost with one that cannot be read.
  */
 const PART_BYTES_MAX = 1_024 * 1_024 * 1_024
-
-/**
- * Longer than it takes to write a part to a slow medium. A copy that was evicted meanwhile ends the
- * export, and the next one knows.
- */
-const STOCK_AGE_MS_MAX = 10 * 60_000
 
 /** Files that are looked up, and perhaps fetched, at the same time. */
 const LOOKUPS_MAX = 8
@@ -78,16 +73,11 @@ type Stock = {
   /** Wanted files that nobody has any more. */
   readonly gone: readonly string[]
   readonly plugins: readonly PluginName[]
-  readonly policyState: object
 }
 
 /** Fills the parts of a bundle with what a site lacks. */
 export class PartExport {
   readonly #parts: PartExportParts
-  /** What the last call has looked up, for the next part of the same site. */
-  #lastStock:
-    | (Stock & { readonly site: string; readonly wanted: number; readonly timeMs: number })
-    | undefined
 
   constructor(parts: PartExportParts) {
     this.#parts = parts
@@ -104,7 +94,7 @@ export class PartExport {
     const read = await this.#parts.sites.read(siteName)
     if (!read.ok) return read
     const site = read.value
-    const taken = await this.#stockOf(siteName, site)
+    const taken = await this.#stockOf(site)
     if (!taken.ok) return taken
     const { present, gone } = taken.value
     const answers = await this.#answersOf(siteName, taken.value)
@@ -125,10 +115,7 @@ export class PartExport {
         : ok(undefined)
     if (!unsent.ok) return unsent
     const advisories = unsent.value
-    if (hasFiles && advisories === undefined) {
-      this.#lastStock = undefined
-      return ok(undefined)
-    }
+    if (hasFiles && advisories === undefined) return ok(undefined)
     const chosen = firstOf(lacking)
     const createdMs = this.#parts.store.nowMs()
     const set = renderSet(present.map(({ file }) => file))
@@ -183,7 +170,7 @@ export class PartExport {
     if (!noted.ok) return noted
     if (manifest.absent !== undefined) return this.#parts.answers.noteSent(site, round, manifest)
     // An older node that hosts this service drops the fields that it does not know.
-    const stock = await this.#stockOf(site, read.value)
+    const stock = await this.#stockOf(read.value)
     const answers = stock.ok ? await this.#answersOf(site, stock.value) : stock
     return answers.ok ? this.#parts.answers.noteSent(site, round, answers.value) : answers
   }
@@ -200,15 +187,9 @@ export class PartExport {
 
   /**
    * Looks everything up that the site wants. What is gone from a proxy repository's copies is
-   * fetched again.
+   * fetched again. Nothing is kept for the next part, since any rule may have changed by then.
    */
-  async #stockOf(site: string, { wanted }: Site): Promise<Result<Stock, Refusal>> {
-    const timeMs = this.#parts.store.nowMs()
-    const last = this.#lastStock
-    const policyState = this.#parts.policy.state
-    const isFresh = last?.policyState === policyState && timeMs - last.timeMs < STOCK_AGE_MS_MAX
-    const isSame = isFresh && last.site === site && last.wanted === wanted.length
-    if (isSame && (await this.#isCurrent(last))) return ok(last)
+  async #stockOf({ wanted }: Site): Promise<Result<Stock, Refusal>> {
     const present = new Map<string, Present>()
     const gone: string[] = []
     const prefixes: PluginName[] = []
@@ -227,9 +208,7 @@ export class PartExport {
       }
     }
     const sorted = [...present].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, found]) => found)
-    const stock = { present: sorted, gone, plugins: pluginsAmong(sorted, prefixes), policyState }
-    this.#lastStock = { ...stock, site, wanted: wanted.length, timeMs }
-    return ok(stock)
+    return ok({ present: sorted, gone, plugins: pluginsAmong(sorted, prefixes) })
   }
 
   /** A wanted file, or the prefixes of plugins in wanted metadata. */
@@ -263,15 +242,6 @@ export class PartExport {
     })
   }
 
-  /** Whether no hosted file was deleted or replaced since it was looked up. */
-  async #isCurrent({ present }: Stock): Promise<boolean> {
-    for (const { file, found } of present.filter((it) => it.file.origin === undefined)) {
-      const stored = await this.#parts.store.file(found.place)
-      if (!stored.ok || stored.value?.record.sums.sha256 !== file.sha256) return false
-    }
-    return true
-  }
-
   /** The artifacts among the files: the main files, and POMs that have none here. */
   async #componentsOf(
     chosen: readonly Present[],
@@ -285,8 +255,8 @@ export class PartExport {
       return bytes?.ok ? bytes.value : undefined
     })
     const artifacts = chosen.flatMap(({ file }) => {
-      const layout = parseLayout(file.path)
-      return layout.kind === 'artifact' ? [{ file, layout }] : []
+      const layout = withCoordinates(parseLayout(file.path))
+      return layout ? [{ file, layout }] : []
     })
     const mains = artifacts.filter(({ layout }) => isArtifact(layout))
     const withMain = new Set(mains.map(({ layout }) => layout.directory))
@@ -303,16 +273,10 @@ export class PartExport {
 
   async *#bytesOf(chosen: readonly Present[]): AsyncGenerator<Uint8Array, undefined> {
     const { reader, store } = this.#parts
-    try {
-      for (const { found } of chosen) {
-        const source = await reader.source(found)
-        if (!source.ok) throw new Error(source.error.detail)
-        yield* pieces(store.blobs, source.value)
-      }
-    } catch (cause) {
-      // Somebody may have deleted a file since it was looked up.
-      this.#lastStock = undefined
-      throw cause
+    for (const { found } of chosen) {
+      const source = await reader.source(found)
+      if (!source.ok) throw new Error(source.error.detail)
+      yield* pieces(store.blobs, source.value)
     }
   }
 }

@@ -2,6 +2,7 @@ import { ok, type Result } from '../../base/result.ts'
 import { parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'
+import { versionsContaining } from '../model/version-membership.ts'
 import { memberNamesOf, type Repositories } from '../repositories/repository.ts'
 import { parseName, SiteStore, type SiteStoreParts } from './site-store.ts'
 
@@ -22,9 +23,11 @@ export async function neededBySites(
     const site = await sites.read(name)
     if (!site.ok) return site
     for (const { repository, path } of site.value.wanted.map(parseName)) {
-      const layout = holders.has(repository) ? parseLayout(path) : undefined
-      if (layout?.kind !== 'artifact') continue
-      needed.set(versionName(layout.artifactDirectory, layout.baseVersion), name)
+      if (!holders.has(repository)) continue
+      const layout = parseLayout(path)
+      if (layout.kind !== 'artifact' && layout.kind !== 'other') continue
+      for (const { artifactDirectory, version } of versionsContaining(layout))
+        needed.set(versionName(artifactDirectory, version), name)
     }
   }
   return ok(needed)

@@ -193,11 +193,6 @@ export class DownloadPolicy {
     return this.#parts.minimumAge.filter(proxy, layout, metadata)
   }
 
-  /** The same object until the blocks change, for those who remember decisions. */
-  get state(): object {
-    return this.#parts.blocks.all
-  }
-
   /** Counts a request that gets a file. `found` is absent while the file arrives. */
   countUse(use: Use, { repository, layout }: JudgedFile, found?: FoundFile): void {
     const { counter, firstDownloads } = this.#parts
@@ -205,7 +200,7 @@ export class DownloadPolicy {
     if (layout.kind === 'artifact') {
       const { partitionKey } = found?.place ?? recordKeyOf(repository, layout)
       counter.count(partitionKey, layout, user, isDownload)
-    }
+    } else counter.countOther(repository, layout, user, isDownload)
     if (isDownload && found?.isFinal === false && isImmutable(layout))
       firstDownloads.note(found, principal)
   }
