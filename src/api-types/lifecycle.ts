@@ -30,6 +30,8 @@ export const deleteArtifacts = adminSpec({
     artifacts: z.optional(z.array(z.string())),
     /** The topmost parent of the same version, as `g:a:v`, if it is not among them. */
     remainingParent: z.optional(z.string()),
+    /** Such as on open stages that need what is deleted. */
+    warnings: z.optional(z.array(z.string())),
     ...Amount,
     /** The files that did not go to the trash. */
     purgedFiles: z.int(),

@@ -154,8 +154,8 @@ function createWrites(parts: Stores & Rules) {
   const journal = new Journal(parts.store)
   const reservations = new Reservations(parts.store, journal)
   const admission = new Admission({ ...parts, accounting, outbox, reservations })
-  const removal = new Removal({ ...parts, accounting, outbox, isShortOfSpace })
-  const remover = new Remover({ ...parts, removal })
+  const removal = new Removal({ ...parts, accounting, outbox, reservations, isShortOfSpace })
+  const remover = new Remover({ ...parts, removal, reservations })
   const storage: ProxyStorage = new ProxyStorage({ ...parts, removal })
   return {
     quotas,

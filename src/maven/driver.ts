@@ -24,6 +24,7 @@ import { advisoryMethods } from './advisories/osv/advisory-admin.ts'
 import { createFeatures, type Features } from './features.driver.ts'
 import { cleanupMethod } from './lifecycle/cleanup/cleanup-admin.ts'
 import { findModulesToDelete } from './lifecycle/modules-to-delete.ts'
+import { warnOfStagedNeeds } from './lifecycle/needed-by-stages.ts'
 import { promotionMethod } from './lifecycle/promotion/promotion-admin.ts'
 import { blockMethods } from './policy/blocks/block-admin.ts'
 import { claimMethods } from './policy/claims/claim-admin.ts'
@@ -63,7 +64,10 @@ export const slice = defineSlice({
 
   admin: [
     ...admin.methods,
-    ...trashMethods(core, findModulesToDelete),
+    ...trashMethods(core, {
+      findModules: findModulesToDelete,
+      warn: (principal, target) => warnOfStagedNeeds(core(), principal, target),
+    }),
     cleanupMethod(() => active().cleanup.parts, registry),
     ...blockMethods(core),
     ...claimMethods(core, () => active().claimDerivation),

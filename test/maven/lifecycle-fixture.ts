@@ -3,6 +3,7 @@ import { onTestFinished } from 'vitest'
 import { FindingWarnings } from '../../src/maven/advisories/findings/warnings.ts'
 import { Cleanup } from '../../src/maven/lifecycle/cleanup/cleanup.ts'
 import { findModulesToDelete } from '../../src/maven/lifecycle/modules-to-delete.ts'
+import { warnOfStagedNeeds } from '../../src/maven/lifecycle/needed-by-stages.ts'
 import { promotionMethod } from '../../src/maven/lifecycle/promotion/promotion-admin.ts'
 import { parseLayout } from '../../src/maven/model/layout.ts'
 import { blockMethods } from '../../src/maven/policy/blocks/block-admin.ts'
@@ -29,7 +30,10 @@ export async function openLifecycle(settings = {}) {
   const warnings = new FindingWarnings({ advisories: opened.advisories })
   const core = () => opened
   const methods = [
-    ...trashMethods(core, findModulesToDelete),
+    ...trashMethods(core, {
+      findModules: findModulesToDelete,
+      warn: (principal, target) => warnOfStagedNeeds(core(), principal, target),
+    }),
     ...blockMethods(core),
     promotionMethod(core, (...query) => warnings.ofVersions(...query)),
     usageMethod(core),

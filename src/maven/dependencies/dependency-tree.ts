@@ -22,7 +22,7 @@ import {
   includesDependencies,
   isExcluded,
 } from './dependency.ts'
-import { type Descriptor, type Descriptors, NO_POM } from './descriptors.ts'
+import { type Descriptor, type DescriptorSource, NO_POM } from './descriptors.ts'
 import type { EffectivePom } from './effective-poms.ts'
 
 /** One declaration of an artifact: in the project, or in the POM of a winner. */
@@ -61,7 +61,7 @@ const RELOCATIONS_MAX = 10
 /** The conflicts of all scopes, in the order of their first declarations, level by level. */
 export async function resolveTree(
   project: EffectivePom,
-  descriptors: Descriptors,
+  descriptors: DescriptorSource,
 ): Promise<Result<readonly Conflict[], string>> {
   const aliases = new Map<string, string>()
   let ranges: Ranges = new Map()
@@ -91,7 +91,7 @@ function rangesIn(conflicts: ReadonlyMap<string, Conflict>): Ranges {
 
 type WalkOptions = {
   readonly project: EffectivePom
-  readonly descriptors: Descriptors
+  readonly descriptors: DescriptorSource
   /** From the key of a relocated artifact to that of its conflict. The walk adds to them. */
   readonly aliases: Map<string, string>
   readonly ranges: Ranges

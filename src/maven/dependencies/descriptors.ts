@@ -26,6 +26,8 @@ export const NO_POM: Descriptor = {
 /** The versions that a dependency may get, ascending, and where the next one was relocated to. */
 type Candidates = { readonly versions: readonly string[]; readonly relocation?: Gav | undefined }
 
+export type DescriptorSource = Pick<Descriptors, 'of' | 'candidatesFor'>
+
 /** The descriptors and version lists of one resolution; each is read once. */
 export class Descriptors {
   readonly #poms: EffectivePoms

@@ -28,7 +28,10 @@ export type EffectivePom = Gav & {
   readonly managed: readonly Dependency[]
   /** Plugins with their dependencies, and extensions. Only of a POM that can be a parent. */
   readonly plugins: readonly Gav[]
-  /** The coordinates of all POMs that it is made of: its own, its parents, and BOMs at any depth. */
+  /**
+   * The coordinates of all POMs that it is made of: its own, its parents, and BOMs at any depth. A
+   * parent that was chosen by a range is here with that range too.
+   */
   readonly sources: ReadonlySet<string>
   /** Clauses that say what could not be read. The rest is then incomplete. */
   readonly faults: readonly string[]
@@ -200,7 +203,7 @@ export class EffectivePoms {
     const gav = await this.#newestIn(pom.parent)
     const parent = (await this.#read(gav, budget)) ?? describeMissing('parent', gav)
     if (typeof parent !== 'string') {
-      sources.add(formatGav(gav))
+      sources.add(formatGav(pom.parent)).add(formatGav(gav))
       return withParent({ ...pom, parent: gav }, await this.#inherit(parent, build, depth + 1))
     }
     faults.push(parent)

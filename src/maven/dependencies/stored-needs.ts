@@ -1,26 +1,21 @@
 import { boundedMap } from '../../base/bounded-map.ts'
 import { ok, type Result } from '../../base/result.ts'
-import { isComplete } from '../model/metadata/metadata.ts'
+import { artifactPath } from '../model/coordinates.ts'
 import { checkPath } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { versionName } from '../model/selector.ts'
-import type { DownloadPolicy } from '../policy/download-policy.ts'
-import { fileOfKind, filesOf, readVersion, type VersionFile } from '../read/stored-versions.ts'
-import type { Repositories } from '../repositories/repository.ts'
-import { factsIn } from '../store/facts.ts'
+import { sbtSuffixOf } from '../model/version-membership.ts'
+import { idsOf } from '../policy/access/scope.ts'
+import { contentOf, fileOfKind, readNamedFiles, type VersionFile } from '../read/stored-versions.ts'
+import type { HostedRepository } from '../repositories/repository.ts'
 import { type ArtifactKey, partitionKeyOf } from '../store/partition-key.ts'
-import type { ArtifactStore, Entry } from '../store/store.ts'
-import { firstOf, versionsIn } from '../store/walk.ts'
+import type { Entry } from '../store/store.ts'
+import { wasRemovedDeliberately } from '../write/removal-note.ts'
 import { needsOfModule } from './gradle-module.ts'
 import { type Need, needsOf } from './needs.ts'
+import { type ResolverParts, searchOrderOf } from './resolver.ts'
 import { readDescriptor, StoredPoms } from './stored-poms.ts'
 import { VersionChoice } from './version-choice.ts'
-
-type StoredNeedsParts = {
-  readonly store: ArtifactStore
-  readonly repositories: Repositories
-  readonly policy: DownloadPolicy
-}
 
 export type StoredVersion = ArtifactKey & { readonly version: string }
 
@@ -47,25 +42,34 @@ const UNREADABLE = 'its POM or .module file is damaged or too large'
 
 /** What stored versions need, by the POMs that are here. Serves one request or one clean-up. */
 export class StoredNeeds {
-  readonly #parts: StoredNeedsParts
-  /** By the repository in which POMs are looked for first. */
+  readonly #parts: ResolverParts
+  /** By the repository of the dependent version. */
   readonly #poms = new Map<string, StoredPoms>()
+  readonly #stages = new Map<string, HostedRepository>()
   /** An artifact that is larger than the cache still stays, alone. */
   readonly #usable = boundedMap<string, VersionChoice>(SORTED_VERSIONS_MAX, ({ size }) =>
     Math.min(size + 1, SORTED_VERSIONS_MAX),
   )
 
-  constructor(parts: StoredNeedsParts) {
+  constructor(parts: ResolverParts) {
     this.#parts = parts
+  }
+
+  /** Makes stages known, so that their versions resolve as they will in their destinations. */
+  addStages(stages: readonly HostedRepository[]): this {
+    for (const stage of stages) this.#stages.set(stage.name, stage)
+    return this
   }
 
   /** `entries` are the version's records, if they were just read. */
   async of(stored: StoredVersion, entries?: readonly Entry[]): Promise<Result<Needs, Refusal>> {
-    const files = entries && filesOf(this.#parts.store, stored, entries.filter(mayBeDescriptor))
+    const files =
+      entries &&
+      contentOf(this.#parts.store, stored.repository, entries.filter(mayBeDescriptor)).files
     const known = files && (await this.#of(stored, files))
     // The given files may have been replaced or deleted since they were read.
     if (known?.ok) return known
-    const current = await readVersion(this.#parts.store, stored, stored.version)
+    const current = await readNamedFiles(this.#parts, stored, stored.version)
     return current.ok ? this.#of(stored, current.value) : current
   }
 
@@ -81,7 +85,8 @@ export class StoredNeeds {
     const needs = [...variants.value.flatMap((pom) => [...needsOf(pom)]), ...(ofModule ?? [])]
     const [pom] = variants.value
     const isUnread = (fileOfKind(files, 'pom') && !pom) || (module && !ofModule)
-    return ok({ needs, fault: isUnread ? UNREADABLE : pom?.faults[0] })
+    const fault = isUnread ? UNREADABLE : pom?.faults[0]
+    return ok({ needs: withSbtPlugins(artifactDirectory, needs), fault })
   }
 
   /** Whether the repository has the version with its POM. */
@@ -91,12 +96,23 @@ export class StoredNeeds {
     version,
   }: StoredVersion): Promise<Result<boolean, Refusal>> {
     if (!checkPath(`${artifactDirectory}/${version}`).ok) return ok(false)
-    const found = await firstOf(
-      versionsIn(this.#parts.store, repository, artifactDirectory, version),
-    )
-    if (!found.ok) return found
-    const facts = factsIn(found.value?.files ?? [])
-    return ok(facts.some(({ extension, quarantined }) => extension === 'pom' && !quarantined))
+    const files = await readNamedFiles(this.#parts, { repository, artifactDirectory }, version)
+    return files.ok
+      ? ok(files.value.some(({ layout }) => layout.coordinates.extension === 'pom'))
+      : files
+  }
+
+  /** Tells whether a delete or a clean-up has ever removed the release from the repository. */
+  async wasRemoved({
+    repository,
+    artifactDirectory,
+    version,
+  }: StoredVersion): Promise<Result<boolean, Refusal>> {
+    const path = artifactPath({ ...idsOf(artifactDirectory), version, extension: 'pom' })
+    if (!checkPath(path).ok) return ok(false)
+    const partitionKey = partitionKeyOf(repository, artifactDirectory)
+    const noted = await wasRemovedDeliberately(this.#parts.store, { partitionKey, path })
+    return noted.ok ? ok(noted.value !== undefined) : noted
   }
 
   /** The versions of an artifact among which a range chooses, as they were when first asked for. */
@@ -107,19 +123,12 @@ export class StoredNeeds {
     const name = partitionKeyOf(repository, artifactDirectory)
     const known = this.#usable.get(name)
     if (known !== undefined) return ok(known)
-    const { store, policy } = this.#parts
-    const versions: string[] = []
-    for await (const found of checkPath(artifactDirectory).ok
-      ? versionsIn(store, repository, artifactDirectory)
-      : []) {
-      if (!found.ok) return found
-      const { version, files } = found.value
-      if (version === undefined) continue
-      const facts = factsIn(files).filter(({ quarantined }) => !quarantined)
-      const block = policy.blockOnVersion(artifactDirectory, version, facts)
-      if (isComplete(facts) && block === undefined) versions.push(version)
-    }
-    const choice = new VersionChoice(versions)
+    const { repositories, reader } = this.#parts
+    const versions = checkPath(artifactDirectory).ok
+      ? await reader.versions(repositories.hostedOrRemoved(repository), idsOf(artifactDirectory))
+      : ok([])
+    if (!versions.ok) return versions
+    const choice = new VersionChoice(versions.value)
     this.#usable.set(name, choice)
     return ok(choice)
   }
@@ -131,8 +140,10 @@ export class StoredNeeds {
     const known = this.#poms.get(repository)
     if (known !== undefined) return known
     const { store, repositories } = this.#parts
-    const others = [...repositories.hosted(), ...repositories.proxies()].map(({ name }) => name)
-    const order = [...new Set([repository, ...others])]
+    const origin = this.#stages.get(repository) ?? repositories.hostedOrRemoved(repository)
+    const order = searchOrderOf(repositories, origin)
+      .flat()
+      .map(({ name }) => name)
     const poms = new StoredPoms(store, () => order)
     this.#poms.set(repository, poms)
     return poms
@@ -142,4 +153,19 @@ export class StoredNeeds {
 /** Saves decoding the records of jars. */
 function mayBeDescriptor({ sortKey }: Entry): boolean {
   return sortKey.endsWith('.pom') || sortKey.endsWith('.module')
+}
+
+/** The POM of an sbt plugin names other plugins without the suffix that their directories have. */
+function withSbtPlugins(artifactDirectory: string, needs: readonly Need[]): readonly Need[] {
+  const suffix = sbtSuffixOf(artifactDirectory)
+  if (suffix === undefined) return needs
+  const plugins = needs.map(
+    (need): Need => ({
+      ...need,
+      artifactId: need.artifactId + suffix,
+      role: 'plugin',
+      isTransitive: false,
+    }),
+  )
+  return [...needs, ...plugins]
 }

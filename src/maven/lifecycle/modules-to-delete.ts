@@ -23,6 +23,10 @@ export async function findModulesToDelete(
   const repository = await repositoryOf(parts, principal, request)
   if (!repository.ok) return repository
   const { name } = repository.value
+  const idle = await parts.reservations.checkNotPublishing(name, (directory) =>
+    mayBeModuleOf(request.target, directory),
+  )
+  if (!idle.ok) return idle
   const build = await findBuild(parts, name, request.target, request.modules === true)
   if (!build.ok) return build
   const { artifactDirectories, version } = build.value
@@ -43,6 +47,14 @@ export async function findModulesToDelete(
     selectors.push(...allowed.value.selectors)
   }
   return ok({ repository: repository.value, selectors, artifacts, remainingParent })
+}
+
+/** The modules of `g:a:v` have its version, and lie in or below its group. */
+function mayBeModuleOf(target: string, directory: string): boolean {
+  const [groupId = '', , version] = target.split(':')
+  return (
+    directory.startsWith(`${groupId.replaceAll('.', '/')}/`) && directory.endsWith(`/${version}`)
+  )
 }
 
 async function repositoryOf(

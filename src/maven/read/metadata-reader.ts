@@ -71,11 +71,18 @@ export class MetadataReader {
       const builds = await this.buildsOf(repository, artifactDirectory, level, others.value)
       return builds.ok ? this.#render(repository, layout, builds.value.metadata) : builds
     }
-    const merged = await this.#metadataOfMembers(repository, layout, level)
-    const allowed = merged.ok
-      ? await this.#unblocked(repository, artifactDirectory, merged.value)
-      : merged
+    const allowed = await this.#metadataOfMembers(repository, layout, level)
     return allowed.ok ? this.#render(repository, layout, allowed.value) : allowed
+  }
+
+  /** Returns the versions in the metadata that `read` serves for an artifact. */
+  async listedVersions(
+    repository: Repository,
+    layout: MetadataPath,
+  ): Promise<Result<readonly string[], Refusal>> {
+    if (layout.level.kind === 'version') return ok([])
+    const metadata = await this.#metadataOfMembers(repository, layout, layout.level)
+    return metadata.ok ? ok(metadata.value?.versions ?? []) : metadata
   }
 
   /**
@@ -201,7 +208,8 @@ export class MetadataReader {
     // artifact's versions would make builds choose the wrong one.
     if (!others.ok && own.every(({ plugins }) => plugins.length === 0)) return others
     const found = [...own, ...withoutPrefixesOf(own, others.ok ? others.value : [])]
-    return ok(found.length === 1 ? found[0] : mergeMetadata(found))
+    const merged = found.length === 1 ? found[0] : mergeMetadata(found)
+    return this.#unblocked(repository, artifactDirectory, merged)
   }
 }
 

@@ -191,6 +191,14 @@ export class Reader {
     return this.#metadata.read(repository, layout)
   }
 
+  /** As `MetadataReader.listedVersions`. */
+  listedVersions(
+    repository: Repository,
+    layout: MetadataPath,
+  ): Promise<Result<readonly string[], Refusal>> {
+    return this.#metadata.listedVersions(repository, layout)
+  }
+
   /** As `MetadataReader.versions`. */
   versions(
     repository: Repository,

@@ -1,15 +1,23 @@
 /** The versions of an artifact as its records have them now. */
 import { ok, type Result } from '../../base/result.ts'
+import { artifactPath } from '../model/coordinates.ts'
 import { type ArtifactPath, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { isSnapshot, sortVersions } from '../model/version.ts'
+import { sbtSuffixOf, withCoordinates } from '../model/version-membership.ts'
 import type { Blocked, DownloadPolicy } from '../policy/download-policy.ts'
-import { type ArtifactKey, partitionKeyOf, type RecordKey } from '../store/partition-key.ts'
+import {
+  type ArtifactKey,
+  partitionKeyOf,
+  type RecordKey,
+  recordKeyOf,
+} from '../store/partition-key.ts'
 import { isQuarantined } from '../store/record.ts'
 import type { ArtifactStore, Entry, StoredFile } from '../store/store.ts'
 import { firstOf, versionsIn } from '../store/walk.ts'
+import { readWholeVersion, type VersionParts } from '../store/whole-versions.ts'
 
-/** A readable file in Maven's layout. */
+/** A readable file whose name has coordinates. */
 export type VersionFile = {
   readonly repository: string
   readonly place: RecordKey
@@ -29,6 +37,50 @@ export function filesOf(
     if (layout.kind !== 'artifact' || isQuarantined(stored.record)) return []
     return { repository, place: { partitionKey, path: layout.path }, stored, layout }
   })
+}
+
+/** A readable file of any name. */
+export type PlacedFile = Omit<VersionFile, 'layout'>
+
+/** All readable files of a version. */
+export type VersionContent = {
+  /** Those that builds request by coordinates. */
+  readonly files: readonly VersionFile[]
+  readonly others: readonly PlacedFile[]
+}
+
+/** Sorts the records of a whole version. Of an sbt plugin's two names, Maven's takes precedence. */
+export function contentOf(
+  store: ArtifactStore,
+  repository: string,
+  entries: readonly Entry[],
+): VersionContent {
+  const files = new Map<string, VersionFile>()
+  const others: PlacedFile[] = []
+  for (const entry of entries) {
+    const stored = store.decode(entry)
+    if (isQuarantined(stored.record)) continue
+    const path = parseLayout(entry.sortKey)
+    const file = { repository, place: recordKeyOf(repository, path), stored }
+    const layout = withCoordinates(path)
+    const name = layout ? artifactPath(layout.coordinates) : ''
+    if (layout === undefined || files.has(name)) others.push(file)
+    else files.set(name, { ...file, layout })
+  }
+  return { files: [...files.values()], others }
+}
+
+/** Reads the files of a version that builds request by coordinates. */
+export async function readNamedFiles(
+  parts: VersionParts,
+  key: ArtifactKey,
+  version: string,
+): Promise<Result<readonly VersionFile[], Refusal>> {
+  // Only an sbt plugin has such files outside its artifact's partition key.
+  if (sbtSuffixOf(key.artifactDirectory) === undefined)
+    return readVersion(parts.store, key, version)
+  const entries = await readWholeVersion(parts, key, version)
+  return entries.ok ? ok(contentOf(parts.store, key.repository, entries.value).files) : entries
 }
 
 /** No files if the repository lacks the version. */

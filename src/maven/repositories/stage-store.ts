@@ -7,7 +7,7 @@ import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import type { Amount } from '../store/entry-move.ts'
 import { JsonEntry } from '../store/json-entry.ts'
 import type { ArtifactStore } from '../store/store.ts'
-import type { HostedRepository } from './repository.ts'
+import type { HostedRepository, Repositories } from './repository.ts'
 
 export type StageRecord = {
   readonly id: string
@@ -49,7 +49,7 @@ export function isStageName(repository: string): boolean {
   return repository.startsWith(NAME_PREFIX)
 }
 
-/** `Repositories` never has it, so no group, search, bundle or clean-up finds its files. */
+/** `Repositories` never has it, so no group, search or bundle finds its files. */
 export function stageRepository(id: string, destination: HostedRepository): HostedRepository {
   const { adminOnly } = destination
   return { type: 'hosted', name: stageName(id), versions: 'release', adminOnly, destination }
@@ -57,6 +57,18 @@ export function stageRepository(id: string, destination: HostedRepository): Host
 
 export function isUnderWay({ state }: StageRecord): boolean {
   return state === 'open' || state === 'publishing'
+}
+
+/** Returns the repositories of the stages that are open or being published. */
+export async function stagesUnderWay(parts: {
+  readonly stageStore: StageStore
+  readonly repositories: Repositories
+}): Promise<Result<readonly HostedRepository[], Refusal>> {
+  const all = await parts.stageStore.all()
+  if (!all.ok) return all
+  const toRepository = ({ id, repository }: StageRecord) =>
+    stageRepository(id, parts.repositories.hostedOrRemoved(repository))
+  return ok(all.value.filter(isUnderWay).map(toRepository))
 }
 
 export function putStage(stage: StageRecord, condition: Version | 'absent'): MapOperation {

@@ -6,17 +6,17 @@ import type { Principal } from '../../slice/index.ts'
 import type { ContentsService } from '../advisories/contents/contents-service.ts'
 import { check, describeFindings, isOpen } from '../advisories/findings/checked.ts'
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
+import type { ResolverParts } from '../dependencies/resolver.ts'
 import {
   type Copying,
   moduleName,
-  type PlanParts,
   type SourceModule,
 } from '../lifecycle/publication/module-plan.ts'
 import type { OnProgress } from '../lifecycle/publication/progress.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { filesOf } from '../read/stored-versions.ts'
 
-export type GateParts = Pick<PlanParts, 'store'> & {
+export type GateParts = ResolverParts & {
   readonly advisories: AdvisoryStore
   readonly contents: Pick<ContentsService, 'ofStaged'>
 }

@@ -58,7 +58,7 @@ export async function checkStage(
   const [plans, needs, unknown, room] = await Promise.all([
     mapModules(modules, (module) => planModule(parts, request, module)),
     needsOfRelease(
-      { stored: new StoredNeeds(parts), repositories: parts.repositories },
+      { stored: new StoredNeeds(parts).addStages([from]), repositories: parts.repositories },
       {
         from: from.name,
         to: to.name,

@@ -5,6 +5,7 @@ import { isSameVersion } from '../../base/write-version.ts'
 import type { ArtifactFacts, FileFact, VersionMark } from '../model/file-fact.ts'
 import { parseLayout } from '../model/layout.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { withCoordinates } from '../model/version-membership.ts'
 import { type PartitionKey, partitionKeyOf } from './partition-key.ts'
 import {
   completeVersion,
@@ -141,15 +142,15 @@ function drop(from: Remembered, sortKey: string): void {
   from.marks.delete(sortKey)
 }
 
-/** The facts of those records that are in Maven's layout. */
+/** The facts of those records whose names have coordinates. */
 export function factsIn(records: readonly Entry[]): readonly FileFact[] {
   return records.flatMap(({ sortKey, value }) => factOf(sortKey, decodeRecord(value)) ?? [])
 }
 
-/** Undefined for a file outside Maven's layout. */
+/** Undefined for a file whose name has no coordinates. */
 export function factOf(path: string, record: FileRecord): FileFact | undefined {
-  const layout = parseLayout(path)
-  if (layout.kind !== 'artifact') return undefined
+  const layout = withCoordinates(parseLayout(path))
+  if (layout === undefined) return undefined
   return {
     path,
     baseVersion: layout.baseVersion,

@@ -9,6 +9,7 @@ import { isSnapshot } from '../model/version.ts'
 import { causeOf } from '../policy/claims/claim-evidence.ts'
 import type { Claims } from '../policy/claims/claims.ts'
 import type { Member } from '../repositories/repository.ts'
+import { isStage } from '../repositories/repository.ts'
 import {
   type Amount,
   addAmounts,
@@ -23,7 +24,7 @@ import {
 } from '../store/entry-move.ts'
 import { partitionKeyOf } from '../store/partition-key.ts'
 import { checkPrecondition, type Precondition } from '../store/precondition.ts'
-import { isFileKey } from '../store/record.ts'
+import { isFileKey, reservationKey } from '../store/record.ts'
 import type { ArtifactStore, Entry } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import type { Accounting } from './accounting.ts'
@@ -31,6 +32,7 @@ import { type Actor, SERVER, WAYS_OUT, type WayOut } from './entry-points.ts'
 import { type ChangedFiles, fileEvent, versionEvent } from './events.ts'
 import type { Outbox } from './outbox.ts'
 import { putRemovalNote, type RemovalNote } from './removal-note.ts'
+import { type ModuleKey, notDeletableNow, type Reservations } from './reservations.ts'
 import {
   type Deletion,
   dropItem,
@@ -46,6 +48,7 @@ export type RemovalParts = {
   readonly claims: Claims
   readonly accounting: Accounting
   readonly outbox: Outbox
+  readonly reservations: Reservations
   readonly audit: Pick<AuditRecorder, 'enqueue'>
   /** Whether the cluster as a whole is short of space, and not just one of its nodes. */
   readonly isShortOfSpace: () => Promise<boolean>
@@ -203,9 +206,13 @@ export class Removal {
     const { files, bytes } = amountIn(entries)
     const events = eventsOf(request, batch)
     const notes = isDiskFull || events.length === 0 ? [] : notesOf(request, store.nowMs())
+    const module = reservableOf(request)
+    const isFree: MapOperation[] = module
+      ? [{ kind: 'check', sortKey: reservationKey(module), condition: 'absent' }]
+      : []
     const written = await outbox.write({
       partitionKey,
-      operations: [...moving.value, ...further, ...notes],
+      operations: [...moving.value, ...further, ...notes, ...isFree],
       events: isDiskFull ? [] : events,
       settle: async (isWritten) => {
         if (!isWritten) return
@@ -215,7 +222,10 @@ export class Removal {
       },
     })
     if (written.ok) return ok({ files, bytes, purgedFiles: prefix === undefined ? files : 0 })
-    return written.error.kind === 'conflict' ? ok('conflict') : err(storeRefusal(written.error))
+    if (written.error.kind !== 'conflict') return err(storeRefusal(written.error))
+    const holder = module ? await this.#parts.reservations.holderOf(module) : ok(undefined)
+    if (!holder.ok) return holder
+    return holder.value ? err(notDeletableNow(request.path, holder.value)) : ok('conflict')
   }
 
   /** The batch as a full disk takes it, if that is why it has failed. */
@@ -243,6 +253,14 @@ export class Removal {
     const allowed = precondition && checkPrecondition(precondition, record)
     return allowed?.ok === false ? allowed : ok({ ...batch, entries: current.value })
   }
+}
+
+/** Returns the module whose reservation stops the removal. A publication may undo itself. */
+function reservableOf(request: RemovalRequest): ModuleKey | undefined {
+  const { cause, repository, artifactDirectory, version } = request
+  if (repository.type !== 'hosted' || isStage(repository)) return undefined
+  if (cause.actor.entryPoint === 'partialRelease') return undefined
+  return { repository: repository.name, artifactDirectory, version }
 }
 
 /** Whether a file was stored again, or a copy was used, since `before` was read. */

@@ -1,7 +1,7 @@
 import type { MapOperation, Version } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
-import { FILE_CONTENDED, type Refusal, storeRefusal } from '../model/refusal.ts'
+import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import { MOVES_PER_WRITE, moveOperations, releaseRemoved } from '../store/entry-move.ts'
 import { type ArtifactKey, type PartitionKey, partitionKeyOf } from '../store/partition-key.ts'
 import { decodeReservation, type Reservation, reservationKey } from '../store/record.ts'
@@ -20,7 +20,19 @@ export function partitionKeyOfModule({ repository, artifactDirectory }: ModuleKe
   return partitionKeyOf(repository, artifactDirectory)
 }
 
-/** While a publication holds the reservation of a module, nobody else adds a file to it. */
+export function directoryOfModule({
+  artifactDirectory,
+  version,
+}: Omit<ModuleKey, 'repository'>): string {
+  return version === undefined ? artifactDirectory : `${artifactDirectory}/${version}`
+}
+
+export function notDeletableNow(path: string, { source }: Publication): Refusal {
+  const detail = `${path} cannot be deleted now: it is being published from '${source}'. Try again.`
+  return refusal('unavailable', detail)
+}
+
+/** While a publication holds the reservation of a module, nobody else adds or removes its files. */
 export class Reservations {
   readonly #store: ArtifactStore
   readonly #journal: Journal
@@ -49,6 +61,28 @@ export class Reservations {
     if (!holder.ok || state === 'preparing' || state === 'decided') return holder
     const released = await this.release(id, key)
     return released.ok ? ok(undefined) : released
+  }
+
+  /**
+   * Fails while a publication adds a module that `isAffected` accepts by its directory. Its modules
+   * appear one after the other, so a delete would find only some of them.
+   */
+  async checkNotPublishing(
+    repository: string,
+    isAffected: (directory: string) => boolean,
+  ): Promise<Result<void, Refusal>> {
+    const all = await this.#journal.all()
+    if (!all.ok) return all
+    for (const publication of all.value) {
+      const { id, state, isFinished } = publication
+      const isRunning = !isFinished && (state === 'preparing' || state === 'decided')
+      if (!isRunning || publication.repository !== repository) continue
+      const modules = await this.#journal.modules(id)
+      if (!modules.ok) return modules
+      const affected = modules.value.map(directoryOfModule).find(isAffected)
+      if (affected !== undefined) return err(notDeletableNow(affected, publication))
+    }
+    return ok(undefined)
   }
 
   async prepared(publication: string, key: ModuleKey): Promise<Result<readonly Entry[], Refusal>> {

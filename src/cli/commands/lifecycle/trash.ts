@@ -45,6 +45,7 @@ export async function remove(target: string, flags: DeleteFlags, session: Sessio
       `Its parent stays. To delete the rest of that build: aether delete ${shellWord(remainingParent)} --modules --repository ${shellWord(repository)}`,
     )
   }
+  lines.push(...(deleted.value.warnings ?? []))
   if (!flags.purge && purgedFiles > 0) {
     lines.push(`The disk is full, so ${showCount(purgedFiles, 'file')} did not go to the trash.`)
   }

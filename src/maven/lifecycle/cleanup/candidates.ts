@@ -1,5 +1,6 @@
 import { ok, type Result } from '../../../base/result.ts'
 import { isUnknown, type Need, rangeOf } from '../../dependencies/needs.ts'
+import type { ResolverParts } from '../../dependencies/resolver.ts'
 import {
   type Needed,
   type Needs,
@@ -10,20 +11,14 @@ import {
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import { artifactDirectoryOf } from '../../policy/access/scope.ts'
-import type { DownloadPolicy } from '../../policy/download-policy.ts'
-import type { Repositories } from '../../repositories/repository.ts'
+import { type StageStore, stagesUnderWay } from '../../repositories/stage-store.ts'
 import type { Amount } from '../../store/entry-move.ts'
 import { allDirectoriesIn, flatMapAhead, mapAhead } from '../../store/read-ahead.ts'
-import type { ArtifactStore, Entry } from '../../store/store.ts'
-import type { Tree } from '../../store/tree.ts'
-import { type Stream, versionsIn } from '../../store/walk.ts'
+import type { Entry } from '../../store/store.ts'
+import type { Stream } from '../../store/walk.ts'
+import { wholeVersionsIn } from '../../store/whole-versions.ts'
 
-type CandidatesParts = {
-  readonly store: ArtifactStore
-  readonly tree: Tree
-  readonly repositories: Repositories
-  readonly policy: DownloadPolicy
-}
+export type CandidatesParts = ResolverParts & { readonly stageStore: StageStore }
 
 /** With its records, as they were just read. */
 type Staying = StoredVersion & { readonly entries: readonly Entry[] }
@@ -99,15 +94,19 @@ export class Candidates {
   }
 
   /**
-   * Leaves out what the versions need that stay in any hosted repository. Gives a value after each
-   * of them, for as long as anything is left to take.
+   * Leaves out what the versions need that stay in any hosted repository or stage. Gives a value
+   * after each of them, for as long as anything is left to take.
    */
   async *keepNeeded(): Stream<void> {
     const read = async (user: Staying) => {
       const needs = await this.#stored.of(user, user.entries)
       return needs.ok ? ok({ user, needs: needs.value }) : needs
     }
-    for (const { name } of this.#parts.repositories.hosted()) {
+    const stages = await stagesUnderWay(this.#parts)
+    if (!stages.ok) return yield stages
+    this.#stored.addStages(stages.value)
+    // Stages come first: one that is published meanwhile is then found in its destination.
+    for (const { name } of [...stages.value, ...this.#parts.repositories.hosted()]) {
       if (this.#count === 0) return
       const directories = allDirectoriesIn(this.#parts.tree, name)
       const staying = flatMapAhead(directories, (each) => this.#stayingIn(name, each))
@@ -129,10 +128,9 @@ export class Candidates {
   }
 
   async *#stayingIn(repository: string, artifactDirectory: string): Stream<Staying> {
-    for await (const found of versionsIn(this.#parts.store, repository, artifactDirectory)) {
+    for await (const found of wholeVersionsIn(this.#parts, { repository, artifactDirectory })) {
       if (!found.ok) return yield found
       const { version, files: entries } = found.value
-      if (version === undefined) continue
       const goes = repository === this.#repository && this.has(artifactDirectory, version)
       if (!goes) yield ok({ repository, artifactDirectory, version, entries })
     }

@@ -2,17 +2,18 @@ import { err, ok, type Result } from '../../../base/result.ts'
 import { neededBySites } from '../../bundles/site-needs.ts'
 import type { SiteStoreParts } from '../../bundles/site-store.ts'
 import type { Needed } from '../../dependencies/stored-needs.ts'
+import { parseLayout } from '../../model/layout.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
+import { withCoordinates } from '../../model/version-membership.ts'
 import { warningsOn } from '../../repositories/warnings.ts'
 import { type Amount, addAmounts, NOTHING } from '../../store/entry-move.ts'
 import { allDirectoriesIn, mapAhead } from '../../store/read-ahead.ts'
-import type { Entry } from '../../store/store.ts'
-import type { Tree } from '../../store/tree.ts'
-import { type Stream, type VersionFiles, versionsIn } from '../../store/walk.ts'
+import type { Stream, VersionFiles } from '../../store/walk.ts'
+import { type WholeVersion, wholeVersionsIn } from '../../store/whole-versions.ts'
 import type { RemovalCause } from '../../write/removal.ts'
 import type { Remover } from '../../write/trash/remover.ts'
-import { Candidates } from './candidates.ts'
+import { Candidates, type CandidatesParts } from './candidates.ts'
 import type { Ranking } from './ranking.ts'
 import {
   RuleCheck,
@@ -23,7 +24,8 @@ import {
 import { RuleLimits } from './rule-limits.ts'
 
 export type CleanupParts = SiteStoreParts &
-  RuleCheckParts & { readonly tree: Tree; readonly remover: Remover }
+  RuleCheckParts &
+  CandidatesParts & { readonly remover: Remover }
 
 export type CleanupOptions = RuleCheckOptions & {
   /** Under which versions go to the trash. Without one nothing is changed. */
@@ -252,15 +254,15 @@ export class Cleanup {
     return ok(summaries)
   }
 
-  async *#versionsIn(
-    artifactDirectory: string,
-  ): Stream<{ readonly version: string; readonly files: readonly Entry[] }> {
+  /** Leaves out versions that only have Ivy's layout, since nothing tells which are needed. */
+  async *#versionsIn(artifactDirectory: string): Stream<WholeVersion> {
     const { repository, isCancelled } = this.#options
-    for await (const found of versionsIn(this.#parts.store, repository.name, artifactDirectory)) {
+    const key = { repository: repository.name, artifactDirectory }
+    for await (const found of wholeVersionsIn(this.#parts, key)) {
       if (!found.ok) return yield found
       if (isCancelled()) return yield err(INTERRUPTED)
-      const { version, files } = found.value
-      if (version !== undefined) yield ok({ version, files })
+      if (found.value.files.some(({ sortKey }) => withCoordinates(parseLayout(sortKey))))
+        yield found
     }
   }
 }

@@ -6,10 +6,12 @@ import type { DownloadPolicy } from '../../policy/download-policy.ts'
 import { hostedOf, type Repositories } from '../../repositories/repository.ts'
 import { factsIn } from '../../store/facts.ts'
 import type { ArtifactStore } from '../../store/store.ts'
-import { firstOf, versionsIn } from '../../store/walk.ts'
+import type { Tree } from '../../store/tree.ts'
+import { readWholeVersion } from '../../store/whole-versions.ts'
 
 type Parts = {
   readonly store: ArtifactStore
+  readonly tree: Tree
   readonly repositories: Repositories
   readonly policy: DownloadPolicy
 }
@@ -19,15 +21,19 @@ type Parts = {
  * nor one in a staging repository, which shares no group with the SNAPSHOT.
  */
 export async function isReleasedSnapshot(
-  { store, repositories, policy }: Parts,
+  { store, tree, repositories, policy }: Parts,
   { repository, artifactDirectory, version }: StoredVersion,
 ): Promise<Result<boolean, Refusal>> {
   if (!version.endsWith('-SNAPSHOT')) return ok(false)
   const release = version.slice(0, -'-SNAPSHOT'.length)
   for (const name of hostedBeside(repositories, repository)) {
-    const found = await firstOf(versionsIn(store, name, artifactDirectory, release))
+    const found = await readWholeVersion(
+      { store, tree },
+      { repository: name, artifactDirectory },
+      release,
+    )
     if (!found.ok) return found
-    const files = factsIn(found.value?.files ?? []).filter(({ quarantined }) => !quarantined)
+    const files = factsIn(found.value).filter(({ quarantined }) => !quarantined)
     const block = policy.blockOnVersion(artifactDirectory, release, files)
     if (isComplete(files) && block === undefined) return ok(true)
   }

@@ -1,7 +1,9 @@
+import { boundedMap } from '../../../base/bounded-map.ts'
 import { parseDuration } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { parseCoordinates } from '../../model/coordinates.ts'
 import type { FileFact } from '../../model/file-fact.ts'
+import { parseLayout } from '../../model/layout.ts'
 import { isComplete, isNamed, newestTimeMs } from '../../model/metadata/metadata.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
@@ -22,12 +24,16 @@ import { factOf } from '../../store/facts.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import { decodeRecord, type FileRecord } from '../../store/record.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'
+import type { Tree } from '../../store/tree.ts'
 import { isRecent } from '../../write/deploy/replacement.ts'
+import type { Journal } from '../../write/journal.ts'
 import { Ranking } from './ranking.ts'
 import { isReleasedSnapshot } from './released-snapshot.ts'
 
 export type RuleCheckParts = {
   readonly store: ArtifactStore
+  readonly tree: Tree
+  readonly journal: Journal
   readonly repositories: Repositories
   readonly policy: DownloadPolicy
   readonly downloads: DownloadStore
@@ -68,6 +74,9 @@ type DeployState = 'finished' | 'under-way' | 'lacks-files'
 /** A blueprint that is applied during a long run is protected after this time. */
 const IN_USE_AGE_MS_MAX = 1_000
 
+/** Their ids take some megabytes. */
+const PUBLICATIONS_MAX = 50_000
+
 const UNWRITTEN_COUNTS = refusal(
   'unavailable',
   'The latest download counts could not be written, so versions in use would seem unused. Nothing was cleaned up. See aether cluster status.',
@@ -78,6 +87,9 @@ export class RuleCheck {
   readonly #parts: RuleCheckParts
   readonly #options: RuleCheckOptions
   #countedSinceMs = 0
+  #otherFilesCountedSinceMs = 0
+  /** The modules of a release share one look-up. */
+  readonly #finishedPublications = boundedMap<string, true>(PUBLICATIONS_MAX)
   /** Any version may have been downloaded at this time, without a count. */
   #uncountedMs = 0
   #inUse:
@@ -94,9 +106,15 @@ export class RuleCheck {
     const { store, downloads, gaps, flushDownloads } = this.#parts
     if (this.#options.repository.keepUsed === undefined) return ok(undefined)
     if (!(await flushDownloads())) return err(UNWRITTEN_COUNTS)
-    const [since, gap] = await Promise.all([downloads.sinceMs(), gaps.lastMs()])
+    const [since, otherSince, gap] = await Promise.all([
+      downloads.sinceMs(),
+      downloads.otherFilesSinceMs(),
+      gaps.lastMs(),
+    ])
     if (!since.ok) return since
+    if (!otherSince.ok) return otherSince
     if (!gap.ok) return gap
+    this.#otherFilesCountedSinceMs = otherSince.value ?? store.nowMs()
     this.#countedSinceMs = since.value ?? store.nowMs()
     this.#uncountedMs = gap.value ?? 0
     return ok(undefined)
@@ -131,15 +149,17 @@ export class RuleCheck {
     const deploy = await this.#deployState(artifactDirectory, version, facts, records)
     if (!deploy.ok) return deploy
     const block = this.#parts.policy.blockOnVersion(artifactDirectory, version, facts)
+    const hasOtherFiles = files.some(({ sortKey }) => parseLayout(sortKey).kind === 'other')
+    const sinceMs = hasOtherFiles ? this.#otherFilesCountedSinceMs : this.#countedSinceMs
     const bytes = records.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
     return ok({
       version,
       amount: { files: records.length, bytes },
       isUsable: isListed.value && block === undefined,
       deploy: deploy.value,
-      deployedMs: newestTimeMs(facts),
+      deployedMs: newestTimeMs(records),
       importedDownloadMs: importedDownloadMs(records),
-      countedSinceMs: uncountedUntilMs(records, this.#countedSinceMs),
+      countedSinceMs: uncountedUntilMs(records, sinceMs),
     })
   }
 
@@ -195,6 +215,13 @@ export class RuleCheck {
   ): Promise<Result<DeployState, Refusal>> {
     const { isScheduled } = this.#options
     const nowMs = this.#parts.store.reachedMs()
+    for (const { publication: id } of records) {
+      if (id === undefined || this.#finishedPublications.has(id)) continue
+      const publication = await this.#parts.journal.read(id)
+      if (!publication.ok) return publication
+      if (publication.value?.isFinished === false) return ok('under-way')
+      this.#finishedPublications.set(id, true)
+    }
     // An import that is under way may have yet to bring the versions that need this one.
     const importMs = isScheduled ? lastImportMs(records) : 0
     if (importMs > 0 && isRecent({ timeMs: importMs }, [], nowMs)) return ok('under-way')

@@ -4,7 +4,8 @@ import { idsOf } from '../../policy/access/scope.ts'
 import type { CleanupRules, HostedRepository } from '../../repositories/repository.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
-import { directoriesIn, firstOf, versionsIn } from '../../store/walk.ts'
+import { directoriesIn, firstOf } from '../../store/walk.ts'
+import { wholeVersionsIn } from '../../store/whole-versions.ts'
 
 /** The artifacts to which a repository's rules apply, and the patterns that name none. */
 export class RuleLimits {
@@ -58,7 +59,12 @@ export async function checkLimits(
   if (limits.areAllMatched) return []
   for await (const artifactDirectory of directoriesIn(tree, repository.name, '')) {
     const first = artifactDirectory.ok
-      ? await firstOf(versionsIn(store, repository.name, artifactDirectory.value))
+      ? await firstOf(
+          wholeVersionsIn(
+            { store, tree },
+            { repository: repository.name, artifactDirectory: artifactDirectory.value },
+          ),
+        )
       : artifactDirectory
     if (!artifactDirectory.ok || !first.ok) return [UNCHECKED]
     if (first.value?.version !== undefined) limits.note(artifactDirectory.value)

@@ -11,6 +11,7 @@ import { partitionKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
 import { directoriesIn, firstOf, versionsIn } from '../../store/walk.ts'
+import { readWholeVersion } from '../../store/whole-versions.ts'
 import { mapModules } from '../publication/module-plan.ts'
 import { type Project, reactorOf, type UnknownModules } from './reactor.ts'
 
@@ -104,9 +105,10 @@ async function artifactsWith(
   for await (const artifactDirectory of directoriesIn(tree, repository, group)) {
     if (!artifactDirectory.ok) return artifactDirectory
     if (artifactDirectory.value === group) continue
-    const found = await firstOf(versionsIn(store, repository, artifactDirectory.value, version))
+    const key = { repository, artifactDirectory: artifactDirectory.value }
+    const found = await readWholeVersion({ store, tree }, key, version)
     if (!found.ok) return found
-    if (found.value !== undefined) artifactDirectories.push(artifactDirectory.value)
+    if (found.value.length > 0) artifactDirectories.push(artifactDirectory.value)
   }
   return ok(artifactDirectories)
 }

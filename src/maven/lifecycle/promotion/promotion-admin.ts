@@ -10,11 +10,11 @@ import {
   type Permission,
   type Principal,
 } from '../../../slice/index.ts'
+import type { ResolverParts } from '../../dependencies/resolver.ts'
 import { StoredNeeds } from '../../dependencies/stored-needs.ts'
 import { forbidden, type Refusal, refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
 import { artifactAt } from '../../policy/access/group-id.ts'
-import type { DownloadPolicy } from '../../policy/download-policy.ts'
 import type { HostedRepository, Repositories } from '../../repositories/repository.ts'
 import { clientActor } from '../../write/entry-points.ts'
 import type { Outbox } from '../../write/outbox.ts'
@@ -23,11 +23,10 @@ import { leftBehind } from './left-behind.ts'
 import { type Build, findBuild } from './modules.ts'
 import { Promotion, type PromotionParts } from './promotion.ts'
 
-type Parts = PromotionParts & {
-  readonly repositories: Repositories
-  readonly policy: DownloadPolicy
-  readonly outbox: Outbox
-}
+type Parts = PromotionParts &
+  ResolverParts & {
+    readonly outbox: Outbox
+  }
 
 /** Sentences on the advisories for versions `g:a:v` of a repository. */
 export type WarnOfFindings = (

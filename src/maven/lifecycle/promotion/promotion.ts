@@ -7,7 +7,7 @@ import { isSnapshot } from '../../model/version.ts'
 import type { Quotas } from '../../repositories/quotas.ts'
 import type { HostedRepository } from '../../repositories/repository.ts'
 import { type Amount, essentialsFirst, NOTHING } from '../../store/entry-move.ts'
-import { directoriesIn, firstOf, looseFilesOf, versionsIn } from '../../store/walk.ts'
+import { partsOfVersion, readWholeVersion } from '../../store/whole-versions.ts'
 import type { Actor } from '../../write/entry-points.ts'
 import {
   amountOf,
@@ -80,24 +80,24 @@ export class Promotion {
     request: PromotionRequest,
     artifactDirectory: string,
   ): Promise<Result<Plan, Refusal>> {
-    const { store, tree } = this.#parts
     const { from, version, levels } = request
     const artifact = versionName(artifactDirectory, version)
-    const found = await firstOf(versionsIn(store, from.name, artifactDirectory, version))
+    const found = await readWholeVersion(
+      this.#parts,
+      { repository: from.name, artifactDirectory },
+      version,
+    )
     if (!found.ok) return found
-    if (found.value === undefined) {
+    const [first, ...rest] = partsOfVersion(artifactDirectory, { version, files: found.value })
+    if (first === undefined) {
       const see = `aether versions ${shellWord(artifact.slice(0, -version.length - 1))} --repository ${shellWord(from.name)}`
       return err(refusal('not-found', `'${from.name}' has no ${artifact}. See what it has: ${see}`))
     }
-    const own = await this.#check(request, { artifactDirectory, ...found.value })
+    const own = await this.#check(request, first)
     if (!own.ok) return own
     const others: ModulePlan[] = []
-    for await (const below of directoriesIn(tree, from.name, `${artifactDirectory}/${version}`)) {
-      if (!below.ok) return below
-      const loose = await firstOf(looseFilesOf(versionsIn(store, from.name, below.value)))
-      if (!loose.ok) return loose
-      if (loose.value === undefined) continue
-      const other = await this.#check(request, { artifactDirectory: below.value, ...loose.value })
+    for (const part of rest) {
+      const other = await this.#check(request, part)
       if (!other.ok) return other
       others.push(other.value)
     }
@@ -116,7 +116,8 @@ export class Promotion {
 
   #write(request: PromotionRequest, plans: readonly Plan[], newBytes: number) {
     const [only] = plans
-    if (only !== undefined && plans.length === 1) return this.#copy(request, only)
+    // A version without Maven names has no mark, so only a publication makes it final.
+    if (only?.own.version !== undefined && plans.length === 1) return this.#copy(request, only)
     return this.#publish(request, plans, newBytes)
   }
 

@@ -93,8 +93,8 @@ function concernsUsers({ need, user }: Asked): boolean {
 }
 
 /**
- * Whether a need is a module of the same build or a parent of our own, and no group with the
- * destination has it. Anything else may come from an upstream that nobody has asked yet.
+ * Whether a need is a module of the same build, a parent of our own or a deleted release, and no
+ * group with the destination has it. Anything else may still come from an upstream.
  */
 async function isLacking(
   { stored, repositories }: Parameters<typeof needsOfRelease>[0],
@@ -105,17 +105,22 @@ async function isLacking(
   const artifactDirectory = artifactDirectoryOf(need)
   if (!isTransitive || isUnknown(version) || rangeOf(version) !== undefined) return ok(false)
   const isOfBuild = version === user.version && isSameOrganisation(need, user)
-  if (!isOfBuild && role !== 'parent') return ok(false)
   if (!isVisible(to, artifactDirectory)) return ok(false)
   const beside = repositories
     .all()
     .map((repository) => membersOf(repository).map(({ name }) => name))
     .filter((names) => names.includes(to))
+  let wasRemoved = false
   for (const repository of new Set([from, to, ...beside.flat()])) {
     if (!isVisible(repository, artifactDirectory)) continue
     const has = await stored.has({ repository, artifactDirectory, version })
     if (!has.ok || has.value) return has.ok ? ok(false) : has
+    const removed = await stored.wasRemoved({ repository, artifactDirectory, version })
+    if (!removed.ok) return removed
+    wasRemoved ||= removed.value && repositories.hosted().some(({ name }) => name === repository)
   }
+  if (wasRemoved) return ok(true)
+  if (!isOfBuild && role !== 'parent') return ok(false)
   if (isOfBuild || need.groupId === idsOf(user.artifactDirectory).groupId) return ok(true)
   const others = await stored.usable({ repository: to, artifactDirectory })
   return others.ok ? ok(others.value.size > 0) : others

@@ -5,14 +5,9 @@ import { type ArtifactSelector, parentOf, versionName } from '../../model/select
 import { addAmounts, amountIn, NOTHING, readEntries } from '../../store/entry-move.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import type { Entry } from '../../store/store.ts'
-import {
-  directoriesIn,
-  looseFilesOf,
-  type Stream,
-  type VersionFiles,
-  versionsIn,
-} from '../../store/walk.ts'
+import { directoriesIn, type Stream, type VersionFiles, versionsIn } from '../../store/walk.ts'
 import type { DeleteParts, DeleteTarget } from './delete-target.ts'
+import { selectedIn } from './delete-target.ts'
 
 /** More names would not be read. The totals count everything. */
 const LISTED_MAX = 1_000
@@ -44,21 +39,12 @@ export async function previewDelete(parts: DeleteParts, { repository, selectors 
   return ok({ ...amount, preview: { total, listed } })
 }
 
-async function* selectArtifact(
-  { store, tree }: DeleteParts,
+function selectArtifact(
+  parts: DeleteParts,
   repository: string,
   { artifactDirectory, version }: ArtifactSelector,
 ): Stream<Selected> {
-  const below = await tree.directories(repository, artifactDirectory)
-  if (!below.ok) return yield below
-  const unvisited = new Set(below.value)
-  for await (const found of versionsIn(store, repository, artifactDirectory, version)) {
-    if (!found.ok) return yield found
-    yield ok(withName(artifactDirectory, found.value))
-    if (!unvisited.delete(found.value.version ?? '')) continue
-    const directory = `${artifactDirectory}/${found.value.version}`
-    yield* withNames(directory, looseFilesOf(versionsIn(store, repository, directory)))
-  }
+  return withNames(artifactDirectory, selectedIn(parts, { repository, artifactDirectory }, version))
 }
 
 async function* selectPath(

@@ -8,15 +8,24 @@ import { parseSelector, type Selector } from '../../model/selector.ts'
 import { checkDelete, findWritable } from '../../policy/access/writable.ts'
 import { isDirectory } from '../../repositories/directories.ts'
 import type { Member, Repositories } from '../../repositories/repository.ts'
-import { recordKeyOf } from '../../store/partition-key.ts'
+import { type ArtifactKey, recordKeyOf } from '../../store/partition-key.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Tree } from '../../store/tree.ts'
-import { firstOf, versionsIn } from '../../store/walk.ts'
+import {
+  firstOf,
+  looseFilesOf,
+  type Stream,
+  type VersionFiles,
+  versionsIn,
+} from '../../store/walk.ts'
+import { type VersionParts, wholeVersionsIn } from '../../store/whole-versions.ts'
+import type { Reservations } from '../reservations.ts'
 
 export type DeleteParts = {
   readonly repositories: Repositories
   readonly store: ArtifactStore
   readonly tree: Tree
+  readonly reservations: Reservations
 }
 
 export type DeleteRequest = {
@@ -123,8 +132,19 @@ async function has(
 ): Promise<Result<boolean, Refusal>> {
   const { path } = selector
   const found = await (selector.kind === 'artifact'
-    ? firstOf(versionsIn(parts.store, member.name, selector.artifactDirectory, selector.version))
+    ? firstOf(selectedIn(parts, { ...selector, repository: member.name }, selector.version))
     : parts.store.file(recordKeyOf(member.name, parseLayout(path))))
   if (!found.ok || found.value !== undefined) return found.ok ? ok(true) : found
   return selector.kind === 'path' ? isDirectory(parts, member, path) : ok(false)
+}
+
+/** Yields what coordinates select: one version, or all of them and the files beside them. */
+export async function* selectedIn(
+  parts: VersionParts,
+  key: ArtifactKey,
+  version: string | undefined,
+): Stream<VersionFiles> {
+  yield* wholeVersionsIn(parts, key, version)
+  if (version === undefined)
+    yield* looseFilesOf(versionsIn(parts.store, key.repository, key.artifactDirectory))
 }

@@ -16,11 +16,11 @@ import {
   directoriesIn,
   firstOf,
   forEachOf,
-  looseFilesOf,
   type Stream,
   type VersionFiles,
   versionsIn,
 } from '../../store/walk.ts'
+import { partsOfVersion } from '../../store/whole-versions.ts'
 import { serverActor } from '../entry-points.ts'
 import {
   addRemoved,
@@ -30,12 +30,15 @@ import {
   type RemovalCause,
   type Removed,
 } from '../removal.ts'
+import { directoryOfModule, type Reservations } from '../reservations.ts'
+import { selectedIn } from './delete-target.ts'
 
 export type RemoverParts = {
   readonly store: ArtifactStore
   readonly tree: Tree
   readonly facts: FactSource
   readonly removal: Removal
+  readonly reservations: Reservations
 }
 
 export type RemoveOptions = {
@@ -102,7 +105,13 @@ export class Remover {
     }: Pick<ArtifactSelector, 'artifactDirectory' | 'version' | 'path'>,
     options: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
-    const versions = versionsIn(this.#parts.store, repository.name, artifactDirectory, version)
+    const idle = await this.#checkNotPublishing(repository, path)
+    if (!idle.ok) return idle
+    const versions = selectedIn(
+      this.#parts,
+      { repository: repository.name, artifactDirectory },
+      version,
+    )
     const removed = await this.removeVersions(repository, artifactDirectory, versions, options)
     return orNotFound(removed, repository, path)
   }
@@ -124,39 +133,6 @@ export class Remover {
     if (!all.ok) return all
     const files = all.value?.files.filter((file) => fileVersionsOf([file]).has(fileVersion)) ?? []
     return this.removeFiles(repository, artifactDirectory, { version, files }, options)
-  }
-
-  /**
-   * Removes these versions of the artifact in `artifactDirectory`, with other files in their
-   * directories.
-   */
-  async removeVersions(
-    repository: Member,
-    artifactDirectory: string,
-    versions: Stream<VersionFiles>,
-    options: RemoveOptions,
-  ): Promise<Result<Removed, Refusal>> {
-    const { store, tree } = this.#parts
-    const below = await tree.directories(repository.name, artifactDirectory)
-    if (!below.ok) return below
-    const unvisited = new Set(below.value)
-    const withOtherFiles: string[] = []
-    let total = await this.#removeFrom(
-      repository,
-      artifactDirectory,
-      versions,
-      options,
-      (version) => {
-        if (unvisited.delete(version)) withOtherFiles.push(`${artifactDirectory}/${version}`)
-      },
-    )
-    for (const directory of withOtherFiles) {
-      if (!total.ok) break
-      const others = looseFilesOf(versionsIn(store, repository.name, directory))
-      const removed = await this.#removeFrom(repository, directory, others, options)
-      total = removed.ok ? ok(addRemoved(total.value, removed.value)) : removed
-    }
-    return total
   }
 
   /**
@@ -182,23 +158,36 @@ export class Remover {
     await this.removeFiles(repository, artifactDirectory, builds, { cause })
   }
 
+  #checkNotPublishing({ name }: Member, path: string): Promise<Result<void, Refusal>> {
+    return this.#parts.reservations.checkNotPublishing(name, (directory) =>
+      `${directory}/`.startsWith(`${path}/`),
+    )
+  }
+
   async #removeDirectory(
     repository: Member,
     path: string,
     options: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
+    const idle = await this.#checkNotPublishing(repository, path)
+    if (!idle.ok) return idle
     const { store, tree } = this.#parts
     // A version's files are stored with the artifact above it.
     const artifact = parentOf(path)
     const name = path.slice(path.lastIndexOf('/') + 1)
     const version = versionsIn(store, repository.name, artifact, name)
-    const first = await this.#removeFrom(repository, artifact, version, options)
+    const first = await this.removeVersions(repository, artifact, version, options)
     if (!first.ok) return first
     let total = first.value
     for await (const artifactDirectory of directoriesIn(tree, repository.name, path)) {
       if (!artifactDirectory.ok) return artifactDirectory
       const versions = versionsIn(store, repository.name, artifactDirectory.value)
-      const removed = await this.#removeFrom(repository, artifactDirectory.value, versions, options)
+      const removed = await this.removeVersions(
+        repository,
+        artifactDirectory.value,
+        versions,
+        options,
+      )
       if (!removed.ok) return removed
       total = addRemoved(total, removed.value)
     }
@@ -206,26 +195,25 @@ export class Remover {
   }
 
   /** Removes whole versions, each with its marks. */
-  async #removeFrom(
+  async removeVersions(
     repository: Member,
     artifactDirectory: string,
     versions: Stream<VersionFiles>,
     options: RemoveOptions,
-    onVersion?: (version: string) => void,
   ): Promise<Result<Removed, Refusal>> {
     let total = NOTHING_REMOVED
-    const done = await forEachOf(versions, async ({ version, files }) => {
+    const done = await forEachOf(versions, async (whole) => {
       if (options.precondition !== undefined) return err(notConditional())
-      if (version !== undefined) onVersion?.(version)
-      const path = version === undefined ? artifactDirectory : `${artifactDirectory}/${version}`
-      const marked = version === undefined ? [] : [version, ...fileVersionsOf(files)]
-      const removed = await this.#removeSelection(
-        repository,
-        { artifactDirectory, version, path, files, marked },
-        options,
-      )
-      if (removed.ok) total = addRemoved(total, removed.value)
-      return removed
+      // The files that make it a version go last, so that a repeated delete finds the rest.
+      for (const part of partsOfVersion(artifactDirectory, whole).toReversed()) {
+        const { version, files } = part
+        const marked = version === undefined ? [] : [version, ...fileVersionsOf(files)]
+        const selection = { ...part, path: directoryOfModule(part), marked }
+        const removed = await this.#removeSelection(repository, selection, options)
+        if (!removed.ok) return removed
+        total = addRemoved(total, removed.value)
+      }
+      return ok(undefined)
     })
     if (!done.ok || total.files === 0) return done.ok ? ok(total) : done
     const forgotten = await this.#forgetIfEmpty(repository, artifactDirectory)

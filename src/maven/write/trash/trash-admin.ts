@@ -23,7 +23,7 @@ import { clientActor } from '../entry-points.ts'
 import type { Outbox } from '../outbox.ts'
 import { addRemoved, NOTHING_REMOVED, newRemovalCause } from '../removal.ts'
 import { previewDelete } from './delete-preview.ts'
-import { type DeleteParts, findTarget } from './delete-target.ts'
+import { type DeleteParts, type DeleteTarget, findTarget } from './delete-target.ts'
 import type { Remover } from './remover.ts'
 import { type ItemFilter, isSelected, type Trash } from './trash.ts'
 import { RETENTION_MS } from './trash-expiry.ts'
@@ -38,11 +38,17 @@ type Parts = DeleteParts & {
 type Filter = z.output<typeof restoreFromTrash.input>
 
 /** Reading POMs is the job of a later folder. */
-type FindModules = typeof findTarget
+type PomReaders = {
+  readonly findModules: typeof findTarget
+  readonly warn: (
+    principal: Principal,
+    target: DeleteTarget,
+  ) => Promise<Result<readonly string[], Refusal>>
+}
 
-export function trashMethods(parts: () => Parts, findModules: FindModules): readonly AdminMethod[] {
+export function trashMethods(parts: () => Parts, poms: PomReaders): readonly AdminMethod[] {
   return [
-    defineAdminMethod(deleteArtifacts, (input, call) => remove(parts(), findModules, input, call)),
+    defineAdminMethod(deleteArtifacts, (input, call) => remove(parts(), poms, input, call)),
     defineAdminMethod(listTrash, (input, call) => list(parts(), input, call)),
     defineAdminMethod(restoreFromTrash, (input, call) => restore(parts(), input, call)),
     defineAdminMethod(purgeTrash, (input, call) => purge(parts(), input, call)),
@@ -51,7 +57,7 @@ export function trashMethods(parts: () => Parts, findModules: FindModules): read
 
 async function remove(
   parts: Parts,
-  findModules: FindModules,
+  { findModules, warn }: PomReaders,
   input: z.output<typeof deleteArtifacts.input>,
   { principal, progress, from }: AdminCall,
 ) {
@@ -61,7 +67,12 @@ async function remove(
     : findTarget(parts, principal, input))
   if (!found.ok) return found
   const { repository, selectors, artifacts, remainingParent } = found.value
-  const target = { repository: repository.name, artifacts, remainingParent }
+  const warned = await warn(principal, found.value)
+  const all = warned.ok
+    ? warned.value
+    : [`The open stages were not checked. ${warned.error.detail}`]
+  const warnings = all.length > 0 ? [...all] : undefined
+  const target = { repository: repository.name, artifacts, remainingParent, warnings }
   if (input.dryRun) {
     const counted = await previewDelete(parts, found.value)
     if (!counted.ok) return counted

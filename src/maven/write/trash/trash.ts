@@ -4,6 +4,7 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { FILE_CONTENDED, type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
 import { parentOf, type Selector } from '../../model/selector.ts'
+import { isDirectoryOf } from '../../model/version-membership.ts'
 import type { Member, Repositories } from '../../repositories/repository.ts'
 import {
   type Amount,
@@ -311,9 +312,7 @@ export function isSelected(item: TrashItem, selector: Selector): boolean {
   if (!`${item.path}/`.startsWith(`${selector.path}/`)) return false
   if (selector.kind === 'path' || item.artifactDirectory === selector.artifactDirectory) return true
   // Other files in a version's directory belong to the artifact, the groups below it do not.
-  return (
-    item.version === undefined && parentOf(item.artifactDirectory) === selector.artifactDirectory
-  )
+  return item.version === undefined && isDirectoryOf(selector, item.artifactDirectory)
 }
 
 const NO_ITEMS: TrashTotal = { ...NOTHING, items: 0 }

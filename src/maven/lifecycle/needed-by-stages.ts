@@ -1,0 +1,86 @@
+/** Warns of a delete that takes a version which an open stage needs. */
+import { ok, type Result } from '../../base/result.ts'
+import type { Principal } from '../../slice/index.ts'
+import type { Need } from '../dependencies/needs.ts'
+import type { ResolverParts } from '../dependencies/resolver.ts'
+import { reasonOf, StoredNeeds, type StoredVersion } from '../dependencies/stored-needs.ts'
+import { formatGav } from '../model/coordinates.ts'
+import type { Refusal } from '../model/refusal.ts'
+import type { Selector } from '../model/selector.ts'
+import { artifactAt } from '../policy/access/group-id.ts'
+import { artifactDirectoryOf } from '../policy/access/scope.ts'
+import { accountOf } from '../repositories/repository.ts'
+import { type StageStore, stagesUnderWay } from '../repositories/stage-store.ts'
+import { allDirectoriesIn } from '../store/read-ahead.ts'
+import type { Stream } from '../store/walk.ts'
+import { wholeVersionsIn } from '../store/whole-versions.ts'
+import type { DeleteTarget } from '../write/trash/delete-target.ts'
+
+type Parts = ResolverParts & { readonly stageStore: StageStore }
+
+/** Returns a sentence for each such stage. It names only modules that the principal may read. */
+export async function warnOfStagedNeeds(
+  parts: Parts,
+  principal: Principal,
+  { repository, selectors }: DeleteTarget,
+): Promise<Result<readonly string[], Refusal>> {
+  const stages = repository.type === 'hosted' ? await stagesUnderWay(parts) : ok([])
+  if (!stages.ok) return stages
+  const stored = new StoredNeeds(parts).addStages(stages.value)
+  const isDeleted = (need: Need) => selectors.some((selector) => selects(selector, need))
+  const warnings: string[] = []
+  for (const stage of stages.value) {
+    for await (const user of versionsOfStage(parts, stage.name)) {
+      if (!user.ok) return user
+      const target = {
+        repository: accountOf(stage).name,
+        ...artifactAt(user.value.artifactDirectory),
+      }
+      if (!principal.may('read', target)) continue
+      const need = await firstNeedIn(stored, repository.name, user.value, isDeleted)
+      if (!need.ok) return need
+      if (need.value === undefined) continue
+      warnings.push(
+        `The open ${stage.name} needs ${formatGav(need.value)}, ${reasonOf(need.value, user.value)}.`,
+      )
+      break
+    }
+  }
+  return ok(warnings)
+}
+
+/** Finds a matching need that the repository meets, and the user's own stage does not. */
+async function firstNeedIn(
+  stored: StoredNeeds,
+  repository: string,
+  user: StoredVersion,
+  matches: (need: Need) => boolean,
+): Promise<Result<Need | undefined, Refusal>> {
+  const found = await stored.of(user)
+  if (!found.ok) return found
+  for (const need of found.value.needs.filter((it) => it.isTransitive && matches(it))) {
+    const needed = { artifactDirectory: artifactDirectoryOf(need), version: need.version }
+    const isStaged = await stored.has({ ...needed, repository: user.repository })
+    if (!isStaged.ok) return isStaged
+    const isThere = await stored.has({ ...needed, repository })
+    if (!isThere.ok) return isThere
+    if (isThere.value && !isStaged.value) return ok(need)
+  }
+  return ok(undefined)
+}
+
+function selects(selector: Selector, need: Need): boolean {
+  const artifactDirectory = artifactDirectoryOf(need)
+  if (selector.kind === 'artifact' && selector.artifactDirectory !== artifactDirectory) return false
+  const directory = `${artifactDirectory}/${need.version}/`
+  return directory.startsWith(`${selector.path}/`) || selector.path.startsWith(directory)
+}
+
+async function* versionsOfStage(parts: Parts, repository: string): Stream<StoredVersion> {
+  for await (const directory of allDirectoriesIn(parts.tree, repository)) {
+    if (!directory.ok) return yield directory
+    const key = { repository, artifactDirectory: directory.value }
+    for await (const found of wholeVersionsIn(parts, key))
+      yield found.ok ? ok({ ...key, version: found.value.version }) : found
+  }
+}

@@ -1,0 +1,155 @@
+/**
+ * Reads all files of versions, as `model/version-membership.ts` defines them. Files with Maven names
+ * are stored with their artifact, and each other file with its own directory.
+ */
+import { ok, type Result } from '../../base/result.ts'
+import { parseLayout } from '../model/layout.ts'
+import type { Refusal } from '../model/refusal.ts'
+import {
+  isDirectoryOf,
+  isVersionNumber,
+  sbtSuffixOf,
+  type VersionRef,
+  versionsAt,
+} from '../model/version-membership.ts'
+import type { ArtifactKey } from './partition-key.ts'
+import type { ArtifactStore, Entry } from './store.ts'
+import type { Tree } from './tree.ts'
+import {
+  directoriesIn,
+  firstOf,
+  looseFilesOf,
+  type Stream,
+  type VersionFiles,
+  versionsIn,
+} from './walk.ts'
+
+export type VersionParts = { readonly store: ArtifactStore; readonly tree: Tree }
+
+/** Files with Maven names come first. */
+export type WholeVersion = { readonly version: string; readonly files: readonly Entry[] }
+
+/** The records of a version that share a partition key. */
+type VersionPart = VersionFiles & { readonly artifactDirectory: string }
+
+/**
+ * Yields the versions of an artifact, or `only` one. A directory such as `reports/2024` is no
+ * version: that takes a file in the layout of Maven, sbt or Ivy.
+ */
+export async function* wholeVersionsIn(
+  parts: VersionParts,
+  key: ArtifactKey,
+  only?: string,
+): Stream<WholeVersion> {
+  const listed = await subdirectoriesOf(parts.tree, key, only)
+  if (!listed.ok) return yield listed
+  const unvisited = new Set(listed.value)
+  for await (const found of versionsIn(parts.store, key.repository, key.artifactDirectory, only)) {
+    if (!found.ok) return yield found
+    const { version, files } = found.value
+    if (version === undefined) continue
+    const others = unvisited.delete(version) ? await otherFilesOf(parts, key, version) : ok([])
+    if (!others.ok) return yield others
+    yield ok({ version, files: [...files, ...others.value] })
+  }
+  for (const version of unvisited) {
+    const isVersion = await isSbtOrIvyVersion(parts.tree, key, version)
+    if (!isVersion.ok) return yield isVersion
+    const others = isVersion.value ? await otherFilesOf(parts, key, version) : ok([])
+    if (!others.ok) return yield others
+    if (others.value.length > 0) yield ok({ version, files: others.value })
+  }
+}
+
+/** Reads the files of one version. Returns none if the repository does not have it. */
+export async function readWholeVersion(
+  parts: VersionParts,
+  key: ArtifactKey,
+  version: string,
+): Promise<Result<readonly Entry[], Refusal>> {
+  const found = await firstOf(wholeVersionsIn(parts, key, version))
+  return found.ok ? ok(found.value?.files ?? []) : found
+}
+
+/** Splits a version by partition key, since one write cannot span two of them. */
+export function partsOfVersion(
+  artifactDirectory: string,
+  { version, files }: VersionFiles,
+): readonly VersionPart[] {
+  const byDirectory = Map.groupBy(files, ({ sortKey }) => parseLayout(sortKey).artifactDirectory)
+  return Array.from(byDirectory, ([directory, entries]) => ({
+    artifactDirectory: directory,
+    version: directory === artifactDirectory ? version : undefined,
+    files: entries,
+  }))
+}
+
+/** Joins the parts of each version, and leaves the other directories as they are. */
+export function joinParts(parts: readonly VersionPart[]): readonly VersionPart[] {
+  const directoryOf = ({ artifactDirectory, version }: Omit<VersionPart, 'files'>) =>
+    `${artifactDirectory}/${version ?? ''}`
+  const directories = new Set(parts.map(directoryOf))
+  const isVersion = (it: VersionRef) =>
+    directories.has(directoryOf(it)) ||
+    sbtSuffixOf(it.artifactDirectory) !== undefined ||
+    ivyFoldersOf(it).some((folder) => directories.has(`${folder}/`))
+  const joined = new Map<string, VersionPart>()
+  for (const part of parts) {
+    const candidates = part.version === undefined ? versionsAt(part.artifactDirectory) : []
+    const owner = candidates.find(isVersion) ?? part
+    const earlier = joined.get(directoryOf(owner))?.files ?? []
+    const files = owner === part ? [...part.files, ...earlier] : [...earlier, ...part.files]
+    joined.set(directoryOf(owner), { ...owner, files })
+  }
+  return [...joined.values()]
+}
+
+/** Returns the folders that would make the directory a version in Ivy's layout. */
+function ivyFoldersOf({ artifactDirectory, version }: VersionRef): readonly string[] {
+  const folders = isVersionNumber(version) ? ['ivys', 'jars'] : []
+  return folders.map((folder) => `${artifactDirectory}/${version}/${folder}`)
+}
+
+/** The tree has a version's directory only if that has held a file without a Maven name. */
+async function subdirectoriesOf(
+  tree: Tree,
+  { repository, artifactDirectory }: ArtifactKey,
+  only: string | undefined,
+): Promise<Result<readonly string[], Refusal>> {
+  if (only === undefined) return tree.directories(repository, artifactDirectory)
+  const has = await tree.has(repository, `${artifactDirectory}/${only}`)
+  return has.ok ? ok(has.value ? [only] : []) : has
+}
+
+async function isSbtOrIvyVersion(
+  tree: Tree,
+  { repository, artifactDirectory }: ArtifactKey,
+  name: string,
+): Promise<Result<boolean, Refusal>> {
+  if (sbtSuffixOf(artifactDirectory) !== undefined) return ok(true)
+  for (const folder of ivyFoldersOf({ artifactDirectory, version: name })) {
+    const has = await tree.has(repository, folder)
+    if (!has.ok || has.value) return has
+  }
+  return ok(false)
+}
+
+async function otherFilesOf(
+  { store, tree }: VersionParts,
+  { repository, artifactDirectory }: ArtifactKey,
+  version: string,
+): Promise<Result<readonly Entry[], Refusal>> {
+  const files: (readonly Entry[])[] = []
+  for await (const directory of directoriesIn(
+    tree,
+    repository,
+    `${artifactDirectory}/${version}`,
+  )) {
+    if (!directory.ok) return directory
+    if (!isDirectoryOf({ artifactDirectory, version }, directory.value)) continue
+    const found = await firstOf(looseFilesOf(versionsIn(store, repository, directory.value)))
+    if (!found.ok) return found
+    files.push(found.value?.files ?? [])
+  }
+  return ok(files.flat())
+}
