@@ -48,6 +48,8 @@ const Checks = {
   allowSnapshots: z.optional(z.boolean()),
   /** An advisory of this severity or worse is a fault. */
   failOn: z.optional(z.enum(REFUSABLE)),
+  /** With `failOn`, a module that could not be checked in full is only a warning. */
+  allowUnchecked: z.optional(z.boolean()),
 }
 export type StageChecks = Infer<z.ZodMiniObject<typeof Checks>>
 

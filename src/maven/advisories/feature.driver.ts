@@ -2,7 +2,7 @@ import type { AuditRecorder, Hosting, InlineContext } from '../../slice/index.ts
 import { type ArtifactCatalog, type CatalogParts, isLoaded } from '../search/feature.driver.ts'
 import { ScanPace } from './archive/scan-pace.driver.ts'
 import { UNPACKERS } from './archive/unpackers.driver.ts'
-import { ContentsService } from './contents/contents-service.ts'
+import { type ContentsParts, ContentsService } from './contents/contents-service.ts'
 import { Inventories } from './contents/inventories.ts'
 import { Alerts } from './findings/alerts.ts'
 import { FindingWarnings } from './findings/warnings.ts'
@@ -10,6 +10,7 @@ import type { AdvisoryStore } from './osv/advisory-store.ts'
 import { AdvisoryUpdates } from './osv/advisory-updates.ts'
 
 type Parts = CatalogParts &
+  Pick<ContentsParts, 'blocks' | 'locations'> &
   Pick<InlineContext, 'log' | 'metrics'> & {
     readonly hosting: Hosting | undefined
     readonly advisories: AdvisoryStore

@@ -1,5 +1,6 @@
 import { NO_PROXIES, type PublicProxies } from '../../base/build-setup.ts'
-import { proxiesOf, type Repositories } from './repository.ts'
+import type { Principal } from '../../slice/index.ts'
+import { type ProxyRepository, proxiesOf, type Repositories } from './repository.ts'
 
 /** The server knows no address of Maven Central, so the name tells: `central`, `maven-central`. */
 const CENTRAL = /^(?:maven)?central$|^central[-_]|[-_]central$/
@@ -18,7 +19,26 @@ export function publicProxies(
   return {
     hasCentral: whole.some(({ name }) => CENTRAL.test(name)),
     // A build has credentials of its own for a server that wants any.
-    urls: whole.filter((it) => !(it.username || it.bearer || it.header)).map(({ url }) => url),
+    urls: whole.filter(isOpenToAll).map(({ url }) => url),
     buildCache: caches.length === 1 ? caches[0] : undefined,
   }
+}
+
+/**
+ * Returns the principal with permission to read the public upstreams: those in `public` that take no
+ * credentials. Anybody can get their libraries, so a check reveals nothing by naming them.
+ */
+export function withPublicUpstreams(repositories: Repositories, principal: Principal): Principal {
+  const group = repositories.find('public')
+  const open = group.ok ? proxiesOf(group.value).filter(isOpenToAll) : []
+  return {
+    ...principal,
+    may: (action, target) =>
+      (action === 'read' && open.some(({ name }) => name === target?.repository)) ||
+      principal.may(action, target),
+  }
+}
+
+function isOpenToAll({ username, bearer, header }: ProxyRepository): boolean {
+  return !(username || bearer || header)
 }

@@ -27,6 +27,8 @@ export type UpdateRequest = ArtifactKey & {
   readonly versions?: readonly string[] | undefined
   /** Trusts nothing that the index has of the artifact. */
   readonly isRebuilt?: boolean
+  /** For `onIndexed`: files without Maven names have changed in the directory. */
+  readonly hasOtherFiles?: boolean
 }
 
 export type UpdateParts = WriterParts & {
@@ -79,6 +81,7 @@ class ArtifactUpdate {
   #last: ReadVersion | undefined
   #classes: ClassUpdate | undefined
   #hasChanged: boolean
+  #hasOtherFiles = false
 
   constructor(parts: UpdateParts, request: UpdateRequest, writer: IndexWriter) {
     this.#parts = parts
@@ -94,7 +97,12 @@ class ArtifactUpdate {
     const compared = read.ok ? await this.#compareVersions() : read
     const finished = compared.ok && this.#hasChanged ? await this.#finish() : compared
     if (!finished.ok) return finished
-    if (this.#hasChanged) await this.#parts.onIndexed?.({ ...this.#key, versions: this.#only })
+    if (this.#hasChanged)
+      await this.#parts.onIndexed?.({
+        ...this.#key,
+        versions: this.#only,
+        hasOtherFiles: this.#hasOtherFiles,
+      })
     return ok(this.#summaries.size > 0)
   }
 
@@ -196,6 +204,7 @@ class ArtifactUpdate {
     const before = stored.value ? decodeJson<VersionEntry>(stored.value.value).terms : []
     const after = entry?.terms ?? []
     this.#hasChanged = true
+    this.#hasOtherFiles ||= version === LOOSE
     if (entry === undefined) this.#summaries.delete(version)
     else {
       const { terms: _, ...summary } = entry

@@ -1,10 +1,14 @@
-/** The `--fail-on` check of a stage. */
+/** The `--fail-on` check of a stage. A module passes, fails, or could not be checked. */
 import { isAtLeast, NO_ADVISORIES } from '../../api-types/advisories-text.ts'
+import type { Checked } from '../../api-types/findings.ts'
 import type { StageChecks } from '../../api-types/stages.ts'
 import { ok, type Result } from '../../base/result.ts'
+import { showCount } from '../../base/text.ts'
 import type { Principal } from '../../slice/index.ts'
-import type { ContentsService } from '../advisories/contents/contents-service.ts'
+import type { ContentsService, StagedFiles } from '../advisories/contents/contents-service.ts'
 import { check, describeFindings, isOpen } from '../advisories/findings/checked.ts'
+import { WARNING_WAIT_MS_MAX } from '../advisories/findings/warnings.ts'
+import { compareAdvisories } from '../advisories/osv/advisory-set.ts'
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
 import type { ResolverParts } from '../dependencies/resolver.ts'
 import {
@@ -14,11 +18,15 @@ import {
 } from '../lifecycle/publication/module-plan.ts'
 import type { OnProgress } from '../lifecycle/publication/progress.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { filesOf } from '../read/stored-versions.ts'
+import { idsOf } from '../policy/access/scope.ts'
+import { contentOf } from '../read/stored-versions.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { joinParts } from '../store/whole-versions.ts'
 
 export type GateParts = ResolverParts & {
   readonly advisories: AdvisoryStore
-  readonly contents: Pick<ContentsService, 'ofStaged'>
+  readonly contents: Pick<ContentsService, 'ofStage'>
+  readonly sleep: (ms: number) => Promise<void>
 }
 
 type GateRequest = Copying &
@@ -30,31 +38,80 @@ type GateRequest = Copying &
 
 type Verdict = { readonly faults: readonly string[]; readonly warnings: readonly string[] }
 
-/** As `aether advisories check --fail-on` for each module. What was not checked does not pass. */
+const HOW_TO_CHECK =
+  "What could not be checked does not pass --fail-on. Build with an empty cache through 'public' to fetch missing dependencies, use a token that may read private ones, or accept the gaps with --allow-unchecked."
+
+/** Without `failOn` findings are warnings, which neither fail a publication nor delay it long. */
 export async function checkAdvisories(
-  { advisories, contents, store }: GateParts,
-  { from, modules, failOn, principal, onProgress }: GateRequest,
+  parts: GateParts,
+  request: GateRequest,
 ): Promise<Result<Verdict, Refusal>> {
-  if (failOn === undefined) return ok({ faults: [], warnings: [] })
+  if (request.failOn !== undefined) return checkModules(parts, request, { aborted: false })
+  if (parts.advisories.records.set === undefined) return ok({ faults: [], warnings: [] })
+  const deadline = { aborted: false }
+  const verdict = await Promise.race([
+    checkModules(parts, request, deadline),
+    parts.sleep(WARNING_WAIT_MS_MAX).then(() => undefined),
+  ])
+  deadline.aborted = true
+  const skipped = 'The check against advisories did not finish. With --fail-on it has to.'
+  return ok({ faults: [], warnings: verdict?.ok ? verdict.value.warnings : [skipped] })
+}
+
+async function checkModules(
+  { advisories, contents, store }: GateParts,
+  request: GateRequest,
+  deadline: { readonly aborted: boolean },
+): Promise<Result<Verdict, Refusal>> {
+  const { from, modules, failOn, allowUnchecked, principal, onProgress } = request
   const matcher = await advisories.current()
   if (!matcher.ok) return matcher
   if (matcher.value.status === undefined) return ok({ faults: [NO_ADVISORIES], warnings: [] })
-  const faults: string[] = []
-  const warnings: string[] = []
-  for (const [done, module] of modules.entries()) {
-    onProgress({ message: 'checking advisories', done, total: modules.length })
-    const files = filesOf(store, { repository: from.name, ...module }, module.files)
-    const [first] = files
-    if (first === undefined) continue
-    const found = await contents.ofStaged(principal, first, files)
+  const analyse = await contents.ofStage(principal, from)
+  const subjects = subjectsOf(store, from.name, modules)
+  const reports: ModuleReport[] = []
+  for (const subject of subjects) {
+    if (deadline.aborted) break
+    onProgress({ message: 'checking advisories', done: reports.length, total: subjects.length })
+    const found = await analyse(subject)
     if (!found.ok) return found
-    const { findings, doubts, worstGap } = check(matcher.value, found.value)
-    const failing = findings.filter((it) => isOpen(it) && isAtLeast(it.advisory.severity, failOn))
-    const described = describeFindings(moduleName(module), failing)
-    if (described !== undefined) faults.push(described)
-    const gap = `${moduleName(module)} was not checked in full: ${doubts[0]}.`
-    if (worstGap === 'aborted') faults.push(gap)
-    if (worstGap === 'unread') warnings.push(gap)
+    reports.push(reportOn(subject.name, check(matcher.value, found.value), request))
   }
-  return ok({ faults, warnings })
+  const faults = reports.flatMap(({ failure }) => failure ?? [])
+  const warnings = reports.flatMap(({ warning }) => warning ?? [])
+  const gaps = reports.flatMap(({ gap }) => gap ?? [])
+  if (failOn === undefined || allowUnchecked || gaps.length === 0)
+    return ok({ faults, warnings: [...warnings, ...gaps] })
+  return ok({ faults: [...faults, ...gaps, HOW_TO_CHECK], warnings })
+}
+
+type ModuleReport = Readonly<Record<'failure' | 'warning' | 'gap', string | undefined>>
+
+/** As in `aether advisories check`, a finding that only a file's name suggests does not fail. */
+function reportOn(name: string, checked: Checked, { failOn }: StageChecks): ModuleReport {
+  const { findings, probable = [], doubts, worstGap } = checked
+  const failing = findings.filter((it) => failOn && isAtLeast(it.advisory.severity, failOn))
+  const others = [...findings, ...probable]
+    .filter((it) => !failing.includes(it))
+    .sort((a, b) => compareAdvisories(a.advisory, b.advisory))
+  const isUnread = worstGap === 'aborted' || worstGap === 'unread'
+  const more = doubts.length > 1 ? ` (and ${showCount(doubts.length - 1, 'more gap')})` : ''
+  return {
+    failure: describeFindings(name, failing.filter(isOpen)),
+    warning: describeFindings(name, others.filter(isOpen)),
+    gap: isUnread ? `Could not check ${name}: ${doubts[0]}${more}.` : undefined,
+  }
+}
+
+/** Groups all files of the stage by version. Those outside any version are checked by directory. */
+function subjectsOf(
+  store: ArtifactStore,
+  stage: string,
+  modules: readonly SourceModule[],
+): readonly (StagedFiles & { readonly name: string })[] {
+  return joinParts(modules).map((module) => {
+    const { artifactDirectory, version, files } = module
+    const own = version === undefined ? undefined : { ...idsOf(artifactDirectory), version }
+    return { name: moduleName(module), own, content: contentOf(store, stage, files) }
+  })
 }

@@ -22,6 +22,7 @@ import type { Refusal } from '../model/refusal.ts'
 import { artifactAt } from '../policy/access/group-id.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { Repositories } from '../repositories/repository.ts'
+import { joinParts } from '../store/whole-versions.ts'
 import { checkAdvisories, type GateParts } from './advisory-gate.ts'
 import { inStage } from './stage-access.ts'
 
@@ -52,7 +53,7 @@ export async function checkStage(
   if (modules.length === 0) return ok({ modules: [], faults: [EMPTY], warnings: [] })
   onProgress({ message: 'checking' })
   const principal = inStage(request.principal, from)
-  const versions = modules.flatMap(({ artifactDirectory, version }) =>
+  const versions = joinParts(modules).flatMap(({ artifactDirectory, version }) =>
     version === undefined ? [] : { artifactDirectory, version },
   )
   const [plans, needs, unknown, room] = await Promise.all([

@@ -18,7 +18,7 @@ test('--fail-on sees shaded libraries, and versions that a parent in the stage m
   }
   for (const [file, body] of filesOf(projects, (name) => jars[name]))
     await node.send('PUT', `${path}/${file}`, body)
-  const publish = (severity) => node.run('stage', 'publish', id, '--fail-on', severity)
+  const publish = (...flags) => node.run('stage', 'publish', id, '--fail-on', ...flags)
   expect((await publish('high')).stderr).toContain('No advisories are loaded')
 
   await node.load(LOG4SHELL)
@@ -26,5 +26,13 @@ test('--fail-on sees shaded libraries, and versions that a parent in the stage m
   expect(exitCode).toBe(1)
   expect(stderr).toMatch(/com.acme:fat:1 has 1 finding .* CVE-2021-44228 in .*:2.11.0/)
   expect(stderr).toMatch(/com.acme:thin:1 has 1 finding .* CVE-2021-44228 in .*:2.14.1/)
-  expect((await publish('malicious')).exitCode).toBe(0)
+  const { faults, warnings } = await node.json('stage', 'show', id)
+  expect(faults).toEqual([])
+  expect(warnings.join()).toContain('com.acme:fat:1 has 1 finding')
+
+  const unchecked = await publish('malicious')
+  expect(unchecked.exitCode).toBe(1)
+  expect(unchecked.stderr).toContain(`Could not check com.acme:thin:1: the POM of ${LOG4J}`)
+  expect((await publish('high', '--allow-unchecked')).exitCode).toBe(1)
+  expect((await publish('malicious', '--allow-unchecked')).exitCode).toBe(0)
 })

@@ -65,4 +65,8 @@ function withCheckOptions(command: Command): Command {
         'refuse if a finding that is not dismissed is this severe or worse',
       ).choices(REFUSABLE),
     )
+    .option(
+      '--allow-unchecked',
+      'with --fail-on, accept dependencies and files that could not be checked',
+    )
 }

@@ -132,8 +132,8 @@ export async function drop(stage: string, session: Session) {
   return ok({ data: dropped.value, text: plain(`Dropped stage ${dropped.value.id}.`) })
 }
 
-function inputOf(stage: string, { allowSnapshots, failOn }: StageChecks) {
-  return { id: idIn(stage), allowSnapshots, failOn }
+function inputOf(stage: string, { allowSnapshots, failOn, allowUnchecked }: StageChecks) {
+  return { id: idIn(stage), allowSnapshots, failOn, allowUnchecked }
 }
 
 /** A stage is named by its id or its URL. */

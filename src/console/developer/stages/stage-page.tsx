@@ -131,6 +131,14 @@ function CheckFields({ checks, onChange }: FieldsProps) {
         value={checks.failOn ?? ''}
         onChange={(text) => onChange({ ...checks, failOn: REFUSABLE.find((it) => it === text) })}
       />
+      {checks.failOn && (
+        <Checkbox
+          name="allowUnchecked"
+          label="Allow what could not be checked"
+          checked={checks.allowUnchecked ?? false}
+          onChange={(event) => onChange({ ...checks, allowUnchecked: event.currentTarget.checked })}
+        />
+      )}
       <Checkbox
         name="allowSnapshots"
         label="Allow dependencies on SNAPSHOTs"

@@ -4,11 +4,18 @@ import type { Inventory } from '../../../api-types/contents.ts'
 import { utf8 } from '../../../base/bytes.ts'
 import { isEmptyPom } from '../../dependencies/declared-pom.ts'
 import type { ModuleRequest } from '../../dependencies/gradle-module.ts'
-import { formatCoordinates, formatGav, type Gav } from '../../model/coordinates.ts'
+import {
+  type Coordinates,
+  formatCoordinates,
+  formatGav,
+  type Gav,
+} from '../../model/coordinates.ts'
 import { baseVersionOf } from '../../model/version.ts'
+import { withSbtAlias } from '../../model/version-membership.ts'
 import { fileOfKind } from '../../read/stored-versions.ts'
 import { type Analysis, type Gap, joinPlaces } from './analysis.ts'
 import { AnalysisDraft } from './analysis-draft.ts'
+import { inputsOf, isRange } from './analysis-inputs.ts'
 import { gradleDifferences } from './gradle-differences.ts'
 import { Identifier, type IdentifierParts } from './identifier.ts'
 import type { StoredArchive } from './inventories.ts'
@@ -50,6 +57,7 @@ class Analyser {
   readonly #subject: Subject
   readonly #draft = new AnalysisDraft()
   readonly #dependencies: RuntimeDependency[] = []
+  readonly #consulted: Coordinates[] = []
 
   constructor(parts: IdentifierParts, subject: Subject) {
     this.#parts = parts
@@ -60,6 +68,8 @@ class Analyser {
     const { own, inventories, classPath, sboms = [], gaps = [] } = this.#subject
     const draft = this.#draft
     if (own !== undefined) draft.add(own, { evidence: 'itself', chain: [] })
+    const [, sbtName] = own ? withSbtAlias(own) : []
+    if (sbtName !== undefined) draft.add(sbtName, { evidence: 'file-name', chain: [] })
     for (const gap of gaps) draft.addGap(gap)
     for (const { name, listed } of sboms) {
       for (const gav of listed) draft.add(gav, { evidence: 'sbom', chain: [name] })
@@ -83,7 +93,9 @@ class Analyser {
     }
     await this.#addDependencies(identifier)
     const missing = await this.#missingPoms()
-    return { analysis: draft.result(), missing }
+    const inputs = await inputsOf(this.#parts.libraries, this.#consulted)
+    for (const { artifactId } of inputs.filter(isRange)) draft.addAwaited(`${artifactId}:*`)
+    return { analysis: { ...draft.result(), inputs }, missing }
   }
 
   /** Shading takes libraries out of the deployed POM, and leaves them in the one inside the jar. */
@@ -105,7 +117,7 @@ class Analyser {
   async #resolvePom(project: Gav, pom: Uint8Array): Promise<void> {
     const { libraries } = this.#parts
     const { gradle, classPath, inventories } = this.#subject
-    const { dependencies, gaps, changing } = await runtimeDependenciesOf(
+    const { dependencies, gaps, changing, consulted } = await runtimeDependenciesOf(
       libraries,
       project,
       pom,
@@ -115,8 +127,10 @@ class Analyser {
     if (classPath !== undefined) return
     for (const gap of gaps) this.#draft.addGap(gap)
     for (const name of changing) this.#draft.addAwaited(name)
+    for (const gav of consulted) this.#consulted.push({ ...gav, extension: 'pom' })
     // Nested libraries show what Gradle has chosen.
     if (gradle === undefined || inventories.some(hasOwnLibraries)) return
+    for (const { file } of dependencies) this.#consulted.push({ ...file, extension: 'module' })
     for (const gap of await gradleDifferences(libraries, gradle, dependencies))
       this.#draft.addGap(gap)
   }
@@ -142,6 +156,7 @@ class Analyser {
       if (classPath !== undefined || file.extension === 'pom' || seen.has(key)) continue
       if (nested.has(name) && file.classifier === undefined) continue
       seen.add(key)
+      this.#consulted.push(file)
       const jar = fileOfKind(await libraries.files(file), file.extension, file.classifier)
       if (jar === undefined) {
         // A shaded library was read as a part of the jar that has it.

@@ -10,7 +10,7 @@ import {
 } from '../../../api-types/contents.ts'
 import { showCount } from '../../../base/text.ts'
 import type { Principal } from '../../../slice/index.ts'
-import { formatGav } from '../../model/coordinates.ts'
+import { type Coordinates, formatGav } from '../../model/coordinates.ts'
 import { placesIn } from '../../search/version-terms.ts'
 
 /** `places` are what a reader must be allowed to read, besides the version, to be told of it. */
@@ -26,6 +26,16 @@ export type Analysis = {
   readonly gaps: readonly Gap[]
   /** `artifactId:version` of what may change the result when it is stored; `*` is any version. */
   readonly awaited: readonly string[]
+  /** Absent in what releases before 0.6.0 have stored. */
+  readonly inputs?: readonly Input[] | undefined
+}
+
+/** A dependency's file that an analysis has looked for, or a version range that it has resolved. */
+export type Input = Coordinates & {
+  /** Of the file, or of the versions in the range. Absent for a missing file. */
+  readonly digest?: string
+  readonly repository?: string
+  readonly isHosted?: true
 }
 
 /** Each posting repeats the places. A longer list names whole repositories in place of groups. */

@@ -3,36 +3,41 @@
  */
 
 import type { Coverage, GapWeight } from '../../../api-types/contents.ts'
-import { Batcher } from '../../../base/batcher.ts'
 import { sha256Hex } from '../../../base/hash.ts'
 import type { Job, Jobs } from '../../../base/jobs.ts'
 import { decodeJson } from '../../../base/json.ts'
 import { ok } from '../../../base/result.ts'
+import {
+  type ResolutionRules,
+  type ResolverParts,
+  resolutionRulesOf,
+} from '../../dependencies/resolver.ts'
 import { refusal } from '../../model/refusal.ts'
 import { baseVersionOf } from '../../model/version.ts'
+import { versionsAt } from '../../model/version-membership.ts'
 import { idsOf, type Scope } from '../../policy/access/scope.ts'
-import type { Reader } from '../../read/reader.ts'
-import type { Repositories } from '../../repositories/repository.ts'
+import type { Blocks } from '../../policy/blocks/blocks.ts'
 import type { UpdateRequest } from '../../search/artifact-update.ts'
 import type { Catalog, CatalogEntry } from '../../search/catalog.ts'
 import type { WriterParts } from '../../search/index-writer.ts'
-import { Indexer, type IndexerParts, UPDATES_AT_ONCE_MAX } from '../../search/indexer.ts'
+import { Indexer, type IndexerParts } from '../../search/indexer.ts'
+import type { LocationIndex } from '../../store/location-index.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orRefusal, orThrow, ReadFailure } from '../../store/read-failure.ts'
-import type { Tree } from '../../store/tree.ts'
 import { CONTENTS_FORMAT } from '../archive/inventory.ts'
-import { AWAITS, ContentsStore, SUMMARY, type Summary, summaryKey } from './contents-store.ts'
+import { ContentsStore, HOLDS, READS, SUMMARY, type Summary, summaryKey } from './contents-store.ts'
 import { type ContentsUpdateParts, updateContents } from './contents-update.ts'
+import { DependentVersions } from './dependent-versions.ts'
 import type { Inventories } from './inventories.ts'
 import type { SummarisedArtifact } from './partly-known.ts'
 import { PomFetcher } from './pom-fetcher.ts'
 import { StoredLibraries } from './stored-libraries.ts'
 
 export type ContentsIndexParts = WriterParts &
-  IndexerParts & {
-    readonly repositories: Repositories
-    readonly tree: Tree
-    readonly reader: Reader
+  IndexerParts &
+  ResolverParts & {
+    readonly blocks: Blocks
+    readonly locations: LocationIndex
     readonly catalog: Catalog
     readonly inventories: Inventories
     readonly jobs: Jobs
@@ -58,8 +63,10 @@ type Compared = ArtifactKey & { readonly line?: CatalogEntry; readonly summary?:
 type CaughtUp = {
   readonly coverage: Coverage
   /** The artifacts that have versions. */
-  readonly current: readonly CatalogEntry[]
+  readonly current: readonly (ArtifactKey & { readonly latest: string })[]
   readonly partlyKnown: readonly SummarisedArtifact[]
+  /** Analyses that a change may have outdated are still being checked. */
+  readonly isRevalidating: boolean
 }
 
 export class ContentsIndex {
@@ -68,30 +75,28 @@ export class ContentsIndex {
   readonly #indexer: Indexer
   readonly #fetcher: PomFetcher
   readonly #check: Job
-  /** Whether any version waits for an artifactId. Few do, and one look serves several names. */
-  readonly #awaited = new Batcher<string, boolean>({
-    run: async (names) => {
-      const awaited = await this.store.withPostings(AWAITS, names)
-      return names.map((name) => awaited.includes(name))
-    },
-    itemsMax: UPDATES_AT_ONCE_MAX,
-    gather: () => this.#parts.sleep(0),
-  })
-  #libraries: { shared: StoredLibraries; uses: number; sinceMs: number } | undefined
-  #retriesOpen = false
+  readonly #dependents: DependentVersions
+  /** By the repository of the analysed versions. */
+  #libraries: { shared: Map<string, StoredLibraries>; uses: number; sinceMs: number } | undefined
+  /** The rules for which this node has last had the analyses validated. */
+  #rules: ResolutionRules | undefined
+  #isSweepDue = false
+  #isRevalidating = false
   #isClosed = false
 
   constructor(parts: ContentsIndexParts) {
     const { store, space, serverId, inventories, repositories, reader, jobs, sleep } = parts
     this.#parts = parts
     this.store = new ContentsStore(space)
+    this.#dependents = new DependentVersions(this.store, sleep)
     const updateParts: ContentsUpdateParts = {
       store,
       space,
       serverId,
       inventories,
       index: this.store,
-      libraries: () => this.#sharedLibraries(),
+      tree: parts.tree,
+      libraries: (repository) => this.#sharedLibraries(repository),
       pause: (startMs) => this.#pause(startMs),
       onMissing: (poms, holder) =>
         this.#fetcher.want(poms, idsOf(holder.artifactDirectory).groupId),
@@ -121,6 +126,7 @@ export class ContentsIndex {
   }
 
   open(): void {
+    this.#rules = resolutionRulesOf(this.#parts)
     this.#check.start(FIRST_CHECK_MS)
   }
 
@@ -134,20 +140,33 @@ export class ContentsIndex {
   /** The search index has taken in a change, so the checksums of these versions can be found. */
   async onIndexed(request: UpdateRequest): Promise<void> {
     const { repository, artifactDirectory, versions } = request
-    if (this.#isHosted(repository)) this.#indexer.add({ repository, artifactDirectory, versions })
-    // After a failure the daily retry finds those that wait.
-    await orRefusal(this.#wake(idsOf(artifactDirectory).artifactId, versions))
+    const isHosted = this.#isHosted(repository)
+    if (isHosted) this.#indexer.add({ repository, artifactDirectory, versions })
+    const { artifactId } = idsOf(artifactDirectory)
+    // After a failure the daily sweep finds the outdated analyses.
+    await orRefusal(
+      Promise.all([this.#wake(artifactId, versions), isHosted && this.#onHostedChange(request)]),
+    )
+  }
+
+  async #onHostedChange(request: UpdateRequest): Promise<void> {
+    if (request.hasOtherFiles) this.#revalidate(ownersOf(request))
+    this.#revalidate(await this.#dependents.using(READS, request))
+    // A deployed version may take the place of an upstream's, which has no `reads` postings.
+    const holders = orThrow(await this.#parts.locations.read(request.artifactDirectory))
+    if (!holders.every((name) => this.#isHosted(name)))
+      this.#revalidate(await this.#dependents.using(HOLDS, request))
   }
 
   /** The search index was compared with all records, which one node does daily. */
   onSwept(): void {
-    this.#retriesOpen = true
+    this.#isSweepDue = true
     this.#check.wake()
   }
 
   /** Analyses all hosted versions again. */
   async rebuild(isCancelled: () => boolean) {
-    const all = await orRefusal(this.#compared())
+    const all = await orRefusal(this.#allArtifacts())
     if (!all.ok) return all
     for (const { repository, artifactDirectory } of all.value) {
       if (isCancelled()) break
@@ -160,6 +179,7 @@ export class ContentsIndex {
   /** Indexes a few outdated artifacts now. */
   async catchUp(scope: Scope): Promise<CaughtUp> {
     const visible = async () => (await this.#compared()).filter((it) => scope.sees(it))
+    await this.#followRules()
     let all = await visible()
     const outdated = all.filter(isOutdated)
     if (outdated.length > 0 || this.#indexer.isBehind) {
@@ -168,32 +188,61 @@ export class ContentsIndex {
       all = await visible()
     }
     const sum = (count: (artifact: Compared) => number) => all.reduce((n, it) => n + count(it), 0)
-    const current = all.flatMap(({ line }) => line ?? [])
-    const partlyKnown = all.flatMap(({ line, summary }) =>
-      line && summary?.byWorstGap && summary.incomplete > 0 ? { ...line, summary } : [],
+    const current = all.flatMap(({ line, summary, ...key }) =>
+      summary?.uncatalogued ? { ...key, latest: summary.latest ?? '' } : (line ?? []),
+    )
+    const partlyKnown = all.flatMap(({ line, summary, ...key }) =>
+      (line || summary?.uncatalogued) && summary?.byWorstGap && summary.incomplete > 0
+        ? { ...key, summary }
+        : [],
     )
     const count = (weight: GapWeight) =>
-      sum(({ line, summary }) => (line && summary?.byWorstGap?.[weight]) ?? 0)
+      partlyKnown.reduce((n, { summary }) => n + (summary.byWorstGap?.[weight] ?? 0), 0)
     const [aborted, unread, unidentified] = [
       count('aborted'),
       count('unread'),
       count('unidentified'),
     ]
     const coverage = {
-      versions: sum(({ line }) => line?.versions ?? 0),
+      versions: sum(({ line, summary }) => (line?.versions ?? 0) + (summary?.uncatalogued ?? 0)),
       notIndexed: sum(notIndexedOf),
       incomplete: aborted + unread + unidentified,
       byWorstGap: { aborted, unread, unidentified },
       incompleteArtifacts: namesOfLatest(partlyKnown),
     }
-    return { coverage, current, partlyKnown }
+    this.#isRevalidating &&= this.#indexer.isBehind
+    return { coverage, current, partlyKnown, isRevalidating: this.#isRevalidating }
   }
 
   async #addOutdated(): Promise<void> {
-    const retriesOpen = this.#retriesOpen
-    const all = await this.#compared()
-    if (retriesOpen) this.#retriesOpen = false
-    this.#add(all.filter((it) => isOutdated(it) || (retriesOpen && it.summary?.open)))
+    await this.#followRules()
+    if (!this.#isSweepDue) return this.#add((await this.#compared()).filter(isOutdated))
+    this.#add(await this.#allArtifacts())
+    this.#isSweepDue = false
+  }
+
+  /** Has the analyses validated that a change of repositories or blocks may have outdated. */
+  async #followRules(): Promise<void> {
+    const before = this.#rules
+    const now = resolutionRulesOf(this.#parts)
+    if (now.ofFiles !== before?.ofFiles) this.#revalidate(await this.#compared())
+    else if (now.ofRanges !== before.ofRanges) this.#revalidate(await this.#dependents.withRanges())
+    this.#rules = now
+  }
+
+  #revalidate(requests: readonly UpdateRequest[]): void {
+    for (const request of requests) this.#indexer.add(request)
+    this.#isRevalidating ||= requests.length > 0
+  }
+
+  /** Includes the artifacts of which the catalog has only files without Maven names. */
+  async #allArtifacts(): Promise<ArtifactKey[]> {
+    const loose = await this.#parts.catalog.select(
+      (it) => it.versions === 0 && this.#isHosted(it.repository),
+    )
+    const all = [...orThrow(loose).flatMap(ownersOf), ...(await this.#compared())]
+    const keys = all.map(({ repository, artifactDirectory }) => ({ repository, artifactDirectory }))
+    return [...new Map(keys.map((key) => [summaryKey(key), key])).values()]
   }
 
   /** Each node takes them in another order, and so finds most of them done by the others. */
@@ -227,32 +276,21 @@ export class ContentsIndex {
 
   /** Has the versions analysed again that wait for one of these. */
   async #wake(artifactId: string, versions: readonly string[] | undefined): Promise<void> {
-    if (!(await this.#awaited.add(artifactId))) return
-    const postings = await this.store.everywhere(`${AWAITS}${artifactId}:`, ({ rest }) => rest)
-    const waiting = postings.flatMap((rest) => {
-      const [awaited = '', artifactDirectory = '', repository = '', list = ''] = rest.split(':')
-      // The name of a file does not tell its version from its classifier.
-      const isMeant = (version: string) => `${awaited}-`.startsWith(`${version}-`)
-      const isHere = awaited === '*' || versions === undefined || versions.some(isMeant)
-      return isHere ? { artifactDirectory, repository, list } : []
-    })
-    for (const [first, ...others] of Map.groupBy(waiting, summaryKey).values()) {
-      if (first === undefined) continue
-      const lists = new Set([first, ...others].map(({ list }) => list))
-      const entries = [...(await this.store.versions(first))]
-      const woken = entries.filter(([, entry]) => entry.lists.some((list) => lists.has(list)))
-      this.#indexer.add({ ...first, versions: woken.map(([version]) => version) })
-    }
+    this.#revalidate(await this.#dependents.awaiting(artifactId, versions))
   }
 
-  #sharedLibraries(): StoredLibraries {
+  #sharedLibraries(repository: string): StoredLibraries {
     const nowMs = this.#parts.store.nowMs()
     const { uses = LIBRARY_USES_MAX, sinceMs = 0 } = this.#libraries ?? {}
     if (!this.#libraries || uses >= LIBRARY_USES_MAX || nowMs - sinceMs > LIBRARY_AGE_MS_MAX) {
-      this.#libraries = { shared: new StoredLibraries(this.#parts), uses: 0, sinceMs: nowMs }
+      this.#libraries = { shared: new Map(), uses: 0, sinceMs: nowMs }
     }
     this.#libraries.uses++
-    return this.#libraries.shared
+    const { shared } = this.#libraries
+    const origin = this.#parts.repositories.hostedOrRemoved(repository)
+    const libraries = shared.get(repository) ?? new StoredLibraries(this.#parts, { origin })
+    shared.set(repository, libraries)
+    return libraries
   }
 
   async #pause(startMs: number): Promise<void> {
@@ -265,16 +303,25 @@ export class ContentsIndex {
   }
 }
 
-function namesOfLatest(lines: readonly CatalogEntry[]): string[] {
-  const ids = lines
-    .toSorted((a, b) => b.updatedMs - a.updatedMs)
+/** Returns the versions to which a directory's files without Maven names may belong. */
+function ownersOf({ repository, artifactDirectory: directory }: ArtifactKey): UpdateRequest[] {
+  return versionsAt(directory).map(({ artifactDirectory, version }) => ({
+    repository,
+    artifactDirectory,
+    versions: [version],
+  }))
+}
+
+function namesOfLatest(artifacts: readonly SummarisedArtifact[]): string[] {
+  const ids = artifacts
+    .toSorted((a, b) => b.summary.updatedMs - a.summary.updatedMs)
     .map((it) => idsOf(it.artifactDirectory))
   return [...new Set(ids.map((it) => `${it.groupId}:${it.artifactId}`))].slice(0, NAMED_MAX)
 }
 
 function isOutdated({ line, summary }: Compared): boolean {
   const fields = ['versions', 'files', 'updatedMs'] as const
-  const differs = fields.some((field) => line?.[field] !== summary?.[field])
+  const differs = fields.some((field) => (line?.[field] ?? 0) !== summary?.[field])
   return differs || indexedOf(summary) !== summary?.versions
 }
 

@@ -3,18 +3,30 @@ import type { Contents, Coverage, RunningSlice } from '../../../api-types/conten
 import { err, ok, type Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
 import type { Hosting, Principal, RunningBuild } from '../../../slice/index.ts'
+import type { Gav } from '../../model/coordinates.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
-import { sortVersions } from '../../model/version.ts'
+import { parseArtifactSelector } from '../../model/selector.ts'
+import { baseVersionOf, sortVersions } from '../../model/version.ts'
 import type { Ids, Scope } from '../../policy/access/scope.ts'
-import { fileOfKind, newestBuild, type VersionFile } from '../../read/stored-versions.ts'
-import { type FoundVersion, findVersion } from '../../search/details/artifact-details.ts'
-import { fingerprintOf } from '../../search/version-terms.ts'
+import { artifactDirectoryOf } from '../../policy/access/scope.ts'
+import {
+  contentOf,
+  fileOfKind,
+  newestBuild,
+  type VersionContent,
+  type VersionFile,
+} from '../../read/stored-versions.ts'
+import { withPublicUpstreams } from '../../repositories/public-proxies.ts'
+import type { Member } from '../../repositories/repository.ts'
+import { notHere } from '../../search/details/artifact-details.ts'
 import { orRefusal, ReadFailure } from '../../store/read-failure.ts'
-import { CONTENTS_FORMAT } from '../archive/inventory.ts'
+import { readWholeVersion } from '../../store/whole-versions.ts'
 import { analyse } from './analyser.ts'
 import { type Analysis, mayRead, visibleTo } from './analysis.ts'
+import { areCurrent } from './analysis-inputs.ts'
 import { ContentsIndex, type ContentsIndexParts } from './contents-index.ts'
 import { HOLDS } from './contents-store.ts'
+import { isEntryFor } from './contents-update.ts'
 import { type HolderGroup, type Holding, holderGroupsOf, holdingsOf } from './holdings.ts'
 import { storedPackages } from './identifier.ts'
 import { type LocalFile, localSubjectOf } from './local-subject.ts'
@@ -35,6 +47,13 @@ export type RunningContents = {
   /** The reader may not see some. */
   readonly isHidden: boolean
 }
+
+type VersionRequest = { readonly artifact: string; readonly version: string }
+
+type FoundVersion = { readonly origin: Member; readonly own: Gav; readonly content: VersionContent }
+
+/** A version of a stage, or without `own` files that belong to no version. */
+export type StagedFiles = { readonly own: Gav | undefined; readonly content: VersionContent }
 
 type Answer<T> = Promise<Result<T, Refusal>>
 
@@ -61,41 +80,52 @@ export class ContentsService {
   /** Of a hosted or a fetched version, in the first repository of the scope that has it. */
   async ofVersion(
     scope: Scope,
-    request: { readonly artifact: string; readonly version: string },
+    request: VersionRequest,
   ): Answer<Contents & { readonly repository: string }> {
-    const found = await findVersion(this.#parts.store, scope, request)
+    const found = await this.#find(scope, request)
     if (!found.ok) return found
-    const repository = found.value.files[0]?.repository ?? ''
-    const files = found.value.files.filter((file) => file.repository === repository)
-    const analysis = await orRefusal(this.#analysisOf(repository, { ...found.value, files }))
-    return analysis.ok
-      ? ok({ ...visibleTo(scope.principal, analysis.value), repository, file: mainFileOf(files) })
-      : analysis
+    const { origin, content } = found.value
+    const analysis = await orRefusal(this.#analysisOf(found.value))
+    if (!analysis.ok) return analysis
+    const file = mainFileOf(content.files)
+    return ok({ ...visibleTo(scope.principal, analysis.value), repository: origin.name, file })
   }
 
-  /** Of the version of a stage that has `file` and `files`. No index knows a stage. */
-  ofStaged(
-    principal: Principal,
-    file: VersionFile,
-    files: readonly VersionFile[],
-  ): Answer<Contents> {
-    const { inventories } = this.#parts
-    const { groupId, artifactId, version } = file.layout.coordinates
-    const work = async (libraries: StoredLibraries) => {
-      const { subject } = await subjectOf(this.#parts, { groupId, artifactId, version }, files)
-      return visibleTo(principal, (await analyse({ libraries, inventories }, subject)).analysis)
+  /** The same for a check, which sees the public upstreams and takes hidden files for missing. */
+  async ofCheckedVersion(scope: Scope, request: VersionRequest): Answer<Contents> {
+    const found = await this.#find(scope, request)
+    if (!found.ok) return found
+    const caller = withPublicUpstreams(this.#parts.repositories, scope.principal)
+    const analysis = await orRefusal(this.#analysisOf(found.value, caller))
+    return analysis.ok ? ok(checkedBy(caller, analysis.value)) : analysis
+  }
+
+  /** Returns a function that analyses a stage's modules for a check. They share parsed POMs. */
+  async ofStage(principal: Principal, origin: Member) {
+    const { inventories, repositories, refresh } = this.#parts
+    const caller = withPublicUpstreams(repositories, principal)
+    const libraries = new StoredLibraries(this.#parts, { origin, caller })
+    await refresh()
+    return ({ own, content }: StagedFiles): Answer<Contents> => {
+      const work = async () => {
+        const { subject } = await subjectOf(this.#parts, own, content)
+        return checkedBy(caller, (await analyse({ libraries, inventories }, subject)).analysis)
+      }
+      return orRefusal(this.#withLibraries(work, libraries))
     }
-    return orRefusal(this.#parts.refresh().then(() => this.#withLibraries(work, file.repository)))
   }
 
-  /** Of a file that the reader has. */
+  /** Of a file that the reader has, for a check. */
   ofLocalFile({ principal }: Scope, file: LocalFile): Answer<Contents> {
-    const work = async (libraries: StoredLibraries) => {
-      const parts = { libraries, inventories: this.#parts.inventories }
-      const { analysis } = await analyse(parts, await localSubjectOf(parts, principal, file))
-      return visibleTo(principal, analysis)
+    const { inventories, repositories, refresh } = this.#parts
+    const caller = withPublicUpstreams(repositories, principal)
+    const libraries = new StoredLibraries(this.#parts, { caller })
+    const work = async () => {
+      const parts = { libraries, inventories }
+      const { analysis } = await analyse(parts, await localSubjectOf(parts, caller, file))
+      return checkedBy(caller, analysis)
     }
-    return orRefusal(this.#parts.refresh().then(() => this.#withLibraries(work)))
+    return orRefusal(refresh().then(() => this.#withLibraries(work, libraries)))
   }
 
   /** Of a jar that the platform keeps, with its pinned class path. */
@@ -129,7 +159,7 @@ export class ContentsService {
     const libraries = new StoredLibraries(this.#parts)
     const { inventories } = this.#parts
     const ofOne = async ({ groupId, artifactId }: Ids) => {
-      const versions = sortVersions(await libraries.versions(groupId, artifactId))
+      const versions = sortVersions((await libraries.everywhere({ groupId, artifactId })).keys())
       for (const version of versions.slice(-VERSIONS_TRIED_MAX).reverse()) {
         const gav = { groupId, artifactId, version }
         const jar = fileOfKind(await libraries.files(gav), 'jar')
@@ -175,34 +205,52 @@ export class ContentsService {
   async catchUp(scope: Scope) {
     const isIndexing = await this.#parts.refresh()
     const caughtUp = await orRefusal(this.index.catchUp(scope))
-    return caughtUp.ok ? ok({ ...caughtUp.value, isIndexing }) : caughtUp
+    if (!caughtUp.ok) return caughtUp
+    return ok({ ...caughtUp.value, isIndexing: isIndexing || caughtUp.value.isRevalidating })
   }
 
-  /** From the index, unless that is behind or may be. */
-  async #analysisOf(repository: string, found: FoundVersion): Promise<Analysis> {
-    const { inventories, refresh } = this.#parts
-    const { groupId, artifactId, version, artifactDirectory, files } = found
-    const { store: index } = this.index
-    const key = { repository, artifactDirectory }
-    const entry = await index.version(key, version)
-    const fingerprint = fingerprintOf(files.map(({ stored }) => stored.record))
-    if (entry?.format === CONTENTS_FORMAT && entry.fingerprint === fingerprint && !entry.isOpen) {
-      const indexed = await index.analysis(key, version, entry)
-      if (indexed !== undefined) return indexed
+  async #find(scope: Scope, request: VersionRequest): Answer<FoundVersion> {
+    const version = baseVersionOf(request.version)
+    const name = `${request.artifact}:${version}`
+    const selector = parseArtifactSelector(name)
+    if (!selector.ok) return selector
+    const { groupId, artifactId, artifactDirectory } = selector.value
+    for (const origin of scope.membersFor(artifactDirectory)) {
+      const key = { repository: origin.name, artifactDirectory }
+      const entries = await readWholeVersion(this.#parts, key, version)
+      if (!entries.ok) return entries
+      const content = contentOf(this.#parts.store, origin.name, entries.value)
+      if (content.files.length + content.others.length > 0)
+        return ok({ origin, own: { groupId, artifactId, version }, content })
     }
-    if (entry?.hasInventories) inventories.remember(await index.inventories(key, version))
+    return err(notHere(name))
+  }
+
+  /** Takes the analysis from the index if neither the version's files nor its inputs have changed. */
+  async #analysisOf({ origin, own, content }: FoundVersion, caller?: Principal): Promise<Analysis> {
+    const { inventories, refresh } = this.#parts
+    const { store: index } = this.index
+    const key = { repository: origin.name, artifactDirectory: artifactDirectoryOf(own) }
+    const libraries = new StoredLibraries(this.#parts, { origin, caller })
+    const entry = await index.version(key, own.version)
+    if (entry !== undefined && isEntryFor(entry, content) && !entry.isOpen) {
+      const indexed = await index.analysis(key, own.version, entry)
+      if (indexed !== undefined && (await areCurrent(libraries, indexed.inputs))) return indexed
+    }
+    if (entry?.hasInventories) inventories.remember(await index.inventories(key, own.version))
     await refresh()
-    return this.#withLibraries(async (libraries) => {
-      const { subject } = await subjectOf(this.#parts, { groupId, artifactId, version }, files)
+    const work = async () => {
+      const { subject } = await subjectOf(this.#parts, own, content)
       return (await analyse({ libraries, inventories }, subject)).analysis
-    })
+    }
+    return this.#withLibraries(work, libraries)
   }
 
   async #withLibraries<T extends object>(
     work: (libraries: StoredLibraries) => Promise<T>,
-    stage?: string,
+    libraries = new StoredLibraries(this.#parts),
   ) {
-    const done = await this.#turns.take(() => work(new StoredLibraries(this.#parts, stage)))
+    const done = await this.#turns.take(() => work(libraries))
     if (done !== undefined) return done
     throw new ReadFailure(refusal('unavailable', 'Many jars are being analysed. Try again.'))
   }
@@ -214,6 +262,16 @@ export class ContentsService {
       principal.may('deploy', { repository, groupId, artifactId })
     return principal.releases === blueprint || this.#parts.repositories.hosted().some(mayDeploy)
   }
+}
+
+/** Words the gaps so that they hold for a hidden file as for a missing one. */
+function checkedBy(caller: Principal, analysis: Analysis): Contents {
+  const contents = visibleTo(caller, analysis)
+  if (caller.may('read')) return contents
+  const gaps = contents.gaps.map((gap) =>
+    gap.replace('not here', 'not here or not readable for you'),
+  )
+  return { ...contents, gaps }
 }
 
 /** The largest file without a classifier, unless it only describes the version. */

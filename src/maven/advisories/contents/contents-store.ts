@@ -8,10 +8,12 @@
  *     contents-files:<artifact>:<version>         the inventories of its fat files
  *     holds:<g>:<a>:<v>:<artifact>:<digest>       a posting: how the list has the library
  *     awaits:<a>:<v>:<artifact>:<digest>          a posting: the list may change with that version
+ *     reads:<g>:<a>:<v>:<artifact>:<digest>       a posting: that hosted version is an input
  *
  * `<artifact>` is `<directory>:<repository>`. A version has two lists: one with what is named
  * after its own version, such as the other modules of its build, and one with all the rest. That
  * one is long, and the same until a dependency changes, so it is stored once for many versions.
+ * A third list has the inputs of the analysis, which change more often than its result.
  * An unidentified jar has a `holds` posting with an empty group, and a package of unknown classes
  * one as `*:<organisation>:<package>`.
  *
@@ -42,12 +44,16 @@ export type Summary = {
   readonly format?: number
   /** The versions that have an older format. */
   readonly outdated?: number
+  /** The versions without any Maven file name, which the catalog does not count. */
+  readonly uncatalogued?: number
+  readonly latest?: string | undefined
   readonly byWorstGap?: Readonly<Record<GapWeight, number>>
 }
 
 export type VersionEntry = {
   readonly format?: number
   readonly fingerprint: string
+  /** These two are of the files with Maven names, as in the catalog. Without any, the time is of all. */
   readonly files: number
   readonly updatedMs: number
   readonly lists: readonly string[]
@@ -56,11 +62,16 @@ export type VersionEntry = {
   /** Its analysis may change although its files do not. */
   readonly isOpen?: true
   readonly hasInventories?: true
+  /** Without its inputs an analysis cannot be validated, and is repeated. */
+  readonly hasInputs?: true
 }
 
 export const SUMMARY = 'contents-summary:'
 export const HOLDS = 'holds:'
 export const AWAITS = 'awaits:'
+export const READS = 'reads:'
+
+export type PostingKind = typeof HOLDS | typeof AWAITS | typeof READS
 
 /** In place of a group, in the postings of unknown classes. */
 export const CLASSES = '*'
@@ -79,8 +90,12 @@ export function listsOf(analysis: Analysis, version: string): Map<string, Analys
     it.version === version || it.chain.some((step) => step.includes(`-${version}.`))
   const components = analysis.components.map((it) => mapChain(it, `:${version}`, ':'))
   const unidentified = analysis.unidentified.map((it) => mapChain(it, `:${version}`, ':'))
+  const { inputs = [], ...result } = analysis
+  const { ofOwn, ofOthers } = Object.groupBy(inputs, (it) =>
+    it.version === version ? 'ofOwn' : 'ofOthers',
+  )
   const shared = {
-    ...analysis,
+    ...result,
     components: components.filter((it) => !isOwn(it)),
     unidentified: unidentified.filter((it) => !isOwn(it)),
   }
@@ -88,8 +103,11 @@ export function listsOf(analysis: Analysis, version: string): Map<string, Analys
     ...EMPTY,
     components: components.filter(isOwn),
     unidentified: unidentified.filter(isOwn),
+    inputs: ofOwn,
   }
-  const lists = [shared, own].flatMap(fitting)
+  const lists = [shared, own, ...(ofOthers ? [{ ...EMPTY, inputs: ofOthers }] : [])].flatMap(
+    fitting,
+  )
   return new Map(lists.map((list) => [hash('sha1', encodeJson(list), 'hex').slice(0, 16), list]))
 }
 
@@ -101,9 +119,9 @@ const LIST_BYTES_MAX = VALUE_BYTES_MAX - 1_024
 function fitting(list: Analysis): Analysis[] {
   if (encodeJson(list).length <= LIST_BYTES_MAX) return [list]
   const half = <T>(all: readonly T[], side: number) => all.filter((_, at) => at % 2 === side)
-  const { components, unidentified, gaps, awaited } = list
+  const { components, unidentified, gaps, awaited, inputs = [] } = list
   const libraries = [...Map.groupBy(components, formatGav).values()]
-  if (Math.max(libraries.length, unidentified.length, gaps.length, awaited.length) <= 1) {
+  if ([libraries, unidentified, gaps, awaited, inputs].every(({ length }) => length <= 1)) {
     return [{ ...EMPTY, gaps: [{ text: 'the chain to one of its libraries is too long' }] }]
   }
   return [0, 1].flatMap((side) =>
@@ -112,6 +130,7 @@ function fitting(list: Analysis): Analysis[] {
       unidentified: half(unidentified, side),
       gaps: half(gaps, side),
       awaited: half(awaited, side),
+      inputs: half(inputs, side),
     }),
   )
 }
@@ -123,6 +142,7 @@ export function joinLists(lists: readonly Analysis[], version: string): Analysis
     unidentified: lists.flatMap((it) => it.unidentified).map((it) => withVersion(it, version)),
     gaps: lists.flatMap((it) => it.gaps),
     awaited: lists.flatMap((it) => it.awaited),
+    inputs: lists.flatMap((it) => it.inputs ?? []),
   }
 }
 
@@ -158,8 +178,12 @@ export function postingsOfList(key: ArtifactKey, digest: string, list: Analysis)
       return { term: `${HOLDS}${name}`, value: encodeJson(ways) }
     },
   )
-  const awaits = list.awaited.map((name) => ({ term: `${AWAITS}${name}`, value: new Uint8Array() }))
-  return [...holds, ...awaits].map(({ term, value }) => {
+  const reads = new Set(
+    list.inputs?.filter(({ isHosted }) => isHosted).map((it) => READS + formatGav(it)),
+  )
+  const triggers = [...list.awaited.map((name) => AWAITS + name), ...reads]
+  const empty = triggers.map((term) => ({ term, value: new Uint8Array() }))
+  return [...holds, ...empty].map(({ term, value }) => {
     return { kind: 'put', sortKey: postingKey(term, key, digest), value }
   })
 }
@@ -239,13 +263,10 @@ export class ContentsStore {
   }
 
   /**
-   * Those of the names that have a posting of this kind: `g:a` for `HOLDS`, an artifactId for
-   * `AWAITS`. It skips over the names that lie between two keys.
+   * Those of the names that have a posting of this kind: an artifactId for `AWAITS`, and else
+   * `g:a` or `g:a:v`. It skips over the names that lie between two keys.
    */
-  async withPostings(
-    kind: typeof HOLDS | typeof AWAITS,
-    names: Iterable<string>,
-  ): Promise<string[]> {
+  async withPostings(kind: PostingKind, names: Iterable<string>): Promise<string[]> {
     const prefixes = Array.from(names, (name) => `${kind}${name}:`).sort()
     const found = new Set<string>()
     const search = async (bucket: string) => {

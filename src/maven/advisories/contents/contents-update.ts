@@ -3,19 +3,23 @@ import type { GapWeight, Inventory } from '../../../api-types/contents.ts'
 import { encodeJson } from '../../../base/json.ts'
 import { type MapOperation, VALUE_BYTES_MAX } from '../../../base/port.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { parseLayout } from '../../model/layout.ts'
+import { newestTimeMs } from '../../model/metadata/metadata.ts'
 import { idsOf } from '../../policy/access/scope.ts'
-import { filesOf } from '../../read/stored-versions.ts'
+import { contentOf, latestOf, type VersionContent } from '../../read/stored-versions.ts'
 import type { UpdateRequest } from '../../search/artifact-update.ts'
 import { IndexWriter, type WriterParts } from '../../search/index-writer.ts'
 import { fingerprintOf } from '../../search/version-terms.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { orThrow } from '../../store/read-failure.ts'
-import { type FileRecord, isQuarantined } from '../../store/record.ts'
+import type { FileRecord } from '../../store/record.ts'
 import type { Entry } from '../../store/store.ts'
-import { versionsIn } from '../../store/walk.ts'
+import type { Tree } from '../../store/tree.ts'
+import { wholeVersionsIn } from '../../store/whole-versions.ts'
 import { CONTENTS_FORMAT } from '../archive/inventory.ts'
 import { analyse } from './analyser.ts'
 import { type Analysis, worstGapOf } from './analysis.ts'
+import { areCurrent } from './analysis-inputs.ts'
 import {
   type ContentsStore,
   contentsKey,
@@ -32,10 +36,11 @@ import type { StoredLibraries } from './stored-libraries.ts'
 import { subjectOf } from './version-subject.ts'
 
 export type ContentsUpdateParts = WriterParts & {
+  readonly tree: Tree
   readonly index: ContentsStore
   readonly inventories: Inventories
   /** Called for each version. */
-  readonly libraries: () => StoredLibraries
+  readonly libraries: (repository: string) => StoredLibraries
   /** Gives way to builds after work that began at `startMs`. Rejects when the node stops. */
   readonly pause: (startMs: number) => Promise<void>
   /** Called with the POMs that were missing, once the index says who waits for them. */
@@ -43,7 +48,7 @@ export type ContentsUpdateParts = WriterParts & {
 }
 
 /**
- * Analyses the versions whose files have changed, and the open ones among those asked for. Writes
+ * Analyses the requested versions that are open, or whose files or inputs have changed. Writes
  * nothing if nothing has changed. Rejects with `ReadFailure`.
  */
 export async function updateContents(
@@ -68,6 +73,8 @@ class ContentsUpdate {
   readonly #lists: Set<string>
   /** The first lists of open versions that were analysed again with the same result. */
   readonly #unchanged = new Set<string | undefined>()
+  /** Whether the inputs in a list are unchanged, by its digest. */
+  readonly #validated = new Map<string, boolean>()
   readonly #missing = new Map<string, Gav>()
   #hasChanged: boolean
   #workingSinceMs: number
@@ -89,19 +96,14 @@ class ContentsUpdate {
   }
 
   async run(): Promise<boolean> {
-    const { repository, artifactDirectory, versions, isRebuilt } = this.#request
+    const { versions, isRebuilt } = this.#request
     const isWhole = isRebuilt || this.#writer.isNew || this.#writer.wasInterrupted
     const only = isWhole ? undefined : versions
     const gone = new Set(only ?? this.#entries.keys())
     for (const each of only ?? [undefined]) {
-      for await (const found of versionsIn(
-        this.#parts.store,
-        repository,
-        artifactDirectory,
-        each,
-      )) {
+      for await (const found of wholeVersionsIn(this.#parts, this.#key, each)) {
         const { version, files } = orThrow(found)
-        if (version !== undefined && (await this.#compare(version, files))) gone.delete(version)
+        if (await this.#compare(version, files)) gone.delete(version)
       }
     }
     for (const version of gone) await this.#remove(version)
@@ -118,23 +120,33 @@ class ContentsUpdate {
 
   /** Resolves with whether the version has files. */
   async #compare(version: string, entries: readonly Entry[]): Promise<boolean> {
-    const records = entries
-      .map((entry) => this.#parts.store.decode(entry).record)
-      .filter((it) => !isQuarantined(it))
-    if (records.length === 0) return false
+    const content = contentOf(this.#parts.store, this.#key.repository, entries)
+    if (content.files.length + content.others.length === 0) return false
+    await this.#giveWay()
     const known = this.#entries.get(version)
     const isSame =
       !this.#request.isRebuilt &&
-      known?.format === CONTENTS_FORMAT &&
-      known.fingerprint === fingerprintOf(records)
+      known !== undefined &&
+      isEntryFor(known, content) &&
+      (await this.#hasCurrentInputs(known))
     if (isSame && (!known.isOpen || this.#unchanged.has(known.lists[0]))) return true
-    await this.#giveWay()
-    const { analysis, fat } = await this.#analyse(version, entries, known)
+    const { analysis, fat } = await this.#analyse(version, content, known)
     const lists = listsOf(analysis, version)
     if (isSame && known.lists.join() === [...lists.keys()].join()) {
       this.#unchanged.add(known.lists[0])
-    } else await this.#put(version, entryOf(records, analysis, lists, fat), lists, fat)
+    } else await this.#put(version, entryOf(content, analysis, lists, fat), lists, fat)
     return true
+  }
+
+  async #hasCurrentInputs({ lists }: VersionEntry): Promise<boolean> {
+    const { index, libraries } = this.#parts
+    for (const digest of lists.filter((it) => !this.#validated.has(it))) {
+      const list = await index.list(this.#key, digest)
+      const isCurrent =
+        list !== undefined && (await areCurrent(libraries(this.#key.repository), list.inputs))
+      this.#validated.set(digest, isCurrent)
+    }
+    return lists.every((digest) => this.#validated.get(digest))
   }
 
   async #giveWay(): Promise<void> {
@@ -144,18 +156,15 @@ class ContentsUpdate {
     this.#workingSinceMs = store.nowMs()
   }
 
-  async #analyse(version: string, entries: readonly Entry[], known: VersionEntry | undefined) {
-    const { store, index, inventories, libraries } = this.#parts
+  async #analyse(version: string, content: VersionContent, known: VersionEntry | undefined) {
+    const { index, inventories } = this.#parts
     if (known?.hasInventories && !this.#request.isRebuilt) {
       inventories.remember(await index.inventories(this.#key, version))
     }
     const own = { ...idsOf(this.#key.artifactDirectory), version }
-    const { subject, scanned } = await subjectOf(
-      this.#parts,
-      own,
-      filesOf(store, this.#key, entries),
-    )
-    const { analysis, missing } = await analyse({ libraries: libraries(), inventories }, subject)
+    const { subject, scanned } = await subjectOf(this.#parts, own, content)
+    const libraries = this.#parts.libraries(this.#key.repository)
+    const { analysis, missing } = await analyse({ libraries, inventories }, subject)
     for (const gav of missing) this.#missing.set(formatGav(gav), gav)
     return { analysis, fat: packFat(scanned) }
   }
@@ -206,7 +215,7 @@ class ContentsUpdate {
       await this.#write(keys.map((sortKey) => ({ kind: 'delete', sortKey })))
     }
     const sortKey = summaryKey(this.#key)
-    const value = encodeJson(summaryOf([...this.#entries.values()]))
+    const value = encodeJson(summaryOf(this.#entries))
     const isGone = this.#entries.size === 0
     const last: MapOperation = isGone
       ? { kind: 'delete', sortKey }
@@ -224,19 +233,38 @@ class ContentsUpdate {
   }
 }
 
+/** Tells whether this release has made the entry from exactly these files. */
+export function isEntryFor(entry: VersionEntry, content: VersionContent): boolean {
+  const { format, hasInputs, fingerprint } = entry
+  return (
+    format === CONTENTS_FORMAT &&
+    hasInputs === true &&
+    fingerprint === fingerprintOf(recordsOf(content))
+  )
+}
+
+function recordsOf({ files, others }: VersionContent): readonly FileRecord[] {
+  return [...files, ...others].map(({ stored }) => stored.record)
+}
+
 function entryOf(
-  records: readonly FileRecord[],
+  content: VersionContent,
   analysis: Analysis,
   lists: ReadonlyMap<string, Analysis>,
   fat: Uint8Array | undefined,
 ): VersionEntry {
+  const records = recordsOf(content)
+  const catalogued = content.files
+    .filter(({ place }) => parseLayout(place.path).kind === 'artifact')
+    .map(({ stored }) => stored.record)
   const worstGap = worstGapOf(analysis)
   const isIncomplete = worstGap !== undefined
   return {
     format: CONTENTS_FORMAT,
     fingerprint: fingerprintOf(records),
-    files: records.length,
-    updatedMs: records.reduce((latest, { timeMs }) => Math.max(latest, timeMs), 0),
+    files: catalogued.length,
+    updatedMs: newestTimeMs(catalogued) || newestTimeMs(records),
+    hasInputs: true,
     lists: [...lists.keys()],
     ...(isIncomplete && { isIncomplete, worstGap }),
     ...((isIncomplete || analysis.awaited.length > 0) && { isOpen: true }),
@@ -244,19 +272,23 @@ function entryOf(
   }
 }
 
-function summaryOf(entries: readonly VersionEntry[]): Summary {
+function summaryOf(byVersion: ReadonlyMap<string, VersionEntry>): Summary {
+  const entries = [...byVersion.values()]
   const count = (weight: GapWeight) => entries.filter(({ worstGap }) => worstGap === weight).length
+  const catalogued = entries.filter(({ files }) => files > 0)
   return {
     format: CONTENTS_FORMAT,
-    outdated: entries.filter(({ format }) => format !== CONTENTS_FORMAT).length,
+    outdated: catalogued.filter(({ format }) => format !== CONTENTS_FORMAT).length,
     byWorstGap: {
       aborted: count('aborted'),
       unread: count('unread'),
       unidentified: count('unidentified'),
     },
-    versions: entries.length,
+    latest: latestOf(byVersion.keys()),
+    versions: catalogued.length,
+    uncatalogued: entries.length - catalogued.length,
     files: entries.reduce((sum, { files }) => sum + files, 0),
-    updatedMs: entries.reduce((latest, { updatedMs }) => Math.max(latest, updatedMs), 0),
+    updatedMs: catalogued.reduce((latest, { updatedMs }) => Math.max(latest, updatedMs), 0),
     incomplete: entries.filter(({ isIncomplete }) => isIncomplete).length,
     open: entries.filter(({ isOpen }) => isOpen).length,
   }

@@ -6,7 +6,7 @@ import { Semaphore } from '../../../base/semaphore.ts'
 import { SingleFlight } from '../../../base/single-flight.ts'
 import { endingOf } from '../../model/coordinates.ts'
 import { refusal } from '../../model/refusal.ts'
-import type { VersionFile } from '../../read/stored-versions.ts'
+import type { PlacedFile, VersionFile } from '../../read/stored-versions.ts'
 import { pieces, type Source } from '../../store/content.ts'
 import { orThrow, ReadFailure } from '../../store/read-failure.ts'
 import type { ArtifactStore } from '../../store/store.ts'
@@ -45,9 +45,13 @@ export class Inventories {
     this.#parts = parts
   }
 
-  archiveOf({ place, stored, layout: { coordinates } }: VersionFile): StoredArchive {
+  archiveOf(file: VersionFile | PlacedFile): StoredArchive {
+    const { place, stored } = file
+    const coordinates = 'layout' in file ? file.layout.coordinates : undefined
     return {
-      name: `${coordinates.artifactId}${endingOf(coordinates)}`,
+      name: coordinates
+        ? `${coordinates.artifactId}${endingOf(coordinates)}`
+        : place.path.slice(place.path.lastIndexOf('/') + 1),
       digest: stored.record.sums.sha256,
       sizeBytes: stored.record.sizeBytes,
       source: async () => orThrow(await this.#store.sourceOf(place, stored)),

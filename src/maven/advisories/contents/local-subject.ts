@@ -2,6 +2,9 @@
 import type { Inventory } from '../../../api-types/contents.ts'
 import type { Principal } from '../../../slice/index.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
+import { artifactDirectoryOf } from '../../policy/access/scope.ts'
+import { readVersion } from '../../read/stored-versions.ts'
+import { orThrow } from '../../store/read-failure.ts'
 import { CONTENTS_FORMAT } from '../archive/inventory.ts'
 import type { Subject } from './analyser.ts'
 import { mayRead } from './analysis.ts'
@@ -28,7 +31,13 @@ export async function localSubjectOf(
     ownAmong(others, name) ??
     others[0]
   const files = copy
-    ? (await libraries.files(copy)).filter((it) => it.repository === copy.repository)
+    ? orThrow(
+        await readVersion(
+          libraries.store,
+          { repository: copy.repository, artifactDirectory: artifactDirectoryOf(copy) },
+          copy.version,
+        ),
+      )
     : []
   const { gaps, ...described } = await descriptionsOf(
     { store: libraries.store, inventories },

@@ -9,6 +9,7 @@ import { newestBuild } from '../../read/stored-versions.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import { analyse, hasOwnLibraries } from './analyser.ts'
 import type { Analysis } from './analysis.ts'
+import { areCurrent } from './analysis-inputs.ts'
 import type { ContentsStore } from './contents-store.ts'
 import type { Inventories, StoredArchive } from './inventories.ts'
 import type { StoredLibraries } from './stored-libraries.ts'
@@ -46,7 +47,8 @@ export class RunningAnalyses {
     const key = sha256Hex(all.map(({ artifact, digest }) => `${artifact} ${digest}`).join())
     const nowMs = this.#parts.store.nowMs()
     const known = this.#known.get(key)
-    if (known !== undefined && nowMs < known.untilMs) return known.analysis
+    const isRecent = known !== undefined && nowMs < known.untilMs
+    if (isRecent && (await areCurrent(libraries, known.analysis.inputs))) return known.analysis
     const analysis = await this.#analyse(jars, libraries)
     const ageMs = analysis.awaited.length > 0 ? OPEN_AGE_MS_MAX : AGE_MS_MAX
     this.#known.set(key, { analysis, untilMs: nowMs + ageMs })
@@ -56,7 +58,7 @@ export class RunningAnalyses {
   async #analyse({ jar, classPath }: Jars, libraries: StoredLibraries): Promise<Analysis> {
     const { index, inventories } = this.#parts
     const own = gavOf(jar)
-    const files = await libraries.files(own)
+    const files = (await libraries.everywhere(own, own.version)).get(own.version) ?? []
     // The version may have been deleted since, or have a newer build.
     const stored = newestBuild(files).find((it) => it.stored.record.sums.sha256 === jar.digest)
     if (stored !== undefined) {

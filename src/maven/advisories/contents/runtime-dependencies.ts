@@ -3,12 +3,13 @@ import { assert } from '../../../base/assert.ts'
 import { faultIn, needsPom } from '../../dependencies/class-path.ts'
 import { type Dependency, fileOf } from '../../dependencies/dependency.ts'
 import { pathTo, resolveTree, type TreeNode } from '../../dependencies/dependency-tree.ts'
+import type { DescriptorSource } from '../../dependencies/descriptors.ts'
 import type { ModuleRequest } from '../../dependencies/gradle-module.ts'
 import { scopesOf } from '../../dependencies/scopes.ts'
 import { type Coordinates, formatGav, type Gav } from '../../model/coordinates.ts'
 import { baseVersionOf, isSnapshot } from '../../model/version.ts'
 import { joinPlaces, type Placed } from './analysis.ts'
-import { isIndexable, isSameArtifact } from './names.ts'
+import { isIndexable, isSameArtifact, parseGav } from './names.ts'
 import type { StoredLibraries } from './stored-libraries.ts'
 
 export type RuntimeDependency = Placed<{
@@ -23,8 +24,10 @@ export type RuntimeDependency = Placed<{
 export type RuntimeDependencies = {
   readonly dependencies: readonly RuntimeDependency[]
   readonly gaps: readonly Placed<{ readonly text: string }>[]
-  /** `artifactId:version` of SNAPSHOTs, and `artifactId:*` of ranges. */
+  /** `artifactId:version` of SNAPSHOTs. */
   readonly changing: readonly string[]
+  /** The POMs and ranges on which the result depends. */
+  readonly consulted: readonly Gav[]
 }
 
 const AT_RUNTIME = ['compile', 'runtime']
@@ -45,8 +48,17 @@ export async function runtimeDependenciesOf(
   const ownPlaces = libraries.placesOf([...effective.sources].filter((name) => name !== own))
   const gaps = effective.faults.map((text) => ({ text, places: ownPlaces }))
   const direct = [...effective.dependencies, ...onlyInModule(requests, effective.dependencies)]
-  const tree = await resolveTree({ ...effective, dependencies: direct }, libraries.descriptors)
-  if (!tree.ok) return { dependencies: [], gaps: [...gaps, { text: tree.error }], changing: [] }
+  const requested = new Set<string>()
+  const tree = await resolveTree(
+    { ...effective, dependencies: direct },
+    recording(libraries.descriptors, requested),
+  )
+  const inherited = [...requested].flatMap((name) => [...(libraries.poms.sources.get(name) ?? [])])
+  const consulted = [...new Set([...effective.sources, ...requested, ...inherited])]
+    .filter((name) => name !== own)
+    .map(parseGav)
+  if (!tree.ok)
+    return { dependencies: [], gaps: [...gaps, { text: tree.error }], changing: [], consulted }
 
   const below = new Map<TreeNode | undefined, string | undefined>([[undefined, ownPlaces]])
   const placesBelow = (node: TreeNode | undefined): string | undefined => {
@@ -69,7 +81,7 @@ export async function runtimeDependenciesOf(
     const text =
       faultIn(conflict) ?? (needsPom(node) ? warning : undefined) ?? faultOfName(dependency)
     if (text !== undefined) gaps.push({ text, places: placesBelow(node) })
-    if (range !== undefined) changing.push(`${dependency.artifactId}:*`)
+
     if (winner === undefined || !isIndexable(dependency)) continue
     const file = { ...fileOf(dependency), version: baseVersionOf(dependency.version) }
     if (isSnapshot(file.version)) changing.push(`${file.artifactId}:${file.version}`)
@@ -79,7 +91,21 @@ export async function runtimeDependenciesOf(
     const declared = descriptor.dependencies.filter((it) => isAtRuntime(it) && !it.isOptional)
     dependencies.push({ file, chain, places, declared, placesBelow: placesBelow(node) })
   }
-  return { dependencies, gaps, changing }
+  return { dependencies, gaps, changing, consulted }
+}
+
+/** Adds each version and range that is looked up to `requested`. */
+function recording(descriptors: DescriptorSource, requested: Set<string>): DescriptorSource {
+  return {
+    of(dependency) {
+      requested.add(formatGav(dependency))
+      return descriptors.of(dependency)
+    },
+    candidatesFor(dependency) {
+      requested.add(formatGav(dependency))
+      return descriptors.candidatesFor(dependency)
+    },
+  }
 }
 
 function faultOfName(gav: Gav): string | undefined {

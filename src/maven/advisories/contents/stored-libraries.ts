@@ -1,32 +1,38 @@
-/** The libraries that this server has, in any repository and whether blocked or not. */
+/** The stored libraries, as the builds that use one repository or stage get them. */
 import { LRUCache } from 'lru-cache'
 import type { MapSpace } from '../../../base/port.ts'
+import type { Principal } from '../../../slice/index.ts'
 import { Descriptors } from '../../dependencies/descriptors.ts'
 import { type EffectivePom, EffectivePoms } from '../../dependencies/effective-poms.ts'
 import type { PomSource, Withheld } from '../../dependencies/pom-source.ts'
 import { systemPropertiesOf } from '../../dependencies/profile-activation.ts'
+import { Resolver, type ResolverParts } from '../../dependencies/resolver.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { baseVersionOf } from '../../model/version.ts'
 import { artifactDirectoryOf, idsOf, UNINDEXED } from '../../policy/access/scope.ts'
 import {
   fileOfKind,
+  newestBuild,
   readVersion,
   readVersions,
   type VersionFile,
 } from '../../read/stored-versions.ts'
-import type { Repositories } from '../../repositories/repository.ts'
+import type { Member } from '../../repositories/repository.ts'
 import { checksumTerm, postingsOf } from '../../search/index-store.ts'
 import { hasChecksum } from '../../search/search.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ArtifactStore } from '../../store/store.ts'
-import { joinPlaces } from './analysis.ts'
+import { type Input, joinPlaces, mayRead } from './analysis.ts'
 import { isSameArtifact } from './names.ts'
 
-export type LibraryParts = {
-  readonly store: ArtifactStore
-  readonly space: MapSpace
-  readonly repositories: Repositories
+export type LibraryParts = ResolverParts & { readonly space: MapSpace }
+
+type LibraryView = {
+  /** The repository or stage of the version that is analysed. */
+  readonly origin?: Member | undefined
+  /** What this caller may not read counts as missing, so no result reveals whether it exists. */
+  readonly caller?: Principal | undefined
 }
 
 /** A stored version that has a file with certain bytes. */
@@ -52,28 +58,45 @@ export class StoredLibraries implements PomSource {
   readonly poms = new NotedPoms(this, SYSTEM)
   readonly descriptors = new Descriptors(this.poms, this)
   readonly #parts: LibraryParts
-  readonly #stages: readonly string[]
+  readonly #resolver: Resolver
+  readonly #caller: Principal | undefined
+  readonly #versions = new LRUCache<string, Promise<readonly string[]>>({ max: REMEMBERED_MAX })
   readonly #files = new LRUCache<string, Promise<readonly VersionFile[]>>({ max: REMEMBERED_MAX })
   readonly #copies = new LRUCache<string, Promise<readonly Copy[]>>({ max: REMEMBERED_MAX })
   /** Of each POM that was asked for, by its coordinates. Undefined when it is missing. */
   readonly #places = new Map<string, string | undefined>()
 
-  /** `stage` names one more repository, which is asked first. */
-  constructor(parts: LibraryParts, stage?: string) {
+  constructor(parts: LibraryParts, { origin, caller }: LibraryView = {}) {
     this.#parts = parts
-    this.#stages = stage === undefined ? [] : [stage]
+    this.#resolver = new Resolver(parts, origin)
+    this.#caller = caller
   }
 
   get store(): ArtifactStore {
     return this.#parts.store
   }
 
-  /** Those of hosted repositories come first. */
-  files(gav: Gav): Promise<readonly VersionFile[]> {
-    const name = formatGav(gav)
-    const known = this.#files.get(name) ?? this.#read(gav)
-    this.#files.set(name, known)
-    return known
+  /** Returns the file of each kind that builds get. A hidden file has no substitute. */
+  async files(gav: Gav): Promise<readonly VersionFile[]> {
+    return (await this.#resolved(gav)).filter((file) => this.#mayRead(this.placeOf(file)))
+  }
+
+  /** Tells whether the input was an upstream's file of which no copy is left. */
+  async isEvicted(input: Input): Promise<boolean> {
+    const { repository, extension, classifier } = input
+    if (repository === undefined || !this.isFromUpstream({ repository })) return false
+    return (
+      this.#mayRead(repository) && !fileOfKind(await this.#resolved(input), extension, classifier)
+    )
+  }
+
+  /** Reads an artifact's files by version from all repositories, whether or not builds get them. */
+  async everywhere(ids: Omit<Gav, 'version'>, only?: string) {
+    const { store, repositories: all } = this.#parts
+    const names = [...all.hosted(), ...all.proxies()].map(({ name }) => name)
+    const repositories = names.filter((name) => name !== UNINDEXED)
+    const artifactDirectory = artifactDirectoryOf(ids)
+    return orThrow(await readVersions(store, { repositories, artifactDirectory }, only))
   }
 
   async pom(gav: Gav): Promise<Uint8Array | Withheld | undefined> {
@@ -84,8 +107,11 @@ export class StoredLibraries implements PomSource {
     return bytes ?? { reason: 'its POM is damaged or too large' }
   }
 
-  async versions(groupId: string, artifactId: string): Promise<readonly string[]> {
-    return [...(await this.#versionsOf({ groupId, artifactId })).keys()]
+  versions(groupId: string, artifactId: string): Promise<readonly string[]> {
+    const artifactDirectory = artifactDirectoryOf({ groupId, artifactId })
+    const known = this.#versions.get(artifactDirectory) ?? this.#list(artifactDirectory, groupId)
+    this.#versions.set(artifactDirectory, known)
+    return known
   }
 
   /** Some of the versions that have a file with this SHA-1 or SHA-256. */
@@ -99,10 +125,8 @@ export class StoredLibraries implements PomSource {
     return this.#parts.repositories.proxies().some(({ name }) => name === repository)
   }
 
-  /** An upstream's files are public in each of its groups, so its name is enough. */
   placeOf({ repository, layout }: VersionFile): string {
-    if (this.isFromUpstream({ repository })) return repository
-    return `${repository}/${encodeURIComponent(layout.coordinates.groupId)}`
+    return this.#placeIn(repository, layout.coordinates.groupId)
   }
 
   /** Where these POMs are. */
@@ -116,17 +140,32 @@ export class StoredLibraries implements PomSource {
     return names.filter((name) => this.#places.has(name) && this.#places.get(name) === undefined)
   }
 
-  async #read(gav: Gav): Promise<readonly VersionFile[]> {
-    const version = baseVersionOf(gav.version)
-    return (await this.#versionsOf(gav, version)).get(version) ?? []
+  /** An upstream's files are public in each of its groups, so its name is enough. */
+  #placeIn(repository: string, groupId: string): string {
+    if (this.isFromUpstream({ repository })) return repository
+    return `${repository}/${encodeURIComponent(groupId)}`
   }
 
-  async #versionsOf(ids: Omit<Gav, 'version'>, only?: string) {
-    const { store, repositories: all } = this.#parts
-    const names = [...all.hosted(), ...all.proxies()].map(({ name }) => name)
-    const repositories = [...this.#stages, ...names.filter((name) => name !== UNINDEXED)]
-    const artifactDirectory = artifactDirectoryOf(ids)
-    return orThrow(await readVersions(store, { repositories, artifactDirectory }, only))
+  #mayRead(places: string): boolean {
+    return this.#caller === undefined || mayRead(this.#caller, { places })
+  }
+
+  #resolved(gav: Gav): Promise<readonly VersionFile[]> {
+    const name = formatGav(gav)
+    const known = this.#files.get(name) ?? this.#read(gav)
+    this.#files.set(name, known)
+    return known
+  }
+
+  async #read(gav: Gav): Promise<readonly VersionFile[]> {
+    const files = await this.#resolver.files(artifactDirectoryOf(gav), baseVersionOf(gav.version))
+    return newestBuild(orThrow(files))
+  }
+
+  /** A part of the list would select another version than builds get. */
+  async #list(artifactDirectory: string, groupId: string): Promise<readonly string[]> {
+    const { versions, members } = orThrow(await this.#resolver.versions(artifactDirectory))
+    return members.every(({ name }) => this.#mayRead(this.#placeIn(name, groupId))) ? versions : []
   }
 
   async #findCopies(hex: string): Promise<readonly Copy[]> {

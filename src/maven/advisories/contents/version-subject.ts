@@ -3,11 +3,18 @@ import type { Inventory } from '../../../api-types/contents.ts'
 import { hasGradleMarker } from '../../dependencies/gradle-metadata.ts'
 import { readDescriptor } from '../../dependencies/stored-poms.ts'
 import type { Gav } from '../../model/coordinates.ts'
-import { fileOfKind, newestBuild, type VersionFile } from '../../read/stored-versions.ts'
+import {
+  fileOfKind,
+  newestBuild,
+  type PlacedFile,
+  type VersionContent,
+  type VersionFile,
+} from '../../read/stored-versions.ts'
 import { bytesOf } from '../../store/content.ts'
 import { orThrow } from '../../store/read-failure.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import { listedIn, METADATA_BYTES_MAX } from '../archive/archive-facts.ts'
+import { promisesArchive } from '../archive/formats.ts'
 import type { Subject } from './analyser.ts'
 import type { Gap } from './analysis.ts'
 import { moduleAmong } from './gradle-differences.ts'
@@ -26,15 +33,16 @@ const SBOM = /(?:cyclonedx|cdx|s?bom|spdx)\.(?:json|xml)$|\.spdx$/
 /** Of a SNAPSHOT only the newest build counts. `scanned` are by SHA-256. Rejects with `ReadFailure`. */
 export async function subjectOf(
   parts: Parts,
-  own: Gav,
-  files: readonly VersionFile[],
+  own: Gav | undefined,
+  { files, others }: VersionContent,
 ): Promise<{ subject: Subject; scanned: ReadonlyMap<string, Inventory> }> {
   const { inventories } = parts
-  const { gaps, ...described } = await descriptionsOf(parts, files)
+  const { gaps, ...described } = await descriptionsOf(parts, files, others)
   const pomFile = fileOfKind(files, 'pom')
   const all = newestBuild(files)
   const scanned = new Map<string, Inventory>()
-  for (const file of all.slice(0, FILES_MAX).filter((it) => it !== pomFile)) {
+  const read = [...all.slice(0, FILES_MAX), ...archivesFirst(others).slice(0, FILES_MAX)]
+  for (const file of read.filter((it) => it !== pomFile)) {
     const archive = inventories.archiveOf(file)
     const inventory = await inventories.of(archive)
     if (inventory.archives.length + inventory.gaps.length > 0)
@@ -46,15 +54,27 @@ export async function subjectOf(
       weight: 'aborted',
     })
   }
+  if (others.length > FILES_MAX)
+    gaps.push({ text: `only ${FILES_MAX} of its files without Maven names were read` })
   const hasInnerPom = [...scanned.values()].some(({ pom }) =>
-    pom?.artifact.includes(`:${own.artifactId}:`),
+    pom?.artifact.includes(`:${own?.artifactId}:`),
   )
-  if (pomFile === undefined && !hasInnerPom) gaps.push({ text: 'it has no POM' })
+  if (own && pomFile === undefined && !hasInnerPom) gaps.push({ text: 'it has no POM' })
   return { subject: { ...described, own, inventories: [...scanned.values()], gaps }, scanned }
 }
 
+/** A version may hold a whole site, whose pages must not displace its archives. */
+function archivesFirst(files: readonly PlacedFile[]): readonly PlacedFile[] {
+  const rank = ({ place }: PlacedFile) => (promisesArchive(place.path) ? 0 : 1)
+  return files.toSorted((a, b) => rank(a) - rank(b))
+}
+
 /** The POM, Gradle's metadata and the SBOMs among the files. */
-export async function descriptionsOf({ store, inventories }: Parts, files: readonly VersionFile[]) {
+export async function descriptionsOf(
+  { store, inventories }: Parts,
+  files: readonly VersionFile[],
+  others: readonly PlacedFile[] = [],
+) {
   const pomFile = fileOfKind(files, 'pom')
   const pom = pomFile && orThrow(await readDescriptor(store, pomFile))
   const gaps: Gap[] = pomFile && !pom ? [{ text: 'its POM is damaged or too large' }] : []
@@ -65,7 +85,7 @@ export async function descriptionsOf({ store, inventories }: Parts, files: reado
     gaps.push({ text: 'its module metadata for Gradle is not here' })
   const gradle = typeof module === 'string' ? undefined : module
   const sboms: { name: string; listed: readonly Gav[] }[] = []
-  const candidates = newestBuild(files).map((file) => inventories.archiveOf(file))
+  const candidates = [...newestBuild(files), ...others].map((file) => inventories.archiveOf(file))
   for (const file of candidates.filter(({ name }) => SBOM.test(name))) {
     const { listed, fault } = sboms.length < SBOMS_MAX ? await readSbom(store, file) : ONE_TOO_MANY
     if (fault !== undefined) gaps.push({ text: `${file.name} ${fault}` })

@@ -86,7 +86,7 @@ export function findingMethods(options: () => FindingsOptions): AdminMethod[] {
 
     defineAdminMethod(api.checkVersion, ({ repository, ...version }, { principal }) =>
       within<api.Checked>({ principal, repository }, NOT_CHECKED, async (matcher, scope) =>
-        checked(matcher, await options().contents.ofVersion(scope, version)),
+        checked(matcher, await options().contents.ofCheckedVersion(scope, version)),
       ),
     ),
 

@@ -17,7 +17,7 @@ export type WarningsOptions = FindingsOptions & {
 }
 
 /** A large jar that was never read takes some seconds. */
-const WAIT_MS_MAX = 15_000
+export const WARNING_WAIT_MS_MAX = 15_000
 
 /** The modules of one build mostly have the same findings. */
 const WARNINGS_MAX = 10
@@ -52,7 +52,7 @@ export class FindingWarnings {
     const subjects = names.map((name) => {
       const [groupId, artifactId, version = ''] = name.split(':')
       const request = { artifact: `${groupId}:${artifactId}`, version }
-      const contents = (scope: Scope) => this.#options.contents.ofVersion(scope, request)
+      const contents = (scope: Scope) => this.#options.contents.ofCheckedVersion(scope, request)
       return { artifact: name, contents }
     })
     return this.#warn(subjects, reader)
@@ -62,7 +62,7 @@ export class FindingWarnings {
     const { advisories, sleep } = this.#options
     if (advisories.records.set === undefined) return []
     const deadline = { aborted: false }
-    const timedOut = sleep(WAIT_MS_MAX).then(() => {
+    const timedOut = sleep(WARNING_WAIT_MS_MAX).then(() => {
       deadline.aborted = true
       return err(TOO_SLOW)
     })

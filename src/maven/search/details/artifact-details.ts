@@ -197,7 +197,7 @@ async function deploymentsOf(
   )
 }
 
-function notHere(name: string): Refusal {
+export function notHere(name: string): Refusal {
   return refusal(
     'not-found',
     `${name} is not here. To look for it: aether search ${shellWord(name)}`,

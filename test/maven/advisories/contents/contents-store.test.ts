@@ -18,7 +18,7 @@ test('versions whose modules go with them share the list of their other dependen
     const core = `com.acme:core:${version}`
     const analysis = analysisOf([needed('org.log:core:2', core), needed(core)])
     const lists = listsOf(analysis, version)
-    expect(joinLists([...lists.values()], version)).toEqual(analysis)
+    expect(joinLists([...lists.values()], version)).toEqual({ ...analysis, inputs: [] })
     return [...lists.keys()]
   })
   expect(first[0]).toBe(second[0])

@@ -20,17 +20,18 @@ const KEY = { repository: 'r', artifactDirectory: 'com/acme/app' }
 async function openIndex() {
   const opened = await openRepository('any')
   const { store, map, put } = opened
-  const repositories = { hosted: () => [{ name: 'r' }], proxies: () => [] }
+
   const pause = async () => {}
   const update = (name: string, request) => {
     const space = map.space(name)
     const parts = {
       store,
       space,
+      tree: opened.tree,
       serverId: 'a',
       index: new ContentsStore(space),
       inventories: new Inventories(store, { ...UNPACKERS, pause }),
-      libraries: () => new StoredLibraries({ store, space, repositories }),
+      libraries: () => new StoredLibraries({ ...opened, space }),
       pause,
       onMissing: () => {},
     }

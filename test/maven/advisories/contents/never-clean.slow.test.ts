@@ -118,8 +118,8 @@ const ways = fc.record({
 
 function freshParts() {
   const { store, map } = repository
-  const repositories = { hosted: () => [{ name: 'r' }], proxies: () => [] }
-  const libraries = new StoredLibraries({ store, space: map.space('index'), repositories })
+
+  const libraries = new StoredLibraries({ ...repository, space: map.space('index') })
   const inventories = new Inventories(store, { ...UNPACKERS, pause: async () => {} })
   return { libraries, inventories }
 }
@@ -133,7 +133,8 @@ async function resultOf(bytes: Buffer, { use, ending, pieceBytes }) {
   const gav = parseGav(name)
   const files = await libraries.files(gav)
   const subjects = {
-    stored: async () => (await subjectOf({ store, inventories }, gav, files)).subject,
+    stored: async () =>
+      (await subjectOf({ store, inventories }, gav, { files, others: [] })).subject,
     needed: () => ({
       own: parseGav(user),
       inventories: [],
@@ -205,7 +206,10 @@ test('all 500 files of a version are read, and one more aborts its scan', async 
   const scan = async () => {
     const { libraries, inventories } = freshParts()
     const gav = parseGav(name)
-    const { subject } = await subjectOf({ store, inventories }, gav, await libraries.files(gav))
+    const { subject } = await subjectOf({ store, inventories }, gav, {
+      files: await libraries.files(gav),
+      others: [],
+    })
     return (await analyse({ libraries, inventories }, subject)).analysis
   }
   await put(`${stemOf(name)}.pom`, pomOf(name))

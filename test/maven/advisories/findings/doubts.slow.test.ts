@@ -286,6 +286,10 @@ test('a library that the reader may not see counts as not read, also beside a le
   const { stdout } = await node.runAs(token, '--json', 'advisories', 'check', 'org.team:app:1')
   expect(JSON.parse(stdout)).toMatchObject({
     worstGap: 'unread',
-    doubts: [expect.stringContaining('may not read'), expect.stringContaining('not identified')],
+    doubts: [
+      expect.stringMatching(/^the POM .* not readable/),
+      expect.stringMatching(/^the jar .* not readable/),
+      expect.stringContaining('not identified'),
+    ],
   })
 })

@@ -1,0 +1,92 @@
+/** Finds the indexed versions whose analysis a change may outdate. Rejects with `ReadFailure`. */
+import { Batcher } from '../../../base/batcher.ts'
+import { idsOf } from '../../policy/access/scope.ts'
+import type { UpdateRequest } from '../../search/artifact-update.ts'
+import { UPDATES_AT_ONCE_MAX } from '../../search/indexer.ts'
+import {
+  AWAITS,
+  type ContentsStore,
+  HOLDS,
+  type PostingKind,
+  READS,
+  summaryKey,
+} from './contents-store.ts'
+
+export class DependentVersions {
+  readonly #index: ContentsStore
+  /** Few changes concern any version, and one look-up serves several names. */
+  readonly #hasPosting: Readonly<Record<PostingKind, Batcher<string, boolean>>>
+
+  constructor(index: ContentsStore, sleep: (ms: number) => Promise<void>) {
+    const batcherOf = (kind: PostingKind) =>
+      new Batcher<string, boolean>({
+        run: async (names) => {
+          const found = await index.withPostings(kind, names)
+          return names.map((name) => found.includes(name))
+        },
+        itemsMax: UPDATES_AT_ONCE_MAX,
+        gather: () => sleep(0),
+      })
+    this.#index = index
+    this.#hasPosting = {
+      [AWAITS]: batcherOf(AWAITS),
+      [READS]: batcherOf(READS),
+      [HOLDS]: batcherOf(HOLDS),
+    }
+  }
+
+  /** Finds those that wait for one of the versions, or without `versions` for any. */
+  async awaiting(
+    artifactId: string,
+    versions: readonly string[] | undefined,
+  ): Promise<UpdateRequest[]> {
+    if (!(await this.#hasPosting[AWAITS].add(artifactId))) return []
+    return this.#withPosting(`${AWAITS}${artifactId}:`, ([awaited]) => {
+      // The name of a file does not tell its version from its classifier.
+      const isMeant = (version: string) => `${awaited}-`.startsWith(`${version}-`)
+      return awaited === '*' || versions === undefined || versions.some(isMeant)
+    })
+  }
+
+  /** Finds those that have read, or that hold, one of the changed versions. */
+  async using(
+    kind: typeof READS | typeof HOLDS,
+    { artifactDirectory, versions }: UpdateRequest,
+  ): Promise<UpdateRequest[]> {
+    const { groupId, artifactId } = idsOf(artifactDirectory)
+    const artifact = `${groupId}:${artifactId}`
+    const names = versions?.map((version) => `${artifact}:${version}`) ?? [artifact]
+    const lookups = names.map(async (name) =>
+      (await this.#hasPosting[kind].add(name))
+        ? this.#withPosting(`${kind}${name}:`, () => true)
+        : [],
+    )
+    return (await Promise.all(lookups)).flat()
+  }
+
+  /** Finds those that have resolved a version range. */
+  withRanges(): Promise<UpdateRequest[]> {
+    return this.#withPosting(AWAITS, ([, version]) => version === '*')
+  }
+
+  /** `matches` gets the fields that follow `prefix` in a posting's key. */
+  async #withPosting(
+    prefix: string,
+    matches: (fields: readonly string[]) => boolean,
+  ): Promise<UpdateRequest[]> {
+    const postings = await this.#index.everywhere(prefix, ({ rest }) => {
+      const fields = rest.split(':')
+      const [artifactDirectory = '', repository = '', list = ''] = fields.slice(-3)
+      return matches(fields) ? { artifactDirectory, repository, list } : undefined
+    })
+    const requests: UpdateRequest[] = []
+    for (const [first, ...others] of Map.groupBy(postings, summaryKey).values()) {
+      if (first === undefined) continue
+      const lists = new Set([first, ...others].map(({ list }) => list))
+      const entries = [...(await this.#index.versions(first))]
+      const affected = entries.filter(([, entry]) => entry.lists.some((list) => lists.has(list)))
+      requests.push({ ...first, versions: affected.map(([version]) => version) })
+    }
+    return requests
+  }
+}
