@@ -1,5 +1,5 @@
 /** Fails a test with the shortest sequence found in which server and model still differ. */
-import { compare, type Difference, show } from './comparison.ts'
+import { compare, type Difference, FILES, show } from './comparison.ts'
 import type { Step } from './universe.ts'
 
 /** After a crash, a node may take a minute to look for entries that the audit log lacks. */
@@ -11,11 +11,15 @@ const SHRINKING_PATIENCE_MS = 2_000
 /** Leaves time for the report before a long test is ended. */
 const SHRINKING_MS = 120_000
 
-export async function expectAgreement(steps: readonly Step[], nodeCount = 1): Promise<void> {
-  const difference = await compare(steps, { nodeCount, patienceMs: PATIENCE_MS })
+export async function expectAgreement(
+  steps: readonly Step[],
+  nodeCount = 1,
+  subject = FILES,
+): Promise<void> {
+  const difference = await compare(steps, { nodeCount, subject, patienceMs: PATIENCE_MS })
   if (difference === undefined) return
   throw new Error(
-    report(await shrink(difference, { nodeCount, patienceMs: SHRINKING_PATIENCE_MS })),
+    report(await shrink(difference, { nodeCount, subject, patienceMs: SHRINKING_PATIENCE_MS })),
   )
 }
 

@@ -21,17 +21,32 @@ export type Difference = {
 }
 
 /** `patienceMs` is how long the audit log and the state may lag behind an answer. */
-export type Setting = { nodeCount: number; patienceMs: number }
+export type Setting = { nodeCount: number; patienceMs: number; subject: Subject }
 
-const REQUESTS = { ...WRITES, ...STAGES, ...READS, ...BUNDLES, ...ADMINISTRATION }
+/** A model, with the requests and the state by which a server is compared with it. */
+type Subject = typeof FILES & { isPossible?: (site, step: Step) => boolean }
+
+/** Single files under permissions, quotas, claims and bundles. */
+export const FILES = {
+  newModel: () => ({
+    outside: new Site({ isClosed: false }),
+    inside: new Site({ isClosed: true }),
+  }),
+  rules: RULES,
+  requests: { ...WRITES, ...STAGES, ...READS, ...BUNDLES, ...ADMINISTRATION },
+  expectedState,
+  realState,
+  realAudit,
+}
+
 const POLL_MS = 20
 
 export async function compare(
   steps: readonly Step[],
-  { nodeCount, patienceMs }: Setting,
+  { nodeCount, patienceMs, subject }: Setting,
 ): Promise<Difference | undefined> {
   await using world = await World.start(nodeCount)
-  const model = { outside: new Site({ isClosed: false }), inside: new Site({ isClosed: true }) }
+  const model = subject.newModel()
   const history: Difference['history'] = []
 
   async function compareAnswer(step: Step) {
@@ -39,9 +54,9 @@ export async function compare(
     const server = await world.server(site)
     server.turnToNextNode()
     server.lastRefusal = undefined
-    const answer = (await REQUESTS[step.kind](server, step, world)) ?? 'done'
+    const answer = (await subject.requests[step.kind](server, step, world)) ?? 'done'
     history.at(-1).answer = answer
-    const outcomes = RULES[step.kind](model[site], step, answer, model)
+    const outcomes = subject.rules[step.kind](model[site], step, answer, model)
     const outcome = outcomes.find((outcome) => isDeepStrictEqual(outcome.answer, answer))
     outcome?.effect?.()
     if (outcome) return undefined
@@ -62,11 +77,14 @@ export async function compare(
     }
   }
 
-  const compareState = (site) => compareLines('the state', site, expectedState, realState)
+  const compareState = (site) =>
+    compareLines('the state', site, subject.expectedState, subject.realState)
   const compareAudit = (site) =>
-    compareLines('the audit log', site, ({ audit }) => audit, realAudit)
+    subject.realAudit &&
+    compareLines('the audit log', site, ({ audit }) => audit, subject.realAudit)
 
   for (const step of steps) {
+    if (subject.isPossible?.(model.outside, step) === false) continue
     history.push({ step })
     try {
       const changed = step.kind === 'carryBundle' ? 'inside' : (step.site ?? 'outside')

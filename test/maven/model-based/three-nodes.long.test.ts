@@ -2,7 +2,12 @@ import { test } from 'vitest'
 import { rounds, seeds } from '../../fixture/seed.ts'
 import { expectAgreement } from './agreement.ts'
 import { sequenceOf } from './sequences.ts'
+import { expectVersionsAgree, versionSequenceOf } from './versions/sequences.ts'
 
 test.each(seeds(rounds(3, 20)))('three nodes do what the model does in sequence %i', (seed) =>
   expectAgreement(sequenceOf(seed), 3),
+)
+
+test.each(seeds(rounds(1, 10)))('three nodes agree on whole versions in sequence %i', (seed) =>
+  expectVersionsAgree(versionSequenceOf(seed), 3),
 )

@@ -1,0 +1,11 @@
+/** @module-tag ci */
+import { test } from 'vitest'
+import { rounds, seeds } from '../../fixture/seed.ts'
+import { expectVersionsAgree, KNOWN_FAULTS, versionSequenceOf } from './versions/sequences.ts'
+
+for (const [title, steps] of Object.entries(KNOWN_FAULTS))
+  test(title, () => expectVersionsAgree(steps))
+
+test.each(seeds(rounds(2, 40)))('whole versions behave as in the model in sequence %i', (seed) =>
+  expectVersionsAgree(versionSequenceOf(seed)),
+)
