@@ -5,7 +5,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Calls the methods of slices. A name means the slice of the own blueprint, then a service of the
- * platform, then a slice of another blueprint; {@code shop/inventory} is exactly that one.
+ * platform, then a slice of another blueprint in the same environment; {@code shop/inventory} is
+ * exactly that one.
  */
 public interface SliceInvoker {
   /** How long a call waits unless it is told otherwise. */

@@ -2,6 +2,7 @@ package dev.aether.slice.internal;
 
 import dev.aether.slice.CallException;
 import dev.aether.slice.ConsumerOptions;
+import dev.aether.slice.Delivery;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -45,6 +46,10 @@ final class ConsumerLoop {
   private volatile boolean isStopped;
 
   ConsumerLoop(Messaging messaging, String path, Mode mode, ConsumerOptions options, Work work) {
+    if (mode == Mode.ORDERED && options.delivery() == Delivery.AT_MOST_ONCE) {
+      throw new IllegalArgumentException(
+          "a stream delivers at least once: use a queue or topic for AT_MOST_ONCE");
+    }
     this.messaging = messaging;
     this.path = path;
     this.mode = mode;
@@ -79,7 +84,10 @@ final class ConsumerLoop {
     while (!isStopped) {
       try {
         List<Messaging.Received> messages = receive();
-        if (!messages.isEmpty()) {
+        if (options.delivery() == Delivery.AT_MOST_ONCE) {
+          // The service has already acknowledged these messages, so a failure is only logged.
+          messages.forEach(this::errorOf);
+        } else if (!messages.isEmpty()) {
           handle(messages);
         }
         isFailing = false;
@@ -101,6 +109,9 @@ final class ConsumerLoop {
     if (mode != Mode.ORDERED) {
       request.put("maxAttempts", options.maxAttempts());
       request.put("backoffMs", options.backoff().toMillis());
+    }
+    if (options.delivery() == Delivery.AT_MOST_ONCE) {
+      request.put("delivery", "at-most-once");
     }
     if (mode == Mode.TEMPORARY) {
       request.put("temporary", true);

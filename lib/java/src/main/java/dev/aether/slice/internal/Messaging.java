@@ -10,9 +10,6 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** The messaging service as one client uses it, with the consumers that it has started. */
 final class Messaging {
-  /** Within the 10 s that an instance has after SIGTERM. */
-  static final Duration END_TIME = Duration.ofSeconds(7);
-
   /** A message as it is sent. {@code value} is JSON. */
   record Sent(String value, String key, Map<String, String> headers) {}
 
@@ -57,12 +54,12 @@ final class Messaging {
     return () -> {
       consumers.remove(consumer);
       consumer.stop();
-      consumer.await(CurrentCall.endOf(END_TIME));
+      consumer.await(CurrentCall.endOf(Shutdown.DRAIN_TIME));
     };
   }
 
   void endConsumers() {
-    long endNanos = CurrentCall.endOf(END_TIME);
+    long endNanos = CurrentCall.endOf(Shutdown.DRAIN_TIME);
     consumers.forEach(ConsumerLoop::stop);
     consumers.forEach(consumer -> consumer.await(endNanos));
     consumers.clear();

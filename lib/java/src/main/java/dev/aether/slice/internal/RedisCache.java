@@ -60,6 +60,9 @@ final class RedisCache implements Platform.CacheStore {
     if (config.eviction() != CacheConfig.DEFAULT.eviction()) {
       settings.put("eviction", config.eviction().name().toLowerCase(Locale.ROOT));
     }
+    if (config.engine() != CacheConfig.DEFAULT.engine()) {
+      settings.put("engine", config.engine().name().toLowerCase(Locale.ROOT));
+    }
     return Json.text(settings);
   }
 

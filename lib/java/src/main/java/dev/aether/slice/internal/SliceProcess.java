@@ -5,7 +5,6 @@ import dev.aether.slice.Route;
 import dev.aether.slice.Slice;
 import dev.aether.slice.SliceContext;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -13,9 +12,6 @@ import java.util.Set;
 
 /** Runs one slice in this process, from its start to SIGTERM. */
 public final class SliceProcess {
-  /** The runner kills an instance 10 s after SIGTERM; the rest is for {@link Slice#stop}. */
-  private static final Duration ANSWER_TIME = Duration.ofSeconds(7);
-
   /** Prometheus usually asks every 15 s. */
   private static final int REPORT_MS = 5_000;
 
@@ -73,7 +69,7 @@ public final class SliceProcess {
   private static void stop(Slice slice, RunningSlice context, HttpServer server) {
     try {
       Thread consumers = Threads.start("aether-stop", context::endConsumers);
-      server.close(CurrentCall.endOf(ANSWER_TIME));
+      server.close(CurrentCall.endOf(Shutdown.DRAIN_TIME));
       consumers.join();
       slice.stop();
     } catch (Exception failure) {
