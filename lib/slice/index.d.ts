@@ -10,6 +10,7 @@ import type {
 import type { HttpRoutes } from './route.js'
 
 export * from './admin.js'
+export * from './bundled-services.js'
 export * from './feed.js'
 export * from './ports.js'
 export * from './route.js'
@@ -29,6 +30,18 @@ export declare function defineMethod<Given, Checked, Output>(
   run: (input: Checked, call: Call) => Output | Promise<Output>,
   options?: MethodOptions,
 ): Method<Given, Output>
+
+/**
+ * Defines a method of a service that works on the data of the calling blueprint. The node has
+ * authenticated `call.blueprint`, and checked that the blueprint requires the service.
+ */
+export declare function defineBlueprintMethod<Given, Checked, Output>(
+  schema: Schema<Given, Checked>,
+  run: (input: Checked, call: BlueprintCall) => Output | Promise<Output>,
+  options?: MethodOptions,
+): Method<Given, Output>
+
+export type BlueprintCall = Call & { readonly blueprint: string }
 
 export type MethodOptions = {
   /**
@@ -84,6 +97,8 @@ export type Call = {
 
 export type Slice = {
   readonly methods?: Readonly<Record<string, Method>>
+  /** Replaces `methods` in a service whose descriptor has `blueprint_methods = true`. */
+  readonly blueprintMethods?: Readonly<Record<string, Method>>
   /** Of a service: what operators can call, and applications cannot. */
   readonly admin?: readonly AdminMethod[]
   /** Nothing reaches the slice before this has resolved. */
@@ -121,7 +136,7 @@ export type SliceContext = {
   /**
    * The methods of another slice: `context.service<typeof import('inventory').slice>('inventory')`.
    * A name means the slice of the own blueprint, then a service of the platform, then a slice of
-   * another blueprint; `shop/inventory` is exactly that one.
+   * another blueprint in the same environment; `shop/inventory` is exactly that one.
    */
   service<S extends Slice = AnySlice>(name: string): Service<S>
   /**

@@ -22,6 +22,8 @@ export function defineMethod(schema, run, { idempotent = false } = {}) {
   }
 }
 
+export { defineMethod as defineBlueprintMethod }
+
 export function defineAdminMethod({ input, output, right = 'administer', ...spec }, run) {
   const byName = { action: 'call', subject: `admin method ${spec.name}` }
   const audit = spec.audit ?? (spec.readOnly ? undefined : byName)

@@ -1,6 +1,7 @@
 import { randomBytes, randomInt } from 'node:crypto'
 import type { Slice, SliceContext } from 'aether/slice'
 import { PeerLinks } from 'aether/slice/service'
+import { assert } from '../base/assert.ts'
 import { countBuffersAsHeap } from '../base/garbage-collector.process.ts'
 import type { Jobs } from '../base/jobs.ts'
 import { systemClock } from '../base/system-clock.driver.ts'
@@ -8,6 +9,8 @@ import { TokenCheck } from '../slice/service/index.ts'
 import { serviceJobs } from '../slice/service/service-jobs.driver.ts'
 import { CacheMetrics } from './cache-metrics.ts'
 import { Caches } from './caches.ts'
+import { blueprintMethods } from './calls/blueprint-methods.driver.ts'
+import { LoopbackClients } from './calls/loopback-clients.driver.ts'
 import { adminMethods } from './control/admin-methods.ts'
 import { Administration } from './control/administration.driver.ts'
 import { reportOf } from './control/administration.ts'
@@ -31,11 +34,16 @@ let server: RedisServer | undefined
 let peerLinks: PeerLinks | undefined
 let group: Group | undefined
 let files: CacheFiles | undefined
+let loopback: LoopbackClients | undefined
 let administration: Administration | undefined
 
 /** Keeps the caches of this node, while a blueprint requires it. */
 export const slice: Slice = {
   admin: adminMethods(() => administration),
+  blueprintMethods: blueprintMethods(() => {
+    assert(loopback !== undefined, 'the node sends calls only after the start')
+    return loopback
+  }),
 
   async start(context) {
     countBuffersAsHeap()
@@ -52,7 +60,8 @@ export const slice: Slice = {
     })
     files.restore(caches)
     const tokens = new TokenCheck({ feed, clock: { nowMs: Date.now }, timers: systemClock })
-    const users = new Users(environment.isLocal, tokens)
+    const password = randomBytes(32).toString('hex')
+    const users = new Users(environment.isLocal, tokens, password)
     const service = new Service({
       caches,
       valueBytesMax: VALUE_BYTES_MAX,
@@ -87,6 +96,9 @@ export const slice: Slice = {
       changed()
     })
     await listener.listen(bind)
+    // In a cluster, the primary creates a cache on first use.
+    const create = (cache: string) => group === undefined && caches.open(cache)
+    loopback = new LoopbackClients({ port, password, create })
     administration = new Administration(caches, () => group)
     jobs = serviceJobs(context)
     const failure = 'background work has failed'

@@ -1,4 +1,5 @@
 import type { ServiceView } from 'aether/slice'
+import { sha256Hex } from '../base/hash.ts'
 import type { TokenCheck } from '../slice/service/index.ts'
 import type { Unchecked, User } from './redis/index.ts'
 
@@ -6,12 +7,15 @@ import type { Unchecked, User } from './redis/index.ts'
 export class Users {
   readonly #isOpen: boolean
   readonly #tokens: TokenCheck
+  readonly #ownPasswordSha256: string | undefined
   #blueprints: readonly string[] = []
 
   /**
    * Where it is open, everybody on this machine may use the databases that belong to no blueprint.
+   * With `ownPassword`, this process logs in to itself on behalf of any blueprint.
    */
-  constructor(isOpen: boolean, tokens: TokenCheck) {
+  constructor(isOpen: boolean, tokens: TokenCheck, ownPassword?: string) {
+    this.#ownPasswordSha256 = ownPassword && sha256Hex(ownPassword)
     this.#isOpen = isOpen
     this.#tokens = tokens
   }
@@ -28,6 +32,8 @@ export class Users {
 
   /** An administrator names the blueprint as the user; others have one. A text says why not. */
   find(name: string, token: string): User | Unchecked | string {
+    if (sha256Hex(token) === this.#ownPasswordSha256)
+      return { name: `calls of ${name}`, space: name }
     const checked = this.#tokens.check(token)
     if (!checked.ok) {
       const refusal = checked.error

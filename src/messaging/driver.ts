@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ServiceStatus, ServiceView, Slice, SliceContext } from 'aether/slice'
+import type { BlueprintCall, ServiceStatus, ServiceView, Slice, SliceContext } from 'aether/slice'
 import { PeerLinks, ServiceListener } from 'aether/slice/service'
 import { utf8 } from '../base/bytes.ts'
 import type { Timer } from '../base/clock.ts'
@@ -12,6 +12,8 @@ import { systemClock } from '../base/system-clock.driver.ts'
 import { TokenCheck } from '../slice/service/index.ts'
 import { serviceJobs } from '../slice/service/service-jobs.driver.ts'
 import { adminMethods } from './api/admin-methods.ts'
+import { blueprintMethods } from './api/blueprint-methods.ts'
+import type { Answer } from './api/operation.ts'
 import { answerOf } from './api/reply.http.ts'
 import { ApiServer } from './api/server.http.ts'
 import { Brokers } from './brokers.ts'
@@ -156,12 +158,10 @@ let messaging: Messaging | undefined
 export const slice: Slice = {
   admin: adminMethods({
     blueprints: () => messaging?.blueprints ?? [],
-    async call(blueprint, path, input) {
-      if (messaging === undefined) return NOT_OWNER
-      const call = { blueprint, path, body: utf8(JSON.stringify(input)) }
-      return answerOf(await messaging.router.call(call, new AbortController().signal))
-    },
+    call: (blueprint, path, input) =>
+      post({ blueprint, signal: new AbortController().signal }, path, input),
   }),
+  blueprintMethods: blueprintMethods(post),
 
   async start(context) {
     const starting = new Messaging(context)
@@ -170,6 +170,17 @@ export const slice: Slice = {
   },
 
   stop: () => messaging?.stop(),
+}
+
+/** Runs an operation of the HTTP interface for a blueprint. */
+async function post<T>(
+  { blueprint, signal }: Pick<BlueprintCall, 'blueprint' | 'signal'>,
+  path: string,
+  input: object,
+): Promise<Answer<T>> {
+  if (messaging === undefined) return NOT_OWNER
+  const call = { blueprint, path, body: utf8(JSON.stringify(input)) }
+  return answerOf(await messaging.router.call(call, signal))
 }
 
 function storesOf(context: SliceContext): Stores {

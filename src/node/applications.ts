@@ -104,7 +104,6 @@ export function createApplications(
   })
   cluster.memberChanges.listen(() => platform.changes.notify())
   cluster.members.data.holdDrain((node) => platform.remainingOn(node))
-  const calls = callsOf(cluster, platform, repository)
   const connections = serveContexts({
     cluster,
     feed: platform.feed,
@@ -114,6 +113,7 @@ export function createApplications(
     audit: auditor,
     log: logger,
   })
+  const calls = callsOf(cluster, platform, loaded, connections)
   const admin = new ServiceAdmin({ platform, calls, connections, bundled })
   return {
     platform,
@@ -135,7 +135,9 @@ export function createApplications(
       return cause
     }),
     async disconnect() {
-      await Promise.all([calls.close(), connections.close()])
+      // Calls in progress need the connections of services.
+      await calls.close()
+      await connections.close()
     },
   }
 }

@@ -1,22 +1,27 @@
+import { shellWord } from '../base/shell-word.ts'
 import { errorMessage } from '../base/text.ts'
 import type { HostedSlice } from '../bootstrap/hosted-slice.driver.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
 import { PlatformCalls } from '../platform/calls/calls.driver.ts'
 import type { Platform } from '../platform/platform.driver.ts'
+import type { Target } from '../slice/calls/attempts.driver.ts'
 import type { CallFailure } from '../slice/calls/index.ts'
 import { type Outcome, unsent } from '../slice/calls/link.driver.ts'
 import { grantHint } from '../slice/challenge.http.ts'
+import type { ServiceConnections } from '../slice/context/server/connections.http.ts'
 import type { Principal } from '../slice/index.ts'
 import { repositoryMethods } from './artifacts.ts'
+import type { LoadedSlices } from './slices.ts'
 
 /**
- * The calls of this node's instances and administrators: to each other, and to the repository
- * inside the node.
+ * The calls of this node's instances and administrators: to each other, to services, and to the
+ * repository inside the node.
  */
 export function callsOf(
   cluster: Cluster,
   platform: Platform,
-  repository: HostedSlice,
+  { repository, bundled }: LoadedSlices,
+  connections: ServiceConnections,
 ): PlatformCalls {
   return new PlatformCalls({
     network: cluster.network,
@@ -28,13 +33,33 @@ export function callsOf(
     changes: platform.changes,
     inside(service, caller) {
       if (service !== repository.name) return undefined
-      return {
-        waiting: 0,
-        call: (method, body, _, answer) =>
-          void ask(repository, method, `${body}`, caller).then(answer),
+      return targetOf((method, input) => ask(repository, method, input, caller))
+    },
+    perBlueprint(service) {
+      const { descriptor, version } = platform.services.versionHere(service) ?? {}
+      if (descriptor?.blueprintMethods) {
+        return (blueprint) =>
+          targetOf((method, input, waitMs) =>
+            connections.callMethod(service, { blueprint, method, input, waitMs }),
+          )
       }
+      const newest = bundled.find(({ name }) => name === service)?.descriptor
+      // A service of 0.2.0 has no descriptor, and gets its admin calls on its port.
+      if (descriptor === undefined || !newest?.blueprintMethods) return undefined
+      // A process that an older node has started would report success for any call.
+      const detail = `${service} ${version} has no methods yet: aether infra upgrade ${shellWord(service)}`
+      return () => targetOf(async () => unsent('unknown', detail))
     },
   })
+}
+
+function targetOf(
+  run: (method: string, input: string, waitMs: number) => Promise<Outcome>,
+): Target {
+  return {
+    waiting: 0,
+    call: (method, body, waitMs, answer) => void run(method, `${body}`, waitMs).then(answer),
+  }
 }
 
 async function ask(

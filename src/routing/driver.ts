@@ -1,5 +1,6 @@
 import type { Slice } from 'aether/slice'
 import { serviceJobs } from '../slice/service/service-jobs.driver.ts'
+import { blueprintMethods } from './control/blueprint-methods.ts'
 import { NodeLink } from './control/node-link.driver.ts'
 import { trafficMethod } from './control/traffic-method.ts'
 import { HttpRouter } from './proxy/router.http.ts'
@@ -10,6 +11,10 @@ let link: NodeLink | undefined
 /** Routes requests from outside to the instances of slices. `service.toml` describes it. */
 export const slice: Slice = {
   admin: [trafficMethod(() => router?.traffic)],
+  blueprintMethods: blueprintMethods({
+    routes: () => link?.routes ?? [],
+    traffic: () => router?.traffic.traffic ?? [],
+  }),
 
   async start({ environment: { host, listeners }, feed, log }) {
     const [plain, secure] = ['http', 'https'].map((name) => {

@@ -26,7 +26,11 @@ export class TeamNode {
     ]
     writeFileSync(join(directory, 'aether.toml'), settings.join('\n'))
     this.router = `http://127.0.0.1:${port}`
-    this.server = await startServer({ data: join(directory, 'data'), cwd: directory })
+    this.server = await startServer({
+      data: join(directory, 'data'),
+      cwd: directory,
+      port: await freePort(),
+    })
   }
 
   /** Runs a command, with `words` split at spaces and `more` as they are. */

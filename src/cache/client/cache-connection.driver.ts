@@ -30,6 +30,11 @@ export class CacheConnection {
     return new Promise<ReplyValue>((take) => connection.request(request, take))
   }
 
+  /** Closes the connection for requests. The next request would open it again. */
+  close(): void {
+    this.#connection?.close()
+  }
+
   /** Passes events to `listener` until `signal` aborts, also after the caches have restarted. */
   async listen(listener: (event: CacheEvent, key: string) => void, signal: AbortSignal) {
     const channels = ['evicted', 'expired'].map((why) => `__keyevent@${this.#name}__:${why}`)

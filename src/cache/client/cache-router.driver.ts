@@ -93,6 +93,10 @@ export class CacheRouter {
     void check()
   }
 
+  close(): void {
+    for (const connection of [...this.#whole, ...this.#partitions]) connection.close()
+  }
+
   #connectionOf(key: string): CacheConnection {
     return this.#current[this.#current === this.#whole ? 0 : partitionOfKey(key)] as CacheConnection
   }

@@ -170,6 +170,7 @@ export const EXAMPLES: readonly string[] = [
   'aether slice build',
   'aether slice dev --debug',
   `aether call place-order placeOrder '{"item":"book"}'`,
+  `aether call shop/caching get '{"cache":"prices","key":"book"}'`,
 
   'aether infra list',
   'aether infra install caching',

@@ -9,7 +9,7 @@ import { contentOf, recordOf, SentMessage } from './message.ts'
 import { between, MESSAGES_MAX, type OperationTarget, operation } from './operation.ts'
 
 /** A reply that takes longer is better sent as a message of its own. */
-const REQUEST_MS_MAX = 300_000
+export const REQUEST_MS_MAX = 300_000
 
 /** Messages without a key go to the partitions in turn, a request at a time. */
 let turn = 0

@@ -9,6 +9,7 @@ import { canarySlices } from '../deployments/canary.ts'
 import { type Assignment, type BlueprintRecord, type Read, versionsIn } from '../state/records.ts'
 import type { InstanceReport, NodeReport } from '../state/report.ts'
 import { ownersOf } from './name-ranks.ts'
+import type { ServiceCall } from './service-access.ts'
 
 /** A slice that can be called, with the healthy instances that take its calls. */
 export type Callee = {
@@ -104,6 +105,15 @@ export class CallNames {
     return found === undefined
       ? err({ kind: 'unknown', detail: this.#explain(name, from) })
       : ok(found)
+  }
+
+  /** Returns the service that a name such as `caching` or `shop/caching` refers to, if any. */
+  findService(name: string, from: string | undefined): Omit<ServiceCall, 'caller'> | undefined {
+    const slashAt = name.indexOf('/')
+    const service = name.slice(slashAt + 1)
+    const prefix = slashAt < 0 ? undefined : name.slice(0, slashAt)
+    if (this.#resolve(service, prefix ?? from)?.blueprint !== SERVICE_OWNER) return undefined
+    return { service, named: prefix === SERVICE_OWNER ? undefined : prefix }
   }
 
   /** All names that an instance of `from` can use, each with what it means. */

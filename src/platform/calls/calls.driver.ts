@@ -26,6 +26,7 @@ import {
   environmentsOf,
 } from './call-names.ts'
 import { CallPeers } from './call-peers.driver.ts'
+import { blueprintOfCall } from './service-access.ts'
 
 export type CallsOptions = {
   readonly self: NodeId
@@ -41,6 +42,8 @@ export type CallsOptions = {
   readonly changes: ChangeSignal
   /** A service that runs inside the node, as `caller` may use it; undefined for other names. */
   readonly inside: (service: string, caller: Principal) => Target | undefined
+  /** A service with methods for each blueprint; undefined if it is called on its port instead. */
+  readonly perBlueprint: (service: string) => ((blueprint: string) => Target) | undefined
 }
 
 /** A name that a caller has used: its method, and who may answer, by preference. */
@@ -172,7 +175,7 @@ export class PlatformCalls {
   }
 
   #routeOf(principal: Principal, name: string): Route | Outcome {
-    const names = this.#currentNames()
+    this.#currentNames()
     const { instanceOf = '' } = principal
     const known = this.#routes.get(instanceOf)?.get(name)
     if (known !== undefined) return known
@@ -181,21 +184,40 @@ export class PlatformCalls {
     const inside = this.#options.inside(service, principal)
     if (inside !== undefined) return { method, groups: [[inside]] }
     if (!this.#options.isKnown()) return unsent('no-instance', 'this node is starting')
-    const found = names.find(service, instanceOf)
+    const route =
+      this.#serviceRoute(service, method, principal) ?? this.#sliceRoute(service, method, principal)
+    if ('ok' in route) return route
+    const routes = this.#routes.get(instanceOf) ?? new Map()
+    // Callers may use any name for a method.
+    if (routes.size < ROUTES_MAX) this.#routes.set(instanceOf, routes.set(name, route))
+    return route
+  }
+
+  #serviceRoute(
+    name: string,
+    method: string,
+    { instanceOf: caller }: Principal,
+  ): Route | Outcome | undefined {
+    const found = this.#names.findService(name, caller)
+    const targetOf = found && this.#options.perBlueprint(found.service)
+    if (found === undefined || targetOf === undefined) return undefined
+    const blueprint = blueprintOfCall({ ...found, caller }, this.#view.records.blueprints)
+    if (!blueprint.ok) return { ...blueprint, mayRepeat: true }
+    return { method, groups: [[targetOf(blueprint.value)]] }
+  }
+
+  #sliceRoute(name: string, method: string, { instanceOf }: Principal): Route | Outcome {
+    const found = this.#names.find(name, instanceOf)
     if (!found.ok) return { ok: false, error: found.error, mayRepeat: true }
     const { instances, canary } = found.value
     const groups = this.#groupsOf(instances)
     const tried = this.#groupsOf(canary?.instances ?? [])
     // Each version takes over from the other.
-    const route: Route = {
+    return {
       method,
       groups: [...groups, ...tried],
       ...(canary && { canary: { percent: canary.percent, groups: [...tried, ...groups] } }),
     }
-    const routes = this.#routes.get(instanceOf) ?? new Map()
-    // Callers may use any name for a method.
-    if (routes.size < ROUTES_MAX) this.#routes.set(instanceOf, routes.set(name, route))
-    return route
   }
 
   #groupsOf(instances: Callee['instances']): Groups {
@@ -263,7 +285,7 @@ export class PlatformCalls {
     for (const [link, caller] of this.#links) {
       if (caller.announced === names) continue
       caller.announced = names
-      const places = placesOf(names, caller.blueprint, this.#options.self)
+      const places = placesOf(names, caller.blueprint, this.#options)
       const text = JSON.stringify(places)
       if (text !== caller.text) link.sendPorts(places)
       caller.text = text
@@ -299,11 +321,15 @@ class RemoteInstance implements Target {
   }
 }
 
-/** Calls that are shared between two versions go through the node. */
-function placesOf(names: CallNames, blueprint: string | undefined, self: NodeId): LocalPorts {
+/** Calls that are shared between two versions, or need an authenticated caller, go through the node. */
+function placesOf(
+  names: CallNames,
+  caller: string | undefined,
+  { self, perBlueprint }: CallsOptions,
+): LocalPorts {
   const places: Record<string, readonly number[]> = {}
-  for (const [name, { instances, canary }] of names.all(blueprint)) {
-    if (canary !== undefined) continue
+  for (const [name, { blueprint, slice, instances, canary }] of names.all(caller)) {
+    if (canary !== undefined || (blueprint === SERVICE_OWNER && perBlueprint(slice))) continue
     const ports = instances.flatMap(({ node, port }) => (node === self ? port : []))
     if (ports.length > 0) places[name] = ports
   }

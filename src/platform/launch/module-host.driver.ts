@@ -124,6 +124,8 @@ async function serve(): Promise<void> {
   const client = await openServiceClient(identity.name, log)
   await module.slice?.start?.(contextOf({ identity, configuration, log, http }, client))
   if (module.slice?.admin !== undefined) client?.serveAdmin(module.slice.admin)
+  const { blueprintMethods } = module.slice ?? {}
+  if (blueprintMethods !== undefined) client?.serveMethods(identity.name, blueprintMethods)
   const registered = await registering
   hasStarted = true
   if (listensItself) refuseIfHostIsNeeded()
@@ -175,13 +177,14 @@ function offerMultiplexer({ socket, headers }: IncomingMessage, response: Server
  * the first one: it costs memory and time.
  */
 function answer(...[request, response]: Parameters<RequestListener>): void {
-  if (methods !== undefined && request.headers['aether-call'] !== undefined) {
+  const hasHttp = handler !== undefined || routes !== undefined
+  if ((methods !== undefined || !hasHttp) && request.headers['aether-call'] !== undefined) {
     callServer()
       .then((it) => it.answer(request, response))
       .catch(logFailure)
     return
   }
-  if (handler === undefined && routes === undefined) {
+  if (!hasHttp) {
     response.end()
     return
   }

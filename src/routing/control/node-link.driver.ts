@@ -18,6 +18,8 @@ export type NodeLinkOptions = {
 
 /** Gives the router the routes of the feed, and reports to the node what the router does. */
 export class NodeLink {
+  /** The routes that the router uses now. */
+  routes: RouteTable['routes'] = []
   readonly #options: NodeLinkOptions
   /** Distinguishes the counts of this process from those of the one before. */
   readonly #run = randomUUID()
@@ -57,6 +59,7 @@ export class NodeLink {
     const { routes, settings } = view
     router.links.use(view)
     const table = routes as RouteTable
+    this.routes = table.routes
     const edge = edgeOf(settings)
     if (table.version !== router.version || edge.version !== router.edgeVersion) {
       router.use({ ...table, edge })

@@ -22,7 +22,7 @@ export function trafficMethod(current: () => Omit<TrafficReport, 'run'> | undefi
   })
 }
 
-function summaryOf(traffic: RouteTraffic) {
+export function summaryOf(traffic: RouteTraffic) {
   const { route, blueprint, slice, retries, underWay, sentBytes, seconds } = traffic
   const requests = sum(traffic.requests)
   const [, , , , clientErrors, serverErrors] = traffic.requests

@@ -30,9 +30,15 @@ export class Callee {
 
   /**
    * Runs a method, for a caller that waits `waitMs`. Input and result are JSON, or empty for
-   * `undefined`.
+   * `undefined`. `blueprint` is the authenticated caller of a service.
    */
-  call(name: string, input: string, waitMs: number, answer: OutcomeCallback): void {
+  call(
+    name: string,
+    input: string,
+    waitMs: number,
+    answer: OutcomeCallback,
+    blueprint?: string,
+  ): void {
     const { methods, failed } = this.#options
     const method = Object.hasOwn(methods, name) ? methods[name] : undefined
     if (method === undefined) {
@@ -50,7 +56,7 @@ export class Callee {
       answer(unsent('refused-input', 'the input is not JSON'))
       return
     }
-    const call = new CallInProcess(waitMs)
+    const call = new CallInProcess(waitMs, blueprint)
     const mayRepeat = method.idempotent
     this.#underWay++
     const end = (outcome: Outcome) => {
@@ -121,11 +127,13 @@ const FAILED: CallFailure = { kind: 'failed', detail: 'it has failed; its log sa
 class CallInProcess implements Call {
   /** By `performance.now()`. */
   readonly endMs: number
+  readonly blueprint: string | undefined
   isAnswered = false
   #timer: NodeJS.Timeout | undefined
   #controller: AbortController | undefined
 
-  constructor(waitMs: number) {
+  constructor(waitMs: number, blueprint: string | undefined) {
+    this.blueprint = blueprint
     this.endMs = cachedNowMs() + waitMs
   }
 

@@ -74,3 +74,12 @@ export type AdminRequest = {
   readonly input: unknown
   readonly principal: SentPrincipal
 }
+
+/** `methods.call`: a call of a blueprint, which the node has authenticated. */
+export type MethodRequest = {
+  readonly blueprint: string
+  readonly method: string
+  /** JSON, or empty. The node does not parse it. */
+  readonly input: string
+  readonly waitMs: number
+}

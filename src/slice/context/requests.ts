@@ -107,6 +107,8 @@ export const REQUESTS = {
 
   'audit.purge': z.object({ subject: AuditText, detail: AuditText }),
 
+  'methods.ready': z.object({ idempotent: z.array(z.string()) }),
+
   'admin.ready': z.object({}),
   'admin.progress': z.object({
     call: Count,

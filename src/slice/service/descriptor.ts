@@ -97,6 +97,8 @@ const File = z.strictObject({
   listeners: z._default(z.record(Name, Listener), {}),
   /** What the instances of blueprints that require it get, unless their `env` sets it. */
   variables: z._default(z.record(VariableName, z.string()), {}),
+  /** Calls to the service go through the node to the `blueprintMethods` of its module. */
+  blueprintMethods: z.optional(z.boolean()),
   /** The service's admin methods. The build writes these tables from the module. */
   admin: z._default(z.array(z.strictObject(AdminMethodInfo.shape)), []),
   /** The service's sections in the console. */

@@ -61,6 +61,18 @@ function files(): readonly string[] {
 
 const journals = () => files().filter((name) => !name.includes('.'))
 
+test('calls reach whole and partitioned caches through every node', async () => {
+  await apply('[caches.pages]\npartitioned = true\nwrite_quorum = 2')
+  const call = (at, method, input) =>
+    site.run(['call', 'shop/caching', method, JSON.stringify(input)], { at })
+  for (const cache of ['prices', 'pages']) {
+    for (const key of NODES) {
+      expect(await call(key, 'put', { cache, key, value: key })).toMatchObject({ stderr: '' })
+      for (const at of NODES) expect((await call(at, 'get', { cache, key })).stdout).toContain(key)
+    }
+  }
+})
+
 test('three nodes are one Redis with the settings of the blueprint', { tags: ['ci'] }, async () => {
   await apply('[caches]\nreplicas = 3\nwrite_quorum = 3\n')
   for (const node of NODES) await open(node, '0')

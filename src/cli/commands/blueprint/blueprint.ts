@@ -32,7 +32,7 @@ export function definePlatform(program: Command, run: Run): void {
     )
   program
     .command('call <service> <method> [input]')
-    .description('call a method of a slice with JSON, or with - for standard input')
+    .description('call a slice, or <blueprint>/<service>, with JSON, or - for standard input')
     .action((service: string, method: string, input: string | undefined) =>
       run(async (session) => (await import('./call.ts')).call(service, method, input, session)),
     )

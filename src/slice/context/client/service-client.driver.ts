@@ -5,9 +5,13 @@ import type {
   DistributedMap,
   Feed,
   LoadFigure,
+  Method,
   ServiceBlobs,
   ServiceEnvironment,
 } from 'aether/slice'
+import { errorStack } from '../../../base/text.ts'
+import { Callee } from '../../calls/callee.driver.ts'
+import type { MethodRequest } from '../replies.ts'
 import { serveAdmin } from './admin.driver.ts'
 import { RemoteBlobs } from './blobs.driver.ts'
 import { type ConnectionOptions, NodeConnection } from './connection.tcp.ts'
@@ -56,6 +60,19 @@ export class ServiceClient {
   /** Call it when the service has started. */
   serveAdmin(methods: readonly AdminMethod[]): void {
     serveAdmin(this.#connection, methods, this.#log)
+  }
+
+  /** Serves the methods only to the node, since the process's own port authenticates no caller. */
+  serveMethods(name: string, methods: Readonly<Record<string, Method>>): void {
+    const failed = (method: string, cause: unknown) =>
+      this.#log.error({ error: errorStack(cause) }, `${method} has failed`)
+    const callee = new Callee({ name, methods, failed })
+    this.#connection.handle('methods.call', async (request: MethodRequest) => {
+      const { method, input, waitMs, blueprint } = request
+      const json = await new Promise((done) => callee.call(method, input, waitMs, done, blueprint))
+      return { json }
+    })
+    this.#connection.announce('methods.ready', { idempotent: [...callee.idempotent] })
   }
 
   /** Fails the waiting calls and ends the watches. */

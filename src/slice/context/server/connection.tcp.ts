@@ -21,6 +21,7 @@ import { ControlHandlers, type ControlHistory } from './control.driver.ts'
 import { FeedSender, type FeedSource } from './feed.driver.ts'
 import { type Handlers, unavailable } from './handlers.driver.ts'
 import { mapHandlers } from './map.driver.ts'
+import { MethodCalls } from './method-calls.driver.ts'
 import { Namespace } from './namespace.ts'
 
 /** What the node offers to services. */
@@ -53,6 +54,8 @@ export class ServiceConnection {
   /** The process has started, and takes calls of its admin methods. */
   isAdminReady = false
   onAdminReady = (): void => {}
+  /** Undefined until the process accepts the calls of blueprints. */
+  methods: MethodCalls | undefined
   /** The latest report, and when it came by `performance.now()`. */
   load: { readonly figures: readonly LoadFigure[]; readonly atMs: number } = {
     figures: [],
@@ -121,7 +124,7 @@ export class ServiceConnection {
     this.#channel.close()
   }
 
-  #ownHandlers(): Handlers<'feed.' | 'token.' | 'load.' | 'audit.' | 'admin.'> {
+  #ownHandlers(): Handlers<'feed.' | 'token.' | 'load.' | 'audit.' | 'admin.' | 'methods.'> {
     const { feed, deletionClock, audit } = this.#parts
     return {
       'feed.subscribe': async () => {
@@ -135,6 +138,9 @@ export class ServiceConnection {
       'audit.purge': async ({ subject, detail }) => {
         audit.enqueue({ by: `service:${this.service}`, action: 'purge', subject, detail })
         return { json: ok(undefined) }
+      },
+      'methods.ready': async ({ idempotent }) => {
+        this.methods = new MethodCalls(this.#channel, idempotent)
       },
       'admin.ready': async () => {
         this.isAdminReady = true

@@ -1,10 +1,14 @@
 import type { LoadFigure } from 'aether/slice'
+import { backOffMs } from '../../../base/back-off.ts'
 import { ChangeSignal } from '../../../base/change-signal.ts'
 import { err, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { systemClock } from '../../../base/system-clock.driver.ts'
+import { isWorthAnother, type Outcome, unsent } from '../../calls/link.driver.ts'
 import { challengeOf } from '../../challenge.http.ts'
 import type { AdminCall, AdminRefusal, Exchange, Problem } from '../../index.ts'
 import { CONTEXT_PROTOCOL } from '../protocol.ts'
+import type { MethodRequest } from '../replies.ts'
 import { type ContextParts, ServiceConnection } from './connection.tcp.ts'
 
 /** How long a stopping node lets calls and uploads finish. */
@@ -12,6 +16,13 @@ const DRAIN_MS = 5_000
 
 /** How long an admin call waits for a process that starts, or reconnects to a restarted node. */
 const ADMIN_WAIT_MS = 5_000
+
+/** A replaced process is back within about a second. */
+const CALL_BACK_OFF = { firstMs: 20, maxMs: 250 }
+
+/** Calls keep their input in the node's memory until they end, for retries. */
+const CALLS_BYTES_MAX = 64 * 1_024 ** 2
+const CALL_OVERHEAD_BYTES = 4_096
 
 /** One process, and another during an upgrade. Each connection can fill a window of memory. */
 const CONNECTIONS_MAX = 4
@@ -23,6 +34,8 @@ export class ServiceConnections {
   readonly #connections = new Set<ServiceConnection>()
   readonly #changes = new ChangeSignal(systemClock)
   #isClosing = false
+  /** The memory of the calls in progress, by service. */
+  readonly #callBytes = new Map<string, number>()
 
   constructor(parts: ContextParts) {
     this.#parts = parts
@@ -65,6 +78,39 @@ export class ServiceConnections {
     return err({ kind: 'unavailable', detail, next: 'aether infra list' })
   }
 
+  /**
+   * Runs a blueprint's call in the service's newest process on this node. Retries until the deadline
+   * as long as the method has not run, or is idempotent.
+   */
+  async callMethod(service: string, request: MethodRequest): Promise<Outcome> {
+    const heldBytes = () => this.#callBytes.get(service) ?? 0
+    const bytes = request.input.length + CALL_OVERHEAD_BYTES
+    if (heldBytes() + bytes > CALLS_BYTES_MAX) {
+      return unsent('overloaded', `too many calls are waiting for ${service}`)
+    }
+    this.#callBytes.set(service, heldBytes() + bytes)
+    const outcome = await this.#callWithRetries(service, request)
+    this.#callBytes.set(service, heldBytes() - bytes)
+    return outcome
+  }
+
+  async #callWithRetries(service: string, request: MethodRequest): Promise<Outcome> {
+    const endMs = performance.now() + request.waitMs
+    // A later attempt that did not run must not hide an earlier attempt that may have run.
+    let uncertain: Outcome | undefined
+    for (let attempt = 1; ; attempt++) {
+      const methods = this.#of(service).findLast((it) => it.methods)?.methods
+      const waitMs = Math.max(0, endMs - performance.now())
+      const outcome = (await methods?.call({ ...request, waitMs })) ?? notRunning(service)
+      if (outcome.ok || !isWorthAnother(outcome)) return outcome
+      if (outcome.error.kind === 'outcome-unknown') uncertain = outcome
+      const pauseMs = backOffMs(CALL_BACK_OFF, attempt)
+      // The reason has to reach the caller before its own timeout does.
+      if (this.#isClosing || performance.now() + 2 * pauseMs >= endMs) return uncertain ?? outcome
+      await this.#changes.next(pauseMs)
+    }
+  }
+
   /** The figures to scale by, as the newest process of each service has reported them. */
   load(): readonly (LoadFigure & { readonly service: string; readonly ageMs: number })[] {
     const reporting = [...this.#connections].filter(({ load }) => load.figures.length > 0)
@@ -90,6 +136,11 @@ export class ServiceConnections {
   #of(service: string): readonly ServiceConnection[] {
     return [...this.#connections].filter((it) => it.service === service)
   }
+}
+
+function notRunning(service: string): Outcome {
+  const see = `see: aether logs ${shellWord(service)}`
+  return unsent('no-instance', `${service} is not running on this node; ${see}`)
 }
 
 const SWITCHING = `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${CONTEXT_PROTOCOL}\r\n\r\n`

@@ -1,0 +1,67 @@
+import { CallError } from 'aether/slice'
+import { CacheRouter } from '../client/cache-router.driver.ts'
+
+type LoopbackOptions = {
+  readonly port: number
+  readonly password: string
+  /** Makes sure that a cache such as `shop/prices` can be selected. */
+  readonly create: (cache: string) => void
+}
+
+type Client = { readonly router: CacheRouter; calls: number }
+
+/** Each client has one connection, or 32 for a partitioned cache. */
+const CLIENTS_KEPT = 64
+
+/**
+ * Connects this process to its own Redis port, so that calls get the same forwarding, write quorum
+ * and failover as all other requests.
+ */
+export class LoopbackClients {
+  readonly #options: LoopbackOptions
+  /** By cache, least recently used first. */
+  readonly #clients = new Map<string, Client>()
+
+  constructor(options: LoopbackOptions) {
+    this.#options = options
+  }
+
+  async use<T>(
+    blueprint: string,
+    name: string,
+    work: (router: CacheRouter) => Promise<T>,
+  ): Promise<T> {
+    const cache = `${blueprint}/${name}`
+    const client = this.#clients.get(cache) ?? this.#connect(blueprint, name)
+    this.#clients.delete(cache)
+    this.#clients.set(cache, client)
+    client.calls++
+    try {
+      this.#options.create(cache)
+      return await work(client.router)
+    } catch (cause) {
+      // Only errors that a method raises itself reach its caller.
+      throw cause instanceof CallError ? new CallError(cause.kind, cause.message) : cause
+    } finally {
+      client.calls--
+      this.#closeSurplus()
+    }
+  }
+
+  #connect(blueprint: string, name: string): Client {
+    const { port, password } = this.#options
+    const url = new URL(`redis://${blueprint}:${password}@127.0.0.1:${port}`)
+    // `aether.open` would replace the options with which the slices have opened the cache.
+    const router = new CacheRouter({ url, name, openRequest: ['ping'], isPartitioned: false })
+    return { router, calls: 0 }
+  }
+
+  #closeSurplus(): void {
+    for (const [cache, { router, calls }] of this.#clients) {
+      if (this.#clients.size <= CLIENTS_KEPT) return
+      if (calls > 0) continue
+      router.close()
+      this.#clients.delete(cache)
+    }
+  }
+}

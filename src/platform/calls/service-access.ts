@@ -1,0 +1,39 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import type { CallFailure } from '../../slice/calls/index.ts'
+import { type Records, versionsIn } from '../state/records.ts'
+
+export type ServiceCall = {
+  readonly service: string
+  /** The blueprint in front of the service's name, as in `shop/caching`. */
+  readonly named: string | undefined
+  /** The blueprint of the caller's token; undefined for an administrator. */
+  readonly caller: string | undefined
+}
+
+/** Decides whose data a call works on. Invariant: an instance reaches only its own blueprint's. */
+export function blueprintOfCall(
+  { service, named, caller }: ServiceCall,
+  blueprints: Records['blueprints'],
+): Result<string, CallFailure> {
+  if (caller !== undefined && (named ?? caller) !== caller) {
+    const detail = `${caller} can use only its own data in ${service}: call '${service}'`
+    return err({ kind: 'forbidden', detail })
+  }
+  const clients = [...blueprints].flatMap(([name, { record }]) => {
+    const required = versionsIn(record).flatMap(({ requires }) => requires)
+    return required.some((it) => it.service === service) ? name : []
+  })
+  const blueprint = caller ?? named
+  if (blueprint !== undefined && clients.includes(blueprint)) return ok(blueprint)
+  if (blueprint === undefined) {
+    const usage = `aether call <blueprint>/${shellWord(service)} <method>`
+    const detail = `name the blueprint whose data to use: ${usage}. ${service} is required by ${clients.join(', ') || 'no blueprint'}`
+    return err({ kind: 'refused-input', detail })
+  }
+  if (!blueprints.has(blueprint)) {
+    return err({ kind: 'unknown', detail: `there is no blueprint '${blueprint}'` })
+  }
+  const detail = `${blueprint} does not require ${service}: add "${service}" to requires in its [blueprint]`
+  return err({ kind: 'forbidden', detail })
+}

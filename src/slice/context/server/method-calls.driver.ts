@@ -1,0 +1,44 @@
+import { errorMessage } from '../../../base/text.ts'
+import { LATE, type Outcome, unsent } from '../../calls/link.driver.ts'
+import { type Channel, encode } from '../channel.tcp.ts'
+import type { MethodRequest } from '../replies.ts'
+
+/** A process that hangs must not fill the node's memory with calls that have timed out. */
+const PENDING_MAX = 8_192
+const UNSENT_BYTES_MAX = 16 * 1_024 ** 2
+
+/** Sends the calls of blueprints to one process of a service. */
+export class MethodCalls {
+  readonly #channel: Channel
+  readonly #idempotent: readonly string[]
+  #pending = 0
+
+  constructor(channel: Channel, idempotent: readonly string[]) {
+    this.#channel = channel
+    this.#idempotent = idempotent
+  }
+
+  /** Makes one attempt, which ends by the deadline. Never rejects. */
+  async call(request: MethodRequest): Promise<Outcome> {
+    if (this.#pending >= PENDING_MAX || this.#channel.unsentBytes > UNSENT_BYTES_MAX) {
+      return unsent('overloaded', 'the service does not keep up with its calls')
+    }
+    const deadline = Promise.withResolvers<Outcome>()
+    using _timer = setTimeout(() => deadline.resolve(LATE), request.waitMs)
+    return await Promise.race([this.#send(request), deadline.promise])
+  }
+
+  async #send(request: MethodRequest): Promise<Outcome> {
+    const mayRepeat = this.#idempotent.includes(request.method)
+    this.#pending++
+    try {
+      const reply = await this.#channel.call<Outcome>('methods.call', encode({ json: request }))
+      const detail = 'the connection to the service was lost'
+      return reply?.json ?? { ok: false, error: { kind: 'outcome-unknown', detail }, mayRepeat }
+    } catch (cause) {
+      return { ok: false, error: { kind: 'failed', detail: errorMessage(cause) }, mayRepeat }
+    } finally {
+      this.#pending--
+    }
+  }
+}

@@ -1,0 +1,10 @@
+/** Input schemas for the blueprint methods of services. */
+import * as z from 'zod/mini'
+
+/** Any JSON value, including null. */
+export const JsonValue = z.custom<unknown>((value) => value !== undefined, 'is missing')
+
+/** Returns the schema of an object with exactly these fields, whose error lists them. */
+export function methodInput<Shape extends z.core.$ZodLooseShape>(shape: Shape) {
+  return z.strictObject(shape, `the input is an object with only ${Object.keys(shape).join(', ')}`)
+}
