@@ -10,7 +10,7 @@ declare class TextDecoder {
   readonly encoding: string
   /** Throws a RangeError when the encoding is not known. */
   constructor(label: string, options?: { fatal?: boolean; ignoreBOM?: boolean })
-  decode(bytes: Uint8Array): string
+  decode(bytes: Uint8Array, options?: { stream: boolean }): string
 }
 interface AbortSignal {
   readonly aborted: boolean

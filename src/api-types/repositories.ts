@@ -131,6 +131,34 @@ export const evictCopies = adminSpec({
   output: z.object({ files: z.number(), bytes: z.number() }),
 })
 
+export const UpstreamTest = z.object({
+  /** `reachable` does not prove that the URL is a repository. `offline`: nothing was sent. */
+  result: z.enum(['reachable', 'failed', 'offline']),
+  /** Of a failure: `dns`, `tls`, `proxy`, `password`, `connection` or `response`. */
+  cause: z.optional(z.string()),
+  message: z.string(),
+  advice: z.optional(z.string()),
+})
+export type UpstreamTest = Infer<typeof UpstreamTest>
+
+export const testUpstream = adminSpec({
+  name: 'test-upstream',
+  description: 'Send one request to the upstream of a proxy, and name the cause if it fails',
+  right: 'administer',
+  readOnly: true,
+  input: z.strictObject({ name: RepositoryName }),
+  output: UpstreamTest,
+})
+
+export const resetUpstream = adminSpec({
+  name: 'reset-upstream',
+  description: 'Reset the circuit breaker and the negative cache of a proxy on all nodes',
+  right: 'administer',
+  audit: { action: 'reset', subject: 'repository {name}' },
+  input: z.strictObject({ name: RepositoryName }),
+  output: z.object({ name: z.string() }),
+})
+
 export const setOffline = adminSpec({
   name: 'set-offline',
   description: 'Stop or resume the requests to all upstreams',
@@ -173,6 +201,10 @@ export const ArtifactSource = z.object({
   spared: z.array(
     z.object({ repository: z.string(), reason: z.string(), remedy: z.optional(z.string()) }),
   ),
+  /** With `withErrors`: recent upstream errors for files of it that have not arrived since. */
+  errors: z.optional(
+    z.array(z.object({ repository: z.string(), timeMs: z.number(), reason: z.string() })),
+  ),
 })
 export type ArtifactSource = Infer<typeof ArtifactSource>
 
@@ -181,7 +213,11 @@ export const explainArtifact = adminSpec({
   description: 'Say where group:artifact:version comes from, and who is not asked for it',
   right: 'read:somewhere',
   readOnly: true,
-  input: z.object({ artifact: z.string(), repository: z._default(z.string(), 'public') }),
+  input: z.object({
+    artifact: z.string(),
+    repository: z._default(z.string(), 'public'),
+    withErrors: z.optional(z.boolean()),
+  }),
   output: ArtifactSource,
   aliases: [{ method: 'GET', path: '/artifacts/{artifact}/source' }],
 })
@@ -236,7 +272,18 @@ export const UpstreamStatus = z.object({
   misses: z.number(),
   /** The sum over all nodes. */
   stored: z.object({ files: z.number(), bytes: z.number() }),
-  errors: z.array(z.object({ timeMs: z.number(), reason: z.string() })),
+  errors: z.array(
+    z.object({
+      timeMs: z.number(),
+      reason: z.string(),
+      /** The percent-encoded path of the file, until a request for it succeeds. */
+      failingPath: z.optional(z.string()),
+      /** The upstream's own words. Only administrators may see a private explanation. */
+      explanation: z.optional(z.object({ text: z.string(), isPrivate: z.boolean() })),
+    }),
+  ),
+  /** The status that it has recently returned for missing files. */
+  missingStatus: z.optional(z.number()),
   /** The latest request has failed or was refused. The state `ok` only says that it gets requests. */
   isFailing: z.optional(z.boolean()),
 })

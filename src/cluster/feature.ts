@@ -122,6 +122,8 @@ export const FEATURES = {
   claims: 7,
   /** The request `locations`. The space of that name is written at once: older nodes never read it. */
   'artifact-locations': 7,
+  /** The control key `repository-reset`, which older nodes would ignore. */
+  'upstream-reset': 8,
   /** The space `migrations`. Written at once: older nodes never read it. */
   migrations: 7,
   /** TLS between nodes, after which the clear form is refused. The key `cluster/invitations`. */

@@ -74,6 +74,7 @@ export class HttpRemotes implements Remotes {
     const stream = client.stream(url, {
       method,
       headers: { ...headers, ...authorization.value },
+      hooks: { beforeRedirect: [(options) => checkRedirect(remote, String(options.url))] },
     })
     const waitMs = QUEUE_MS_MAX + (remote.timeoutMs ?? ANSWER_MS_MAX)
     const deadline = setTimeout(() => {
@@ -85,6 +86,7 @@ export class HttpRemotes implements Remotes {
       const { statusCode, headers } = response
       return ok({
         status: statusCode,
+        statusText: response.statusMessage,
         redirectedTo: response.redirectUrls.at(-1)?.href,
         headers: Object.fromEntries(
           Object.entries(headers).map(([name, value]) => [name, [value].flat()[0]]),
@@ -165,6 +167,10 @@ function createClient(
       ],
     },
   })
+}
+
+function checkRedirect({ mayRedirect }: Remote, url: string): void {
+  if (mayRedirect?.(url) === false) throw new Error('its redirect is not allowed')
 }
 
 async function authorityOf(

@@ -42,10 +42,14 @@ export type Remote = {
   readonly httpProxy?: string | undefined
   /** How long to wait for an answer without its body, and for the tunnel of an HTTP proxy. */
   readonly timeoutMs?: number | undefined
+  /** Called before each redirect is followed. The request fails if this returns false. */
+  readonly mayRedirect?: ((url: string) => boolean) | undefined
 }
 
 export type RemoteAnswer = {
   readonly status: number
+  /** The reason phrase of the status line. */
+  readonly statusText?: string | undefined
   /** Where the last redirect led; undefined without one. */
   readonly redirectedTo?: string | undefined
   /** By their names in lowercase. */

@@ -98,6 +98,14 @@ export function describeRemotes(name: string, open: () => Promise<RemotesHarness
       expect(JSON.stringify(elsewhere.requests.at(-1))).not.toContain('t0ken')
     })
 
+    test('does not follow a redirect that the caller rejects', async () => {
+      const Location = `${harness.elsewhere.url}/rejected`
+      harness.answer('leaving', { status: 303, headers: { Location } })
+      const remote = { url: harness.remote.url, mayRedirect: (url) => url !== Location }
+      expect(await harness.remotes.get(remote, 'leaving')).toMatchObject({ ok: false })
+      expect(harness.elsewhere.requests.map(({ path }) => path)).not.toContain('rejected')
+    })
+
     test('gives up on a server that redirects for ever', async () => {
       const Location = `${harness.remote.url}/round`
       harness.answer('round', { status: 302, headers: { Location } })

@@ -29,7 +29,7 @@ export class RemotesTwin implements Remotes {
   }
 
   async get(
-    { url, username, bearer, header, password }: Remote,
+    { url, username, bearer, header, password, mayRedirect }: Remote,
     path: string,
     headers: Readonly<Record<string, string>> = {},
   ): Promise<Result<RemoteAnswer, RemoteFailure>> {
@@ -46,6 +46,9 @@ export class RemotesTwin implements Remotes {
       const { location } = answer.headers
       const redirectedTo = redirects === 0 ? undefined : `${at.url}/${at.path}`
       if (answer.status === 304 || location === undefined) return ok({ ...answer, redirectedTo })
+      if (mayRedirect?.(location) === false) {
+        return err({ kind: 'no-answer', reason: 'its redirect is not allowed' })
+      }
       const isNear = location.startsWith(`${url}/`)
       const end = isNear ? url.length : location.lastIndexOf('/')
       at = { url: location.slice(0, end), path: location.slice(end + 1) }

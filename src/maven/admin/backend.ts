@@ -3,14 +3,21 @@ import { ok, type Result } from '../../base/result.ts'
 import type { Frame, Manifest } from '../../bundle-format/index.ts'
 import type { Principal, Slice } from '../../slice/index.ts'
 import type { Mirror, Sending } from '../bundles/index.ts'
-import type { Refusal } from '../model/refusal.ts'
-import type { ArtifactSources, ProxyCache } from '../proxy/index.ts'
+import { invalid, type Refusal } from '../model/refusal.ts'
+import {
+  type ArtifactSources,
+  type ConnectionTestParts,
+  type ProxyCache,
+  testConnection,
+} from '../proxy/index.ts'
+import type { ProxyRepository } from '../repositories/repository.ts'
 import type { RepositoryRegistry } from '../repositories/repository-registry.ts'
 import { type EvictionParts, type EvictionRequest, evictLeftovers } from './leftover-eviction.ts'
 import { type PreviewParts, type PreviewRequest, previewRepository } from './repository-preview.ts'
 
 type BackendParts = EvictionParts &
-  PreviewParts & {
+  PreviewParts &
+  ConnectionTestParts & {
     readonly registry: RepositoryRegistry
     readonly sources: ArtifactSources
     readonly catalog: {
@@ -47,6 +54,14 @@ export function createBackend(parts: BackendParts) {
     evictCopies: (request: EvictionRequest) => evictLeftovers(parts, request),
     switchRemotes: ({ offline }: { offline: boolean }) => registry.switchRemotes(offline),
     remotes: () => proxies.status(),
+    async testUpstream({ name }: { name: string }) {
+      const proxy = await findProxy(parts, name)
+      return proxy.ok ? ok(await testConnection(parts, proxy.value)) : proxy
+    },
+    async resetUpstream({ name }: { name: string }) {
+      const proxy = await findProxy(parts, name)
+      return proxy.ok ? registry.resetUpstream(name) : proxy
+    },
     search: ({ text, caller }: { text: string; caller?: Principal }) =>
       catalog.searchPlainly(text, caller),
     explain: ({ repository, artifact, caller }: Question) =>
@@ -72,6 +87,18 @@ export function createBackend(parts: BackendParts) {
     mirrorChecksum: ({ repository, path }: { repository: string; path: string }) =>
       mirror.checksum(repository, path),
   }
+}
+
+async function findProxy(
+  { registry, repositories }: BackendParts,
+  name: string,
+): Promise<Result<ProxyRepository, Refusal>> {
+  // Listing catches up with a change that another node has just made.
+  const listed = await registry.list()
+  const found = listed.ok ? repositories.find(name) : listed
+  if (!found.ok) return found
+  if (found.value.type === 'proxy') return ok(found.value)
+  return invalid(`'${name}' is a ${found.value.type} repository. Only proxies have an upstream.`)
 }
 
 export type Backend = ReturnType<typeof createBackend>

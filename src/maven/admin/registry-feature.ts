@@ -36,6 +36,7 @@ export function registryFeature(parts: Parts, caches: Caches) {
     ...parts,
     hooks,
     refresh: (artifactDirectory) => proxies.forget(artifactDirectory),
+    resetUpstream: (name) => proxies.reset(name),
     checkLeftovers: (change) => checkLeftovers(parts, change),
   })
   return {

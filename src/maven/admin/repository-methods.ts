@@ -4,7 +4,7 @@ import { ok } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod, isSameName } from '../../slice/index.ts'
 import { type Amount, addAmounts, describeAmount, NOTHING } from '../store/entry-move.ts'
 import { type AdminParts, explained, MIXED_CLUSTER } from './parts.ts'
-import { summarise } from './upstream-summary.ts'
+import { errorsFor, summarise } from './upstream-summary.ts'
 
 /** All repositories are listed; those that no node declares can be changed. */
 export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
@@ -52,6 +52,16 @@ export function repositoryMethods(parts: () => AdminParts): AdminMethod[] {
       return evicted.ok ? ok(total) : explained(evicted)
     }),
 
+    defineAdminMethod(api.testUpstream, async (input) =>
+      explained(await parts().backend.testUpstream(input)),
+    ),
+
+    defineAdminMethod(api.resetUpstream, async (input) => {
+      if (!(await supports('upstream-reset'))) return MIXED_CLUSTER
+      const reset = await parts().backend.resetUpstream(input)
+      return reset.ok ? ok(input) : explained(reset)
+    }),
+
     defineAdminMethod(api.setOffline, async (input, { audit }) => {
       if (!(await supports('repository-settings'))) return MIXED_CLUSTER
       const switched = await parts().backend.switchRemotes(input)
@@ -69,11 +79,15 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
       explained(await parts().backend.search({ text, caller: principal })),
     ),
 
-    defineAdminMethod(api.explainArtifact, async (input, { principal }) => {
+    defineAdminMethod(api.explainArtifact, async ({ withErrors, ...input }, { principal }) => {
       const [groupId, artifactId] = input.artifact.split(':')
       const isLimited = !principal.may('read', { groupId, artifactId })
       const request = isLimited ? { ...input, caller: principal } : input
-      return explained(await parts().backend.explain(request))
+      const source = await parts().backend.explain(request)
+      if (!source.ok || !withErrors || source.value.asked.length === 0) return explained(source)
+      const reports = await parts().context.cluster.upstreamReports()
+      const errors = errorsFor(reports, source.value, principal.may('administer'))
+      return errors?.length ? ok({ ...source.value, errors }) : source
     }),
 
     defineAdminMethod(api.refreshArtifact, async (input) => {
@@ -83,9 +97,10 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
       return refreshed.ok ? ok(input) : explained(refreshed)
     }),
 
-    defineAdminMethod(api.listUpstreams, async () => {
+    defineAdminMethod(api.listUpstreams, async (_, { principal }) => {
       const { cluster, clock } = parts().context
-      return ok(summarise(await cluster.upstreamReports(), clock.nowMs()))
+      const reports = await cluster.upstreamReports()
+      return ok(summarise(reports, clock.nowMs(), principal.may('administer')))
     }),
 
     defineAdminMethod(api.getUpstreamChecksum, async (file) => {

@@ -1,11 +1,15 @@
 import * as z from 'zod/mini'
 import {
+  type ArtifactSource,
   UpstreamStatus,
   type UpstreamSummaries,
   type UpstreamSummary,
 } from '../../api-types/repositories.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { UpstreamReports } from '../../slice/index.ts'
+import { METADATA_FILE } from '../model/layout.ts'
+import { encodePath } from '../model/path.ts'
+import { baseVersionOf } from '../model/version.ts'
 
 const Report = z.array(UpstreamStatus)
 
@@ -18,7 +22,11 @@ const ERRORS_MAX = 10
 const RECENT_MS = 10 * 60_000
 
 /** Merges the reports of the nodes, ascending by name. */
-export function summarise({ told, silent }: UpstreamReports, nowMs: number): UpstreamSummaries {
+export function summarise(
+  { told, silent }: UpstreamReports,
+  nowMs: number,
+  isAdministrator = false,
+): UpstreamSummaries {
   const known = told.map(({ node, remotes }) => ({ node, remotes: Report.safeParse(remotes).data }))
   const each = known.flatMap(({ node, remotes }) =>
     (remotes ?? []).map((upstream) => ({ ...upstream, node })),
@@ -26,14 +34,42 @@ export function summarise({ told, silent }: UpstreamReports, nowMs: number): Ups
   const byName = Map.groupBy(each, ({ name }) => name)
   const unclear = known.flatMap(({ node, remotes }) => (remotes === undefined ? node : []))
   return {
-    remotes: [...byName.keys()].sort().map((name) => merge(byName.get(name) ?? [], nowMs)),
+    remotes: [...byName.keys()]
+      .sort()
+      .map((name) => merge(byName.get(name) ?? [], nowMs, isAdministrator)),
     silent: [...silent, ...unclear].sort(),
   }
 }
 
+/** Finds the newest error of each asked upstream for a version's files or its version list. */
+export function errorsFor(
+  { told }: UpstreamReports,
+  { artifact, asked }: Pick<ArtifactSource, 'artifact' | 'asked'>,
+  isAdministrator: boolean,
+): ArtifactSource['errors'] {
+  const [groupId = '', artifactId, version = ''] = artifact.split(':')
+  const directory = encodePath(`${groupId.replaceAll('.', '/')}/${artifactId}`)
+  const isRelevant = ({ failingPath }: UpstreamError) =>
+    failingPath === `${directory}/${METADATA_FILE}` ||
+    failingPath?.startsWith(`${directory}/${encodePath(baseVersionOf(version))}/`)
+  const upstreams = told.flatMap(({ remotes }) => Report.safeParse(remotes).data ?? [])
+  return asked.flatMap((repository) => {
+    const errors = upstreams.flatMap(({ name, errors }) => (name === repository ? errors : []))
+    const [newest] = errors.filter(isRelevant).sort((a, b) => b.timeMs - a.timeMs)
+    return newest === undefined ? [] : { repository, ...shown(newest, isAdministrator) }
+  })
+}
+
+type UpstreamError = UpstreamStatus['errors'][number]
+
+function shown({ timeMs, reason, explanation }: UpstreamError, isAdministrator: boolean) {
+  const isVisible = explanation !== undefined && (isAdministrator || !explanation.isPrivate)
+  return { timeMs, reason: isVisible ? `${reason}: "${explanation.text}"` : reason }
+}
+
 type Part = UpstreamStatus & { readonly node: string }
 
-function merge(parts: readonly Part[], nowMs: number): UpstreamSummary {
+function merge(parts: readonly Part[], nowMs: number, isAdministrator: boolean): UpstreamSummary {
   const [first] = parts as readonly [Part]
   const state = STATES.findLast((each) => parts.some((part) => part.state === each)) ?? 'ok'
   const inState = parts.filter((part) => part.state === state)
@@ -46,6 +82,7 @@ function merge(parts: readonly Part[], nowMs: number): UpstreamSummary {
     .slice(0, ERRORS_MAX)
   const outcomes = new Set(parts.flatMap(({ requests }) => Object.keys(requests)))
   const isFailing = parts.some((part) => part.isFailing)
+  const missingStatus = parts.find((part) => part.missingStatus)?.missingStatus
   const advice = adviceOn({ name: first.name, state, errors, isFailing }, nowMs)
   return {
     name: first.name,
@@ -61,7 +98,8 @@ function merge(parts: readonly Part[], nowMs: number): UpstreamSummary {
     ),
     // Each node reports what all have stored together.
     stored: first.stored,
-    errors,
+    errors: errors.map((error) => ({ ...shown(error, isAdministrator), node: error.node })),
+    ...(missingStatus !== undefined && { missingStatus }),
     ...(isFailing && { isFailing }),
     ...(advice !== undefined && { advice }),
   }
@@ -83,7 +121,7 @@ function adviceOn(
   if (found !== undefined) return found.remedy(set)
   return state === 'ok'
     ? undefined
-    : `It is tried again by itself. To do without it: ${set} --offline`
+    : `It is tried again by itself, or at once after: aether repo reset ${shellWord(name)}. To do without it: ${set} --offline`
 }
 
 type Remedy = { readonly reason: RegExp; readonly remedy: (set: string) => string }

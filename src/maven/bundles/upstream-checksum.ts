@@ -6,7 +6,7 @@ import { parseChecksumFile } from '../model/checksum.ts'
 import { parseLayout } from '../model/layout.ts'
 import { checkPath, encodePath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import { isBelow, reasonNotToAsk } from '../proxy/index.ts'
+import { classify, isBelow, reasonNotToAsk } from '../proxy/index.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 
 export type UpstreamChecksumParts = {
@@ -65,8 +65,9 @@ async function read(
   if (!answered.ok) return failed(answered.error.reason)
   const answer = answered.value
   try {
-    if ([404, 410, ...(proxy.notFoundStatuses ?? [])].includes(answer.status)) return ok(false)
-    if (answer.status !== 200) return failed(`it answered ${answer.status}`)
+    const kind = classify(answer, { proxy, path, knownFile: 'unknown' })
+    if (kind === 'not-found') return ok(false)
+    if (kind !== 'found') return failed(`it answered ${answer.status}`)
     let sizeBytes = 0
     for await (const piece of answer.body) {
       sizeBytes += piece.length

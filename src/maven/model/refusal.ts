@@ -8,7 +8,7 @@ export type Refusal = {
   readonly detail: string
   /**
    * The gist of `detail` for the status line, which is all that Maven 3.8 and Gradle print. It has no
-   * text from the request.
+   * text from the request, unless an upstream's explanation repeats the path.
    */
   readonly summary?: string
   /** When it may be worth another try. */

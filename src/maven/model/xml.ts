@@ -72,7 +72,7 @@ const DEPTH_MAX = 100
 const ELEMENTS_MAX = 20_000
 
 /** Not an XML 1.0 character. The parser checks only those that are spelled as references. */
-const ILLEGAL = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/u
+export const ILLEGAL = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/u
 
 function parse(source: string): Result<XmlElement, XmlRefusal> {
   const document: OpenElement = { name: '', text: '', children: [] }
@@ -276,13 +276,18 @@ const CLOSING = new Map([
  * the document claims to be UTF-16 and is not.
  */
 export function decodeXml(bytes: Uint8Array): string | undefined {
+  return xmlDecoder(bytes)?.decode(bytes)
+}
+
+/** Creates the decoder for a document that begins with these bytes. */
+export function xmlDecoder(bytes: Uint8Array): TextDecoder | undefined {
   const [first, second] = bytes
   const isWide = WIDE.find(({ start }) => start[0] === first && start[1] === second)
-  if (isWide !== undefined) return new TextDecoder(isWide.encoding).decode(bytes)
+  if (isWide !== undefined) return new TextDecoder(isWide.encoding)
   const start = UTF_8.decode(bytes.subarray(0, 200))
   const declared = /^<\?xml[^>]*?\sencoding\s*=\s*["']([\w.-]+)["']/.exec(start)?.[1]
-  const decoder = declared === undefined ? UTF_8 : decoderOf(declared)
-  return decoder.encoding.startsWith('utf-16') ? undefined : decoder.decode(bytes)
+  const decoder = decoderOf(declared ?? 'utf-8')
+  return decoder.encoding.startsWith('utf-16') ? undefined : decoder
 }
 
 const UTF_8 = new TextDecoder('utf-8')
@@ -300,7 +305,7 @@ function decoderOf(encoding: string): TextDecoder {
   try {
     return new TextDecoder(encoding.replace(/^(iso8859)_/i, '$1-'))
   } catch {
-    return UTF_8
+    return new TextDecoder('utf-8')
   }
 }
 

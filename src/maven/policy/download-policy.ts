@@ -6,6 +6,7 @@ import type { LayoutPath, MetadataPath } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { type Metadata, withoutVersions } from '../model/metadata/metadata.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { redirectTarget } from '../repositories/redirect-target.ts'
 import type { ProxyRepository, Repositories, Repository } from '../repositories/repository.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
@@ -13,7 +14,7 @@ import { timesOf } from '../store/published.ts'
 import { type FileRecord, isQuarantined, type Sums } from '../store/record.ts'
 import type { AdvisoryRule } from './advisory-rule.ts'
 import type { Block, Blocks } from './blocks/blocks.ts'
-import type { MinimumAge } from './minimum-age.ts'
+import type { AgeRule, MinimumAge } from './minimum-age.ts'
 import { type CopyRecord, coveringGroup, isFetched } from './private-groups.ts'
 import type { DownloadCounter } from './usage/download-counter.ts'
 import type { FirstDownloads } from './usage/first-downloads.ts'
@@ -40,7 +41,7 @@ export type Decision =
   | { readonly kind: 'served' }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
   /** The file is younger than `min_age`, but its version may be older. */
-  | { readonly kind: 'young'; readonly proxy: ProxyRepository }
+  | { readonly kind: 'young'; readonly rules: readonly AgeRule[] }
 
 /** A request for a file on somebody's behalf. What the server reads for itself has none. */
 export type Use = {
@@ -80,9 +81,20 @@ export class DownloadPolicy {
       const detail = `${layout.path} is not served: ${stopped.reason}.`
       return { kind: 'refused', refusal: { kind: 'withheld', detail } }
     }
-    const refusal = advisoryRule.check(repository, layout)
-    if (refusal !== undefined) return { kind: 'refused', refusal }
-    return minimumAge.isYoung(proxy, timesOf(record)) ? { kind: 'young', proxy } : SERVED
+    const governing = this.#governing(proxy, record.origin?.redirectedTo)
+    for (const { name } of governing) {
+      const refusal = advisoryRule.check(name, layout)
+      if (refusal !== undefined) return { kind: 'refused', refusal }
+    }
+    const young = governing.filter((each) => minimumAge.isYoung(each, timesOf(record)))
+    if (young.length === 0) return SERVED
+    return { kind: 'young', rules: young.map((each) => ({ proxy: each, holder: proxy })) }
+  }
+
+  /** Returns the proxies whose rules apply to a copy: its own, and the target of its redirect. */
+  #governing(proxy: ProxyRepository, redirectedTo: string | undefined): ProxyRepository[] {
+    const target = redirectTarget(this.#parts.repositories, proxy, redirectedTo)
+    return target === undefined ? [proxy] : [proxy, target.proxy]
   }
 
   /** Why a file is not served. To learn the age of a young one, this may fetch its POM. */
@@ -94,7 +106,15 @@ export class DownloadPolicy {
       case 'refused':
         return decision.refusal
       case 'young':
-        return this.#parts.minimumAge.check(decision.proxy, file.layout, timesOf(file.record))
+        for (const rule of decision.rules) {
+          const refusal = await this.#parts.minimumAge.check(
+            rule,
+            file.layout,
+            timesOf(file.record),
+          )
+          if (refusal !== undefined) return refusal
+        }
+        return undefined
     }
   }
 
@@ -185,12 +205,16 @@ export class DownloadPolicy {
 
   /** An upstream's metadata without the versions that are too new. */
   async listedByUpstream(
-    proxy: ProxyRepository,
+    holder: ProxyRepository,
     layout: MetadataPath,
     metadata: Metadata,
+    redirectedTo: string | undefined,
   ): Promise<Metadata> {
-    if (proxy.minAge === undefined) return metadata
-    return this.#parts.minimumAge.filter(proxy, layout, metadata)
+    let listed = metadata
+    for (const proxy of this.#governing(holder, redirectedTo)) {
+      listed = await this.#parts.minimumAge.filter({ proxy, holder }, layout, listed)
+    }
+    return listed
   }
 
   /** Counts a request that gets a file. `found` is absent while the file arrives. */

@@ -26,6 +26,9 @@ type MinimumAgeParts = {
   readonly fetch: (proxy: ProxyRepository, layout: ArtifactPath) => Promise<unknown>
 }
 
+/** The `minAge` of `proxy` applies to copies in `holder`. The two differ after a redirect. */
+export type AgeRule = { readonly proxy: ProxyRepository; readonly holder: ProxyRepository }
+
 /** Release lines, such as 2.17, in which fresh versions are looked for: projects maintain fewer. */
 const LINES_MAX = 16
 
@@ -52,7 +55,7 @@ export class MinimumAge {
 
   /** Why a file is withheld. It is as old as its version's POM, if that is older. */
   async check(
-    proxy: ProxyRepository,
+    { proxy, holder }: AgeRule,
     layout: LayoutPath,
     file: FileTimes,
   ): Promise<Refusal | undefined> {
@@ -64,7 +67,7 @@ export class MinimumAge {
     if (isExempt(proxy, mavenDirectoryOf(artifactDirectory), baseVersion)) return undefined
     const sinceMs = Math.min(
       ownMs,
-      (await this.#publishedMs(proxy, artifactDirectory, baseVersion)) ?? ownMs,
+      (await this.#publishedMs(holder, artifactDirectory, baseVersion)) ?? ownMs,
     )
     if (!this.#isFresh(proxy, sinceMs)) return undefined
     const from = new Date(sinceMs + minAgeMs(proxy)).toISOString().slice(0, 16).replace('T', ' ')
@@ -80,7 +83,7 @@ export class MinimumAge {
    * the top of each release line are fetched, down to the first that is old enough.
    */
   async filter(
-    proxy: ProxyRepository,
+    { proxy, holder }: AgeRule,
     { artifactDirectory }: MetadataPath,
     all: Metadata,
   ): Promise<Metadata> {
@@ -91,7 +94,7 @@ export class MinimumAge {
     const fresh = new Set<string>()
     await concurrently([...lines.values()].slice(0, LINES_MAX), FETCHES_AT_ONCE, async (line) => {
       for (const version of line.slice(0, FRESH_MAX)) {
-        const sinceMs = await this.#publishedMs(proxy, artifactDirectory, version)
+        const sinceMs = await this.#publishedMs(holder, artifactDirectory, version)
         // A version of unknown age stays listed: its files are checked when a build wants them.
         if (sinceMs === undefined || !this.#isFresh(proxy, sinceMs)) return
         if (!isExempt(proxy, artifactDirectory, version)) fresh.add(version)

@@ -10,7 +10,7 @@ import type { ArtifactStore } from '../store/store.ts'
 import { type Content, receiveBody } from '../write/deploy/request-body.ts'
 import { algorithmsOf, checksumMismatch, type ExpectedSums } from './download-validation.ts'
 import { isErrorPage, START_BYTES } from './error-page.ts'
-import { startOf } from './upstream-probe.ts'
+import { startOf } from './explanation.ts'
 
 const ENCODINGS = ['gzip', 'deflate', 'br', 'zstd'] as const
 export type Encoding = (typeof ENCODINGS)[number]

@@ -1,3 +1,4 @@
+import { streamOf } from '../../base/bytes.ts'
 import type { PartialBlob } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { RemoteAnswer } from '../../slice/index.ts'
@@ -18,6 +19,12 @@ import {
   type ExpectedSums,
 } from './download-validation.ts'
 import { isErrorPage } from './error-page.ts'
+import {
+  BUILD_LIST_BYTES_MAX,
+  isBuildList,
+  SHORT_BUILD_LIST_BYTES_MAX,
+  shortenBuildList,
+} from './long-build-lists.ts'
 import type { ProxyStorage } from './proxy-storage.ts'
 import { SharedBody } from './shared-body.ts'
 import type { Fault, Taken } from './upstream.ts'
@@ -47,11 +54,14 @@ type ReceiverParts = {
   readonly admission: Admission
   readonly uploadBytesMax: number
   readonly decompress: Decompress
+  readonly sleep: (ms: number) => Promise<void>
 }
 
 /** A file that an upstream sends. */
 export type Arriving = Requested & {
   readonly place: RecordKey
+  /** As in the `Origin` of its record. */
+  readonly redirectedTo: string | undefined
   /** The copy that it replaces. */
   readonly existing: StoredFile | undefined
   /** Clients can read the file from now on: a large one, or one for which the disk has no room. */
@@ -90,6 +100,9 @@ export class DownloadReceiver {
       discard()
       return err({ by: 'us', refusal: before.ok ? changed(arriving) : before.error })
     }
+    const metadataBytesMax = isBuildList(arriving.layout)
+      ? BUILD_LIST_BYTES_MAX
+      : METADATA_BYTES_MAX
     const length = headers['content-length']
     const arrived: Arrived = {
       arriving,
@@ -98,7 +111,7 @@ export class DownloadReceiver {
       before: before.value,
       timeMs: store.nowMs(),
       limits: {
-        maxBytes: isMetadata ? METADATA_BYTES_MAX : uploadBytesMax,
+        maxBytes: isMetadata ? metadataBytesMax : uploadBytesMax,
         ...(length === undefined ? {} : { sizeBytes: Number(length) }),
       },
     }
@@ -109,7 +122,7 @@ export class DownloadReceiver {
       return this.#takeShared(arrived, sizeBytes)
     const content = await receiveBody(body, store.blobs, arrived.limits)
     if (!content.ok) return err(faultOf(content.error))
-    if (encoding === undefined) return this.#keep(arrived, content.value)
+    if (encoding === undefined) return this.#keepWhole(arrived, content.value)
     return this.#keepEncoded(arrived, content.value, encoding)
   }
 
@@ -123,12 +136,30 @@ export class DownloadReceiver {
     const { maxBytes } = arrived.limits
     const labelled = { path, encoding, body, expected: expected.value.sums, maxBytes }
     const file = await fileIn(this.#parts, labelled)
-    if (file.ok) return this.#keep(arrived, file.value)
+    if (file.ok) return this.#keepWhole(arrived, file.value)
     if (file.error.kind !== 'interrupted') return err(faultOf(file.error))
     return err({
       by: 'file',
       reason: `the file is labelled ${encoding}, and cannot be decompressed`,
     })
+  }
+
+  /** Keeps a file that has arrived whole. A long list of builds is verified, then shortened. */
+  async #keepWhole(arrived: Arrived, content: Content): Promise<Taken> {
+    const { arriving, answer } = arrived
+    const isLong = isBuildList(arriving.layout) && content.sizeBytes > SHORT_BUILD_LIST_BYTES_MAX
+    if (!isLong) return this.#keep(arrived, content)
+    const { store, sleep } = this.#parts
+    const mismatch = checksumMismatch(content.sums, sumsAtOnce(arriving, answer))
+    const bytes = mismatch
+      ? err<Fault>({ by: 'file', reason: mismatch })
+      : await shortenBuildList(store.blobs, content.source, sleep)
+    await store.release(content)
+    if (!bytes.ok) return bytes
+    const limits = { maxBytes: METADATA_BYTES_MAX }
+    const short = await receiveBody(streamOf([bytes.value]), store.blobs, limits)
+    if (!short.ok) return err(faultOf(short.error))
+    return this.#keep({ ...arrived, expectation: Promise.resolve(ok({ sums: {} })) }, short.value)
   }
 
   /** Clients read the body while it is stored. On a full disk they still get it. */
@@ -209,7 +240,8 @@ export class DownloadReceiver {
       body?.store(content.sums)
       if (arriving.layout.kind !== 'metadata') await this.#passOn(arrived, content)
       const { etag, 'last-modified': lastModified } = headers
-      const origin = { url: arriving.proxy.url, etag, lastModified }
+      const { proxy, redirectedTo } = arriving
+      const origin = { url: proxy.url, etag, lastModified, redirectedTo }
       const verified = expected.ok ? algorithmsOf(expected.value.sums) : []
       return this.#record(arrived, content, { origin, verified })
     }
@@ -274,6 +306,7 @@ function offer({ arriving, answer, timeMs }: Arrived, body: SharedBody, sums: Pa
     body,
     repository,
     lastModified,
+    redirectedTo: arriving.redirectedTo,
   })
 }
 
@@ -294,7 +327,7 @@ async function hasChecksum(expectation: Arrived['expectation'], sums: Sums): Pro
 function faultOf(refusal: Refusal): Fault {
   switch (refusal.kind) {
     case 'interrupted':
-      return { by: 'upstream', reason: 'the file ended early' }
+      return { by: 'upstream', reason: 'the file ended early', isSilent: true }
     case 'invalid':
     case 'too-large':
       return { by: 'file', reason: `the file has the wrong size: ${refusal.detail}` }

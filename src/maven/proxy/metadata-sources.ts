@@ -1,15 +1,12 @@
 /** Collects the `maven-metadata.xml` of several upstreams, of which some may fail. */
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Metadata } from '../model/metadata/metadata.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import type { Verdict } from './ownership.ts'
-
-/** Undefined when the upstream has no such file. */
-type MetadataResult = Result<Metadata | undefined, Refusal>
+import type { Listing, ListingResult } from './upstream-metadata.ts'
 
 type Sources = {
-  readonly read: (proxy: ProxyRepository) => Promise<MetadataResult>
+  readonly read: (proxy: ProxyRepository) => Promise<ListingResult>
   readonly hasCopy: (proxy: ProxyRepository) => Promise<boolean>
   /** Resolves when a client has waited long enough for additions to what is cached. */
   readonly deadline: () => Promise<void>
@@ -23,7 +20,7 @@ type Sources = {
 export async function collectMetadata(
   { asked, isSourceKnown }: Verdict,
   { read, hasCopy, deadline }: Sources,
-): Promise<Result<readonly Metadata[], Refusal>> {
+): Promise<Result<readonly Listing[], Refusal>> {
   const cached = asked.length > 1 ? await Promise.all(asked.map(hasCopy)) : []
   if (isSourceKnown ? cached[0] : cached.includes(true)) {
     const late = cached.includes(false) ? deadline().then(() => err(LATE)) : undefined
@@ -41,15 +38,15 @@ export async function collectMetadata(
   return ok([])
 }
 
-const LATE = refusal('unavailable', 'An upstream is slow to answer. Try again.')
+export const LATE = refusal('unavailable', 'An upstream is slow to answer. Try again.')
 
 /** Without any metadata a failure counts, since it must not become "not found". */
-function merge(answers: readonly MetadataResult[]): Result<readonly Metadata[], Refusal> {
+function merge(answers: readonly ListingResult[]): Result<readonly Listing[], Refusal> {
   const found = answers.flatMap((answer) => (answer.ok ? (answer.value ?? []) : []))
   return found.length > 0 ? ok(found) : (answers.find(isFailure) ?? ok([]))
 }
 
 /** An upstream that has asked us for the same file has nothing to add. */
-function isFailure(answer: MetadataResult): answer is Extract<MetadataResult, { ok: false }> {
+function isFailure(answer: ListingResult): answer is Extract<ListingResult, { ok: false }> {
   return !answer.ok && answer.error.kind !== 'looped'
 }

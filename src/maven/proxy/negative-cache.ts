@@ -8,7 +8,12 @@ const BELIEVED = { firstMs: 60_000, maxMs: 6 * 60 * 60_000 }
 /** Each takes a few hundred bytes. */
 const KNOWN_MAX = 50_000
 
-type CachedMiss = { readonly sinceMs: number; readonly misses: number }
+type CachedMiss = {
+  readonly sinceMs: number
+  readonly misses: number
+  /** The URL of a redirect that another proxy's rules have stopped. */
+  readonly excludedUrl: string | undefined
+}
 
 /** Each node has its own, in memory. */
 export class NegativeCache {
@@ -24,10 +29,18 @@ export class NegativeCache {
   }
 
   /** Records that the upstream does not have the file. Returns how many times in a row. */
-  add(key: string, nowMs: number): number {
+  add(key: string, nowMs: number, excludedUrl?: string): number {
     const misses = (this.#known.get(key)?.misses ?? 0) + 1
-    this.#known.set(key, { sinceMs: nowMs, misses })
+    this.#known.set(key, { sinceMs: nowMs, misses, excludedUrl })
     return misses
+  }
+
+  excludedUrl(key: string): string | undefined {
+    return this.#known.get(key)?.excludedUrl
+  }
+
+  forgetPrefix(prefix: string): void {
+    for (const key of [...this.#known.keys()]) if (key.startsWith(prefix)) this.#known.delete(key)
   }
 
   forget(key: string): void {

@@ -3,22 +3,29 @@ import { shareCommand } from '../../api-types/claims-text.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { FileFact } from '../model/file-fact.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
+import { METADATA_FILE } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { holdsFor, isSharedWith } from '../policy/claims/claim-store.ts'
 import { targetAt, targetsCovering } from '../policy/claims/claim-target.ts'
 import type { Claims, FoundClaim } from '../policy/claims/claims.ts'
 import { coveringGroup } from '../policy/private-groups.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
+import { isBelow, reasonNotToAsk } from '../repositories/upstream-policy.ts'
 import type { FactSource } from '../store/facts.ts'
-import { isBelow, reasonNotToAsk } from './upstream-policy.ts'
+import { recordKeyOf } from '../store/partition-key.ts'
+import type { ArtifactStore } from '../store/store.ts'
 
 type OwnershipParts = {
+  readonly store: ArtifactStore
   readonly facts: FactSource
   readonly claims: Claims
   readonly repositories: Repositories
   /** Each includes all groups below it. */
   readonly privateGroups: readonly string[]
 }
+
+/** Time for the build that got a merged version list to fetch the versions in it. */
+const LISTED_GRACE_MS = 10 * 60_000
 
 type UpstreamPath = ArtifactPath | MetadataPath | OtherPath
 
@@ -102,9 +109,46 @@ export class Ownership {
     if (!sources.ok) return sources
     const [source] = sources.value
     if (source === undefined) return ok(verdictOf(proxies, proxies, { reason: '' }))
-    const asked = [...new Set([...sources.value, ...trusted, ...shared])]
+    const allowed = [...new Set([...sources.value, ...trusted, ...shared])]
+    const others = proxies.filter((proxy) => !allowed.includes(proxy))
+    const listed = await this.#recentlyListed(others, sources.value, layout)
+    if (!listed.ok) return listed
+    const asked = [...allowed, ...listed.value]
     const reason = `this artifact comes from '${source.name}'`
     return ok({ ...verdictOf(proxies, asked, { reason, remedy }), isSourceKnown: true })
+  }
+
+  /**
+   * Finds the upstreams whose version lists were merged before the artifact had a source. Maven
+   * reads the POM of every version in a range, so the first POM must not make the others a 404.
+   */
+  async #recentlyListed(
+    others: readonly ProxyRepository[],
+    sources: readonly ProxyRepository[],
+    layout: UpstreamPath,
+  ): Promise<Result<readonly ProxyRepository[], Refusal>> {
+    const { facts, store } = this.#parts
+    const { artifactDirectory } = layout
+    const named = layout.kind === 'metadata' ? layout.level : layout
+    const version = 'baseVersion' in named ? named.baseVersion : undefined
+    let firstMs = Infinity
+    for (const { name } of sources) {
+      const known = await facts.of(name, artifactDirectory)
+      if (!known.ok) return known
+      const { files } = known.value
+      if (files.some((file) => file.baseVersion === version)) return ok([])
+      firstMs = files.reduce((first, { timeMs }) => Math.min(first, timeMs), firstMs)
+    }
+    if (store.nowMs() - firstMs > LISTED_GRACE_MS) return ok([])
+    const path = `${artifactDirectory}/${METADATA_FILE}`
+    const listed: ProxyRepository[] = []
+    for (const proxy of others) {
+      const copy = await store.file(recordKeyOf(proxy.name, { artifactDirectory, path }))
+      if (!copy.ok) return copy
+      const record = copy.value?.record
+      if (record && !record.isBrought && record.timeMs <= firstMs) listed.push(proxy)
+    }
+    return ok(listed)
   }
 
   /** The upstreams from which files of the artifact came before. */

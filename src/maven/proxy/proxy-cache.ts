@@ -1,53 +1,35 @@
-import { boundedMap } from '../../base/bounded-map.ts'
-import { concat } from '../../base/bytes.ts'
-import type { Digest } from '../../base/ids.ts'
+import type { UpstreamStatus } from '../../api-types/repositories.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { ArtifactFacts } from '../model/file-fact.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { isImmutable, isPage, mediaTypeOf } from '../model/media-type.ts'
-import { type Metadata, storedMetadata } from '../model/metadata/metadata.ts'
-import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
+import type { Metadata } from '../model/metadata/metadata.ts'
 import type { SnapshotDirectory } from '../model/metadata/snapshot-builds.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { isDirectory } from '../repositories/directories.ts'
-import {
-  type ProxyRepository,
-  proxiesOf,
-  type Repositories,
-  type Repository,
-} from '../repositories/repository.ts'
-import { bytesOf } from '../store/content.ts'
-import type { FactSource } from '../store/facts.ts'
+import type { RedirectTarget } from '../repositories/redirect-target.ts'
+import { type ProxyRepository, proxiesOf, type Repository } from '../repositories/repository.ts'
+import { reasonNotToAsk } from '../repositories/upstream-policy.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import type { Sums } from '../store/record.ts'
 import { ABSENT, type ArrivingFile, type FetchOutcome, fetchOutcomeOf } from './arriving-file.ts'
 import { AwaitedVersions, type AwaitedVersionsParts } from './awaited-versions.ts'
-import { collectMetadata } from './metadata-sources.ts'
 import { OfflineAnswers } from './offline-answers.ts'
-import type { Ownership, Spared } from './ownership.ts'
+import type { Spared } from './ownership.ts'
 import { buildsIn } from './upstream-builds.ts'
-import {
-  placeOf,
-  REFRESH_MS_MAX,
-  UpstreamCopies,
-  type UpstreamCopiesParts,
-} from './upstream-copies.ts'
-import { reasonNotToAsk } from './upstream-policy.ts'
-import { UpstreamReport, type UpstreamStatus } from './upstream-report.ts'
+import { placeOf, UpstreamCopies, type UpstreamCopiesParts } from './upstream-copies.ts'
+import { UpstreamMetadata } from './upstream-metadata.ts'
+import { UpstreamReport } from './upstream-report.ts'
+import { VersionLists, type VersionListsParts } from './version-lists.ts'
 
-export type ProxyCacheParts = UpstreamCopiesParts &
-  AwaitedVersionsParts & {
-    readonly facts: FactSource
-    readonly repositories: Repositories
-    readonly ownership: Ownership
-    readonly policy: DownloadPolicy
-  }
+export type ProxyCacheParts = UpstreamCopiesParts & AwaitedVersionsParts & VersionListsParts
 
-/** Parsed metadata that are kept, most of a few kilobytes. */
-const PARSED_MAX = 1_000
-
-type Parsed = { readonly sha256: Digest; readonly metadata: Metadata }
+type UpstreamBuilds = {
+  /** As if all their files were here. */
+  readonly facts: readonly ArtifactFacts[]
+  /** Metadata whose build is no timestamp, and so cannot be merged: JitPack names a commit. */
+  readonly opaque: Metadata | undefined
+}
 
 /**
  * The files of `proxy` repositories. Each is fetched at its first request, and is then a record
@@ -60,13 +42,19 @@ export class ProxyCache {
   readonly #report: UpstreamReport
   readonly #offline: OfflineAnswers
   readonly #awaited: AwaitedVersions
-  readonly #parsed = boundedMap<string, Parsed>(PARSED_MAX)
+  readonly #lists: VersionLists
   readonly #builds = new WeakMap<Metadata, ArtifactFacts>()
 
   constructor(parts: ProxyCacheParts) {
     this.#parts = parts
     this.#copies = new UpstreamCopies(parts)
     this.#offline = new OfflineAnswers(parts)
+    const metadata = new UpstreamMetadata({
+      ...parts,
+      copies: this.#copies,
+      offline: this.#offline,
+    })
+    this.#lists = new VersionLists(parts, metadata)
     this.#awaited = new AwaitedVersions(parts)
     this.#report = new UpstreamReport(this.#copies, parts.storage)
   }
@@ -158,25 +146,18 @@ export class ProxyCache {
     this.#copies.forget(artifactDirectory)
   }
 
+  /** Resets the circuit breaker and the negative cache of a proxy on this node. */
+  reset(name: string): void {
+    const proxy = this.#parts.repositories.proxies().find((each) => each.name === name)
+    if (proxy !== undefined) this.#copies.reset(proxy)
+  }
+
   /** What the upstreams list of an artifact or a group; nothing for our own artifacts. */
   async metadata(
     repository: Repository,
     layout: MetadataPath,
   ): Promise<Result<readonly Metadata[], Refusal>> {
-    const verdict = await this.#parts.ownership.judge(proxiesOf(repository), layout)
-    if (!verdict.ok) return verdict
-    return collectMetadata(verdict.value, {
-      read: async (proxy) => {
-        const read = await this.#metadataOf(proxy, layout)
-        if (!read.ok || read.value === undefined) return read
-        return ok(await this.#parts.policy.listedByUpstream(proxy, layout, read.value))
-      },
-      hasCopy: async (proxy) => {
-        const copy = await this.#parts.store.file(placeOf(proxy, layout))
-        return copy.ok && copy.value !== undefined
-      },
-      deadline: () => this.#parts.sleep(REFRESH_MS_MAX),
-    })
+    return this.#lists.ofUpstreams(proxiesOf(repository), layout)
   }
 
   /** As `metadata`, but of the versions that have copies here. It asks no upstream. */
@@ -184,40 +165,24 @@ export class ProxyCache {
     repository: Repository,
     layout: MetadataPath,
   ): Promise<Result<readonly Metadata[], Refusal>> {
-    const { ownership, facts, policy } = this.#parts
-    const verdict = await ownership.judge(proxiesOf(repository), layout)
-    if (!verdict.ok) return verdict
-    const found: Metadata[] = []
-    for (const proxy of verdict.value.asked) {
-      const known = await facts.of(proxy.name, layout.artifactDirectory)
-      if (!known.ok) return known
-      const here = proxy.offline
-        ? await this.#metadataHere(proxy, layout)
-        : ok(storedMetadata(known.value.files))
-      if (!here.ok) return here
-      if (here.value === undefined) continue
-      found.push(await policy.listedByUpstream({ ...proxy, offline: true }, layout, here.value))
-    }
-    return ok(found)
+    return this.#lists.ofCopies(proxiesOf(repository), layout)
   }
 
-  /**
-   * The builds of a `-SNAPSHOT` version that the upstreams list, as if all their files were here.
-   */
+  /** The builds of a `-SNAPSHOT` version that the upstreams list. */
   async builds(
     repository: Repository,
     layout: MetadataPath,
     version: SnapshotDirectory,
-  ): Promise<Result<readonly ArtifactFacts[], Refusal>> {
+  ): Promise<Result<UpstreamBuilds, Refusal>> {
     const found = await this.metadata(repository, layout)
     if (!found.ok) return found
-    return ok(
-      found.value.map((metadata) => {
-        const facts = this.#builds.get(metadata) ?? buildsIn(metadata, version)
-        this.#builds.set(metadata, facts)
-        return facts
-      }),
-    )
+    const facts = found.value.map((metadata) => {
+      const builds = this.#builds.get(metadata) ?? buildsIn(metadata, version)
+      this.#builds.set(metadata, builds)
+      return builds
+    })
+    const opaque = found.value.find(({ snapshot }, at) => snapshot && facts[at]?.files.length === 0)
+    return ok({ facts, opaque })
   }
 
   /**
@@ -238,6 +203,7 @@ export class ProxyCache {
     const { asked, spared } = verdict.value
     if (asked.length === 0) return this.#unasked(repository, layout, spared)
     let lacking: Refusal | undefined
+    let excluded: Refusal | undefined
     for (const proxy of asked) {
       if (proxy.offline) {
         const has = await this.#offline.has(proxy, layout)
@@ -248,8 +214,13 @@ export class ProxyCache {
       const found = await ask(proxy)
       if (found.ok ? found.value.kind !== 'absent' : found.error.kind !== 'looped') return found
       if (!found.ok) lacking ??= found.error
+      const target = this.#copies.excludedBy(proxy, layout)
+      if (target === undefined) continue
+      excluded ??= excludedRefusal(repository, proxy, target)
+      lacking ??= await this.#offlineRefusal([target.proxy], layout)
     }
-    if (lacking !== undefined) return err(lacking)
+    const refused = lacking ?? excluded
+    if (refused !== undefined) return err(refused)
     // Nothing is said of those that are never asked for such a file, as long as somebody was asked.
     const reason = spared.find(({ remedy }) => remedy !== undefined)
     return reason === undefined ? ABSENT : err(sparedRefusal(repository, layout, reason, spared))
@@ -295,66 +266,6 @@ export class ProxyCache {
     const isKnownDirectory = await isDirectory(this.#parts, repository, path)
     return isKnownDirectory.ok ? ok(!isKnownDirectory.value) : isKnownDirectory
   }
-
-  async #metadataOf(
-    proxy: ProxyRepository,
-    layout: MetadataPath,
-  ): Promise<Result<Metadata | undefined, Refusal>> {
-    if (proxy.offline) return this.#metadataHere(proxy, layout)
-    const opened = await this.#copies.open(proxy, layout)
-    if (!opened.ok) return opened
-    if (opened.value.kind === 'arriving') return readPassedOn(opened.value)
-    return opened.value.kind === 'copied' ? this.#read(proxy, layout) : ok(undefined)
-  }
-
-  /**
-   * Of an offline repository, the metadata list what is here: builds resolve ranges to versions
-   * that they can get.
-   */
-  async #metadataHere(
-    proxy: ProxyRepository,
-    layout: MetadataPath,
-  ): Promise<Result<Metadata | undefined, Refusal>> {
-    const copy = await this.#read(proxy, layout)
-    return copy.ok ? this.#offline.metadata(proxy, layout, copy.value) : copy
-  }
-
-  async #read(
-    proxy: ProxyRepository,
-    layout: MetadataPath,
-  ): Promise<Result<Metadata | undefined, Refusal>> {
-    const place = placeOf(proxy, layout)
-    const { store } = this.#parts
-    const found = await store.file(place)
-    if (!found.ok || found.value === undefined) return found.ok ? ok(undefined) : found
-    const { sha256 } = found.value.record.sums
-    const key = `${place.partitionKey} ${place.path}`
-    const known = this.#parsed.get(key)
-    if (known?.sha256 === sha256) return ok(known.metadata)
-    const source = await store.sourceOf(place, found.value)
-    if (!source.ok) return source
-    const bytes = await bytesOf(store.blobs, source.value)
-    if (!bytes.ok) return bytes
-    const parsed = parse(bytes.value)
-    if (!parsed.ok) return parsed
-    const before = new Set(known?.metadata.versions)
-    const fresh = parsed.value.versions.filter((version) => !before.has(version))
-    this.#copies.expect(proxy, layout.artifactDirectory, fresh)
-    this.#parsed.set(key, { sha256, metadata: parsed.value })
-    return parsed
-  }
-}
-
-/** Metadata for which the disk had no room. */
-async function readPassedOn({ body }: ArrivingFile): Promise<Result<Metadata, Refusal>> {
-  const pieces: Uint8Array[] = []
-  for await (const piece of body.read({ start: 0, end: body.sizeBytes })) pieces.push(piece)
-  return parse(concat(pieces))
-}
-
-function parse(bytes: Uint8Array): Result<Metadata, Refusal> {
-  const parsed = parseMetadataHint(bytes)
-  return parsed.ok ? parsed : err(refusal('corrupt', parsed.error.detail))
 }
 
 /** Every build with Maven wants these, and only Central can have them. */
@@ -367,6 +278,18 @@ function withoutUpstreams(
   if (!path.startsWith(MAVEN_HOME)) return ABSENT
   const detail = `'${name}' has no ${path}, and no upstream to ask for it: aether repo add central.`
   return err(refusal('not-found', detail))
+}
+
+function excludedRefusal(
+  repository: Repository,
+  from: ProxyRepository,
+  { proxy, exclusion }: RedirectTarget,
+): Refusal {
+  // The reader may have no permission to see the other proxy.
+  const isVisible = proxiesOf(repository).some(({ name }) => name === proxy.name)
+  const target = isVisible ? `'${proxy.name}'` : 'another proxy'
+  const detail = `'${from.name}' redirects to the upstream of ${target}, which is not asked, since ${exclusion}.`
+  return refusal(repository.type === 'proxy' ? 'withheld' : 'not-found', detail)
 }
 
 /** A request to the proxy repository itself must learn that the file may exist upstream. */

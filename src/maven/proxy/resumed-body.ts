@@ -1,5 +1,5 @@
 import type { Result } from '../../base/result.ts'
-import type { RemoteAnswer, RemoteFailure } from '../../slice/index.ts'
+import type { RemoteAnswer } from '../../slice/index.ts'
 
 /** A connection that breaks this often is the fault of more than a moment. */
 const RESUMES_MAX = 5
@@ -10,7 +10,7 @@ const RESUMES_MAX = 5
  */
 export async function* resumedBody(
   answer: RemoteAnswer,
-  get: (headers: Readonly<Record<string, string>>) => Promise<Result<RemoteAnswer, RemoteFailure>>,
+  get: (headers: Readonly<Record<string, string>>) => Promise<Result<RemoteAnswer, unknown>>,
 ): AsyncGenerator<Uint8Array> {
   const validator = validatorOf(answer)
   let { body } = answer

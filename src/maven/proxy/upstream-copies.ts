@@ -5,6 +5,7 @@ import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { isImmutable } from '../model/media-type.ts'
 import { encodePath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
+import { type RedirectTarget, redirectTarget } from '../repositories/redirect-target.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { partitionKeyOf, type RecordKey } from '../store/partition-key.ts'
 import type { Sums } from '../store/record.ts'
@@ -17,10 +18,10 @@ import { FetchLeases } from './fetch-lease.ts'
 import { Interruptible } from './interruptible.ts'
 import { NegativeCache } from './negative-cache.ts'
 import type { ProxyStorage } from './proxy-storage.ts'
-import { type Fetched, Upstream, type UpstreamParts, type UpstreamState } from './upstream.ts'
+import { type FetchResult, Upstream, type UpstreamParts } from './upstream.ts'
 import { viaHeader } from './via.ts'
 
-export type UpstreamCopiesParts = Omit<UpstreamParts, 'clock'> & {
+export type UpstreamCopiesParts = Omit<UpstreamParts, 'clock' | 'healthOf'> & {
   readonly storage: ProxyStorage
   readonly admission: Admission
   readonly decompress: Decompress
@@ -114,9 +115,17 @@ export class UpstreamCopies {
     return this.#passedOn.get(keyOf(proxy, path))
   }
 
-  /** The status of requests to the upstream on this node. */
-  stateOf(proxy: ProxyRepository): UpstreamState {
-    return this.#upstreamOf(proxy).state
+  /** Returns the other proxy whose rules are the reason that the file counts as missing. */
+  excludedBy(proxy: ProxyRepository, path: UpstreamPath): RedirectTarget | undefined {
+    const url = this.#negativeCache.excludedUrl(keyOf(proxy, path))
+    const target = redirectTarget(this.#parts.repositories, proxy, url)
+    return target?.exclusion === undefined ? undefined : target
+  }
+
+  /** Resets the circuit breaker and the negative cache on this node. */
+  reset(proxy: ProxyRepository): void {
+    this.upstreamOf(proxy).reset()
+    this.#negativeCache.forgetPrefix(`${proxy.name} `)
   }
 
   /**
@@ -178,6 +187,8 @@ export class UpstreamCopies {
     const own = copy && isFromUpstreamOf(proxy, copy) ? copy : undefined
     // When this upstream had the file before, one missing answer is not enough.
     const isGone = (misses: number) => misses >= (own === undefined ? 1 : 2)
+    const isRuleLifted = this.#negativeCache.excludedUrl(key) && !this.excludedBy(proxy, path)
+    if (isRuleLifted) this.#negativeCache.forget(key)
     const known = this.#negativeCache.countMiss(key, this.#clock.nowMs())
     if (known > 0) return ok(!isGone(known))
     const ask = () => this.#ask(proxy, path, copy, fetch)
@@ -186,25 +197,30 @@ export class UpstreamCopies {
     if (fetched === 'may-be-here') return this.#update(proxy, path, fetch, true)
     if (!fetched.ok) {
       if (copy === undefined) return fetched
-      this.#upstreamOf(proxy).count('outdated')
+      this.upstreamOf(proxy).history.count('outdated')
       return ok(true)
     }
-    if (fetched.value === 'looped') {
+    const { outcome, redirect } = fetched.value
+    if (outcome === 'looped') {
       return proxy.via === undefined || copy !== undefined ? ok(copy !== undefined) : err(LOOPED)
     }
-    if (fetched.value === 'absent') {
-      return ok(!isGone(this.#negativeCache.add(key, this.#clock.nowMs())))
+    if (outcome === 'absent') {
+      const excludedUrl = redirect?.exclusion === undefined ? undefined : redirect.url
+      return ok(!isGone(this.#negativeCache.add(key, this.#clock.nowMs(), excludedUrl)))
     }
     this.#negativeCache.forget(key)
-    return fetched.value === 'unchanged' ? this.#confirm(placeOf(proxy, path)) : ok(true)
+    return outcome === 'unchanged' ? this.#confirm(placeOf(proxy, path), redirect?.url) : ok(true)
   }
 
-  async #confirm(place: RecordKey): Promise<Result<boolean, Refusal>> {
+  async #confirm(
+    place: RecordKey,
+    redirectedTo: string | undefined,
+  ): Promise<Result<boolean, Refusal>> {
     const checkedMs = this.#clock.nowMs()
     const noted = await this.#parts.store.changeFile(place, (record) =>
       record.origin === undefined
         ? undefined
-        : { ...record, origin: { ...record.origin, checkedMs } },
+        : { ...record, origin: { ...record.origin, checkedMs, redirectedTo } },
     )
     return noted.ok ? ok(true) : noted
   }
@@ -223,14 +239,15 @@ export class UpstreamCopies {
     layout: UpstreamPath,
     existing: StoredFile | undefined,
     { begin, fail }: SharedFetch,
-  ): Promise<Result<Fetched, Refusal>> {
-    const upstream = this.#upstreamOf(proxy)
+  ): Promise<Result<FetchResult, Refusal>> {
+    const upstream = this.upstreamOf(proxy)
     const headers = viaHeader(proxy, this.#parts.serverId)
     const request = {
       path: encodePath(layout.path),
       headers,
       conditions: conditionsOf(proxy, existing),
       isArtifact: layout.kind === 'artifact',
+      hasCopy: existing !== undefined,
     }
     const arriving = {
       proxy,
@@ -243,24 +260,27 @@ export class UpstreamCopies {
       fail,
       passedOn: (sums: Sums) => this.#passedOn.set(keyOf(proxy, layout), sums),
     }
-    return upstream.fetch(request, async (answer, earlySha1) => {
-      const body = new Interruptible(answer.body)
+    return upstream.fetch(request, async ({ response, redirect }, earlySha1) => {
+      const body = new Interruptible(response.body)
       if (this.#isClosed) body.interrupt(STOPPING)
       this.#bodies.add(body)
       try {
-        return await this.#receiver.take({ ...arriving, earlySha1 }, { ...answer, body })
+        const file = { ...arriving, earlySha1, redirectedTo: redirect?.url }
+        return await this.#receiver.take(file, { ...response, body })
       } finally {
         this.#bodies.delete(body)
       }
     })
   }
 
-  #upstreamOf(proxy: ProxyRepository): Upstream {
+  /** Returns the state of a proxy's upstream on this node. New settings start a new state. */
+  upstreamOf(proxy: ProxyRepository): Upstream {
     const { via: _, ...settings } = proxy
     const key = JSON.stringify(settings)
     let known = this.#upstreams.get(key)
     if (known === undefined) {
-      known = new Upstream({ ...this.#parts, clock: this.#clock }, proxy)
+      const healthOf = (each: ProxyRepository) => this.upstreamOf(each).health
+      known = new Upstream({ ...this.#parts, clock: this.#clock, healthOf }, proxy)
       this.#upstreams.set(key, known)
     }
     return known

@@ -1,12 +1,17 @@
 import { backOffMs } from '../../base/back-off.ts'
 
-/** After this many failures in a row the upstream is blocked. */
-const FAILURES_MAX = 3
+/** After this many incidents in a row the upstream is blocked. */
+const INCIDENTS_MAX = 3
 
-/**
- * How long a failing upstream gets no requests: this, and twice as long after each further failure.
- */
-const BLOCKED = { firstMs: 10_000, maxMs: 10 * 60_000 }
+/** Requests wait out an outage that is shorter than this. */
+export const SHORT_OUTAGE_MS = 4_000
+
+/** The pause between trial requests, which bounds the recovery time. */
+const BLOCKED = { firstMs: SHORT_OUTAGE_MS, maxMs: 10_000 }
+
+/** After this many failed trials, about 90 seconds, fewer builds are made to wait for a trial. */
+const FREQUENT_TRIALS = 10
+const LONG_BLOCKED = { firstMs: 20_000, maxMs: 60_000 }
 
 /**
  * For an upstream that asks for fewer requests without saying how long. The pause doubles, since
@@ -23,57 +28,75 @@ const REST_MS_MAX = 60 * 60_000
 /** Whether an upstream accepts requests now. `rests`: it asked for a pause. */
 export type Availability =
   | { readonly kind: 'open' }
-  | { readonly kind: 'blocked' | 'rests'; readonly waitMs: number }
+  | { readonly kind: 'rests'; readonly waitMs: number }
+  /** `isConfirmed`: a trial request has failed too, so this is no short outage. */
+  | { readonly kind: 'blocked'; readonly waitMs: number; readonly isConfirmed: boolean }
+
+/** Requests that are in flight together have the same ticket, and fail as one incident. */
+export type Ticket = { readonly round: number }
 
 /**
- * A circuit breaker: decides from an upstream's answers when it gets requests. All times are those
- * of one clock, which may jump.
+ * A circuit breaker: decides from an upstream's responses when it gets requests. All times are
+ * those of one clock, which may jump.
  */
 export class UpstreamHealth {
-  #failures = 0
+  #round = 0
+  #incidents = 0
   #blocked: Pause | undefined
   #rest: Pause | undefined
   /** The rests without a success between them. */
   #rests = 0
 
-  /**
-   * After a block one request probes the upstream; until it is answered, the others are still
-   * refused.
-   */
-  admit(nowMs: number): Availability {
-    const restMs = leftOf(this.#rest, nowMs)
-    if (restMs > 0) return { kind: 'rests', waitMs: restMs }
-    if (this.#blocked === undefined) return { kind: 'open' }
-    const blockMs = leftOf(this.#blocked, nowMs)
-    if (blockMs > 0) return { kind: 'blocked', waitMs: blockMs }
-    this.#blocked = { ...this.#blocked, sinceMs: nowMs }
-    return { kind: 'open' }
+  /** Changes with each incident and each response. */
+  get round(): number {
+    return this.#round
   }
 
-  /** The same, without counting as a request; blocked until a probe succeeds. */
+  /**
+   * Admits a request, or returns undefined. A blocked upstream gets one trial request after each
+   * pause. The next pause starts with the trial, so a trial that hangs does not delay recovery.
+   */
+  admit(nowMs: number): Ticket | undefined {
+    if (leftOf(this.#rest, nowMs) > 0 || leftOf(this.#blocked, nowMs) > 0) return undefined
+    this.#blocked &&= { ...this.#blocked, sinceMs: nowMs }
+    return { round: this.#round }
+  }
+
+  /** Returns `blocked` until a trial succeeds. */
   state(nowMs: number): Availability {
     const restMs = leftOf(this.#rest, nowMs)
     if (restMs > 0) return { kind: 'rests', waitMs: restMs }
     if (this.#blocked === undefined) return { kind: 'open' }
-    return { kind: 'blocked', waitMs: leftOf(this.#blocked, nowMs) }
+    const isConfirmed = this.#incidents > INCIDENTS_MAX
+    return { kind: 'blocked', waitMs: leftOf(this.#blocked, nowMs), isConfirmed }
   }
 
-  succeed(nowMs: number): void {
-    // A request that was sent before the rest does not show that the limit has ended.
-    if (leftOf(this.#rest, nowMs) === 0) this.#rests = 0
-    this.#failures = 0
+  /** Records that the server works, even if it rejects a request. */
+  respond(): void {
+    this.#round += 1
+    this.#incidents = 0
     this.#blocked = undefined
   }
 
-  /** True when this failure begins a block. */
-  fail(nowMs: number): boolean {
-    this.#failures += 1
-    if (this.#failures < FAILURES_MAX) return false
-    const isNew = this.#blocked === undefined
-    const blockMs = backOffMs(BLOCKED, this.#failures - FAILURES_MAX + 1)
-    // Jitter from the clock's last digits, so that nodes do not all retry at once.
-    this.#blocked = { sinceMs: nowMs, ms: blockMs * (1 + (nowMs % 100) / 400) }
-    return isNew
+  /** Records that the server has handled a request, so that the next rest is short again. */
+  succeed(nowMs: number): void {
+    // A request that was sent before the rest does not show that the limit has ended.
+    if (leftOf(this.#rest, nowMs) === 0) this.#rests = 0
+  }
+
+  fail({ round }: Ticket, nowMs: number): void {
+    if (round !== this.#round) return
+    this.#round += 1
+    this.#incidents += 1
+    const failedTrials = this.#incidents - INCIDENTS_MAX
+    if (failedTrials < 0) return
+    this.#blocked = { sinceMs: this.#blocked?.sinceMs ?? nowMs, ms: blockMsOf(failedTrials) }
+  }
+
+  reset(): void {
+    this.respond()
+    this.#rest = undefined
+    this.#rests = 0
   }
 
   /** The upstream asked for a pause. Returns how long it gets no requests. */
@@ -85,6 +108,11 @@ export class UpstreamHealth {
     this.#rest = { sinceMs: nowMs, ms }
     return ms
   }
+}
+
+function blockMsOf(failedTrials: number): number {
+  if (failedTrials <= FREQUENT_TRIALS) return backOffMs(BLOCKED, failedTrials + 1)
+  return backOffMs(LONG_BLOCKED, failedTrials - FREQUENT_TRIALS)
 }
 
 function restMsOf(rests: number, wantedMs: number | undefined): number {

@@ -1,18 +1,19 @@
-/** Tests whether an upstream serves files at this moment. */
-import { concat } from '../../base/bytes.ts'
-import type { Result } from '../../base/result.ts'
-import type { RemoteAnswer, RemoteFailure } from '../../slice/index.ts'
+/** Requests that show whether an upstream serves files, and how it reports a missing file. */
+import { boundedMap } from '../../base/bounded-map.ts'
+import type { Clock } from '../../base/clock.ts'
+import type { ProbeOutcome, ResponseHead } from './classification.ts'
 import { isErrorPage, START_BYTES } from './error-page.ts'
-import { ABSENT, DENIED, isRateLimit } from './upstream-status.ts'
+import { startOf } from './explanation.ts'
+import type { Exchange, RequestHeaders } from './upstream-client.ts'
 
 /** Sends a GET to the upstream, with further headers. */
-export type Get = (
-  path: string,
-  headers?: Readonly<Record<string, string>>,
-) => Promise<Result<RemoteAnswer, RemoteFailure>>
+export type Get = (path: string, headers?: RequestHeaders) => Promise<Exchange>
 
-/** `unknown`: there is no file that could show it. */
-export type ProbeOutcome = 'serves' | 'refuses' | 'fails' | 'unknown'
+/** Nobody can own a group below the reserved domain `invalid`, and it reveals no internal name. */
+export const IMPOSSIBLE_PATH = 'invalid/aether/missing/0/missing-0.pom'
+
+/** "Range not satisfiable". */
+const EMPTY_FILE = 416
 
 /**
  * Requests the beginning of files that the upstream is known to have, until it serves one. To
@@ -21,45 +22,98 @@ export type ProbeOutcome = 'serves' | 'refuses' | 'fails' | 'unknown'
 export async function probe(
   get: Get,
   known: readonly string[],
-  denial?: RemoteAnswer,
+  denial?: ResponseHead,
 ): Promise<ProbeOutcome> {
   let outcome: ProbeOutcome = 'unknown'
   for (const path of known) {
-    const answered = await get(path, { range: `bytes=0-${START_BYTES - 1}` })
-    if (!answered.ok) return 'fails'
-    const answer = answered.value
-    if (answer.status === 200 || answer.status === 206) {
-      const start = await startOf(answer.body, START_BYTES).catch(() => undefined)
-      if (start === undefined || isErrorPage(path, start)) return 'fails'
-      if (denial === undefined || serverOf(denial) === serverOf(answer)) return 'serves'
-      continue
+    const exchange = await get(path, { range: `bytes=0-${START_BYTES - 1}` })
+    switch (exchange.kind) {
+      case 'found': {
+        const { response } = exchange
+        const start = await startOf(response.body, START_BYTES).catch(() => undefined)
+        if (start === undefined || isErrorPage(path, start)) return 'fails'
+        if (denial === undefined || serverOf(denial) === serverOf(response)) return 'serves'
+        break
+      }
+      case 'denied':
+        outcome = 'refuses'
+        break
+      case 'not-found':
+      case 'excluded':
+        break
+      default:
+        if (exchange.kind !== 'failed' || exchange.response.status !== EMPTY_FILE) return 'fails'
     }
-    answer.discard()
-    if (isRateLimit(answer)) return 'refuses'
-    if (DENIED.has(answer.status)) outcome = 'refuses'
-    else if (!ABSENT.has(answer.status) && answer.status !== EMPTY_FILE) return 'fails'
   }
   return outcome
 }
 
-/** The first `bytesMax` bytes of a body, which is closed if it has more. */
-export async function startOf(
-  body: AsyncIterable<Uint8Array>,
-  bytesMax: number,
-): Promise<Uint8Array> {
-  const pieces: Uint8Array[] = []
-  let sizeBytes = 0
-  for await (const piece of body) {
-    pieces.push(new Uint8Array(piece))
-    sizeBytes += piece.length
-    if (sizeBytes > bytesMax) break
+/** The status changes only when an upstream is reconfigured. */
+const REMEMBERED_MS = 60 * 60_000
+
+/** An upstream redirects to a few servers at most. */
+const OBSERVATIONS_MAX = 16
+
+type Observation = { readonly status: number; readonly timeMs: number }
+
+/** Learns which status an upstream, and each server that it redirects to, uses for missing files. */
+export class MissingStatus {
+  readonly #clock: Clock
+  readonly #probed = boundedMap<string, Observation>(OBSERVATIONS_MAX)
+  readonly #observed = boundedMap<string, Observation>(OBSERVATIONS_MAX)
+  #probing: Promise<boolean> | undefined
+
+  constructor(clock: Clock) {
+    this.#clock = clock
   }
-  return concat(pieces).subarray(0, bytesMax)
+
+  /** The upstream's own status, for operators. */
+  get current(): number | undefined {
+    return this.#recent(this.#observed.get('')) ?? this.#recent(this.#probed.get(''))
+  }
+
+  /** Records a response that was classified as "not found". */
+  observe(response: ResponseHead): void {
+    if (response.status !== 404) return
+    this.#observed.set(serverOf(response), { status: 404, timeMs: this.#clock.nowMs() })
+  }
+
+  /**
+   * Returns the status to compare a denial with. For a 403, a real 404 overrides the probe: a CDN
+   * that rejects cache misses also rejects the impossible path. JitPack uses both 401 and 404.
+   */
+  knownFor(denial: ResponseHead): number | undefined {
+    const server = serverOf(denial)
+    const observed = denial.status === 403 ? this.#recent(this.#observed.get(server)) : undefined
+    return observed ?? this.#recent(this.#probed.get(server))
+  }
+
+  /** Requests the impossible path if necessary. Resolves with false if that request fails. */
+  async learn(get: Get, denial: ResponseHead): Promise<boolean> {
+    if (this.knownFor(denial) !== undefined) return true
+    this.#probing ??= this.#probe(get).finally(() => {
+      this.#probing = undefined
+    })
+    return this.#probing
+  }
+
+  async #probe(get: Get): Promise<boolean> {
+    const exchange = await get(IMPOSSIBLE_PATH)
+    if (exchange.kind === 'found') exchange.response.discard()
+    else if (exchange.kind !== 'not-found' && exchange.kind !== 'denied') return false
+    const { response } = exchange
+    this.#probed.set(serverOf(response), { status: response.status, timeMs: this.#clock.nowMs() })
+    return true
+  }
+
+  #recent(observation: Observation | undefined): number | undefined {
+    if (observation === undefined) return undefined
+    const ageMs = this.#clock.nowMs() - observation.timeMs
+    return ageMs >= 0 && ageMs < REMEMBERED_MS ? observation.status : undefined
+  }
 }
 
-/** "Range not satisfiable". */
-const EMPTY_FILE = 416
-
-function serverOf({ redirectedTo }: RemoteAnswer): string | undefined {
-  return redirectedTo && new URL(redirectedTo).origin
+/** Empty for the upstream itself. */
+function serverOf({ redirectedTo }: ResponseHead): string {
+  return redirectedTo === undefined ? '' : new URL(redirectedTo).origin
 }

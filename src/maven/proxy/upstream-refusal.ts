@@ -1,34 +1,73 @@
-/** The refusals for a failing upstream, with the command that mends it. */
+/** The refusals for a failing upstream, with the command that fixes it. */
 
 import { shellWord } from '../../base/shell-word.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
-import { DENIED } from './upstream-status.ts'
+import {
+  hasCredentials,
+  isFromHttpProxy,
+  type ResponseHead,
+  SIGN_IN_PAGE,
+} from './classification.ts'
 
 /** The `Retry-After` for clients. With a long one they would fail at once. */
 const RETRY_AFTER_S = 5
 const RETRY_AFTER_S_MAX = 60
 
-/** A failed attempt. `restMs` is the pause that the upstream wants; `remedy` is a sentence. */
-export type Retry = { readonly reason: string; readonly restMs?: number; readonly remedy?: string }
+/** A failed attempt. `reason` is our clause, `remedy` our sentence, `explanation` the upstream's. */
+export type Failure = {
+  readonly reason: string
+  readonly explanation?: string | undefined
+  readonly remedy?: string | undefined
+}
 
-/** The refusal after the last attempt has failed. */
-export function unavailable(
-  { name, url }: ProxyRepository,
-  { reason, restMs = 0, remedy = 'Try again.' }: Retry,
-): Refusal {
-  const detail = `'${name}' cannot get this file: ${url} fails (${reason}). ${remedy}`
-  const retryAfterS = Math.max(RETRY_AFTER_S, Math.ceil(restMs / 1_000))
+export function failureOf({ status, explanation }: ResponseHead): Failure {
+  const page = status === SIGN_IN_PAGE ? ', a sign-in page that asks for a password' : ''
+  return { reason: `it answers ${status}${page}`, explanation }
+}
+
+/** Builds the refusal after the last attempt. The upstream gets no requests for `pauseMs`. */
+export function unavailable(proxy: ProxyRepository, failure: Failure, pauseMs = 0): Refusal {
+  const { reason, explanation, remedy = 'Try again.' } = failure
+  const problem = `'${proxy.name}' cannot get this file: ${proxy.url} fails (${reason}).`
+  const retryAfterS = Math.max(RETRY_AFTER_S, Math.ceil(pauseMs / 1_000))
   return {
-    ...refusal('unavailable', detail),
+    ...explained(refusal('unavailable', problem), proxy, explanation, [remedy]),
     retryAfterS: Math.min(retryAfterS, RETRY_AFTER_S_MAX),
   }
 }
 
-/** For a status that another attempt would not change. */
-export function withheld(proxy: ProxyRepository, status: number): Refusal {
-  const detail = `${proxy.url} refuses '${proxy.name}' this file (${status}).`
-  return refusal('withheld', [detail, ...adviceOn(proxy, status)].join(' '))
+/** Builds the refusal for a denial, which another attempt would not change. */
+export function withheld(proxy: ProxyRepository, response: ResponseHead): Refusal {
+  const problem = `${proxy.url} refuses '${proxy.name}' this file (${response.status}).`
+  const advice = adviceOn(proxy, response)
+  return explained(refusal('withheld', problem), proxy, response.explanation, advice)
+}
+
+/** A response to credentials may name the account or repeat them, so no build log gets it. */
+function explained(
+  { kind, detail }: Refusal,
+  proxy: ProxyRepository,
+  explanation: string | undefined,
+  advice: readonly string[],
+): Refusal {
+  if (explanation === undefined) return { kind, detail: [detail, ...advice].join(' ') }
+  if (hasCredentials(proxy)) {
+    const hint = 'Administrators see its explanation in "aether repo status".'
+    return { kind, detail: [detail, hint, ...advice].join(' ') }
+  }
+  return {
+    kind,
+    detail: [detail, `It says: "${explanation}".`, ...advice].join(' '),
+    summary: `the upstream of '${proxy.name}' says: ${explanation}`,
+  }
+}
+
+/** Names the setting for a version policy whose wording `classify` does not know. */
+export function versionsRemedy(proxy: ProxyRepository, status: number): string | undefined {
+  if (proxy.versions !== 'any' || (status !== 400 && status !== 409)) return undefined
+  const command = `aether repo set ${shellWord(proxy.name)} --versions <release or snapshot>`
+  return `If it has only one kind of version: ${command}`
 }
 
 export function notFoundRemedy(proxy: ProxyRepository, status: number): string {
@@ -37,18 +76,16 @@ export function notFoundRemedy(proxy: ProxyRepository, status: number): string {
   return `If that is its answer for missing files: ${command}`
 }
 
-export function hasCredentials({ username, bearer, header }: ProxyRepository): boolean {
-  return username !== undefined || bearer === true || header !== undefined
-}
-
-function adviceOn(proxy: ProxyRepository, status: number): readonly string[] {
+function adviceOn(proxy: ProxyRepository, response: ResponseHead): readonly string[] {
+  const { status } = response
   if (status === 407) return ['The HTTP proxy on the way wants a user and a password.']
-  if (!DENIED.has(status)) return []
+  if (isFromHttpProxy(response)) return ['The HTTP proxy on the way rejects the request.']
+  if (status === 451) return []
   const { name, username, notFoundStatuses = [] } = proxy
   const advice = hasCredentials(proxy)
     ? `Check ${username === undefined ? 'its token' : `the password of ${username}`}.`
     : `If it wants a password: aether repo set ${shellWord(name)} --username <name> --password.`
-  if (notFoundStatuses.includes(status)) return [advice]
+  if (status === SIGN_IN_PAGE || notFoundStatuses.includes(status)) return [advice]
   const block = status === 403 ? ['If other files arrive, this one may be blocked there.'] : []
   return [advice, ...block, notFoundRemedy(proxy, status)]
 }

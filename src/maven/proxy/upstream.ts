@@ -1,28 +1,42 @@
-import type { Clock } from '../../base/clock.ts'
+import { boundedMap } from '../../base/bounded-map.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { Log, RemoteAnswer, Remotes } from '../../slice/index.ts'
+import type { Log, RemoteAnswer } from '../../slice/index.ts'
 import { CHECKSUM_FILE_BYTES_MAX } from '../model/checksum.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
+import {
+  classify,
+  hasCredentials,
+  isAmbiguous,
+  LOOP_DETECTED,
+  type ProbeOutcome,
+  type ResponseHead,
+} from './classification.ts'
 import { algorithmsOf, announcedSums } from './download-validation.ts'
+import { startOf } from './explanation.ts'
 import { KnownFiles, type KnownFilesParts } from './known-files.ts'
 import { resumedBody } from './resumed-body.ts'
-import { type Availability, UpstreamHealth } from './upstream-health.ts'
-import { type Get, type ProbeOutcome, probe, startOf } from './upstream-probe.ts'
+import { Retries } from './retries.ts'
 import {
-  hasCredentials,
+  type Exchange,
+  type Found,
+  type Redirect,
+  type Rejected,
+  showsOutage,
+  UpstreamClient,
+  type UpstreamClientParts,
+} from './upstream-client.ts'
+import { type Availability, UpstreamHealth } from './upstream-health.ts'
+import { type Fetched, UpstreamHistory, type UpstreamHistoryParts } from './upstream-history.ts'
+import { type Get, MissingStatus, probe } from './upstream-probe.ts'
+import {
+  type Failure,
+  failureOf,
   notFoundRemedy,
-  type Retry,
   unavailable,
+  versionsRemedy,
   withheld,
 } from './upstream-refusal.ts'
-import { ABSENT, DENIED, isRateLimit, LOOPED, retryAfterMsOf, WITHHELD } from './upstream-status.ts'
-
-/** Retried, since Gradle gives up on a whole repository after one 503. */
-const ATTEMPTS_MAX = 2
-
-/** Gradle disconnects after 30 s without an answer. */
-const WAIT_MS_MAX = 20_000
 
 /**
  * After so many files in a row that needed their checksum file, it is requested together with the
@@ -30,48 +44,24 @@ const WAIT_MS_MAX = 20_000
  */
 const CHECKSUM_STREAK_MIN = 4
 
-export type UpstreamParts = KnownFilesParts & {
-  readonly remotes: Remotes
-  readonly clock: Clock
-  readonly log: Log
-  readonly sleep: (ms: number) => Promise<void>
-  /** Counts requests by outcome; `outdated` is a request that was answered with an old copy. */
-  readonly count: (
-    labels: Readonly<Record<'repository', string>> & { readonly outcome: UpstreamOutcome },
-  ) => void
-}
+/** A file that keeps failing delays a build only once in this time. */
+const FAILED_FILES = { rememberedMs: 10 * 60_000, max: 1_000 }
 
-export type UpstreamOutcome = Fetched | 'failed' | 'refused' | 'outdated'
+/** A working upstream responds to a probe sooner. A slower probe continues in the background. */
+const DIAGNOSIS_MS_MAX = 1_500
 
-/** What went wrong with an upstream, and when. */
-export type UpstreamError = { readonly timeMs: number; readonly reason: string }
-
-export type UpstreamState = {
-  readonly admission: Availability
-  readonly requests: Readonly<Partial<Record<UpstreamOutcome, number>>>
-  /** The latest first. */
-  readonly errors: readonly UpstreamError[]
-  /** The latest request ended in the first of `errors`. */
-  readonly isFailing: boolean
-}
-
-/** Enough to see whether one file or the whole server is at fault. */
-const ERRORS_MAX = 10
+export type UpstreamParts = KnownFilesParts &
+  UpstreamClientParts &
+  UpstreamHistoryParts & { readonly log: Log }
 
 /** The outcome of a body: stored, or a fault. Those of the upstream and of the file are retried. */
 export type Taken = Result<void, Fault>
 export type Fault =
-  /** Without `status` its answer did not come, or not to its end. */
-  | { readonly by: 'upstream'; readonly reason: string; readonly status?: number }
+  /** `isSilent`: the response did not come, or not to its end. */
+  | (Failure & { readonly by: 'upstream'; readonly isSilent: boolean })
   /** The server works, but what it sends is not the file. `remedy` is a sentence. */
   | { readonly by: 'file'; readonly reason: string; readonly remedy?: string }
   | { readonly by: 'us'; readonly refusal: Refusal }
-
-/**
- * `unchanged` only answers conditional requests. `looped`: the upstream has asked us for the same
- * file.
- */
-export type Fetched = 'taken' | 'absent' | 'unchanged' | 'looped'
 
 export type UpstreamRequest = {
   /** Percent-encoded. */
@@ -81,144 +71,159 @@ export type UpstreamRequest = {
   readonly conditions: Readonly<Record<string, string>>
   /** It is in Maven's layout, where a `.sha1` lies beside each file. */
   readonly isArtifact?: boolean
+  /** An older copy is served if this fails. */
+  readonly hasCopy: boolean
 }
 
 /** The beginning of a checksum file; undefined if there is none. */
 export type ChecksumFile = Result<Uint8Array | undefined, Fault>
 
-type Take = (answer: RemoteAnswer, earlySha1: Promise<ChecksumFile> | undefined) => Promise<Taken>
+type Take = (found: Found, earlySha1: Promise<ChecksumFile> | undefined) => Promise<Taken>
 
-/** One attempt: a final outcome, or the reason for another attempt. */
-type Tried = { readonly kind: 'final'; readonly result: Result<Fetched, Refusal> } | Again
+export type FetchResult = { readonly outcome: Fetched; readonly redirect?: Redirect | undefined }
 
-type Again = Retry & { readonly kind: 'retry' }
+type Attempt =
+  | { readonly kind: 'final'; readonly result: Result<FetchResult, Refusal> }
+  | { readonly kind: 'failed'; readonly failure: Failure; readonly isOutage: boolean }
+  | { readonly kind: 'paused'; readonly failure: Failure; readonly by: UpstreamHealth }
 
 /**
  * The server behind a `proxy` repository. Only its definite "not found" becomes `absent`. Every
  * other failure is refused with a status that clients do not cache.
  */
 export class Upstream {
+  readonly health = new UpstreamHealth()
+  readonly history: UpstreamHistory
   readonly #parts: UpstreamParts
   readonly #proxy: ProxyRepository
-  readonly #health = new UpstreamHealth()
+  readonly #client: UpstreamClient
   readonly #known: KnownFiles
-  readonly #requests: Partial<Record<UpstreamOutcome, number>> = {}
-  #errors: readonly UpstreamError[] = []
+  readonly #failedAtMs = boundedMap<string, number>(FAILED_FILES.max)
+  #missing: MissingStatus
   /** The path of all failures since the last success; null if they were not for one file only. */
   #onlyFailing: string | null | undefined
-  /** The probe that may lift a new block. Requests wait for it. */
-  #diagnosis: Promise<void> | undefined
-  #isDiagnosing = false
-  /** The latest attempt got no answer, or only a part of one. */
+  #diagnosedRound: number | undefined
+  /** The latest attempt got no response, or only a part of it. */
   #isSilent = false
-  #isFailing = false
   #checksumStreak = 0
 
   constructor(parts: UpstreamParts, proxy: ProxyRepository) {
     this.#parts = parts
     this.#proxy = proxy
+    this.history = new UpstreamHistory(parts, proxy)
+    this.#client = new UpstreamClient(parts, proxy)
     this.#known = new KnownFiles(parts, proxy)
+    this.#missing = new MissingStatus(parts.clock)
   }
 
-  /** Since this node started, or the settings of the repository changed. */
-  get state(): UpstreamState {
-    const health = this.#health.state(this.#nowMs())
-    // A silent upstream is not shown as working, though it takes more failures to pause requests.
-    const admission: Availability =
-      health.kind === 'open' && this.#isSilent ? { kind: 'blocked', waitMs: 0 } : health
-    const requests = { ...this.#requests }
-    return { admission, requests, errors: this.#errors, isFailing: this.#isFailing }
+  /** A silent upstream is not shown as working, though it takes more failures to pause requests. */
+  get availability(): Availability {
+    const state = this.health.state(this.#nowMs())
+    if (state.kind !== 'open' || !this.#isSilent) return state
+    return { kind: 'blocked', waitMs: 0, isConfirmed: false }
+  }
+
+  get missingStatus(): number | undefined {
+    return this.#missing.current
+  }
+
+  /** Ends any pause, and forgets how the upstream reports missing files. */
+  reset(): void {
+    this.health.reset()
+    this.#client.reset()
+    this.#missing = new MissingStatus(this.#parts.clock)
+    this.#isSilent = false
   }
 
   /** Fetches a file and passes its body to `take`. */
-  async fetch(request: UpstreamRequest, take: Take): Promise<Result<Fetched, Refusal>> {
-    let waitedMs = 0
-    let last: Retry | undefined
-    let attempts = 0
-    while (attempts < ATTEMPTS_MAX) {
-      await this.#diagnosis
-      const admission = this.#health.admit(this.#nowMs())
-      if (admission.kind === 'blocked') break
-      if (admission.kind === 'rests') {
-        waitedMs += admission.waitMs
-        last = { reason: this.#lastReason(), ...last, restMs: admission.waitMs }
-        if (waitedMs > WAIT_MS_MAX) break
-        await this.#parts.sleep(admission.waitMs)
-        // The answer to another request may have lengthened the rest meanwhile.
-        continue
+  async fetch(request: UpstreamRequest, take: Take): Promise<Result<FetchResult, Refusal>> {
+    const failedAgoMs = this.#nowMs() - (this.#failedAtMs.get(request.path) ?? -Infinity)
+    const hasFailed = failedAgoMs < FAILED_FILES.rememberedMs
+    const retries = new Retries({ hasCopy: request.hasCopy, hasFailed })
+    let ownFailure: Failure | undefined
+    for (;;) {
+      const startMs = this.#nowMs()
+      const attempt = await this.#attempt(request, take)
+      if (attempt.kind === 'final') return attempt.result
+      const isPaused = attempt.kind === 'paused'
+      if (!isPaused) ownFailure = attempt.failure
+      const state = (isPaused ? attempt.by : this.health).state(this.#nowMs())
+      const delayMs = isPaused
+        ? retries.whilePaused(state)
+        : retries.afterFailure(attempt.isOutage, this.#nowMs() - startMs)
+      if (delayMs === undefined) {
+        if (!hasFailed && !isPaused) this.#failedAtMs.set(request.path, this.#nowMs())
+        const pauseMs = state.kind === 'rests' ? state.waitMs : 0
+        return err(unavailable(this.#proxy, ownFailure ?? attempt.failure, pauseMs))
       }
-      attempts += 1
-      const tried = await this.#try(request, take)
-      if (tried.kind === 'final') return tried.result
-      last = tried
+      if (delayMs > 0) await this.#parts.sleep(delayMs)
     }
-    return err(unavailable(this.#proxy, last ?? { reason: this.#lastReason() }))
   }
 
-  /** The checksum file of a file that is arriving. */
+  /** Reads the checksum file of a file that is arriving. */
   async readChecksum(request: UpstreamRequest, extension: string): Promise<ChecksumFile> {
     const get = this.#getter(request)
     const path = `${request.path}.${extension}`
-    const answered = await get(path)
-    const isFound = answered.ok && answered.value.status === 200
-    this.#checksumStreak = isFound ? this.#checksumStreak + 1 : 0
-    if (!answered.ok) return err({ by: 'upstream', reason: answered.error.reason })
-    const answer = answered.value
-    if (answer.status === 200) {
-      return startOf(answer.body, CHECKSUM_FILE_BYTES_MAX).then(ok, (cause: Error) =>
-        err({ by: 'upstream', reason: `${path} ended early: ${cause.message}` }),
+    const exchange = await get(path)
+    this.#checksumStreak = exchange.kind === 'found' ? this.#checksumStreak + 1 : 0
+    if (exchange.kind === 'not-found' || exchange.kind === 'excluded') return ok(undefined)
+    if (exchange.kind === 'found') {
+      return startOf(exchange.response.body, CHECKSUM_FILE_BYTES_MAX).then(ok, (cause: Error) =>
+        err({ by: 'upstream', reason: `${path} ended early: ${cause.message}`, isSilent: true }),
       )
     }
-    answer.discard()
-    const { status } = answer
-    if (ABSENT.has(status)) return ok(undefined)
-    if (isRateLimit(answer)) this.#rest(answer)
-    else if (DENIED.has(status)) {
-      const isAbsent =
-        this.#meansAbsent(status) ||
-        (await probe(this.#probeGetter(request), [request.path])) === 'serves'
-      if (isAbsent) return ok(undefined)
+    if ('reason' in exchange) {
+      const isSilent = exchange.kind === 'no-response'
+      return err({ by: 'upstream', reason: exchange.reason, isSilent })
     }
-    return err({ by: 'upstream', reason: `it answers ${status} for ${path}`, status })
+    const { response } = exchange
+    const { status, explanation } = response
+    if (exchange.kind === 'denied' && isAmbiguous(response)) {
+      // Checksum files are optional, and no client gets a 404 from this, so less proof is needed.
+      if (this.#proxy.notFoundStatuses?.includes(status)) return ok(undefined)
+      const mayBeMissing = (this.#missing.knownFor(response) ?? status) === status
+      if (mayBeMissing && (await probe(get, [request.path])) === 'serves') return ok(undefined)
+    }
+    const reason = `it answers ${status} for ${path}`
+    return err({ by: 'upstream', reason, explanation, isSilent: false })
   }
 
-  count(outcome: UpstreamOutcome): void {
-    this.#requests[outcome] = (this.#requests[outcome] ?? 0) + 1
-    this.#parts.count({ repository: this.#proxy.name, outcome })
-  }
-
-  /** `absentStatus` means "not found" this time. */
-  async #try(request: UpstreamRequest, take: Take, absentStatus?: number): Promise<Tried> {
-    const { path, conditions } = request
-    const get = this.#getter(request)
-    const asked = get(path, conditions)
+  /** `isRepeated`: the file was denied a moment ago, and a known file was served since. */
+  async #attempt(request: UpstreamRequest, take: Take, isRepeated = false): Promise<Attempt> {
+    const sent = this.#client.request(request.path, { ...request.headers, ...request.conditions })
     const earlySha1 = this.#earlySha1(request)
-    const answered = await asked
-    if (request.isArtifact && !needsChecksumFile(answered)) this.#checksumStreak = 0
-    this.#isSilent = !answered.ok
-    if (!answered.ok) {
-      this.#onlyFailing = null
-      return this.#failed(request, answered.error.reason)
+    const exchange = await sent
+    if (request.isArtifact && !needsChecksumFile(exchange)) this.#checksumStreak = 0
+    const { redirect } = exchange
+    if (exchange.kind === 'paused') {
+      const failure = redirect ? { reason: exchange.reason } : this.history.lastFailure()
+      return { kind: 'paused', failure, by: exchange.by }
     }
-    const answer = answered.value
-    const { status } = answer
-    // Web servers redirect the name of a directory to its listing.
-    const isDirectory = answer.redirectedTo?.endsWith(`/${path}/`)
-    if (status === 200 && !isDirectory) {
-      // The client's next request may come before this file is stored.
-      this.#known.add(path)
-      const body = resumedBody(answer, (headers) => get(path, headers))
-      return this.#received(request, await take({ ...answer, body }, earlySha1))
+    this.#isSilent = exchange.kind === 'no-response' && !redirect
+    switch (exchange.kind) {
+      case 'found':
+        return this.#receive(request, exchange, (found) => take(found, earlySha1))
+      case 'not-found':
+        this.#missing.observe(exchange.response)
+        return this.#finish(request, 'absent', redirect)
+      case 'excluded':
+        return this.#finish(request, 'absent', redirect)
+      case 'denied':
+        return this.#examineDenial(request, take, exchange, isRepeated)
+      case 'rate-limited':
+        return this.#limited(request, exchange.response)
+      case 'busy':
+        return this.#giveUp(this.history.fail(request.path, 'failed', exchange))
+      case 'no-response':
+        this.#onlyFailing = null
+        return this.#failed(request, exchange, true)
+      case 'failed': {
+        const { response } = exchange
+        if (response.status === LOOP_DETECTED) return this.#finish(request, 'looped', redirect)
+        const remedy = versionsRemedy(this.#proxy, response.status)
+        return this.#failed(request, { ...failureOf(response), remedy }, showsOutage(exchange))
+      }
     }
-    answer.discard()
-    if (ABSENT.has(status) || isDirectory) return this.#decided('absent')
-    if (status === LOOPED) return this.#decided('looped')
-    if (status === 304 && Object.keys(conditions).length > 0) return this.#decided('unchanged')
-    if (isRateLimit(answer)) return this.#limited(path, answer)
-    if (status === absentStatus) return this.#decided('absent')
-    if (DENIED.has(status)) return this.#denied(request, take, answer)
-    if (WITHHELD.has(status)) return this.#refused(path, status)
-    return this.#failed(request, `it answers ${status}`)
   }
 
   #earlySha1(request: UpstreamRequest): Promise<ChecksumFile> | undefined {
@@ -229,110 +234,122 @@ export class Upstream {
     return reading
   }
 
-  #received(request: UpstreamRequest, taken: Taken): Tried {
-    if (taken.ok) return this.#decided('taken')
+  async #receive(
+    request: UpstreamRequest,
+    found: Found,
+    take: (found: Found) => Promise<Taken>,
+  ): Promise<Attempt> {
+    const { path } = request
+    const { response, redirect } = found
+    if (response.status === 304) {
+      response.discard()
+      return this.#finish(request, 'unchanged', redirect)
+    }
+    // The client's next request may come before this file is stored.
+    this.#known.add(path)
+    let current: RemoteAnswer = response
+    const body = resumedBody(response, async (headers) => {
+      const rest = await this.#getter(request)(path, headers)
+      if (rest.kind !== 'found') return err(rest)
+      current = rest.response
+      return ok(current)
+    })
+    const taking = take({ ...found, response: { ...response, body } })
+    const taken = await taking.finally(() => current.discard())
+    if (taken.ok) return this.#finish(request, 'taken', redirect)
     const fault = taken.error
     if (fault.by === 'us') return { kind: 'final', result: err(fault.refusal) }
-    this.#known.remove(request.path)
-    if (fault.by === 'upstream') {
-      this.#isSilent = fault.status === undefined
-      return this.#failed(request, fault.reason)
-    }
-    this.count('failed')
-    this.#succeeded()
-    return { ...fault, kind: 'retry', reason: this.#note(request.path, fault.reason) }
+    this.#known.remove(path)
+    this.#isSilent = fault.by === 'upstream' && fault.isSilent
+    return this.#failed(request, fault, fault.by === 'upstream')
   }
 
-  /** Finds out whether 401 or 403 is about this file, or about all requests of this node. */
-  async #denied(request: UpstreamRequest, take: Take, answer: RemoteAnswer): Promise<Tried> {
+  /** Collects the evidence that `classify` needs to tell a missing file from a denied file. */
+  async #examineDenial(
+    request: UpstreamRequest,
+    take: Take,
+    { response, redirect }: Rejected,
+    isRepeated: boolean,
+  ): Promise<Attempt> {
     const { path } = request
-    const { status } = answer
-    // A missing file is never answered with `Retry-After`.
-    if ('retry-after' in answer.headers) return this.#refused(path, status)
-    const isAnonymous = !hasCredentials(this.#proxy)
-    if (this.#meansAbsent(status)) {
-      // The setting does not turn an expired password into "not found".
-      const outcome = isAnonymous ? 'serves' : await this.#probe(request)
-      if (outcome === 'fails') return this.#failed(request, `it answers ${status}`)
-      return outcome === 'refuses' ? this.#refused(path, status) : this.#decided('absent')
+    const proxy = redirect?.proxy ?? this.#proxy
+    const isAnonymous = !hasCredentials(proxy) && !hasCredentials(this.#proxy)
+    const isConfigured = !redirect && proxy.notFoundStatuses?.includes(response.status)
+    if (!isAmbiguous(response) || !(isAnonymous || isConfigured)) return this.#deny(path, response)
+    const denial = isAnonymous ? response : undefined
+    let knownFile: ProbeOutcome = isRepeated ? 'serves' : await this.#probe(request, denial)
+    if (knownFile === 'serves' && isAnonymous && !isRepeated) {
+      const isLearned = await this.#missing.learn(this.#getter(request), response)
+      // A ban may have ended just before the probe, so the file is requested once more.
+      if (isLearned) return this.#attempt(request, take, true)
+      knownFile = 'fails'
     }
-    if (!isAnonymous) return this.#refused(path, status)
-    const outcome = await this.#probe(request, answer)
-    // A rate limit may have ended just before the probe, so the file is requested once more.
-    if (outcome === 'serves') return this.#try(request, take, status)
-    if (outcome === 'fails') return this.#failed(request, `it answers ${status}`)
-    if (status === 401) return this.#refused(path, status)
-    const remedy = notFoundRemedy(this.#proxy, status)
-    if (outcome === 'refuses') return { ...this.#limited(path, answer), remedy }
-    this.count('refused')
-    const reason = this.#note(path, `it answers ${status}`)
-    return { kind: 'final', result: err(unavailable(this.#proxy, { reason, remedy })) }
-  }
-
-  #meansAbsent(status: number): boolean {
-    return this.#proxy.notFoundStatuses?.includes(status) === true
-  }
-
-  async #probe(request: UpstreamRequest, denial?: RemoteAnswer): Promise<ProbeOutcome> {
-    return probe(this.#probeGetter(request), await this.#known.except(request.path), denial)
-  }
-
-  /**
-   * A probe's outcome leaves out the pause that the upstream has asked for, so it is noted here.
-   */
-  #probeGetter(request: UpstreamRequest): Get {
-    return async (path, headers) => {
-      const answered = await this.#getter(request)(path, headers)
-      if (answered.ok && isRateLimit(answered.value)) this.#rest(answered.value)
-      return answered
+    const missingStatus = this.#missing.knownFor(response)
+    const remedy = notFoundRemedy(proxy, response.status)
+    switch (classify(response, { proxy, path, knownFile, missingStatus })) {
+      case 'not-found':
+        return this.#finish(request, 'absent', redirect)
+      case 'failed':
+        return this.#failed(request, failureOf(response), true)
+      case 'rate-limited':
+        this.#parts.healthOf(proxy).rest(this.#nowMs())
+        return this.#limited(request, response, remedy)
+      default:
+        if (knownFile !== 'unknown' || response.status !== 403) return this.#deny(path, response)
+        return this.#giveUp(this.history.fail(path, 'refused', { ...failureOf(response), remedy }))
     }
+  }
+
+  async #probe(request: UpstreamRequest, denial?: ResponseHead): Promise<ProbeOutcome> {
+    return probe(this.#getter(request), await this.#known.except(request.path), denial)
   }
 
   #getter({ headers }: UpstreamRequest): Get {
-    return (path, more) => this.#parts.remotes.get(this.#proxy, path, { ...headers, ...more })
+    return (path, more) => this.#client.followUp(path, { ...headers, ...more })
   }
 
-  #decided(fetched: Fetched): Tried {
-    this.count(fetched)
-    this.#isFailing = false
-    this.#succeeded()
-    return { kind: 'final', result: ok(fetched) }
-  }
-
-  #succeeded(): void {
-    this.#health.succeed(this.#nowMs())
+  #finish({ path }: UpstreamRequest, outcome: Fetched, redirect: Redirect | undefined): Attempt {
+    this.history.succeed(path, outcome)
+    this.health.succeed(this.#nowMs())
+    this.#failedAtMs.delete(path)
     this.#onlyFailing = undefined
+    return { kind: 'final', result: ok({ outcome, redirect }) }
   }
 
-  #limited(path: string, answer: RemoteAnswer): Again {
-    this.count('refused')
-    const reason = this.#note(path, `it wants fewer requests (${answer.status})`)
-    return { kind: 'retry', reason, restMs: this.#rest(answer) }
+  #deny(path: string, response: ResponseHead): Attempt {
+    this.history.fail(path, 'refused', failureOf(response))
+    return { kind: 'final', result: err(withheld(this.#proxy, response)) }
   }
 
-  #rest(answer: RemoteAnswer): number {
-    return this.#health.rest(this.#nowMs(), retryAfterMsOf(answer, this.#nowMs()))
+  #giveUp(failure: Failure): Attempt {
+    return { kind: 'final', result: err(unavailable(this.#proxy, failure)) }
   }
 
-  #failed(request: UpstreamRequest, reason: string): Again {
+  #limited({ path }: UpstreamRequest, response: ResponseHead, remedy?: string): Attempt {
+    const { status, explanation } = response
+    const reason = `it wants fewer requests (${status})`
+    const failure = this.history.fail(path, 'refused', { reason, explanation, remedy })
+    return { kind: 'failed', failure, isOutage: false }
+  }
+
+  async #failed(request: UpstreamRequest, failure: Failure, isOutage: boolean): Promise<Attempt> {
     const { path } = request
-    this.count('failed')
+    const recorded = this.history.fail(path, 'failed', failure)
     this.#onlyFailing = this.#onlyFailing === undefined || this.#onlyFailing === path ? path : null
-    const isNewBlock = this.#health.fail(this.#nowMs())
-    if (this.#health.state(this.#nowMs()).kind === 'blocked' && !this.#isDiagnosing) {
-      const diagnosis = this.#diagnose(request, isNewBlock ? reason : undefined)
-      if (isNewBlock) this.#diagnosis = diagnosis
+    const state = this.health.state(this.#nowMs())
+    if (state.kind === 'blocked' && this.#diagnosedRound !== this.health.round) {
+      this.#diagnosedRound = this.health.round
+      const diagnosis = this.#diagnose(request, state.isConfirmed ? undefined : failure.reason)
+      await Promise.race([diagnosis, this.#parts.sleep(DIAGNOSIS_MS_MAX)])
     }
-    return { kind: 'retry', reason: this.#note(path, reason) }
+    return { kind: 'failed', failure: recorded, isOutage }
   }
 
   /** Lifts the block if only some files fail. Otherwise the reason of a new block is logged. */
   async #diagnose(request: UpstreamRequest, reason: string | undefined): Promise<void> {
-    this.#isDiagnosing = true
     const outcome = await this.#probe(request).catch(() => 'fails')
-    this.#isDiagnosing = false
     if (outcome === 'serves' || (outcome === 'unknown' && this.#onlyFailing !== null)) {
-      this.#health.succeed(this.#nowMs())
+      this.health.respond()
       if (outcome === 'serves') this.#isSilent = false
     } else if (reason !== undefined) {
       const { name, url } = this.#proxy
@@ -341,30 +358,12 @@ export class Upstream {
     }
   }
 
-  #refused(path: string, status: number): Tried {
-    this.count('refused')
-    this.#note(path, `it answers ${status}`)
-    return { kind: 'final', result: err(withheld(this.#proxy, status)) }
-  }
-
-  /** Returns the reason with its path. */
-  #note(path: string, reason: string): string {
-    const error = { timeMs: this.#nowMs(), reason: `${path}: ${reason}` }
-    this.#errors = [error, ...this.#errors].slice(0, ERRORS_MAX)
-    this.#isFailing = true
-    return error.reason
-  }
-
-  #lastReason(): string {
-    return this.#errors[0]?.reason ?? 'it wants fewer requests'
-  }
-
   #nowMs(): number {
     return this.#parts.clock.nowMs()
   }
 }
 
-function needsChecksumFile(answered: Result<RemoteAnswer, unknown>): boolean {
-  if (!answered.ok || answered.value.status !== 200) return false
-  return algorithmsOf(announcedSums(answered.value.headers)).length === 0
+function needsChecksumFile(exchange: Exchange): boolean {
+  if (exchange.kind !== 'found' || exchange.response.status !== 200) return false
+  return algorithmsOf(announcedSums(exchange.response.headers)).length === 0
 }

@@ -68,8 +68,9 @@ export class MetadataReader {
     if (level.kind === 'version') {
       const others = await this.#parts.proxies.builds(repository, layout, level)
       if (!others.ok) return others
-      const builds = await this.buildsOf(repository, artifactDirectory, level, others.value)
-      return builds.ok ? this.#render(repository, layout, builds.value.metadata) : builds
+      const { facts, opaque } = others.value
+      const builds = await this.buildsOf(repository, artifactDirectory, level, facts)
+      return builds.ok ? this.#render(repository, layout, builds.value.metadata ?? opaque) : builds
     }
     const allowed = await this.#metadataOfMembers(repository, layout, level)
     return allowed.ok ? this.#render(repository, layout, allowed.value) : allowed

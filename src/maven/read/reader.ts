@@ -248,7 +248,7 @@ export class Reader {
       repository,
       artifactDirectory,
       version,
-      others?.value ?? [],
+      others?.value.facts ?? [],
     )
     if (!builds.ok) return builds
     const file = isLiteral
@@ -267,8 +267,8 @@ export class Reader {
 function judgedFileOf(layout: FilePath, file: FoundFile | ArrivingFile): JudgedFile {
   const { repository } = file
   if (file.kind === 'arriving') {
-    const { timeMs, sums, lastModified } = file
-    return { repository, layout, record: { timeMs, sums, origin: { lastModified } } }
+    const { timeMs, sums, lastModified, redirectedTo } = file
+    return { repository, layout, record: { timeMs, sums, origin: { lastModified, redirectedTo } } }
   }
   const { path } = file.place
   const own = path === layout.path ? layout : parseLayout(path)

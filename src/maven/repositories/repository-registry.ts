@@ -1,7 +1,6 @@
 import type { Repository as Listed } from '../../api-types/repositories.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
 import type { RequestId } from '../../base/ids.ts'
-import { certificatesIn } from '../../base/pem.ts'
 import type { ControlOperation, ControlStore, Revision } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
@@ -16,6 +15,7 @@ import {
   withJoined,
 } from './repository.ts'
 import { checkAdded, complete, type GivenRepository } from './settings.ts'
+import { shownSettings } from './shown-settings.ts'
 import {
   DECIDED,
   decodeRepositories,
@@ -34,6 +34,7 @@ export type RepositoryRegistryParts = {
   readonly checkLeftovers: (change: RepositoryChange) => Promise<Result<readonly string[], Refusal>>
   /** Called on each node when an artifact is to be refreshed. */
   readonly refresh: (artifactDirectory: string) => void
+  readonly resetUpstream: (name: string) => void
   readonly hooks: SettingsHooks
 }
 
@@ -65,6 +66,9 @@ const OFFLINE = 'repository-offline'
  */
 const REFRESH = 'repository-refresh'
 
+/** Written with the name of a proxy whenever all nodes are to reset its upstream. */
+const RESET = 'repository-reset'
+
 /** Of all these. */
 const WATCHED = 'repository'
 
@@ -85,8 +89,9 @@ export class RepositoryRegistry {
   /** Resolves when the repositories are complete. They follow the control state until `close`. */
   async open(): Promise<void> {
     await this.#follower.follow(WATCHED, async (change) => {
-      if (change?.key !== REFRESH) await this.#follower.answer(() => this.#read())
-      else if (change.value !== undefined) this.#parts.refresh(change.value)
+      if (change?.key === REFRESH) this.#parts.refresh(change.value ?? '')
+      else if (change?.key === RESET) this.#parts.resetUpstream(change.value ?? '')
+      else await this.#follower.answer(() => this.#read())
     })
     // If this fails, `public` has the same members, and the next start or command stores them.
     await this.#writeWithPublic((stored) => {
@@ -213,6 +218,12 @@ export class RepositoryRegistry {
     return this.#write({ kind: 'put', key: REFRESH, value: artifactDirectory })
   }
 
+  /** Has all nodes reset the circuit breaker and the negative cache of a proxy. */
+  async resetUpstream(name: string): Promise<Result<void, Refusal>> {
+    this.#parts.resetUpstream(name)
+    return this.#write({ kind: 'put', key: RESET, value: name })
+  }
+
   #changed(
     name: string,
     entry: StoredRepository | undefined,
@@ -283,7 +294,7 @@ export class RepositoryRegistry {
     return {
       name,
       type,
-      ...shown(settings),
+      ...shownSettings(settings),
       ...members,
       ...offline,
       ...figures,
@@ -376,21 +387,4 @@ function faultOfChange(now: Given, next: GivenRepository, changes: Given): strin
 
 function originOf(url: string): string | undefined {
   return /^https?:\/\/[^/]+/.exec(url.toLowerCase())?.[0]
-}
-
-/** Settings as users name them, without what is secret. */
-function shown(settings: RepositorySettings[string]): Given {
-  if (settings.type !== 'proxy') return settings
-  const { password, httpProxy, certificateAuthority, metadataAgeMsMax, timeoutMs, ...rest } =
-    settings
-  return {
-    ...rest,
-    metadataMaxAgeMinutes: metadataAgeMsMax / 60_000,
-    ...(timeoutMs !== undefined && { timeoutSeconds: timeoutMs / 1_000 }),
-    ...(httpProxy !== undefined && { httpProxy: httpProxy.replace(/\/\/.*@/, '//') }),
-    ...(certificateAuthority?.includes('-----BEGIN')
-      ? { certificateAuthority: 'stored', certificates: certificatesIn(certificateAuthority) }
-      : certificateAuthority !== undefined && { certificateAuthority }),
-    ...(password !== undefined && { password: 'stored' }),
-  }
 }

@@ -92,6 +92,8 @@ export type Origin = {
   readonly checkedMs: number
   readonly etag?: string | undefined
   readonly lastModified?: string | undefined
+  /** The file's URL, if the upstream redirected into another proxy, whose rules then apply too. */
+  readonly redirectedTo?: string | undefined
 }
 
 /**

@@ -150,7 +150,7 @@ test('the other server does not answer in time', async () => {
   const path = 'org/lib/lib/1/lib-1.pom'
   upstream.stream(`silent/${path}`, (_, response) => void open.push(response))
   expect((await client.get(`silent/${path}`)).status).toBe(503)
-  expect(open).toHaveLength(2)
+  expect(open).toHaveLength(3)
   for (const response of open) response.destroy()
 })
 

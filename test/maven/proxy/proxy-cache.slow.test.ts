@@ -177,7 +177,8 @@ test('asks a remote that fails only now and then', async () => {
   proxy.remotes.answer(JAR, file('jar'))
   expect(await proxy.get(METADATA)).toBe('unavailable')
   for (let i = 0; i < 5; i++) expect(await proxy.get(POM)).toBe('unavailable')
-  expect(proxy.asked()).toEqual([METADATA, METADATA, POM])
+  // Three attempts for each file, and one trial.
+  expect(proxy.asked()).toEqual([METADATA, METADATA, METADATA, POM, POM, POM, POM])
   expect(await proxy.get(JAR)).toBe('unavailable')
   proxy.pass(0.3)
   expect(await proxy.get(JAR)).toBe('jar')

@@ -124,8 +124,8 @@ export async function openProxy(settings: RepositorySettings = {}) {
   }
 }
 
-/** As in the source: how long a refresh may take, and when other nodes are told of a fetch. */
-const NEVER_REACHED: ReadonlySet<number> = new Set([5_000, 250])
+/** As in the source: the deadlines of a refresh, a lease, an error body or probe, and the queue. */
+const NEVER_REACHED: ReadonlySet<number> = new Set([5_000, 250, 1_500, 120_000])
 
 /** A file with its checksum, as Central sends it. */
 export function file(body: string | Uint8Array, headers = {}): Reply {

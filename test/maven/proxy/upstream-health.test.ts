@@ -2,26 +2,41 @@ import { expect, test } from 'vitest'
 import { NegativeCache } from '../../../src/maven/proxy/negative-cache.ts'
 import { UpstreamHealth } from '../../../src/maven/proxy/upstream-health.ts'
 
-test('a remote that goes on failing is asked by one request at a time, ever more rarely', () => {
+function blockedAt(nowMs: number): UpstreamHealth {
   const health = new UpstreamHealth()
-  expect([health.fail(0), health.fail(0), health.fail(0)]).toEqual([false, false, true])
-  expect(health.admit(9_999)).toMatchObject({ kind: 'blocked' })
-  expect(health.state(10_000)).toEqual({ kind: 'blocked', waitMs: 0 })
-  expect(health.admit(10_000)).toEqual({ kind: 'open' })
-  expect(health.admit(10_001)).toMatchObject({ kind: 'blocked' })
-  expect(health.fail(10_100)).toBe(false)
-  expect(health.admit(30_000)).toMatchObject({ kind: 'blocked' })
-  expect(health.admit(30_100)).toEqual({ kind: 'open' })
-  health.succeed(30_100)
-  expect(health.state(30_101)).toEqual({ kind: 'open' })
-  expect(health.admit(30_101)).toEqual({ kind: 'open' })
+  for (let i = 0; i < 3; i++) health.fail(health.admit(nowMs), nowMs)
+  return health
+}
+
+test('requests that fail together are one incident', () => {
+  const health = new UpstreamHealth()
+  const states = [1, 2, 3].map(() => {
+    const tickets = Array.from({ length: 20 }, () => health.admit(0))
+    for (const ticket of tickets) health.fail(ticket, 0)
+    return health.state(0)
+  })
+  expect(states).toMatchObject([{ kind: 'open' }, { kind: 'open' }, { waitMs: 4_000 }])
+})
+
+test('only a failed trial lengthens the pause, which begins when the trial is sent', () => {
+  const health = blockedAt(0)
+  const trialsS = []
+  for (let second = 0; second < 300; second++) {
+    const ticket = health.admit(second * 1_000)
+    if (ticket === undefined) continue
+    trialsS.push(second)
+    expect(health.admit(second * 1_000)).toBeUndefined()
+    health.fail(ticket, second * 1_000 + 900)
+  }
+  expect(trialsS).toEqual([4, 12, 22, 32, 42, 52, 62, 72, 82, 92, 102, 122, 162, 222, 282])
+  health.respond()
+  expect(health.state(300_000)).toEqual({ kind: 'open' })
 })
 
 test('a clock that is set back ends blocks, rests and what was believed', () => {
-  const health = new UpstreamHealth()
-  for (let i = 0; i < 3; i++) health.fail(1_000_000)
+  const health = blockedAt(1_000_000)
   health.rest(1_000_000)
-  expect(health.admit(0)).toEqual({ kind: 'open' })
+  expect(health.admit(0)).toBeDefined()
   const absences = new NegativeCache()
   absences.add('a', 1_000_000)
   expect(absences.countMiss('a', 1_000_001)).toBe(1)

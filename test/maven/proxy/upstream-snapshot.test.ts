@@ -109,3 +109,14 @@ test('lists what is here when it is offline', async () => {
   expect(await proxy.get(METADATA)).toContain('<buildNumber>6</buildNumber>')
   expect(await proxy.get(LITERAL)).toBe(`jar ${FIRST}`)
 })
+
+test("serves JitPack's metadata, whose build is a commit, and the file that it names", async () => {
+  const snapshot =
+    '<snapshot><timestamp>7d2306cde8</timestamp><buildNumber>1</buildNumber></snapshot>'
+  proxy.remotes.answer(METADATA, {
+    body: `<metadata><versioning>${snapshot}</versioning></metadata>`,
+  })
+  proxy.remotes.answer(jarOf('7d2306cde8-1'), file('jar'))
+  expect(await proxy.get(METADATA)).toContain('<timestamp>7d2306cde8</timestamp>')
+  expect(await proxy.get(jarOf('7d2306cde8-1'))).toBe('jar')
+})

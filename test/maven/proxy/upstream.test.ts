@@ -1,5 +1,6 @@
 /** One bad upstream or file fails nothing else, and no failure becomes "not found". */
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { IMPOSSIBLE_PATH } from '../../../src/maven/proxy/upstream-probe.ts'
 import { proxySettings } from '../../../src/maven/repositories/repository.ts'
 import type { Reply } from '../../twin/remotes.ts'
 import { file, metadataOf, openProxy } from './proxy-fixture.ts'
@@ -46,10 +47,18 @@ describe.each([
   test('means "not found" while a known file is served, also on another node', async () => {
     const proxy = await openWithKnownFile({ status })
     expect(await proxy.get(MISSING)).toBe('not-found')
-    expect(proxy.asked()).toEqual([MISSING, KNOWN, MISSING])
+    expect(proxy.asked()).toEqual([MISSING, KNOWN, IMPOSSIBLE_PATH, MISSING])
+    expect((await proxy.status())[0]?.missingStatus).toBe(status)
     proxy.restart()
     expect(await proxy.get(MISSING)).toBe('not-found')
     expect(proxy.sleptMs).toEqual([])
+  })
+
+  test('does not when a path that cannot exist gets 404', async () => {
+    const proxy = await openWithKnownFile({ status: 404 })
+    proxy.remotes.answer(MISSING, { status, body: 'Quarantined' })
+    expect(await proxy.get(MISSING)).toBe('withheld')
+    expect(await proxy.why(MISSING)).toContain('It says: "Quarantined"')
   })
 
   test('means it too when one of the known files was deleted', async () => {
@@ -119,6 +128,29 @@ test.each([
   expect((await proxy.status())[0]?.state).toBe('resting')
 })
 
+test.each([
+  ['a CDN that rejects all cache misses', 403, 'withheld'],
+  ['JitPack, which has two statuses for missing files', 401, 'not-found'],
+])('after a 404 of %s, %i is %s', async (_, status, expected) => {
+  const proxy = await openWithKnownFile({ status: 404 })
+  await proxy.get(pomOf('other'))
+  proxy.remotes.missing = { status }
+  expect(await proxy.get(MISSING)).toBe(expected)
+})
+
+test('a sign-in page with 203 names the password', async () => {
+  const proxy = await openWithKnownFile({ status: 203, body: '<html>Sign In</html>' }, PASSWORD)
+  expect(await proxy.get(MISSING)).toBe('withheld')
+  expect(await proxy.why(MISSING)).toContain('Check the password of ci')
+})
+
+test('a 409 of unknown wording is no outage, and names the version setting', async () => {
+  const proxy = await open({ versions: 'any' })
+  proxy.remotes.missing = { status: 409 }
+  for (const name of 'abcde') expect(await proxy.why(pomOf(name))).toContain('--versions')
+  expect((await proxy.status())[0]?.state).toBe('ok')
+})
+
 test('the pause grows while the upstream goes on limiting the rate', async () => {
   const proxy = await openWithKnownFile({ status: 429 })
   for (let i = 0; i < 5; i++) expect(await proxy.get(MISSING)).toBe('unavailable')
@@ -139,6 +171,7 @@ test.each([
   ['500 for one file', 'ok', { status: 500 }],
 ] as const)('after %s the state is %s, and the next request is sent', async (_, state, reply) => {
   const proxy = await openWithKnownFile(reply)
+  if (state === 'blocked') proxy.remotes.answer(KNOWN, reply)
   expect(await proxy.get(MISSING)).toBe('unavailable')
   expect((await proxy.status())[0]?.state).toBe(state)
   proxy.remotes.answer(MISSING, file(POM))
@@ -181,7 +214,8 @@ test('an upstream that fails for the known file too is blocked', async () => {
   const proxy = await openWithKnownFile({ status: 500 })
   proxy.remotes.answer(KNOWN, { status: 500 })
   for (let i = 0; i < 5; i++) expect(await proxy.get(MISSING)).toBe('unavailable')
-  expect(proxy.asked()).toEqual([MISSING, MISSING, MISSING, KNOWN])
+  const trial = [MISSING, KNOWN]
+  expect(proxy.asked()).toEqual([MISSING, MISSING, MISSING, KNOWN, ...trial])
 })
 
 describe.each([502, 401, 403])('while another upstream answers %i', (status) => {

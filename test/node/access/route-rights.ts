@@ -203,6 +203,8 @@ export const ADMIN_METHODS = {
   'artifact-repo/delete': DELETE_PART,
   'artifact-repo/end-recording': DEPLOY,
   'artifact-repo/evict-copies': ADMIN,
+  'artifact-repo/test-upstream': ADMIN,
+  'artifact-repo/reset-upstream': ADMIN,
   'artifact-repo/examine-part': ADMIN,
   'artifact-repo/explain': READ_PART,
   'artifact-repo/import-part': ADMIN,

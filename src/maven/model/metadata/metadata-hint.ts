@@ -6,11 +6,14 @@ import type { Metadata, SnapshotBuild, SnapshotVersion } from './metadata.ts'
 /** Reads a `maven-metadata.xml` from outside: a client's upload, or another repository's. */
 export function parseMetadataHint(bytes: Uint8Array): Result<MetadataHint, XmlRefusal> {
   const document = parseXml(bytes, { root: 'metadata', bytesMax: METADATA_BYTES_MAX })
-  if (!document.ok) return document
-  const metadata = document.value
+  return document.ok ? ok(metadataIn(document.value)) : document
+}
+
+/** Reads the root element of a `maven-metadata.xml`. */
+export function metadataIn(metadata: XmlElement): MetadataHint {
   const [versioning] = childrenOf(metadata, 'versioning')
   const [versions] = childrenOf(versioning, 'versions')
-  return ok({
+  return {
     ...pick(metadata, ['groupId', 'artifactId', 'version']),
     ...pick(versioning, ['latest', 'release', 'lastUpdated']),
     versions: textsOf(versions, 'version'),
@@ -19,7 +22,7 @@ export function parseMetadataHint(bytes: Uint8Array): Result<MetadataHint, XmlRe
       parseSnapshotVersion,
     ),
     plugins: itemsOf(metadata, 'plugins', 'plugin').flatMap(parsePlugin),
-  })
+  }
 }
 
 /**
@@ -62,7 +65,7 @@ function parseSnapshot(versioning: XmlElement | undefined): { readonly snapshot?
 }
 
 /** An entry without extension is the jar's. */
-function parseSnapshotVersion(element: XmlElement): SnapshotVersion[] {
+export function parseSnapshotVersion(element: XmlElement): SnapshotVersion[] {
   const {
     extension = 'jar',
     value,

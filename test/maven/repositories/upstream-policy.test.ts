@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
-import { reasonNotToAsk } from '../../../src/maven/proxy/upstream-policy.ts'
 import { proxySettings } from '../../../src/maven/repositories/repository.ts'
+import { reasonNotToAsk } from '../../../src/maven/repositories/upstream-policy.ts'
 
 const POM = 'com/acme/app/1.0/app-1.0.pom'
 const BUILD = 'com/acme/app/1.0-SNAPSHOT/app-1.0-20240102.030405-6.jar'

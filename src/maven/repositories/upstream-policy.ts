@@ -1,6 +1,6 @@
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { isSnapshot } from '../model/version.ts'
-import type { ProxyRepository } from '../repositories/repository.ts'
+import type { ProxyRepository } from './repository.ts'
 
 /**
  * Why this upstream is never asked for the path, as a clause; undefined when it may be asked.

@@ -1,0 +1,126 @@
+import sax from 'sax'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { compareText, errorMessage } from '../../../base/text.ts'
+import { checksumExtension } from '../checksum.ts'
+import { endingOf } from '../coordinates.ts'
+import { ILLEGAL, type XmlElement, xmlDecoder } from '../xml.ts'
+import type { Metadata, SnapshotVersion } from './metadata.ts'
+import { metadataIn, parseSnapshotVersion } from './metadata-hint.ts'
+
+/** Older builds stand in while the newest builds are blocked. */
+const BUILDS_MAX = 10
+
+/** With five elements each, this many entries still pass the limits of `parseMetadataHint`. */
+const ENTRIES_MAX = 3_900
+
+/** Elements in memory at one time. Real metadata has about twenty besides its entries. */
+const ELEMENTS_MAX = 1_000
+
+/** The characters of one value, and those between two tags, such as a licence comment. */
+const VALUE_LENGTH_MAX = 512
+const GAP_LENGTH_MAX = 64 * 1_024
+
+type OpenElement = {
+  readonly name: string
+  text: string
+  readonly children: XmlElement[]
+  readonly elementsBefore: number
+}
+
+/** `order` sorts the entries of one kind of file by age. */
+type Entry = { readonly file: SnapshotVersion; readonly order: string }
+
+/**
+ * Parses the metadata of a SNAPSHOT as a stream, and keeps the newest builds of each kind of file.
+ * GitHub Packages lists every file and checksum of every build. Declared entities are not expanded.
+ */
+export class BuildListParser {
+  readonly #parser = sax.parser(true)
+  readonly #document: OpenElement = { name: '', text: '', children: [], elementsBefore: 0 }
+  readonly #open = [this.#document]
+  /** By kind of file, the newest first. */
+  readonly #entries = new Map<string, Entry[]>()
+  #decoder: ReturnType<typeof xmlDecoder>
+  #elements = 0
+  #lastTagPosition = 0
+  #error: string | undefined
+
+  constructor() {
+    this.#parser.onopentag = ({ name }) => this.#openElement(name)
+    this.#parser.onclosetag = () => this.#closeElement()
+    this.#parser.ontext = (text) => this.#addText(text)
+    this.#parser.oncdata = (text) => this.#addText(text)
+    this.#parser.onerror = (error) => {
+      throw error
+    }
+  }
+
+  /** Parses the next piece. The first piece must contain the XML declaration, if there is one. */
+  write(piece: Uint8Array): void {
+    this.#guarded(() => {
+      this.#decoder ??= xmlDecoder(piece)
+      if (this.#decoder === undefined) throw new Error('It is not in the declared encoding')
+      this.#parser.write(this.#decoder.decode(piece, { stream: true }))
+      const gapLength = this.#parser.position - this.#lastTagPosition
+      if (gapLength > GAP_LENGTH_MAX) throw new Error('A tag or a text is too long')
+    })
+  }
+
+  /** Returns the metadata, or what is wrong with the document. */
+  end(): Result<Metadata, string> {
+    this.#guarded(() => this.#parser.close())
+    if (this.#error !== undefined) return err(this.#error)
+    const [root] = this.#document.children
+    if (root?.name !== 'metadata') return err('Its root element is not <metadata>')
+    const builds = Math.floor(ENTRIES_MAX / this.#entries.size)
+    const kept = [...this.#entries.values()].flatMap((entries) => entries.slice(0, builds))
+    return ok({ ...metadataIn(root), snapshotVersions: kept.map(({ file }) => file) })
+  }
+
+  #guarded(step: () => void): void {
+    if (this.#error !== undefined) return
+    try {
+      step()
+    } catch (cause) {
+      this.#error = errorMessage(cause).replace(/\n.*/s, '')
+    }
+  }
+
+  #openElement(name: string): void {
+    this.#lastTagPosition = this.#parser.position
+    this.#open.push({ name, text: '', children: [], elementsBefore: this.#elements })
+    this.#elements += 1
+    if (this.#elements > ELEMENTS_MAX) throw new Error('It has too many unknown elements')
+  }
+
+  #addText(text: string): void {
+    const element = this.#open.at(-1) ?? this.#document
+    if (ILLEGAL.test(text)) throw new Error('It contains a character that XML does not allow')
+    element.text += text.trim()
+    if (element.text.length > VALUE_LENGTH_MAX) throw new Error('A value is too long')
+  }
+
+  #closeElement(): void {
+    const element = this.#open.pop()
+    if (element?.name === 'snapshotVersion') {
+      this.#elements = element.elementsBefore
+      for (const file of parseSnapshotVersion(element)) this.#keep(file)
+    } else if (element !== undefined) {
+      this.#open.at(-1)?.children.push(element)
+    }
+  }
+
+  #keep(file: SnapshotVersion): void {
+    const kind = endingOf(file)
+    if (checksumExtension(`file${kind}`) !== undefined) return
+    const entries = [{ file, order: orderOf(file) }, ...(this.#entries.get(kind) ?? [])]
+    entries.sort((a, b) => compareText(b.order, a.order))
+    this.#entries.set(kind, entries.slice(0, BUILDS_MAX))
+    if (this.#entries.size > ENTRIES_MAX) throw new Error('It lists too many kinds of files')
+  }
+}
+
+function orderOf({ value, updated }: SnapshotVersion): string {
+  const [, timestamp = updated, number = ''] = /(\d{8}\.\d{6})-(\d{1,15})$/.exec(value) ?? []
+  return timestamp.replace('.', '') + number.padStart(15, '0')
+}

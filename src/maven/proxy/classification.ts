@@ -1,0 +1,115 @@
+/** The only place that decides what an upstream's response means. */
+import type { RemoteAnswer } from '../../slice/index.ts'
+import type { ProxyRepository } from '../repositories/repository.ts'
+
+export type Classification = 'found' | 'not-found' | 'denied' | 'rate-limited' | 'failed'
+
+export type ResponseHead = Pick<RemoteAnswer, 'status' | 'headers' | 'redirectedTo'> & {
+  /** What the upstream says about an error, as plain text. */
+  readonly explanation?: string | undefined
+}
+
+/** The response to a file that the upstream has served before. `unknown`: there is no such file. */
+export type ProbeOutcome = 'serves' | 'refuses' | 'fails' | 'unknown'
+
+type Login = Pick<ProxyRepository, 'username' | 'bearer' | 'header'>
+
+export type ResponseContext = {
+  readonly proxy: Login & Pick<ProxyRepository, 'notFoundStatuses'>
+  /** The path and the headers of the request. */
+  readonly path: string
+  readonly headers?: Readonly<Record<string, string>>
+  /** Evidence about a 401 or 403, once it was collected. */
+  readonly knownFile?: ProbeOutcome
+  /** The status that the upstream returns for a path that cannot exist. */
+  readonly missingStatus?: number | undefined
+}
+
+/** Azure Artifacts sends its sign-in page with this status. */
+export const SIGN_IN_PAGE = 203
+
+/** The wording of Artifactory's 409 and Nexus's 400. Both statuses have other causes too. */
+const VERSION_POLICY = /snapshot.release handling policy|repository version policy/i
+
+/** Classifies a response. Without proof that the file is missing, it is never `not-found`. */
+export function classify(response: ResponseHead, context: ResponseContext): Classification {
+  const { path, headers = {} } = context
+  // Web servers redirect the name of a directory to its listing.
+  if (response.redirectedTo?.endsWith(`/${path}/`)) return 'not-found'
+  if (isRateLimit(response)) return 'rate-limited'
+  switch (response.status) {
+    case 200:
+      return 'found'
+    case 206:
+      return 'range' in headers ? 'found' : 'failed'
+    case 304:
+      return 'if-none-match' in headers || 'if-modified-since' in headers ? 'found' : 'failed'
+    case 404:
+    case 410:
+      return 'not-found'
+    case 400:
+    case 409:
+      return VERSION_POLICY.test(response.explanation ?? '') ? 'not-found' : 'failed'
+    case 401:
+    case 403:
+      return isAmbiguous(response) ? classifyAmbiguous(response.status, context) : 'denied'
+    case SIGN_IN_PAGE:
+    case 407:
+    case 451:
+      return 'denied'
+    default:
+      return 'failed'
+  }
+}
+
+function classifyAmbiguous(status: number, context: ResponseContext): Classification {
+  const { proxy, knownFile, missingStatus } = context
+  const isAnonymous = !hasCredentials(proxy)
+  if (knownFile === 'fails') return 'failed'
+  if (proxy.notFoundStatuses?.includes(status)) {
+    // The setting does not turn an expired password into "not found".
+    return isAnonymous || knownFile === 'serves' || knownFile === 'unknown' ? 'not-found' : 'denied'
+  }
+  if (!isAnonymous) return 'denied'
+  // A ban rejects every path, and further requests would prolong it.
+  if (knownFile === 'refuses' && status === 403) return 'rate-limited'
+  return knownFile === 'serves' && missingStatus === status ? 'not-found' : 'denied'
+}
+
+/** Checks whether a denial may mean a missing file: S3 returns 403 for that, and JitPack 401. */
+export function isAmbiguous(response: ResponseHead): boolean {
+  const { status, headers } = response
+  if (status !== 401 && status !== 403) return false
+  return !('retry-after' in headers) && !isFromHttpProxy(response)
+}
+
+export function isFromHttpProxy({ status, headers }: ResponseHead): boolean {
+  return status === 407 || 'x-squid-error' in headers
+}
+
+/** RFC 5842, 7.2. */
+export const LOOP_DETECTED = 508
+
+/** Checks whether a failure is the server's. Other statuses reject only this request. */
+export function isOutage({ status }: ResponseHead): boolean {
+  return status === 408 || (status >= 500 && status !== LOOP_DETECTED)
+}
+
+export function hasCredentials({ username, bearer, header }: Login): boolean {
+  return username !== undefined || bearer === true || header !== undefined
+}
+
+/** GitHub and Cloudflare limit requests with 403, and say so in a header. */
+export function isRateLimit({ status, headers }: ResponseHead): boolean {
+  if (status !== 403) return status === 429
+  const remaining = headers['x-ratelimit-remaining'] ?? headers['ratelimit-remaining']
+  return remaining === '0' || 'retry-after' in headers || 'cf-mitigated' in headers
+}
+
+/** Parses `Retry-After`, which contains seconds or a date. */
+export function retryAfterMsOf({ headers }: ResponseHead, nowMs: number): number | undefined {
+  const wanted = headers['retry-after']
+  if (wanted === undefined) return undefined
+  const ms = /^\d+$/.test(wanted) ? Number(wanted) * 1_000 : Date.parse(wanted) - nowMs
+  return Number.isNaN(ms) ? undefined : Math.max(0, ms)
+}

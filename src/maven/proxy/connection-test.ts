@@ -1,0 +1,120 @@
+/** Tests whether this node reaches an upstream. The circuit breaker and the status are untouched. */
+import type { UpstreamTest } from '../../api-types/repositories.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import type { ProxyRepository } from '../repositories/repository.ts'
+import {
+  classify,
+  hasCredentials,
+  isAmbiguous,
+  isFromHttpProxy,
+  type ResponseHead,
+} from './classification.ts'
+import { readExplanation } from './explanation.ts'
+import type { UpstreamClientParts } from './upstream-client.ts'
+import { IMPOSSIBLE_PATH } from './upstream-probe.ts'
+import { failureOf, notFoundRemedy } from './upstream-refusal.ts'
+import { viaHeader } from './via.ts'
+
+export type ConnectionTestParts = Pick<UpstreamClientParts, 'remotes' | 'sleep'> & {
+  readonly serverId: string
+}
+
+/** Longer than the transport's default timeouts, whose errors name the step that failed. */
+const TEST_MS_MAX = 15_000
+
+const CAUSES = {
+  dns: {
+    problem: 'The DNS lookup failed',
+    advice: 'Check the URL, or name an HTTP proxy',
+    flags: '--url <address> or --http-proxy <address>',
+  },
+  tls: {
+    problem: 'The TLS handshake failed',
+    advice: 'Check the URL. If a private CA has signed the certificate',
+    flags: '--certificate-authority <file>',
+  },
+  proxy: {
+    problem: 'The HTTP proxy failed',
+    advice: "Check the proxy's address, password and rules",
+    flags: '--http-proxy <address>',
+  },
+  password: {
+    problem: 'Authentication failed',
+    advice: 'Check the password or token',
+    flags: '--username <name> --password',
+  },
+  connection: {
+    problem: 'The connection failed',
+    advice: 'Check the URL, or name an HTTP proxy',
+    flags: '--url <address> or --http-proxy <address>',
+  },
+  response: {
+    problem: 'The test request failed',
+    advice: 'If this continues, check the URL',
+    flags: '--url <address>',
+  },
+}
+
+type Cause = keyof typeof CAUSES
+
+/** Requests a path that cannot exist: no file is known yet, and listings count as scraping. */
+export function testConnection(
+  parts: ConnectionTestParts,
+  proxy: ProxyRepository,
+): Promise<UpstreamTest> {
+  if (proxy.offline) {
+    const message = `${proxy.url} was not tested, since the repository is offline.`
+    return Promise.resolve({ result: 'offline', message })
+  }
+  const timeout = failed(proxy, 'connection', `no response within ${TEST_MS_MAX / 1_000} s`)
+  return Promise.race([sendTest(parts, proxy), parts.sleep(TEST_MS_MAX).then(() => timeout)])
+}
+
+async function sendTest(
+  { remotes, sleep, serverId }: ConnectionTestParts,
+  proxy: ProxyRepository,
+): Promise<UpstreamTest> {
+  const answered = await remotes.get(proxy, IMPOSSIBLE_PATH, viaHeader(proxy, serverId))
+  if (!answered.ok) return failed(proxy, causeOf(answered.error.reason), answered.error.reason)
+  const explanation = await readExplanation(answered.value, sleep)
+  return judgeResponse(proxy, { ...answered.value, explanation })
+}
+
+function judgeResponse(proxy: ProxyRepository, response: ResponseHead): UpstreamTest {
+  const { reason, explanation } = failureOf(response)
+  const detail = explanation === undefined ? reason : `${reason}: "${explanation}"`
+  if (isFromHttpProxy(response)) return failed(proxy, 'proxy', detail)
+  switch (classify(response, { proxy, path: IMPOSSIBLE_PATH, knownFile: 'unknown' })) {
+    case 'not-found': {
+      const caveat = hasCredentials(proxy) ? ' Some servers also do so for a wrong password.' : ''
+      const message = `${proxy.url} is reachable, and returns ${response.status} for a missing file.`
+      return { result: 'reachable', message: message + caveat }
+    }
+    case 'denied': {
+      const test = failed(proxy, 'password', detail)
+      if (!isAmbiguous(response)) return test
+      return { ...test, advice: `${test.advice}. ${notFoundRemedy(proxy, response.status)}` }
+    }
+    case 'found':
+      return failed(proxy, 'response', 'it answers 200 for a missing file, as sign-in pages do')
+    default:
+      return failed(proxy, 'response', detail)
+  }
+}
+
+function causeOf(reason: string): Cause {
+  if (/certificate|\bTLS\b|SSL|EPROTO|'secureConnect'/.test(reason)) return 'tls'
+  if (/HTTP proxy|https?_proxy /i.test(reason)) return 'proxy'
+  if (/ENOTFOUND|EAI_|'lookup'/.test(reason)) return 'dns'
+  return /password|its token/.test(reason) ? 'password' : 'connection'
+}
+
+function failed({ name, url }: ProxyRepository, cause: Cause, detail: string): UpstreamTest {
+  const { problem, advice, flags } = CAUSES[cause]
+  return {
+    result: 'failed',
+    cause,
+    message: `${problem} for ${url}: ${detail.trim()}.`,
+    advice: `${advice}: aether repo set ${shellWord(name)} ${flags}`,
+  }
+}

@@ -1,0 +1,80 @@
+/** Extracts an upstream's explanation of an error as one short line of plain text. */
+import { concat } from '../../base/bytes.ts'
+import { parseJsonObject } from '../../base/json.ts'
+import { decodeUserText } from '../../base/user-text.ts'
+import type { RemoteAnswer } from '../../slice/index.ts'
+
+/** Error pages have their styles before their text. */
+const BODY_BYTES_MAX = 16 * 1_024
+
+/** An error body arrives with its head. A stalled body must not delay the build. */
+const BODY_MS_MAX = 1_500
+
+/** Fits a status line, which is all that Gradle prints. */
+const LENGTH_MAX = 300
+
+/** Consumes the body of an error response. */
+export async function readExplanation(
+  answer: RemoteAnswer,
+  sleep: (ms: number) => Promise<void>,
+): Promise<string | undefined> {
+  const reading = startOf(answer.body, BODY_BYTES_MAX).catch(() => undefined)
+  const body = await Promise.race([reading, sleep(BODY_MS_MAX)])
+  if (!body) answer.discard()
+  return explanationOf(answer.statusText ?? '', body || new Uint8Array())
+}
+
+/** Standard reason phrases are shorter. Nexus puts its explanation there. */
+const CUSTOM_PHRASE_LENGTH_MIN = 32
+
+export function explanationOf(statusText: string, body: Uint8Array): string | undefined {
+  const text = decodeUserText(body).trim()
+  const phrase = statusText.length >= CUSTOM_PHRASE_LENGTH_MIN ? statusText : undefined
+  const message = messageIn(parseJsonObject(text)) ?? phrase ?? visibleText(text)
+  const line = message.replace(/[\s\p{C}]+/gu, ' ').trim()
+  if (line.length <= LENGTH_MAX) return line || undefined
+  // Artifactory gives its reason after the path, so the end is kept.
+  const half = LENGTH_MAX / 2
+  return `${line.slice(0, half - 3)}...${line.slice(-half)}`.toWellFormed()
+}
+
+/** Finds the message in the JSON errors of Artifactory, GitHub, GitLab and RFC 9457. */
+function messageIn(json: Readonly<Record<string, unknown>> | undefined): string | undefined {
+  const { errors, detail, message, error } = json ?? {}
+  const first: unknown = Array.isArray(errors) ? errors[0]?.message : undefined
+  return [first, detail, message, error].find((each) => typeof each === 'string')
+}
+
+const ENTITIES: Readonly<Record<string, string>> = {
+  '&amp;': '&',
+  '&quot;': '"',
+  '&apos;': "'",
+  '&#39;': "'",
+  '&nbsp;': ' ',
+}
+
+function visibleText(text: string): string {
+  const isBinary = text.includes('\0')
+  if (isBinary) return ''
+  // The other elements of S3's errors repeat the signature of the request.
+  const markup = /<Message>([^<]*)/.exec(text)?.[1] ?? text
+  return markup
+    .replace(/<(script|style)\b.*?(?:<\/\1>|$)|<!--.*?(?:-->|$)/gis, ' ')
+    .replace(/<[^<>]*>?/g, ' ')
+    .replace(/&#?\w+;/g, (entity) => ENTITIES[entity] ?? entity)
+}
+
+/** Reads the first `bytesMax` bytes of a body, and closes the body if it has more. */
+export async function startOf(
+  body: AsyncIterable<Uint8Array>,
+  bytesMax: number,
+): Promise<Uint8Array> {
+  const pieces: Uint8Array[] = []
+  let sizeBytes = 0
+  for await (const piece of body) {
+    pieces.push(new Uint8Array(piece))
+    sizeBytes += piece.length
+    if (sizeBytes > bytesMax) break
+  }
+  return concat(pieces).subarray(0, bytesMax)
+}

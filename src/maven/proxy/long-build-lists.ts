@@ -1,0 +1,39 @@
+/** Shortens the metadata of a SNAPSHOT with many builds before it is stored, so it is parsed once. */
+import type { BlobStore } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { LayoutPath } from '../model/layout.ts'
+import { BuildListParser } from '../model/metadata/build-list-parser.ts'
+import { renderMetadata } from '../model/metadata/metadata-xml.ts'
+import { eachPiece, type Source } from '../store/content.ts'
+import type { Fault } from './upstream.ts'
+
+/** About 30,000 builds at GitHub Packages, each with sources, Javadoc and all checksums. */
+export const BUILD_LIST_BYTES_MAX = 128 * 1_024 * 1_024
+
+/** A list of this size still passes the limits of `parseMetadataHint`, and is stored as it is. */
+export const SHORT_BUILD_LIST_BYTES_MAX = 256 * 1_024
+
+/** Parsing this much holds up other requests for about 10 ms. */
+const STEP_BYTES = 128 * 1_024
+
+export function isBuildList(layout: LayoutPath): boolean {
+  return layout.kind === 'metadata' && layout.level.kind === 'version'
+}
+
+export async function shortenBuildList(
+  blobs: BlobStore,
+  source: Source,
+  sleep: (ms: number) => Promise<void>,
+): Promise<Result<Uint8Array, Fault>> {
+  const parser = new BuildListParser()
+  const read = await eachPiece(blobs, source, async (piece) => {
+    for (let start = 0; start < piece.length; start += STEP_BYTES) {
+      parser.write(piece.subarray(start, start + STEP_BYTES))
+      await sleep(0)
+    }
+  })
+  if (!read.ok) return err({ by: 'us', refusal: read.error })
+  const parsed = parser.end()
+  if (parsed.ok) return ok(renderMetadata(parsed.value))
+  return err({ by: 'file', reason: `the received file is not valid metadata: ${parsed.error}` })
+}

@@ -1,0 +1,225 @@
+import type { Clock } from '../../base/clock.ts'
+import { Semaphore } from '../../base/semaphore.ts'
+import type { RemoteAnswer, Remotes } from '../../slice/index.ts'
+import { type RedirectTarget, redirectTarget } from '../repositories/redirect-target.ts'
+import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
+import {
+  type Classification,
+  classify,
+  isOutage,
+  type ResponseHead,
+  retryAfterMsOf,
+} from './classification.ts'
+import { readExplanation } from './explanation.ts'
+import { type Ticket, UpstreamHealth } from './upstream-health.ts'
+
+/** The transport's connection limit. Requests wait here instead, where a pause can stop them. */
+const REQUESTS_MAX = 20
+
+/** More than the parallel downloads of a thousand builds. */
+const QUEUED_MAX = 10_000
+
+/** Long, because large files of a healthy upstream may occupy all connections. */
+const QUEUE_MS_MAX = 2 * 60_000
+
+export type UpstreamClientParts = {
+  readonly remotes: Remotes
+  readonly repositories: Pick<Repositories, 'proxies'>
+  readonly clock: Clock
+  readonly sleep: (ms: number) => Promise<void>
+  readonly healthOf: (proxy: ProxyRepository) => UpstreamHealth
+}
+
+/** A redirect into the URL of another proxy. `url` has no query, which may hold a signature. */
+export type Redirect = RedirectTarget & { readonly url: string }
+
+type Routed = { readonly redirect?: Redirect | undefined }
+
+/** The caller must read or discard the body, which occupies a connection until then. */
+export type Found = Routed & { readonly kind: 'found'; readonly response: RemoteAnswer }
+
+export type Rejected = Routed & {
+  readonly kind: Exclude<Classification, 'found'>
+  readonly response: ResponseHead
+}
+
+/** `excluded`: stopped by another proxy's rule. */
+type Unanswered = Routed & {
+  readonly kind: 'no-response' | 'excluded' | 'busy'
+  readonly reason: string
+}
+
+/** Stopped by a circuit breaker or a rate limit. */
+type Paused = Routed & {
+  readonly kind: 'paused'
+  readonly reason: string
+  readonly by: UpstreamHealth
+}
+
+export type Exchange = Found | Rejected | Unanswered | Paused
+
+/** What has happened at the redirects of one request. */
+type Route = {
+  readonly redirect?: Redirect
+  readonly stop?: Exchange
+  readonly admission?: { readonly breaker: UpstreamHealth; readonly ticket: Ticket }
+}
+
+export type RequestHeaders = Readonly<Record<string, string>>
+
+const BUSY: Exchange = { kind: 'busy', reason: 'no connection was free within the timeout' }
+
+/** Sends single requests to an upstream: queue, circuit breaker, transport, classification. */
+export class UpstreamClient {
+  readonly #parts: UpstreamClientParts
+  readonly #proxy: ProxyRepository
+  readonly #queue = new Semaphore(REQUESTS_MAX, QUEUED_MAX)
+  /** By target. They are not the targets' own breakers, since CAs and HTTP proxies may differ. */
+  readonly #redirectBreakers = new Map<string, UpstreamHealth>()
+  #pending = 0
+
+  constructor(parts: UpstreamClientParts, proxy: ProxyRepository) {
+    this.#parts = parts
+    this.#proxy = proxy
+  }
+
+  /** Requests a file. The circuit breaker is checked when the request leaves the queue. */
+  request(path: string, headers: RequestHeaders): Promise<Exchange> {
+    const { clock, healthOf } = this.#parts
+    return this.#enqueue(async () => {
+      const health = healthOf(this.#proxy)
+      const ticket = health.admit(clock.nowMs())
+      if (ticket === undefined) return { kind: 'paused', reason: 'it is paused', by: health }
+      const exchange = await this.#send(path, headers)
+      // An upstream that redirects works, whatever the other proxy's upstream does.
+      if (showsOutage(exchange) && !exchange.redirect) health.fail(ticket, clock.nowMs())
+      else health.respond()
+      return exchange
+    })
+  }
+
+  /** Requests a checksum, a probe or the rest of a file. Only a rate limit stops these. */
+  followUp(path: string, headers: RequestHeaders): Promise<Exchange> {
+    return this.#enqueue(async () => this.#rateLimitOf(this.#proxy) ?? this.#send(path, headers))
+  }
+
+  reset(): void {
+    this.#redirectBreakers.clear()
+  }
+
+  /** Resolves with the response head, but keeps the queue slot until the body has ended. */
+  #enqueue(send: () => Promise<Exchange>): Promise<Exchange> {
+    const { promise, resolve, reject } = Promise.withResolvers<Exchange>()
+    const occupySlot = async () => {
+      const exchange = await send()
+      if (exchange.kind !== 'found') return resolve(exchange)
+      await new Promise<void>((release) => {
+        resolve({ ...exchange, response: notifyingAtEnd(exchange.response, release) })
+      })
+    }
+    this.#pending += 1
+    const timeout = this.#pending > REQUESTS_MAX ? this.#parts.sleep(QUEUE_MS_MAX) : undefined
+    void this.#queue
+      .take(occupySlot, timeout)
+      .then(() => resolve(BUSY), reject)
+      .finally(() => {
+        this.#pending -= 1
+      })
+    return promise
+  }
+
+  async #send(path: string, headers: RequestHeaders): Promise<Exchange> {
+    const { remotes, repositories, clock } = this.#parts
+    let route: Route = {}
+    const mayRedirect = (url: string) => {
+      const target = redirectTarget(repositories, this.#proxy, url)
+      if (target === undefined) return true
+      const { origin, pathname } = new URL(url)
+      route = this.#checkRedirect({ ...target, url: origin + pathname }, route)
+      return route.stop === undefined
+    }
+    const answered = await remotes.get({ ...this.#proxy, mayRedirect }, path, headers)
+    if (!answered.ok) {
+      route.admission?.breaker.fail(route.admission.ticket, clock.nowMs())
+      const { reason } = answered.error
+      return route.stop ?? { kind: 'no-response', reason, redirect: route.redirect }
+    }
+    const answer = answered.value
+    // Nodes before 0.6.0 follow redirects without calling `mayRedirect`.
+    if (answer.redirectedTo && !route.redirect) mayRedirect(answer.redirectedTo)
+    route.admission?.breaker.respond()
+    if (route.stop === undefined) return this.#classify(answer, path, headers, route.redirect)
+    answer.discard()
+    return route.stop
+  }
+
+  #checkRedirect(redirect: Redirect, before: Route): Route {
+    const { proxy, exclusion } = redirect
+    if (exclusion !== undefined) return { stop: { kind: 'excluded', reason: exclusion, redirect } }
+    const limit = this.#rateLimitOf(proxy)
+    if (limit !== undefined) {
+      const reason = 'it redirects to a server that wants fewer requests'
+      return { stop: { ...limit, reason, redirect } }
+    }
+    if (before.admission !== undefined) return { ...before, redirect }
+    const breaker = this.#redirectBreakers.get(proxy.url) ?? new UpstreamHealth()
+    this.#redirectBreakers.set(proxy.url, breaker)
+    const ticket = breaker.admit(this.#parts.clock.nowMs())
+    if (ticket !== undefined) return { redirect, admission: { breaker, ticket } }
+    const reason = 'it redirects to a server that does not respond'
+    return { stop: { kind: 'paused', reason, by: breaker, redirect } }
+  }
+
+  async #classify(
+    answer: RemoteAnswer,
+    path: string,
+    headers: RequestHeaders,
+    redirect: Redirect | undefined,
+  ): Promise<Exchange> {
+    const { clock, healthOf, sleep } = this.#parts
+    const proxy = redirect?.proxy ?? this.#proxy
+    const context = { proxy, path, headers }
+    const kind = classify(answer, context)
+    if (kind === 'found') return { kind, response: answer, redirect }
+    if (kind === 'not-found') {
+      answer.discard()
+      return { kind, response: answer, redirect }
+    }
+    if (kind === 'rate-limited') {
+      healthOf(proxy).rest(clock.nowMs(), retryAfterMsOf(answer, clock.nowMs()))
+    }
+    const response = { ...answer, explanation: await readExplanation(answer, sleep) }
+    return { kind: classify(response, context), response, redirect }
+  }
+
+  #rateLimitOf(proxy: ProxyRepository): Paused | undefined {
+    const health = this.#parts.healthOf(proxy)
+    if (health.state(this.#parts.clock.nowMs()).kind !== 'rests') return undefined
+    return { kind: 'paused', reason: 'it wants fewer requests', by: health }
+  }
+}
+
+export function showsOutage(exchange: Exchange): boolean {
+  if (exchange.kind === 'no-response') return true
+  return exchange.kind === 'failed' && isOutage(exchange.response)
+}
+
+function notifyingAtEnd(answer: RemoteAnswer, onEnd: () => void): RemoteAnswer {
+  let hasEnded = false
+  const end = () => {
+    hasEnded = true
+    onEnd()
+  }
+  async function* body(): AsyncGenerator<Uint8Array> {
+    try {
+      yield* answer.body
+    } finally {
+      end()
+    }
+  }
+  const discard = () => {
+    if (!hasEnded) answer.discard()
+    end()
+  }
+  return { ...answer, body: body(), discard }
+}

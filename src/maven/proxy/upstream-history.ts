@@ -1,0 +1,78 @@
+import type { UpstreamStatus } from '../../api-types/repositories.ts'
+import type { Clock } from '../../base/clock.ts'
+import type { ProxyRepository } from '../repositories/repository.ts'
+import { hasCredentials } from './classification.ts'
+import type { Failure } from './upstream-refusal.ts'
+
+/**
+ * `unchanged` only answers conditional requests. `looped`: the upstream has asked us for the same
+ * file.
+ */
+export type Fetched = 'taken' | 'absent' | 'unchanged' | 'looped'
+
+/** `outdated`: the client got an old copy instead. */
+type Outcome = Fetched | 'failed' | 'refused' | 'outdated'
+
+export type UpstreamHistoryParts = {
+  readonly clock: Clock
+  readonly count: (labels: { readonly repository: string; readonly outcome: Outcome }) => void
+}
+
+/** Enough to see whether one file or the whole server is at fault. */
+const ERRORS_MAX = 10
+
+/** The request counts and the latest errors of an upstream on this node. */
+export class UpstreamHistory {
+  readonly #parts: UpstreamHistoryParts
+  readonly #proxy: ProxyRepository
+  readonly #requests: Record<string, number> = {}
+  /** The latest first. */
+  #errors: UpstreamStatus['errors'] = []
+  #isFailing = false
+
+  constructor(parts: UpstreamHistoryParts, proxy: ProxyRepository) {
+    this.#parts = parts
+    this.#proxy = proxy
+  }
+
+  get report(): Pick<UpstreamStatus, 'requests' | 'errors' | 'isFailing'> {
+    return { requests: { ...this.#requests }, errors: this.#errors, isFailing: this.#isFailing }
+  }
+
+  count(outcome: Outcome): void {
+    this.#requests[outcome] = (this.#requests[outcome] ?? 0) + 1
+    this.#parts.count({ repository: this.#proxy.name, outcome })
+  }
+
+  succeed(path: string, outcome: Fetched): void {
+    this.count(outcome)
+    this.#isFailing = false
+    this.#errors = this.#errors.map((error) =>
+      error.failingPath === path ? { ...error, failingPath: undefined } : error,
+    )
+  }
+
+  /** Records a failure, and returns it with the path in its reason. */
+  fail(path: string, outcome: 'failed' | 'refused', failure: Failure): Failure {
+    this.count(outcome)
+    this.#isFailing = true
+    const reason = `${path}: ${failure.reason}`
+    const text = failure.explanation
+    const error = {
+      timeMs: this.#parts.clock.nowMs(),
+      reason,
+      failingPath: path,
+      ...(text && { explanation: { text, isPrivate: hasCredentials(this.#proxy) } }),
+    }
+    const others = this.#errors.filter((each) => each.reason !== reason)
+    this.#errors = [error, ...others].slice(0, ERRORS_MAX)
+    return { ...failure, reason }
+  }
+
+  /** Returns why requests are paused. */
+  lastFailure(): Failure {
+    const [error] = this.#errors
+    if (error === undefined) return { reason: 'it wants fewer requests' }
+    return { reason: error.reason, explanation: error.explanation?.text }
+  }
+}

@@ -1,0 +1,118 @@
+import { boundedMap } from '../../base/bounded-map.ts'
+import { concat } from '../../base/bytes.ts'
+import type { Digest } from '../../base/ids.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { MetadataPath } from '../model/layout.ts'
+import { type Metadata, storedMetadata } from '../model/metadata/metadata.ts'
+import { parseMetadataHint } from '../model/metadata/metadata-hint.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import { redirectTarget } from '../repositories/redirect-target.ts'
+import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
+import { bytesOf } from '../store/content.ts'
+import type { FactSource } from '../store/facts.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import type { ArrivingFile } from './arriving-file.ts'
+import type { OfflineAnswers } from './offline-answers.ts'
+import { placeOf, type UpstreamCopies } from './upstream-copies.ts'
+
+type UpstreamMetadataParts = {
+  readonly store: ArtifactStore
+  readonly facts: FactSource
+  readonly repositories: Repositories
+  readonly copies: UpstreamCopies
+  readonly offline: OfflineAnswers
+}
+
+/** One upstream's `maven-metadata.xml`, before any rule is applied. */
+export type Listing = {
+  readonly proxy: ProxyRepository
+  readonly metadata: Metadata
+  /** As in the `Origin` of its record. */
+  readonly redirectedTo?: string | undefined
+}
+
+/** Undefined when the upstream has no such file. */
+export type ListingResult = Result<Listing | undefined, Refusal>
+
+/** Parsed metadata that are kept, most of a few kilobytes. */
+const PARSED_MAX = 1_000
+
+type Parsed = { readonly sha256: Digest; readonly metadata: Metadata }
+
+/** Fetches and parses the metadata of single upstreams. */
+export class UpstreamMetadata {
+  readonly #parts: UpstreamMetadataParts
+  readonly #parsed = boundedMap<string, Parsed>(PARSED_MAX)
+
+  constructor(parts: UpstreamMetadataParts) {
+    this.#parts = parts
+  }
+
+  async read(proxy: ProxyRepository, layout: MetadataPath): Promise<ListingResult> {
+    const { copies, repositories } = this.#parts
+    if (proxy.offline) return this.#readOffline(proxy, layout)
+    const opened = await copies.open(proxy, layout)
+    if (!opened.ok) return opened
+    if (opened.value.kind === 'arriving') return readPassedOn(proxy, opened.value)
+    const copy =
+      opened.value.kind === 'copied' ? await this.#readCopy(proxy, layout) : ok(undefined)
+    if (!copy.ok) return copy
+    const target = copy.value
+      ? redirectTarget(repositories, proxy, copy.value.redirectedTo)
+      : copies.excludedBy(proxy, layout)
+    return target?.proxy.offline ? this.#readOffline(proxy, layout) : copy
+  }
+
+  /** Lists the versions that have copies here. */
+  async ofCopies(proxy: ProxyRepository, layout: MetadataPath): Promise<ListingResult> {
+    if (proxy.offline) return this.#readOffline(proxy, layout)
+    const known = await this.#parts.facts.of(proxy.name, layout.artifactDirectory)
+    return known.ok ? ok({ proxy, metadata: storedMetadata(known.value.files) }) : known
+  }
+
+  /** Lists what is here, so that builds resolve ranges to versions that they can get. */
+  async #readOffline(proxy: ProxyRepository, layout: MetadataPath): Promise<ListingResult> {
+    const copy = await this.#readCopy(proxy, layout)
+    if (!copy.ok) return copy
+    const here = await this.#parts.offline.metadata(proxy, layout, copy.value?.metadata)
+    return here.ok ? ok(here.value && { proxy, metadata: here.value }) : here
+  }
+
+  async #readCopy(proxy: ProxyRepository, layout: MetadataPath): Promise<ListingResult> {
+    const { store, copies } = this.#parts
+    const place = placeOf(proxy, layout)
+    const found = await store.file(place)
+    if (!found.ok || found.value === undefined) return found.ok ? ok(undefined) : found
+    const { sums, origin } = found.value.record
+    const redirectedTo = origin?.redirectedTo
+    const key = `${place.partitionKey} ${place.path}`
+    const known = this.#parsed.get(key)
+    if (known?.sha256 === sums.sha256) return ok({ proxy, metadata: known.metadata, redirectedTo })
+    const source = await store.sourceOf(place, found.value)
+    const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
+    const parsed = bytes.ok ? parse(bytes.value) : bytes
+    if (!parsed.ok) return parsed
+    const metadata = parsed.value
+    const before = new Set(known?.metadata.versions)
+    const fresh = metadata.versions.filter((version) => !before.has(version))
+    copies.expect(proxy, layout.artifactDirectory, fresh)
+    this.#parsed.set(key, { sha256: sums.sha256, metadata })
+    return ok({ proxy, metadata, redirectedTo })
+  }
+}
+
+/** Reads metadata for which the disk had no room. */
+async function readPassedOn(
+  proxy: ProxyRepository,
+  { body, redirectedTo }: ArrivingFile,
+): Promise<ListingResult> {
+  const pieces: Uint8Array[] = []
+  for await (const piece of body.read({ start: 0, end: body.sizeBytes })) pieces.push(piece)
+  const parsed = parse(concat(pieces))
+  return parsed.ok ? ok({ proxy, metadata: parsed.value, redirectedTo }) : parsed
+}
+
+function parse(bytes: Uint8Array): Result<Metadata, Refusal> {
+  const parsed = parseMetadataHint(bytes)
+  return parsed.ok ? parsed : err(refusal('corrupt', parsed.error.detail))
+}

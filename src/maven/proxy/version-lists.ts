@@ -1,0 +1,190 @@
+/** Invariant: a repository lists an upstream's version only if it would serve that version's files. */
+import { err, ok, type Result } from '../../base/result.ts'
+import type { MetadataPath } from '../model/layout.ts'
+import { type Metadata, withoutVersions } from '../model/metadata/metadata.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { isSnapshot } from '../model/version.ts'
+import type { DownloadPolicy } from '../policy/download-policy.ts'
+import { redirectTarget } from '../repositories/redirect-target.ts'
+import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
+import type { FactSource } from '../store/facts.ts'
+import type { ArtifactStore } from '../store/store.ts'
+import { collectMetadata, LATE } from './metadata-sources.ts'
+import type { Ownership, Verdict } from './ownership.ts'
+import { placeOf, REFRESH_MS_MAX } from './upstream-copies.ts'
+import type { Listing, UpstreamMetadata } from './upstream-metadata.ts'
+
+export type VersionListsParts = {
+  readonly store: ArtifactStore
+  readonly facts: FactSource
+  readonly repositories: Repositories
+  readonly ownership: Ownership
+  readonly policy: DownloadPolicy
+  readonly sleep: (ms: number) => Promise<void>
+}
+
+type VersionKind = 'release' | 'snapshot'
+
+/** Releases and SNAPSHOTs of one library may come from different upstreams. */
+type Verdicts = Readonly<Record<VersionKind, Verdict>>
+
+type Lists = Result<readonly Metadata[], Refusal>
+
+/** Applies the rules for files to the upstreams' `maven-metadata.xml`. */
+export class VersionLists {
+  readonly #parts: VersionListsParts
+  readonly #metadata: UpstreamMetadata
+
+  constructor(parts: VersionListsParts, metadata: UpstreamMetadata) {
+    this.#parts = parts
+    this.#metadata = metadata
+  }
+
+  async ofUpstreams(proxies: readonly ProxyRepository[], layout: MetadataPath): Promise<Lists> {
+    const before = await this.#judge(proxies, layout)
+    if (!before.ok) return before
+    const listings = await this.#collect(before.value, layout)
+    if (!listings.ok) return listings
+    // Another request may have given the artifact its source in the meantime.
+    const after = listings.value.length > 1 ? await this.#judge(proxies, layout) : before
+    if (!after.ok) return after
+    const ordered = proxies.flatMap((it) => listings.value.find(({ proxy }) => proxy === it) ?? [])
+    return this.#served(ordered, after.value, layout)
+  }
+
+  /** Lists only versions that have copies here, without any request to an upstream. */
+  async ofCopies(proxies: readonly ProxyRepository[], layout: MetadataPath): Promise<Lists> {
+    const verdicts = await this.#judge(proxies, layout)
+    if (!verdicts.ok) return verdicts
+    const { release, snapshot } = verdicts.value
+    const listings: Listing[] = []
+    for (const proxy of proxies.filter((it) => isAsked(release, it) || isAsked(snapshot, it))) {
+      const here = await this.#metadata.ofCopies(proxy, layout)
+      if (!here.ok) return here
+      if (here.value) listings.push({ ...here.value, proxy: { ...proxy, offline: true } })
+    }
+    return this.#served(listings, verdicts.value, layout)
+  }
+
+  async #judge(
+    proxies: readonly ProxyRepository[],
+    layout: MetadataPath,
+  ): Promise<Result<Verdicts, Refusal>> {
+    const judge = (kind: VersionKind) => {
+      const accepting = proxies.filter(({ versions }) => versions === 'any' || versions === kind)
+      return this.#parts.ownership.judge(accepting, layout)
+    }
+    const release = layout.level.kind === 'version' ? ok(NOBODY) : await judge('release')
+    if (!release.ok) return release
+    const snapshot = await judge('snapshot')
+    return snapshot.ok ? ok({ release: release.value, snapshot: snapshot.value }) : snapshot
+  }
+
+  /** Fails without the releases, since a range would then choose a SNAPSHOT, but not vice versa. */
+  async #collect(
+    { release, snapshot }: Verdicts,
+    layout: MetadataPath,
+  ): Promise<Result<readonly Listing[], Refusal>> {
+    const { store, sleep } = this.#parts
+    const reads = new Map<ProxyRepository, ReturnType<UpstreamMetadata['read']>>()
+    const hasCopy = async (proxy: ProxyRepository) => {
+      const copy = await store.file(placeOf(proxy, layout))
+      return copy.ok && copy.value !== undefined
+    }
+    const deadline = () => sleep(REFRESH_MS_MAX)
+    const sourcesFor = (oneKind: Verdicts) => ({
+      hasCopy,
+      deadline,
+      read: async (proxy: ProxyRepository) => {
+        const reading = reads.get(proxy) ?? this.#metadata.read(proxy, layout)
+        reads.set(proxy, reading)
+        const read = await reading
+        // A list without this kind of version must not hide the failure of another upstream.
+        const isUseless = read.ok && read.value && !this.#offered(read.value, [], oneKind)
+        return isUseless ? ok(undefined) : read
+      },
+    })
+    const releases = await collectMetadata(release, sourcesFor({ release, snapshot: NOBODY }))
+    if (!releases.ok || snapshot.asked.length === 0) return releases
+    const collecting = collectMetadata(snapshot, sourcesFor({ release: NOBODY, snapshot }))
+    if (releases.value.length === 0) return collecting
+    // With a copy, `collectMetadata` keeps the deadline itself, and falls back to that copy.
+    const isCached = (await Promise.all(snapshot.asked.map(hasCopy))).includes(true)
+    const late = isCached ? [] : [deadline().then(() => err(LATE))]
+    const snapshots = await Promise.race([collecting, ...late])
+    return snapshots.ok ? ok([...new Set([...releases.value, ...snapshots.value])]) : releases
+  }
+
+  async #served(all: readonly Listing[], verdicts: Verdicts, layout: MetadataPath): Promise<Lists> {
+    const { policy, facts } = this.#parts
+    const lists: Metadata[] = []
+    const tooNew = new Set<string>()
+    const storedEarlier = new Set<string>()
+    for (const listing of all) {
+      const offered = this.#offered(listing, all, verdicts)
+      if (offered === undefined) continue
+      const { proxy } = listing
+      const known = await facts.of(proxy.name, layout.artifactDirectory)
+      if (!known.ok) return known
+      const { files } = known.value
+      const redirectedTo = listing.redirectedTo ?? (await this.#redirectOf(proxy, layout, files))
+      const old = await policy.listedByUpstream(proxy, layout, offered, redirectedTo)
+      lists.push(old)
+      if (all.length === 1) break
+      // The first member with a copy decides, even if another member would serve the version.
+      const served = new Set([...old.versions, ...storedEarlier])
+      for (const version of offered.versions) if (!served.has(version)) tooNew.add(version)
+      for (const { baseVersion } of files) storedEarlier.add(baseVersion)
+    }
+    return ok(lists.map((list) => withoutVersions(list, (version) => tooNew.has(version))))
+  }
+
+  /** Keeps the kinds of version that are fetched through this proxy. Undefined if nothing is left. */
+  #offered(listing: Listing, all: readonly Listing[], verdicts: Verdicts): Metadata | undefined {
+    const { proxy, metadata, redirectedTo } = listing
+    const offers = (kind: VersionKind) => {
+      if (!isAsked(verdicts[kind], proxy)) return false
+      const url = metadata.versions.length > 0 ? sampleFile(redirectedTo, kind) : redirectedTo
+      const target = redirectTarget(this.#parts.repositories, proxy, url)
+      if (target === undefined) return true
+      const original = all.find((each) => each.proxy.name === target.proxy.name)
+      const isDuplicate = original !== undefined && isAsked(verdicts[kind], original.proxy)
+      return target.exclusion === undefined && !isDuplicate
+    }
+    const hasReleases = offers('release')
+    const hasSnapshots = offers('snapshot')
+    if (!hasReleases && !hasSnapshots) return undefined
+    const offered = withoutVersions(
+      metadata,
+      (it) => !(isSnapshot(it) ? hasSnapshots : hasReleases),
+    )
+    const isEmptied = offered !== metadata && offered.versions.length + offered.plugins.length === 0
+    return isEmptied ? undefined : offered
+  }
+
+  /** Finds where the latest file was redirected to, if a `min_age` could depend on that. */
+  async #redirectOf(
+    proxy: ProxyRepository,
+    layout: MetadataPath,
+    files: readonly { readonly path: string; readonly timeMs: number }[],
+  ): Promise<string | undefined> {
+    const { repositories, store } = this.#parts
+    const matters = repositories.proxies().some((it) => it.minAge && it.name !== proxy.name)
+    if (!matters || files.length === 0) return undefined
+    const { path } = files.reduce((a, b) => (a.timeMs > b.timeMs ? a : b))
+    const copy = await store.file({ ...placeOf(proxy, layout), path })
+    return copy.ok ? copy.value?.record.origin?.redirectedTo : undefined
+  }
+}
+
+const NOBODY: Verdict = { asked: [], isSourceKnown: false, spared: [] }
+
+function isAsked({ asked }: Verdict, proxy: ProxyRepository): boolean {
+  return asked.some(({ name }) => name === proxy.name)
+}
+
+/** Turns the URL of a version list into that of a POM, to which the rules for files apply. */
+function sampleFile(listUrl: string | undefined, kind: VersionKind): string | undefined {
+  const version = kind === 'release' ? '1' : '1-SNAPSHOT'
+  return listUrl?.replace(/([^/]+)\/[^/]+$/, `$1/${version}/$1-${version}.pom`)
+}

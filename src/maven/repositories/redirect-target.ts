@@ -1,0 +1,47 @@
+/** Finds the proxy whose rules apply when another proxy's upstream redirects into its URL. */
+import { type LayoutPath, parseLayout } from '../model/layout.ts'
+import type { ProxyRepository, Repositories } from './repository.ts'
+import { reasonNotToAsk } from './upstream-policy.ts'
+
+export type RedirectTarget = {
+  readonly proxy: ProxyRepository
+  /** Why that proxy would not request the file, as a clause. */
+  readonly exclusion: string | undefined
+}
+
+/**
+ * Returns the proxy with the longest URL above `url`, unless that is `from` itself. Among proxies
+ * of the same URL, the first that would request the file wins.
+ */
+export function redirectTarget(
+  repositories: Pick<Repositories, 'proxies'>,
+  from: ProxyRepository,
+  url: string | undefined,
+): RedirectTarget | undefined {
+  if (url === undefined) return undefined
+  const location = locationOf(url)
+  const matches = repositories.proxies().flatMap((proxy) => {
+    const base = locationOf(`${proxy.url}/`)
+    return location.startsWith(base) ? { proxy, path: location.slice(base.length) } : []
+  })
+  const shortest = Math.min(...matches.map(({ path }) => path.length))
+  const nearest = matches.filter(({ path }) => path.length === shortest)
+  if (nearest.some(({ proxy }) => proxy.name === from.name)) return undefined
+  const targets = nearest.map(({ proxy, path }) => {
+    return { proxy, exclusion: exclusionOf(proxy, parseLayout(path)) }
+  })
+  return targets.find(({ exclusion }) => exclusion === undefined) ?? targets[0]
+}
+
+function exclusionOf(proxy: ProxyRepository, layout: LayoutPath): string | undefined {
+  const file = layout.kind === 'checksum' ? layout.target : layout
+  return reasonNotToAsk(proxy, file) ?? (proxy.offline ? 'it is offline' : undefined)
+}
+
+/** Normalizes a URL to host and path, so that another spelling does not bypass a rule. */
+function locationOf(url: string): string {
+  if (!URL.canParse(url)) return url
+  const { host, pathname } = new URL(url)
+  const path = pathname.replace(/%[2-7][0-9a-f]/gi, decodeURIComponent).replace(/\/+/g, '/')
+  return host.replace(/\.(?=:|$)/, '') + path
+}
