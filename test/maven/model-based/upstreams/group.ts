@@ -1,0 +1,94 @@
+/** The real repository with a group of all stand-ins, in virtual time. */
+import { buffer } from 'node:stream/consumers'
+import { setImmediate as turn } from 'node:timers/promises'
+import { onTestFinished } from 'vitest'
+import { parseLayout } from '../../../../src/maven/model/layout.ts'
+import { proxySettings } from '../../../../src/maven/repositories/repository.ts'
+import { pieces } from '../../../../src/maven/store/content.ts'
+import { VirtualClock } from '../../../twin/clock.ts'
+import { openRepository } from '../../fixture.ts'
+import { LATENCY_MS, Network, urlOf } from './network.ts'
+import { filePath, listPath, SERVERS } from './stand-ins.ts'
+
+export const TODAY_MS = Date.UTC(2024, 0, 2)
+export const DENIED_GROUP = 'org.denied'
+
+const SETTINGS = {
+  central: { deny: [DENIED_GROUP], minAge: '7d' },
+  snapshots: { versions: 'snapshot' },
+  vendor: { versions: 'any' },
+}
+
+/** Storage takes turns of the event loop, and should take little virtual time. */
+const TURNS_PER_TICK = 8
+
+export async function openGroup(members = SERVERS, changes = {}) {
+  const platform = await openRepository('release')
+  onTestFinished(() => platform.close())
+  const clock = new VirtualClock()
+  const network = new Network(clock)
+  const start = (settings) => {
+    const proxies = SERVERS.map((name) => [
+      name,
+      proxySettings({ url: urlOf(name), ...SETTINGS[name], ...settings[name] }),
+    ])
+    const repositories = { ...Object.fromEntries(proxies), public: { type: 'group', members } }
+    return platform.startCore({
+      remotes: network,
+      clock: { nowMs: () => TODAY_MS + clock.nowMs() },
+      runtime: { sleep: (ms) => clock.sleep(ms) },
+      configuration: { repositories },
+    })
+  }
+  let core = start(changes)
+
+  return {
+    clock,
+    network,
+    standIns: network.standIns,
+    core: () => core,
+    restart(settings) {
+      core = start(settings)
+    },
+
+    /** Lets virtual time pass until the work has ended. */
+    async run(work) {
+      let hasEnded = false
+      void Promise.allSettled([work]).then(() => {
+        hasEnded = true
+      })
+      while (!hasEnded) {
+        for (let count = 0; count < TURNS_PER_TICK; count++) await turn()
+        await clock.advance(LATENCY_MS)
+      }
+      return work
+    },
+
+    /** Resolves with the server that has published the POM, or the kind of the refusal. */
+    async pom(library, version, from = 'public') {
+      const { reader, repositories, blobs } = core
+      const layout = parseLayout(filePath(library, version))
+      const opened = await reader.open(repositories.find(from).value, layout)
+      if (!opened.ok) return opened.error.kind
+      const file = opened.value
+      const body =
+        file.kind === 'arriving'
+          ? file.body.read({ start: 0, end: file.sizeBytes })
+          : pieces(blobs, (await reader.source(file)).value)
+      return /<name>(\w+)/.exec(String(await buffer(body)))?.[1] ?? 'garbage'
+    },
+
+    /** Resolves with the listed versions, or the kind of the refusal. A 404 lists nothing. */
+    async versions(library, from = 'public') {
+      const { reader, repositories } = core
+      const layout = parseLayout(listPath(library))
+      const list = await reader.metadata(repositories.find(from).value, layout)
+      if (!list.ok) return list.error.kind === 'not-found' ? [] : list.error.kind
+      return (
+        Buffer.from(list.value.bytes)
+          .toString()
+          .match(/(?<=<version>)[^<]+/g) ?? []
+      )
+    },
+  }
+}

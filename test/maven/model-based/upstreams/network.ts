@@ -1,0 +1,55 @@
+/** The network to the stand-ins, in virtual time: latency, a connection limit, and faults. */
+import { streamOf } from '../../../../src/base/bytes.ts'
+import { err, ok } from '../../../../src/base/result.ts'
+import { Semaphore } from '../../../../src/base/semaphore.ts'
+import type { VirtualClock } from '../../../twin/clock.ts'
+import { SERVERS, StandIns } from './stand-ins.ts'
+
+export const LATENCY_MS = 50
+
+/** As in `HttpRemotes`. */
+const CONNECTIONS_MAX = 20
+const TIMEOUT_MS = 10_000
+
+export const urlOf = (server) => `https://${server}.invalid/maven2`
+
+export class Network {
+  readonly standIns = new StandIns(urlOf)
+  readonly requests = []
+  /** By server: returns a reply, `reset`, `hang`, or undefined for the normal response. */
+  readonly faults = new Map()
+  readonly #clock: VirtualClock
+  readonly #pools = new Map(
+    SERVERS.map((it) => [urlOf(it), new Semaphore(CONNECTIONS_MAX, Infinity)]),
+  )
+
+  constructor(clock: VirtualClock) {
+    this.#clock = clock
+  }
+
+  get(remote, path) {
+    return this.#pools.get(remote.url).take(() => this.#follow(remote, path))
+  }
+
+  async #follow(remote, path, redirectedTo?) {
+    const [server] = new URL(redirectedTo ?? remote.url).hostname.split('.')
+    this.requests.push({ server, path })
+    const reply = this.faults.get(server)?.(path) ?? this.standIns.respond(server, path)
+    await this.#clock.sleep(reply === 'hang' ? TIMEOUT_MS : LATENCY_MS)
+    if (typeof reply === 'string') return err({ kind: 'no-answer', reason: reply })
+    const { status = 200, headers = {}, body = '' } = reply
+    if (headers.location === undefined) {
+      return ok({
+        status,
+        headers,
+        redirectedTo,
+        body: streamOf([Buffer.from(body)]),
+        discard() {},
+      })
+    }
+    if (remote.mayRedirect?.(headers.location) === false) {
+      return err({ kind: 'no-answer', reason: 'its redirect is not allowed' })
+    }
+    return this.#follow(remote, path, headers.location)
+  }
+}

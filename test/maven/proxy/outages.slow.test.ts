@@ -1,0 +1,115 @@
+/** Pauses, redirects and merged lists, with concurrent requests in virtual time. */
+import { expect, test } from 'vitest'
+import { openGroup, TODAY_MS } from '../model-based/upstreams/group.ts'
+
+const LIB = 'org.lib:lib'
+const LIMITED = { status: 429, headers: { 'retry-after': '1800' } }
+
+test('a 429 stops the requests that are queued, until a reset', async () => {
+  const { standIns, network, run, pom, core } = await openGroup(['central'])
+  network.faults.set('central', () => LIMITED)
+  const all = Array.from({ length: 100 }, (_, version) => pom(LIB, `${version}`))
+  expect(new Set(await run(Promise.all(all)))).toEqual(new Set(['unavailable']))
+  expect(network.requests).toHaveLength(20)
+  network.faults.clear()
+  standIns.publish('central', LIB, '1')
+  core().proxies.reset('central')
+  expect(await run(pom(LIB, '1'))).toBe('central')
+})
+
+test('files that are rejected unread give their connections back', async () => {
+  const { standIns, network, run, pom } = await openGroup(['central'])
+  network.faults.set('central', () => ({ headers: { 'content-length': '9000000000' } }))
+  await run(Promise.all(Array.from({ length: 30 }, (_, version) => pom(LIB, `${version}`))))
+  network.faults.clear()
+  standIns.publish('central', LIB, '1')
+  expect(await run(pom(LIB, '1'))).toBe('central')
+})
+
+test('nobody waits for a long outage, or while there is an older copy', async () => {
+  const { standIns, network, run, pom, versions, clock } = await openGroup(['mixed'])
+  standIns.publish('mixed', LIB, '1')
+  await run(versions(LIB))
+  await clock.advance(2 * 60 * 60_000)
+  network.faults.set('mixed', () => 'reset')
+  const soon = (work) => run(Promise.race([work, clock.sleep(1_000)]))
+  expect(await soon(versions(LIB))).toEqual(['1'])
+  await run(pom(LIB, '1'))
+  expect(await soon(pom(LIB, '2'))).toBe('unavailable')
+})
+
+test.each(['portal', 'central'])(
+  'a 429 of Central through %s pauses both routes, but no plugin',
+  async (route) => {
+    const { standIns, network, run, pom } = await openGroup()
+    network.faults.set('central', () => LIMITED)
+    for (const from of [route, 'portal', 'central']) {
+      expect(await run(pom(LIB, '1', from))).toBe('unavailable')
+    }
+    expect(network.requests.filter(({ server }) => server === 'central')).toHaveLength(1)
+    standIns.publish('portal', 'org.lib:plugin', '1')
+    expect(await run(pom('org.lib:plugin', '1', 'portal'))).toBe('portal')
+  },
+)
+
+test.each([
+  [{ offline: true }, 'withheld'],
+  [{ allow: ['org.other'] }, 'not-found'],
+  [{ versions: 'snapshot' }, 'not-found'],
+])('a redirect obeys %j, and later members are still asked', async (central, refusal) => {
+  const { standIns, network, run, pom, versions } = await openGroup(['portal', 'mixed'], {
+    central,
+  })
+  standIns.publish('central', LIB, '1')
+  standIns.publish('mixed', 'org.lib:other', '1')
+  expect(await run(pom(LIB, '1'))).toBe(refusal)
+  expect(await run(pom('org.lib:other', '1'))).toBe('mixed')
+  expect(network.requests.map(({ server }) => server)).not.toContain('central')
+  expect(await run(versions(LIB))).toEqual([])
+})
+
+test('redirects to a silent Central are paused, and resume within 15 seconds', async () => {
+  const { standIns, network, run, pom, clock } = await openGroup(['portal', 'central'])
+  standIns.publish('central', LIB, '1')
+  network.faults.set('central', () => 'reset')
+  for (let count = 0; count < 10; count++) expect(await run(pom(LIB, '1'))).toBe('unavailable')
+  expect(network.requests.filter(({ server }) => server === 'central')).toHaveLength(4)
+  network.faults.clear()
+  await clock.advance(15_000)
+  expect(await run(pom(LIB, '1'))).toBe('central')
+})
+
+test('a rule also holds for copies that a redirect has brought before it was set', async () => {
+  const group = await openGroup(['portal'], { central: { minAge: undefined } })
+  group.standIns.publish('central', LIB, '1', { timeMs: TODAY_MS })
+  expect(await group.run(group.pom(LIB, '1'))).toBe('central')
+  group.restart({})
+  expect(await group.run(group.pom(LIB, '1'))).toBe('blocked')
+  group.restart({ central: { minAgeExempt: [`${LIB}:1`] } })
+  expect(await group.run(group.pom(LIB, '1'))).toBe('central')
+})
+
+test('a version that is too new is not listed for a later upstream either', async () => {
+  const { standIns, run, pom, versions } = await openGroup(['central', 'mixed'])
+  for (const server of ['central', 'mixed']) {
+    standIns.publish(server, LIB, '1')
+    standIns.publish(server, LIB, '2', { timeMs: TODAY_MS })
+  }
+  expect(await run(versions(LIB))).toEqual(['1'])
+  expect(await run(pom(LIB, '2'))).toBe('blocked')
+})
+
+test.each([
+  ['ten minutes after the first file', 11, true],
+  ['if its list came after the first file', 0, false],
+])('a second upstream adds no version %s', async (_, minutes, isListedFirst) => {
+  const { standIns, run, pom, versions, clock } = await openGroup(['vendor', 'mixed'])
+  standIns.publish('vendor', LIB, '1')
+  standIns.publish('mixed', LIB, '99')
+  if (isListedFirst) await run(versions(LIB))
+  expect(await run(pom(LIB, '1'))).toBe('vendor')
+  await clock.advance(minutes * 60_000)
+  await run(versions(LIB, 'mixed'))
+  expect(await run(versions(LIB))).toEqual(['1'])
+  expect(await run(pom(LIB, '99'))).toBe('not-found')
+})
