@@ -53,6 +53,8 @@ export const EXAMPLES: readonly string[] = [
   'aether repo cleanup snapshots --dry-run',
   'aether repo remove partner',
   'aether repo evict partner',
+  'aether repo test partner',
+  'aether repo reset central',
   'aether config export > company.toml',
   'aether config plan company.toml',
   'aether config apply company.toml',

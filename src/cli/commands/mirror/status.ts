@@ -18,7 +18,11 @@ export async function status({ server }: Session): Outcome {
   const lines =
     remotes.length === 0
       ? ['No repository of another server is known here: aether repo add central']
-      : [plainTable(HEADINGS, remotes.map(rowOf)), ...remotes.flatMap(troubleOf)]
+      : [
+          plainTable(HEADINGS, remotes.map(rowOf)),
+          ...remotes.flatMap(missingStatusOf),
+          ...remotes.flatMap(troubleOf),
+        ]
   if (silent.length > 0) {
     const names = silent.map(plain).join(', ')
     lines.push('', `Without the figures of ${names}, which did not answer: aether cluster status`)
@@ -46,6 +50,10 @@ function stateOf(upstream: UpstreamSummary): string {
   const pause = waitMs === undefined ? '' : ` for ${Math.ceil(waitMs / 1_000)} s`
   const where = on === undefined || state === 'ok' ? '' : ` on ${on.join(', ')}`
   return `${state === 'blocked' ? 'BLOCKED' : shownState(upstream)}${pause}${where}`
+}
+
+function missingStatusOf({ name, missingStatus = 404 }: UpstreamSummary): readonly string[] {
+  return missingStatus === 404 ? [] : [plain(`${name} returns ${missingStatus} for missing files.`)]
 }
 
 /** Older errors are in `--json`. */

@@ -28,6 +28,7 @@ import type { Outcome, Session } from '../../session/session.ts'
 import { refusalPreview } from '../advisories/refusal-preview.ts'
 import { cleanup } from '../lifecycle/cleanup.ts'
 import { type RepoFlags, settingsOf } from './repo-settings.ts'
+import { testNewUpstream } from './repo-upstream.ts'
 import { warnOfUnreadMembers } from './unread-members.ts'
 
 /** `aether repo add central`: at the address that Maven on this machine uses, or at `--url`. */
@@ -54,10 +55,9 @@ export async function repoAdd(
   const added = await warnOfUnreadMembers('public', session, add)
   if (!added.ok) return added
   warnOf([added.value], session)
-  return ok({
-    data: added.value,
-    text: textOfAdded(added.value, await publicUrlOf(server), joinsPublic),
-  })
+  const upstreamTest = type === 'proxy' ? await testNewUpstream(name, session) : undefined
+  const data = { ...added.value, upstreamTest }
+  return ok({ data, text: textOfAdded(added.value, await publicUrlOf(server), joinsPublic) })
 }
 
 function impliedType({ members, size }: RepoFlags): string {

@@ -50,6 +50,14 @@ export function defineRepo(
     .description('show how the upstreams of proxies answer, and how much of them is here')
     .action(() => run(async (session) => (await import('../mirror/status.ts')).status(session)))
   repo
+    .command('test <name>')
+    .description('send one request to the upstream of a proxy, and name the cause if it fails')
+    .action((name: string) => run(async (session) => (await upstream()).repoTest(name, session)))
+  repo
+    .command('reset <name>')
+    .description('reset the circuit breaker and the negative cache of a proxy on all nodes')
+    .action((name: string) => run(async (session) => (await upstream()).repoReset(name, session)))
+  repo
     .command('remove <name>')
     .description(
       'stop using a repository of another server, or remove an empty one, a group or a build cache',
@@ -76,6 +84,10 @@ function withSettings(command: Command): Command {
 }
 
 const ARGUMENTS: Partial<Record<Setting['type'], string>> = { integer: 'number', duration: 'time' }
+
+function upstream(): Promise<typeof import('./repo-upstream.ts')> {
+  return import('./repo-upstream.ts')
+}
 
 function admin(): Promise<typeof import('./repo-admin.ts')> {
   return import('./repo-admin.ts')

@@ -18,16 +18,20 @@ export async function why(artifact: string, { server, repository = 'public' }: S
   if (!/^[^:]+:[^:]+:[^:]+$/.test(artifact)) {
     return err(badUsage(`"${artifact}" is not group:artifact:version`))
   }
-  const source = await callRepository(server, explainArtifact, { artifact, repository })
+  const input = { artifact, repository, withErrors: true }
+  const source = await callRepository(server, explainArtifact, input)
   if (!source.ok) return source
-  const { blocked, refused = [] } = source.value
+  const { blocked, refused = [], errors = [] } = source.value
+  const failures = errors.map(
+    (error) => `${error.repository} failed on ${showTime(error.timeMs)} UTC: ${error.reason}`,
+  )
   const block = blocked
     ? [`No build gets it: ${blocked.target} is blocked (${blocked.reason}).`]
     : []
   const deleted = source.value.found === undefined ? await findDeletion(artifact, server) : []
   return ok({
     data: source.value,
-    text: [textOf(source.value), deleted, block, refused].flat().map(plain).join('\n'),
+    text: [textOf(source.value), failures, deleted, block, refused].flat().map(plain).join('\n'),
   })
 }
 

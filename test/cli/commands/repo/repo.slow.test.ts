@@ -299,7 +299,7 @@ test.each([
 describe('the address of central', () => {
   /** As `repo list` has it after `repo add central`, which is then undone. */
   async function found(): Promise<string> {
-    const added = await repo('add', 'central', '--json')
+    const added = await repo('add', 'central', '--offline', '--json')
     await repo('remove', 'central')
     const { url, error } = JSON.parse(added.stdout) as { url?: string; error?: { message: string } }
     return url ?? error?.message ?? ''

@@ -1,0 +1,41 @@
+import { resetUpstream, testUpstream, type UpstreamTest } from '../../../api-types/repositories.ts'
+import { err, ok } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
+import { callRepository } from '../../../client/api.ts'
+import { refused } from '../../../client/failure.ts'
+import { plain } from '../../../client/plain.ts'
+import { warn } from '../../output/warn.ts'
+import type { Outcome, Session } from '../../session/session.ts'
+
+/** `aether repo test central` */
+export async function repoTest(name: string, { server }: Session): Outcome {
+  const tested = await callRepository(server, testUpstream, { name })
+  if (!tested.ok) return tested
+  const goOnline = `aether repo set ${shellWord(name)} --no-offline`
+  const { result, message, advice = goOnline } = tested.value
+  if (result !== 'reachable') return err(refused(plain(message), plain(advice)))
+  return ok({ data: tested.value, text: plain(message) })
+}
+
+/** `aether repo reset central` */
+export async function repoReset(name: string, { server }: Session): Outcome {
+  const reset = await callRepository(server, resetUpstream, { name })
+  if (!reset.ok) return reset
+  const text = `Reset the circuit breaker and the negative cache of ${name}. Maven itself remembers what was missing: run it with -U.`
+  return ok({ data: reset.value, text })
+}
+
+/** Warns if the upstream of a proxy that was just added does not work. */
+export async function testNewUpstream(
+  name: string,
+  session: Session,
+): Promise<UpstreamTest | undefined> {
+  const tested = await callRepository(session.server, testUpstream, { name })
+  if (!tested.ok) {
+    warn(session, `${name}: Its upstream could not be tested: aether repo test ${shellWord(name)}`)
+    return undefined
+  }
+  const { result, message, advice } = tested.value
+  if (result === 'failed') warn(session, `${name}: ${message} ${advice}`)
+  return tested.value
+}
