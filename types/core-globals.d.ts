@@ -25,6 +25,7 @@ declare class URLSearchParams {
   has(name: string): boolean
 }
 declare class URL {
+  static canParse(url: string): boolean
   constructor(url: string)
   readonly host: string
   readonly hostname: string
