@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { IMPOSSIBLE_PATH } from '../../src/maven/proxy/upstream-probe.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
 import { Upstream } from '../fixture/upstream.ts'
 import { pomOf } from '../maven/dependencies/poms.ts'
@@ -73,6 +74,13 @@ test('adds, changes and removes an upstream', async () => {
   await fill(page, { URL: upstream.url, 'User name': 'acme', Password: 'secret' })
   await press(page, 'Add')
   await page.getByRole('heading', { name: 'vendor' }).waitFor()
+  await see(page, 'is reachable')
+  upstream.answer(IMPOSSIBLE_PATH, { status: 401, body: JSON.stringify({ message: MARKUP }) })
+  await press(page, 'Test connection')
+  await see(page, `it answers 401: "${MARKUP}"`)
+  await checkPage(page, 'repository-test')
+  await press(page, 'Reset')
+  await see(page, 'Reset the circuit breaker')
 
   expect(await admin.status(`vendor/${found}`)).toBe(200)
   await submit(page, 'Edit settings', {

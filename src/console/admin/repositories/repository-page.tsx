@@ -16,6 +16,7 @@ import { HostedSize } from './hosted-size.tsx'
 import { EditRepositoryButton } from './repository-forms.tsx'
 import { formSettings, textOf } from './settings.ts'
 import { UpstreamCard } from './upstream-card.tsx'
+import { UpstreamTestCard } from './upstream-test.tsx'
 import { useRepositories } from './use-repositories.ts'
 import { useWarningsOfChange, Warnings } from './warnings.tsx'
 
@@ -54,6 +55,9 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
                 <Notice>It is declared in the nodes’ aether.toml, and is changed there.</Notice>
               )}
               <Warnings warnings={[...warnings]} />
+              {repository.type === 'proxy' && (
+                <UpstreamTestCard key={name} name={name} onReset={listed.reload} />
+              )}
               {upstream && <UpstreamCard upstream={upstream} />}
               <Card
                 title="Settings"
