@@ -53,22 +53,53 @@ const Checks = {
 }
 export type StageChecks = Infer<z.ZodMiniObject<typeof Checks>>
 
+export const DEFAULT_DESTINATION = 'releases'
+
+/** Names of tokens, `user:<name>` or `trust:<rule>`. */
+const Named = z._default(
+  z.array(z.string().check(z.minLength(1), z.maxLength(300))).check(z.maxLength(NAMED_MAX)),
+  [],
+)
+
 export const openStage = adminSpec({
   name: 'open-stage',
   description: 'Open a stage, to which a build deploys a release that is then published as a whole',
   right: 'deploy:somewhere',
   audit: { action: 'open-stage' },
-  input: z.strictObject({
-    repository: z._default(z.string(), 'releases'),
-    /** Names of tokens, `user:<name>` or `trust:<rule>`. */
-    with: z._default(
-      z.array(z.string().check(z.minLength(1), z.maxLength(300))).check(z.maxLength(NAMED_MAX)),
-      [],
-    ),
-  }),
+  input: z.strictObject({ repository: z._default(z.string(), DEFAULT_DESTINATION), with: Named }),
   output: Stage,
   aliases: [{ method: 'POST', path: '/stages', status: 201 }],
 })
+
+export const openStageRun = adminSpec({
+  name: 'open-stage-run',
+  description: 'Open a stage for a build whose uploads carry its marker',
+  right: 'deploy:somewhere',
+  audit: { action: 'open-stage' },
+  input: z.strictObject({
+    /** If absent, the first upload chooses the destination. */
+    repository: z.optional(z.string()),
+    with: Named,
+  }),
+  output: z.extend(Stage, {
+    /** The repositories for which the caller may stage a release. */
+    destinations: z.array(z.string()),
+  }),
+})
+export type StageRun = Infer<typeof openStageRun.output>
+
+export const listOutsideReleases = adminSpec({
+  name: 'outside-releases',
+  description: 'List what the caller has released outside a stage since it was opened',
+  right: 'deploy:somewhere',
+  readOnly: true,
+  input: z.strictObject({ id: Id }),
+  output: z.object({
+    releases: z.array(z.object({ repository: z.string(), artifact: z.string() })),
+    hasMore: z.boolean(),
+  }),
+})
+export type OutsideReleases = Infer<typeof listOutsideReleases.output>
 
 export const listStages = adminSpec({
   name: 'stages',

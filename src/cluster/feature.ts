@@ -118,6 +118,8 @@ export const FEATURES = {
   'artifact-events': 7,
   /** Stages, which need a node to tell of backups. Older ones ignore what `promote` reserves. */
   stages: 7,
+  /** The marker of a `stage run`. Older nodes would reject its token, or release its uploads. */
+  'stage-runs': 8,
   /** The space `claims`, and `isBrought` in records. Written at once: older nodes ignore both. */
   claims: 7,
   /** The request `locations`. The space of that name is written at once: older nodes never read it. */

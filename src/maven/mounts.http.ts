@@ -27,7 +27,7 @@ export function mountAll(core: Core, { catalog, mirror, caches }: Features): voi
   // A node of release 0.2.0 does not tell its address.
   const rootUrlOf = context.rootUrlOf ?? (({ headers }) => `http://${headers.host}`)
   const maven = new MavenHttp(core)
-  const files = new StageHttp({ ...core, maven }).before(recorded(maven.handle, mirror))
+  const files = new StageHttp({ ...core, maven }, recorded(maven.handle, mirror)).handle
   const repository = new BuildCacheHttp({ caches, repositories, blobs }).before(files)
   const nexus = oldUrlHandler(repository, new ComponentHttp({ ...core, search, rootUrlOf }).handle)
   const contents = new JarContentsHttp({ ...core, jars, tickets: details.tickets })

@@ -1,3 +1,6 @@
+import type { Unavailable } from '../base/port.ts'
+import type { Result } from '../base/result.ts'
+
 /** The audit log, as a service writes to it. Events about artifacts also trigger webhooks. */
 export type AuditRecorder = {
   /** Resolves when the event is stored, or when that has failed once: then it is retried. */
@@ -9,6 +12,8 @@ export type AuditRecorder = {
    * stored. Absent on nodes up to 0.4.0, which ignore stamps too.
    */
   confirm?(): Promise<'stored' | 'pending' | 'dropped'>
+  /** Reads the events of all nodes in pages, newest first. Absent on nodes up to 0.5.0. */
+  eventsSince?(sinceMs: number): AsyncIterable<Result<readonly AuditEvent[], Unavailable>>
 }
 
 /** Identifies an event. Enqueued twice, it has one entry in the log, and one `webhook-id`. */

@@ -73,7 +73,7 @@ test('the bytes of a file go that is replaced in the middle of its removal', asy
 
 test('the files of a form that is refused are not kept', async () => {
   const { repository } = opened
-  const upload = new ComponentUpload(opened, repository, DEPLOYER)
+  const upload = new ComponentUpload(opened, { repository }, DEPLOYER)
   expect(await upload.file('maven2.asset1', streamed(A))).toMatchObject({ ok: true })
   expect(await upload.store()).toMatchObject({ ok: false })
   expect(await isKept(A)).toBe(true)

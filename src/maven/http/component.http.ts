@@ -5,7 +5,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { type Exchange, maySomewhere } from '../../slice/index.ts'
 import { forbidden, type Refusal, refusal } from '../model/refusal.ts'
 import { repositoryNameFor } from '../model/repository-name.ts'
-import { findWritable } from '../policy/access/writable.ts'
+import type { UploadRouterParts } from '../stages/upload-router.ts'
 import { notConditional, preconditionOf } from '../store/precondition.ts'
 import { announcedSums, CheckedBody } from '../write/deploy/announced-sums.ts'
 import { type ComponentParts, ComponentUpload } from '../write/deploy/component-upload.ts'
@@ -13,6 +13,7 @@ import { interrupted } from '../write/deploy/request-body.ts'
 import { bodyOf } from './body.http.ts'
 import { clientAddressOf } from './client-address.http.ts'
 import { type ReadParts, readOfNexus } from './component-read.http.ts'
+import { findFormTarget } from './form-target.http.ts'
 import { refuse } from './problem.http.ts'
 import { isStaging, refuseStaging } from './staging.http.ts'
 
@@ -41,10 +42,10 @@ const COMPONENTS = /^(?:https?:\/\/[^/]*)?\/service\/rest\/v1\/components(?:\?(.
  * `POST /service/rest/v1/components?repository=<name>`, and those that read and delete.
  */
 export class ComponentHttp {
-  readonly #parts: ComponentParts & ReadParts
+  readonly #parts: ComponentParts & ReadParts & UploadRouterParts
   #forms = 0
 
-  constructor(parts: ComponentParts & ReadParts) {
+  constructor(parts: ComponentParts & ReadParts & UploadRouterParts) {
     this.#parts = parts
   }
 
@@ -68,9 +69,8 @@ export class ComponentHttp {
       return err(maySomewhere(principal, 'read') ? refusal('not-found', ONLY_THIS) : forbidden())
     }
     const [name = '', ...others] = new URLSearchParams(target[1]).getAll('repository')
-    const { repositories } = this.#parts
-    const repository = findWritable(repositories, principal, repositoryNameFor(name), 'deploy')
-    if (!repository.ok) return repository
+    const destination = await findFormTarget(this.#parts, exchange, repositoryNameFor(name))
+    if (!destination.ok) return destination
     if (others.length > 0) return err(refusal('invalid', ONE_REPOSITORY))
     if (preconditionOf(request.headers) !== undefined) return err(notConditional())
     const sums = announcedSums(request.headers)
@@ -82,7 +82,7 @@ export class ComponentHttp {
     }
     this.#forms += 1
     const from = clientAddressOf(exchange)
-    const upload = new ComponentUpload(this.#parts, repository.value, principal, from)
+    const upload = new ComponentUpload(this.#parts, destination.value, principal, from)
     try {
       exchange.acceptBody()
       const body = new CheckedBody(bodyOf(request), sums.value)

@@ -48,9 +48,11 @@ export function refuse(exchange: Exchange, why: Refusal): void {
 }
 
 /** The status line names the token and the right that it lacks. */
-function forbiddenProblem(principal: Principal, { needed }: Refusal): ProblemResponse {
+function forbiddenProblem(principal: Principal, why: Refusal): ProblemResponse {
+  const { needed, summary } = why
   const { problem, headers } = challengeOf(principal, needed)
   if (principal.isAnonymous) return { problem, headers }
+  if (summary !== undefined) return problemOf(why)
   const title = `${problem.title}: the token '${principal.name}' ${lackOf(needed)}`
   return { problem: { ...problem, title }, headers }
 }

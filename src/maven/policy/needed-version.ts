@@ -7,6 +7,7 @@ import {
   minVersionOf,
   newestOf,
   WITH_BLOCKS,
+  WITH_STAGE_RUNS,
   WITH_STAGES,
 } from '../repositories/version-guard.ts'
 import type { BlockStore } from './blocks/block-store.ts'
@@ -19,6 +20,7 @@ export async function neededVersion(
 ): Promise<Result<MinVersion, Refusal>> {
   const stages = await stageStore.all()
   if (!stages.ok) return stages
+  if (stages.value.some((stage) => stage.isRun && isUnderWay(stage))) return ok(WITH_STAGE_RUNS)
   if (stages.value.some(isUnderWay)) return ok(WITH_STAGES)
   const blocks = await blockStore.list()
   if (!blocks.ok) return blocks

@@ -13,6 +13,10 @@ export type StageRecord = {
   readonly id: string
   /** The destination. */
   readonly repository: string
+  /** `aether stage run` has opened it, and its build sends a marker. */
+  readonly isRun?: boolean
+  /** It is empty, and its first upload chooses the destination. `repository` is the default. */
+  readonly isUnbound?: boolean
   readonly state: 'open' | 'publishing' | 'published' | 'dropped'
   readonly openedBy: string
   readonly with: readonly string[]

@@ -22,11 +22,15 @@ const WITH_RULE_LIMITS = '0.4.0'
 /** The first that serves stages, and keeps to the reservations of a publication. */
 export const WITH_STAGES = '0.5.0'
 
+/** The first that routes the uploads of a `stage run` by their marker. */
+export const WITH_STAGE_RUNS = '0.6.0'
+
 /** Undefined when any version will do. */
 export type MinVersion =
   | typeof WITH_BLOCKS
   | typeof WITH_RULE_LIMITS
   | typeof WITH_STAGES
+  | typeof WITH_STAGE_RUNS
   | undefined
 
 /** The oldest `artifact-repo` that keeps the promise of these settings. */
@@ -40,7 +44,7 @@ export function minVersionOf(settings: RepositorySettings[string] | undefined): 
 }
 
 export function newestOf(versions: readonly MinVersion[]): MinVersion {
-  return ([WITH_STAGES, WITH_RULE_LIMITS, WITH_BLOCKS] as const).find((each) =>
+  return ([WITH_STAGE_RUNS, WITH_STAGES, WITH_RULE_LIMITS, WITH_BLOCKS] as const).find((each) =>
     versions.includes(each),
   )
 }

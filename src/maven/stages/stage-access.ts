@@ -1,8 +1,11 @@
 /** Who may do what with a stage. Its id is no secret, and allows nothing. */
+
 import { err, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import type { Principal } from '../../slice/index.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import type { HostedRepository } from '../repositories/repository.ts'
+import { findWritable } from '../policy/access/writable.ts'
+import type { HostedRepository, Repositories } from '../repositories/repository.ts'
 import type { StageRecord } from '../repositories/stage-store.ts'
 
 /** Whether the principal may fill, publish and drop it. Each file needs its own right as well. */
@@ -16,8 +19,20 @@ export function notNamed({ name }: Principal, { id, openedBy }: StageRecord): Re
   return {
     kind: 'forbidden',
     detail: `Stage ${id} is for '${openedBy}', who has opened it, for those whom it names, and for administrators. To let '${name}' in, open a stage with --with.`,
-    summary: `stage ${id} does not name '${name}'`,
+    summary: `stage ${id} does not name '${name}', which needs --with`,
   }
+}
+
+/** Finds the stage's repository, if the principal may deploy there. */
+export function findDestination(
+  repositories: Repositories,
+  principal: Principal,
+  { id, repository }: StageRecord,
+): Result<HostedRepository, Refusal> {
+  const found = findWritable(repositories, principal, repository, 'deploy')
+  if (!found.ok || found.value.name === repository) return found
+  const detail = `Stage ${id} is for '${repository}', which is no longer a hosted repository. Drop it: aether stage drop ${shellWord(id)}`
+  return err(refusal('policy', detail))
 }
 
 /** The principal with its rights on the destination as its rights on the stage. */

@@ -43,7 +43,7 @@ type Verdict = { readonly faults: readonly StageFault[]; readonly warnings: read
 
 export type CheckedStage = Verdict & { readonly modules: readonly PlannedModule[] }
 
-const EMPTY: StageFault = { kind: 'empty', detail: 'Nothing was deployed to it.' }
+export const EMPTY: StageFault = { kind: 'empty', detail: 'Nothing was deployed to it.' }
 
 export async function checkStage(
   parts: CheckParts,

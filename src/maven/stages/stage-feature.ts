@@ -1,8 +1,10 @@
 /** The admin methods behind `aether stage`, and the jobs that finish what requests have left. */
 import {
   dropStage,
+  listOutsideReleases,
   listStages,
   openStage,
+  openStageRun,
   publishStage,
   showStage,
 } from '../../api-types/stages.ts'
@@ -48,6 +50,12 @@ export function stageMethods(stages: () => Stages): AdminMethod[] {
   return [
     defineAdminMethod(openStage, (input, call) =>
       stages().open(input.repository, input.with, call),
+    ),
+    defineAdminMethod(openStageRun, (input, call) =>
+      stages().openRun(input.repository, input.with, call),
+    ),
+    defineAdminMethod(listOutsideReleases, ({ id }, { principal }) =>
+      stages().outsideReleases(id, principal),
     ),
     defineAdminMethod(listStages, async ({ repository, all = false }, { principal }) => {
       const listed = await stages().list(

@@ -1,8 +1,17 @@
-import type { PublishedStage, ShownStage, Stage, StageChecks } from '../../api-types/stages.ts'
+import {
+  DEFAULT_DESTINATION,
+  type OutsideReleases,
+  type PublishedStage,
+  type ShownStage,
+  type Stage,
+  type StageChecks,
+  type StageRun,
+} from '../../api-types/stages.ts'
 import { sha256Hex } from '../../base/hash.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { STAGE_ID_LENGTH, STAGE_PREFIX } from '../../base/stage-marker.ts'
 import { showCount } from '../../base/text.ts'
 import type { AdminCall, AdminRefusal, InlineContext, Principal } from '../../slice/index.ts'
 import { Completion } from '../lifecycle/publication/completion.ts'
@@ -18,12 +27,13 @@ import {
   stageName,
   stageRepository,
 } from '../repositories/stage-store.ts'
-import { WITH_STAGES } from '../repositories/version-guard.ts'
+import { WITH_STAGE_RUNS, WITH_STAGES } from '../repositories/version-guard.ts'
 import { addAmounts, NOTHING } from '../store/entry-move.ts'
 import { firstOf } from '../store/walk.ts'
 import { clientActor } from '../write/entry-points.ts'
-import { mayManage, noSuchStage, notNamed, notOpen } from './stage-access.ts'
-import { type CheckedStage, type CheckParts, checkStage } from './stage-checks.ts'
+import { findOutsideReleases } from './outside-releases.ts'
+import { findDestination, mayManage, noSuchStage, notNamed, notOpen } from './stage-access.ts'
+import { type CheckedStage, type CheckParts, checkStage, EMPTY } from './stage-checks.ts'
 import { type ExpiryParts, expiresMs, StageExpiry } from './stage-expiry.ts'
 import { fingerprintOf, modulesIn, readModules } from './stage-files.ts'
 
@@ -38,12 +48,6 @@ export type StagesParts = PublisherParts &
 type Call = Pick<AdminCall, 'principal' | 'from' | 'progress' | 'audit'>
 type Answer<T> = Promise<Result<T, AdminRefusal>>
 
-/** Below `/repository/`, a stage has this and its id for a name. */
-export const STAGE_PREFIX = 'stage-'
-
-/** Of a stage's id, in hex. */
-export const ID_LENGTH = 12
-
 /** Far more than builds run at once. A job that opens stages and never ends them stops here. */
 const UNDER_WAY_MAX = 1_000
 
@@ -51,6 +55,13 @@ const OLDER_NODES = refusal(
   'policy',
   'Stages need all nodes to run Aether 0.5.0 or later. Some are older, or are down. See aether cluster status.',
 )
+
+/** The command line then falls back to a plain stage. */
+const RUNS_UNSUPPORTED = {
+  status: 501,
+  title: 'Not supported yet',
+  detail: 'This needs all nodes and artifact-repo to be 0.6.0 or later. See aether cluster status.',
+}
 
 const CONTENDED = err(
   refusal('unavailable', 'A build is still deploying to this stage. Try again when it has ended.'),
@@ -70,13 +81,49 @@ export class Stages {
   }
 
   async open(repository: string, named: readonly string[], call: Call): Answer<Stage> {
-    const { repositories, store, stageStore, guard, context } = this.#parts
-    const destination = findWritable(repositories, call.principal, repository, 'deploy')
+    const destination = this.#findStageable(repository, call.principal)
+    return destination.ok ? this.#add({ repository: destination.value }, named, call) : destination
+  }
+
+  /** Opens a stage for a marked build. Without `repository`, its first upload chooses one. */
+  async openRun(
+    repository: string | undefined,
+    named: readonly string[],
+    call: Call,
+  ): Answer<StageRun> {
+    const { repositories, context } = this.#parts
+    const destinations = repositories
+      .names()
+      .filter((name) => this.#findStageable(name, call.principal).ok)
+    const isUnbound = repository === undefined
+    const found = this.#findStageable(repository ?? DEFAULT_DESTINATION, call.principal)
+    if (!found.ok && (!isUnbound || destinations.length === 0)) return found
+    if ((await context.cluster?.supports('stage-runs')) !== true) return err(RUNS_UNSUPPORTED)
+    const name = found.ok ? found.value : DEFAULT_DESTINATION
+    const added = await this.#add({ repository: name, isRun: true, isUnbound }, named, call)
+    return added.ok ? ok({ ...added.value, destinations }) : added
+  }
+
+  async outsideReleases(id: string, principal: Principal): Answer<OutsideReleases> {
+    const found = await this.#find(id, principal)
+    return found.ok ? findOutsideReleases(this.#parts.audit, found.value.stage, principal) : found
+  }
+
+  /** Returns the name of the hosted repository, if the principal may stage a release for it. */
+  #findStageable(repository: string, principal: Principal): Result<string, Refusal> {
+    const destination = findWritable(this.#parts.repositories, principal, repository, 'deploy')
     if (!destination.ok) return destination
     const { name, versions } = destination.value
-    if (versions === 'snapshot') {
-      return err(refusal('policy', `'${name}' takes only SNAPSHOTs, and a stage only releases.`))
-    }
+    if (versions !== 'snapshot') return ok(name)
+    return err(refusal('policy', `'${name}' takes only SNAPSHOTs, and a stage only releases.`))
+  }
+
+  async #add(
+    destination: Pick<StageRecord, 'repository' | 'isRun' | 'isUnbound'>,
+    named: readonly string[],
+    call: Call,
+  ): Answer<Stage> {
+    const { store, stageStore, guard, context } = this.#parts
     if ((await context.cluster?.supports('stages')) !== true) return err(OLDER_NODES)
     const all = await stageStore.all()
     if (!all.ok) return all
@@ -87,8 +134,8 @@ export class Stages {
     const restoreState = await new Completion(this.#parts).restoreState()
     if (!restoreState.ok) return restoreState
     const stage: StageRecord = {
-      id: sha256Hex(store.newRequestId()).slice(0, ID_LENGTH),
-      repository: name,
+      id: sha256Hex(store.newRequestId()).slice(0, STAGE_ID_LENGTH),
+      ...destination,
       state: 'open',
       openedBy: call.principal.name,
       // Grants call a token `token:ci`, and a principal calls it `ci`.
@@ -96,9 +143,12 @@ export class Stages {
       openedMs: store.nowMs(),
       restoreState: restoreState.value,
     }
-    const added = await guard.change(WITH_STAGES, () => stageStore.add(stage))
-    if (!added.ok) return added
-    await call.audit(stageName(stage.id), { detail: `for ${name}` })
+    const version = stage.isRun ? WITH_STAGE_RUNS : WITH_STAGES
+    const added = await guard.change(version, () => stageStore.add(stage))
+    if (!added.ok)
+      return stage.isRun && added.error.kind === 'policy' ? err(RUNS_UNSUPPORTED) : added
+    const detail = `for ${stage.isUnbound ? 'the repository of its build' : stage.repository}`
+    await call.audit(stageName(stage.id), { detail })
     return ok(viewOf(stage))
   }
 
@@ -121,6 +171,8 @@ export class Stages {
     if (!found.ok) return found
     const { stage } = found.value
     if (stage.state !== 'open') return ok({ ...endedViewOf(stage), faults: [] })
+    // The caller may have no permission for the default destination.
+    if (stage.isUnbound) return ok({ ...endedViewOf(stage), faults: [EMPTY] })
     const checked = await this.#check(stage, checks, call)
     if (!checked.ok) return checked
     return ok({ ...contentsOf(stage, checked.value), faults: checked.value.faults })
@@ -204,7 +256,7 @@ export class Stages {
   }
 
   async #check(stage: StageRecord, checks: StageChecks, { principal, from, progress }: Call) {
-    const to = findWritable(this.#parts.repositories, principal, stage.repository, 'deploy')
+    const to = findDestination(this.#parts.repositories, principal, stage)
     if (!to.ok) return to
     const sources = await readModules(this.#parts, stageName(stage.id))
     if (!sources.ok) return sources

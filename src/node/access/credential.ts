@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import { hash } from 'node:crypto'
 import type { Result } from '../../base/result.ts'
+import { withoutStageMarker } from '../../base/stage-marker.ts'
 import type { Principal, Problem } from '../../slice/index.ts'
 
 /** A verified token. After `validUntilMs`, by the wall clock, it has to be verified again. */
@@ -17,7 +18,7 @@ export type TokenVerifier = {
 /** `Bearer <token>` (RFC 6750), or `Basic` (RFC 7617) with any user and the token as password. */
 export function tokenOf(header: string): string | undefined {
   const bearer = /^Bearer +(\S+)$/i.exec(header)
-  if (bearer) return bearer[1]
+  if (bearer) return withoutStageMarker(bearer[1] as string)
   return loginOf(header)?.password
 }
 
@@ -31,7 +32,8 @@ export function loginOf(header: string): Login | undefined {
   const credentials = bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1')
   const colon = credentials.indexOf(':')
   if (colon < 0) return undefined
-  return { userName: credentials.slice(0, colon), password: credentials.slice(colon + 1) }
+  const password = withoutStageMarker(credentials.slice(colon + 1))
+  return { userName: credentials.slice(0, colon), password }
 }
 
 /** How a token is stored: its SHA-256 in hex. It has 256 random bits, so a fast hash is safe. */

@@ -1,14 +1,16 @@
 import { randomBytes } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { DeletionClock } from '../../base/deletion-clock.ts'
 import type { RequestId } from '../../base/ids.ts'
 import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
-import type { ControlStore, DistributedMap } from '../../base/port.ts'
+import type { ControlStore, DistributedMap, Unavailable } from '../../base/port.ts'
+import { ok, type Result } from '../../base/result.ts'
 import type { Cluster } from '../../cluster/cluster.driver.ts'
 import { isLeader } from '../../platform/index.ts'
 import type { AuditEvent, AuditRecorder, EventStamp, Log } from '../../slice/index.ts'
 import { entryOf } from './audit-entry.ts'
 import { AuditLog } from './audit-log.ts'
-import { BatchWriter } from './batch-writer.ts'
+import { BATCH_DELAY_MS, BatchWriter } from './batch-writer.ts'
 import { Webhooks } from './webhooks.ts'
 
 export type AuditorOptions = {
@@ -24,6 +26,9 @@ export type AuditorOptions = {
 }
 
 const SWEEP_INTERVAL_MS = 6 * 60 * 60_000
+
+/** Under a megabyte of entries. */
+const PAGE_ENTRIES = 1_000
 
 const DROPPED = 'an event could not be stored for the audit log or a webhook'
 
@@ -108,6 +113,18 @@ export class Auditor implements AuditRecorder {
     if (!this.#hasDropped) return failure === undefined ? 'stored' : 'pending'
     this.#hasDropped = false
     return 'dropped'
+  }
+
+  async *eventsSince(sinceMs: number): AsyncGenerator<Result<readonly AuditEvent[], Unavailable>> {
+    // Other nodes store their latest events with their next batch.
+    await sleep(2 * BATCH_DELAY_MS)
+    let after: string | undefined
+    do {
+      const page = await this.log.query({ count: PAGE_ENTRIES, sinceMs, after }, this.nowMs())
+      if (!page.ok) return yield page
+      yield ok(page.value.entries)
+      after = page.value.next
+    } while (after !== undefined)
   }
 
   /** Call it when no request is under way, and while the map still takes writes. */

@@ -20,7 +20,7 @@ export type BatchWriterOptions = {
 }
 
 /** A build's files share one write, and so one sync of the disk. */
-const BATCH_DELAY_MS = 200
+export const BATCH_DELAY_MS = 200
 
 const RETRY_DELAY_MS = 1_000
 

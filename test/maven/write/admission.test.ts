@@ -13,7 +13,7 @@ async function* once(body: string) {
 
 /** Sends `g:a:1` as a form, with these bodies by their extensions. */
 async function sendForm(opened, files: Record<string, string>) {
-  const form = new ComponentUpload(opened, opened.repository, DEPLOYER)
+  const form = new ComponentUpload(opened, { repository: opened.repository }, DEPLOYER)
   const project = { groupId: 'g', artifactId: 'a', version: '1' }
   for (const [name, value] of Object.entries(project)) form.field(`maven2.${name}`, value)
   for (const [at, [extension, body]] of Object.entries(files).entries()) {

@@ -220,6 +220,8 @@ export const ADMIN_METHODS = {
   'artifact-repo/next-part': ADMIN,
   'artifact-repo/promote': DEPLOY_PART,
   'artifact-repo/open-stage': DEPLOY_PART,
+  'artifact-repo/open-stage-run': DEPLOY_PART,
+  'artifact-repo/outside-releases': DEPLOY_PART,
   'artifact-repo/stages': DEPLOY_PART,
   'artifact-repo/stage': DEPLOY_PART,
   'artifact-repo/publish-stage': DEPLOY_PART,

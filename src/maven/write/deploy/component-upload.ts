@@ -12,10 +12,10 @@ import {
   type FileKind,
   parseCoordinates,
 } from '../../model/coordinates.ts'
-import { type ChecksumPath, parseLayout } from '../../model/layout.ts'
+import { type ChecksumPath, type LayoutPath, parseLayout } from '../../model/layout.ts'
 import { POM_BYTES_MAX, type PomFacts, parsePom, synthesizePom } from '../../model/pom.ts'
 import { invalid, type Refusal, refusal } from '../../model/refusal.ts'
-import type { HostedRepository } from '../../repositories/repository.ts'
+import { type HostedRepository, isStage } from '../../repositories/repository.ts'
 import { bytesOf, checksumOf, pieces, sumsOf } from '../../store/content.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { Admission } from '../admission.ts'
@@ -31,6 +31,15 @@ export type ComponentParts = {
   readonly store: ArtifactStore
 }
 
+export type FormTarget = {
+  readonly repository: HostedRepository
+  /** For a request that names a stage. Only the form's end tells whether it is a release. */
+  readonly staging?: {
+    route(layout: LayoutPath): Promise<Result<HostedRepository, Refusal>>
+    confirm(): Promise<Refusal | undefined>
+  }
+}
+
 /**
  * The files of one version in one form, as Sonatype Nexus takes them (its Components API). A field
  * may follow the file that it describes, so files are stored as they arrive and get their paths
@@ -38,7 +47,8 @@ export type ComponentParts = {
  */
 export class ComponentUpload {
   readonly #parts: ComponentParts
-  readonly #request: Pick<UploadRequest, 'repository' | 'actor'>
+  readonly #staging: FormTarget['staging']
+  #request: Pick<UploadRequest, 'repository' | 'actor'>
   readonly #fields = new Map<string, string>()
   readonly #files = new Map<string, Content>()
   /** Not stored yet. */
@@ -46,11 +56,12 @@ export class ComponentUpload {
 
   constructor(
     parts: ComponentParts,
-    repository: HostedRepository,
+    { repository, staging }: FormTarget,
     principal: Principal,
     from?: string,
   ) {
     this.#parts = parts
+    this.#staging = staging
     this.#request = { repository, actor: clientActor('deploy', principal, from) }
   }
 
@@ -85,6 +96,10 @@ export class ComponentUpload {
   async store(): Promise<Result<void, Refusal>> {
     const assets = await this.#assets()
     if (!assets.ok) return assets
+    const [firstPath = ''] = assets.value.keys()
+    const routed = await this.#staging?.route(parseLayout(firstPath))
+    if (routed?.ok === false) return routed
+    if (routed) this.#request = { ...this.#request, repository: routed.value }
     const files = new Map<string, ReceivedFile>()
     for (const [path, { name, content, kind }] of assets.value) {
       const layout = parseLayout(path)
@@ -97,7 +112,9 @@ export class ComponentUpload {
     }
     for (const { content } of files.values()) this.#waiting.delete(content)
     const stored = await this.#parts.deployer.storeAll([...files.values()])
-    return stored.ok ? ok(undefined) : stored
+    if (!stored.ok) return stored
+    const rejected = isStage(this.#request.repository) && (await this.#staging?.confirm())
+    return rejected ? err(rejected) : ok(undefined)
   }
 
   /** Adds a checksum to its file among `files`. That of a stored file is an upload of its own. */

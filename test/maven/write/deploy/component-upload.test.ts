@@ -48,7 +48,7 @@ async function send(
   versions: HostedRepository['versions'] = 'release',
 ): Promise<string> {
   const repository = { ...opened.repository, versions }
-  const upload = new ComponentUpload(opened, repository, DEPLOYER)
+  const upload = new ComponentUpload(opened, { repository }, DEPLOYER)
   for (const [name, value] of parts) {
     const taken = value.startsWith('@')
       ? await upload.file(name, once(value.slice(1)))
@@ -200,7 +200,7 @@ describe('a form', () => {
 
   it('is refused before a file comes when its version is not for the repository', async () => {
     const { repository } = opened
-    const upload = new ComponentUpload(opened, repository, DEPLOYER)
+    const upload = new ComponentUpload(opened, { repository }, DEPLOYER)
     for (const [name, value] of PROJECT.slice(0, 2)) upload.field(name, value)
     upload.field('maven2.version', '1.0-SNAPSHOT')
     const unread = { [Symbol.asyncIterator]: () => expect.unreachable('the file is read') }

@@ -1,0 +1,39 @@
+/** Decides where the files of Nexus's upload form go: to a repository, or to a stage. */
+import { err, ok, type Result } from '../../base/result.ts'
+import { type Exchange, maySomewhere } from '../../slice/index.ts'
+import { forbidden, type Refusal } from '../model/refusal.ts'
+import { findWritable } from '../policy/access/writable.ts'
+import { findDestination, noSuchStage } from '../stages/stage-access.ts'
+import { UploadRouter, type UploadRouterParts } from '../stages/upload-router.ts'
+import type { FormTarget } from '../write/deploy/component-upload.ts'
+import { markerOf, stageNamed } from './stage-request.http.ts'
+
+export async function findFormTarget(
+  parts: UploadRouterParts,
+  { request, principal }: Exchange,
+  name: string,
+): Promise<Result<FormTarget, Refusal>> {
+  const { repositories, stageStore } = parts
+  const named = stageNamed(repositories, name)
+  const id = named ?? markerOf(request)
+  if (id !== undefined && !maySomewhere(principal, 'deploy')) return err(forbidden())
+  const found = id === undefined ? ok(undefined) : await stageStore.read(id)
+  if (!found.ok) return found
+  const stage = found.value?.stage
+  if (named && stage === undefined) return noSuchStage(named)
+  const repository =
+    named && stage
+      ? findDestination(repositories, principal, stage)
+      : findWritable(repositories, principal, name, 'deploy')
+  if (!repository.ok) return repository
+  if (stage === undefined) return ok({ repository: repository.value })
+  const router = new UploadRouter(parts)
+  const addressed = named ? undefined : repository.value
+  return ok({
+    repository: repository.value,
+    staging: {
+      route: (layout) => router.route({ stage, principal, layout, addressed }),
+      confirm: () => router.confirm(stage.id),
+    },
+  })
+}

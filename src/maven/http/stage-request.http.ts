@@ -1,0 +1,33 @@
+/** Reads from a request which stage it names. */
+import type { IncomingMessage } from 'node:http'
+import {
+  markedStageIn,
+  STAGE_ID_LENGTH,
+  STAGE_PREFIX,
+  STAGE_VIEW_SUFFIX,
+} from '../../base/stage-marker.ts'
+import type { Repositories } from '../repositories/repository.ts'
+
+const ID = `([0-9a-f]{${STAGE_ID_LENGTH}})`
+const NAME = new RegExp(`^${STAGE_PREFIX}${ID}$`)
+const VIEW = new RegExp(`^((?:https?://[^/]*)?/repository)/${STAGE_PREFIX}${ID}${STAGE_VIEW_SUFFIX}(/.*)`)
+
+/** Returns the stage id in a name below `/repository/`. A real repository of that name wins. */
+export function stageNamed(repositories: Repositories, name: string): string | undefined {
+  return Object.hasOwn(repositories.settings, name) ? undefined : NAME.exec(name)?.[1]
+}
+
+/** Splits the URL of a view into the stage id and the URL without the stage. */
+export function viewAt(url: string): { readonly id: string; readonly url: string } | undefined {
+  const [, mount, id, rest] = VIEW.exec(url) ?? []
+  return id === undefined ? undefined : { id, url: `${mount}${rest}` }
+}
+
+/** Returns the stage id in the user agent or after the token. */
+export function markerOf({ headers }: IncomingMessage): string | undefined {
+  const { authorization = '', 'user-agent': userAgent = '' } = headers
+  const credentials = /^basic /i.test(authorization)
+    ? Buffer.from(authorization.slice('basic '.length), 'base64').toString('latin1')
+    : authorization
+  return markedStageIn(userAgent) ?? markedStageIn(credentials)
+}

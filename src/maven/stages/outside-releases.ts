@@ -1,0 +1,50 @@
+/** Finds what was released past a stage while it was open, from the audit log. */
+import type { OutsideReleases } from '../../api-types/stages.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { AuditEvent, AuditRecorder, Principal } from '../../slice/index.ts'
+import { parseLayout } from '../model/layout.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { parentOf } from '../model/selector.ts'
+import { isSnapshot } from '../model/version.ts'
+import { versionOf } from '../repositories/repository.ts'
+import type { StageRecord } from '../repositories/stage-store.ts'
+import { OLD_NODE } from '../repositories/version-guard.ts'
+
+type Release = OutsideReleases['releases'][number]
+
+/** The largest known builds have 2,000 modules. */
+const RELEASES_MAX = 5_000
+
+export async function findOutsideReleases(
+  audit: AuditRecorder,
+  stage: StageRecord,
+  principal: Principal,
+): Promise<Result<OutsideReleases, Refusal>> {
+  if (audit.eventsSince === undefined) return err(OLD_NODE)
+  const found = new Map<string, Release>()
+  const oldestFirst = () => [...found.values()].reverse()
+  for await (const page of audit.eventsSince(stage.openedMs)) {
+    if (!page.ok) return err(storeRefusal(page.error))
+    for (const event of page.value.filter((each) => isOfRun(each, stage, principal))) {
+      const release = releaseOf(event)
+      if (release !== undefined) found.set(`${release.repository} ${release.artifact}`, release)
+      if (found.size >= RELEASES_MAX) return ok({ releases: oldestFirst(), hasMore: true })
+    }
+  }
+  return ok({ releases: oldestFirst(), hasMore: false })
+}
+
+/** Accepts the caller's own events. On loopback its build may also have sent no token. */
+function isOfRun({ by, artifact }: AuditEvent, stage: StageRecord, principal: Principal): boolean {
+  if (by === principal.name) return true
+  return by === 'anonymous' && stage.with.includes(by) && principal.may('read', artifact)
+}
+
+/** Skips the action `publish`, which belongs to other stages. */
+function releaseOf({ action, artifact }: AuditEvent): Release | undefined {
+  if (artifact === undefined || (action !== 'deploy' && action !== 'promote')) return undefined
+  const { repository, path, groupId, artifactId, version } = artifact
+  if (isSnapshot(versionOf(parseLayout(path)) ?? version ?? '')) return undefined
+  const name = version === undefined ? `${parentOf(path)}/` : `${groupId}:${artifactId}:${version}`
+  return { repository, artifact: name }
+}

@@ -1,0 +1,118 @@
+import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import type { Principal } from '../../slice/index.ts'
+import type { LayoutPath } from '../model/layout.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import { isSnapshot } from '../model/version.ts'
+import { checkDeploy } from '../policy/access/writable.ts'
+import { type HostedRepository, type Repositories, versionOf } from '../repositories/repository.ts'
+import {
+  type StageRecord,
+  type StageStore,
+  stageName,
+  stageRepository,
+} from '../repositories/stage-store.ts'
+import type { Tree } from '../store/tree.ts'
+import { findDestination, mayManage, noSuchStage, notNamed, notOpen } from './stage-access.ts'
+
+export type UploadRouterParts = {
+  readonly stageStore: StageStore
+  readonly repositories: Repositories
+  readonly tree: Tree
+}
+
+export type StagedUpload = {
+  readonly stage: StageRecord
+  readonly principal: Principal
+  readonly layout: LayoutPath
+  /** The repository that the build has addressed; undefined for the stage's own URL. */
+  readonly addressed: HostedRepository | undefined
+}
+
+/**
+ * Decides where an upload that names a stage is stored. Invariant: a file of a release enters the
+ * stage or is rejected, and a stage holds only files that were addressed to one repository.
+ */
+export class UploadRouter {
+  readonly #parts: UploadRouterParts
+
+  constructor(parts: UploadRouterParts) {
+    this.#parts = parts
+  }
+
+  /** Returns the stage's private repository, or the addressed repository for what is no release. */
+  async route(upload: StagedUpload): Promise<Result<HostedRepository, Refusal>> {
+    const { stage, principal, addressed } = upload
+    if (addressed === undefined) {
+      const destination = findDestination(this.#parts.repositories, principal, stage)
+      return destination.ok ? this.#enter(upload, destination.value) : destination
+    }
+    const isStaged = await this.#isPartOfRelease(upload, addressed)
+    if (!isStaged.ok) return isStaged
+    return isStaged.value ? this.#enter(upload, addressed) : ok(addressed)
+  }
+
+  /**
+   * Rejects a stored upload unless the stage is still open. Publishing closes the stage before it
+   * last reads the files, so it has every confirmed file.
+   */
+  async confirm(id: string): Promise<Refusal | undefined> {
+    const stage = await this.find(id)
+    return stage.ok ? rejectUnlessOpen(stage.value) : stage.error
+  }
+
+  async find(id: string): Promise<Result<StageRecord, Refusal>> {
+    const found = await this.#parts.stageStore.read(id)
+    if (!found.ok) return found
+    return found.value === undefined ? noSuchStage(id) : ok(found.value.stage)
+  }
+
+  async #isPartOfRelease(
+    { stage, layout }: StagedUpload,
+    addressed: HostedRepository,
+  ): Promise<Result<boolean, Refusal>> {
+    if (addressed.versions === 'snapshot') return ok(false)
+    const version = versionOf(layout)
+    if (version !== undefined) return ok(!isSnapshot(version))
+    const isDestination = addressed.name === stage.repository
+    const file = layout.kind === 'checksum' ? layout.target : layout
+    if (file.kind !== 'metadata') return ok(isDestination || stage.isUnbound === true)
+    // Metadata follows its files, which may have been SNAPSHOTs.
+    return isDestination ? this.#parts.tree.has(stageName(stage.id), file.directory) : ok(false)
+  }
+
+  async #enter(
+    { stage, principal, layout }: StagedUpload,
+    destination: HostedRepository,
+  ): Promise<Result<HostedRepository, Refusal>> {
+    if (!mayManage(principal, stage)) return err(notNamed(principal, stage))
+    const rejected = rejectUnlessOpen(stage) ?? checkDeploy(principal, destination, layout)
+    if (rejected !== undefined) return err(rejected)
+    const bound = stage.isUnbound ? await this.#bind(stage.id, destination.name) : ok(stage)
+    if (!bound.ok) return bound
+    if (bound.value === undefined) return noSuchStage(stage.id)
+    if (bound.value.repository !== destination.name) {
+      return err(secondRepository(bound.value, destination.name))
+    }
+    return ok(stageRepository(stage.id, destination))
+  }
+
+  /** Sets the destination, unless a concurrent upload has set it first. */
+  #bind(id: string, repository: string) {
+    return this.#parts.stageStore.update(id, ({ isUnbound }) =>
+      isUnbound ? { repository, isUnbound: false } : undefined,
+    )
+  }
+}
+
+function rejectUnlessOpen(stage: StageRecord): Refusal | undefined {
+  if (stage.state === 'open') return undefined
+  const detail = `The ${notOpen(stage)}. Deploy to a new one: aether stage open`
+  return { ...refusal('read-only', detail), summary: notOpen(stage) }
+}
+
+function secondRepository({ id, repository }: StageRecord, other: string): Refusal {
+  const summary = `stage ${id} is for '${repository}', so release to '${other}' in a separate run`
+  const detail = `Stage ${id} is for '${repository}', and this upload is for '${other}'. Release these modules separately: aether stage run --repository ${shellWord(other)} -- <build>`
+  return { ...refusal('policy', detail), summary }
+}
