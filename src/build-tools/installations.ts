@@ -76,9 +76,9 @@ function homesOnPath(name: string, env: Variables): readonly string[] {
 /** A wrapper has a few lines; a shim may be a large binary. */
 const SCRIPT_BYTES_MAX = 16 * 1_024
 
-function scriptIn(program: string): string {
+export function scriptIn(program: string): string {
   try {
-    return (sizeOf(program) ?? 0) <= SCRIPT_BYTES_MAX ? readFileSync(program, 'utf8') : ''
+    return (sizeOf(program) ?? Infinity) <= SCRIPT_BYTES_MAX ? readFileSync(program, 'utf8') : ''
   } catch {
     return ''
   }

@@ -5,13 +5,11 @@ import { type Failure, refused } from '../client/failure.ts'
 import { childrenOf, parseXml, textOf, type XmlElement } from '../maven/index.ts'
 import { GRADLE, homeOf, installationOf, MAVEN, type Variables } from './installations.ts'
 import { readFromJar } from './jar.ts'
+import { SETTINGS_BYTES_MAX } from './maven-settings.ts'
 import { isMirrorOf, MAVEN_CENTRAL } from './mirror-of.ts'
 import { parseProperties } from './properties.ts'
 
 const CENTRAL = MAVEN_CENTRAL.id
-
-/** Far more than anybody writes by hand. */
-const SETTINGS_BYTES_MAX = 1_024 * 1_024
 
 const ADD = 'aether repo add central --url'
 const NEXT = `Name it: ${ADD} <address of the Maven repository>`

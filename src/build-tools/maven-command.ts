@@ -1,88 +1,176 @@
-/** Reads a command line of Maven, and makes copies of the settings that it would use. */
-import { readFile } from 'node:fs/promises'
-import { basename, join, resolve } from 'node:path'
-import { decodeXml, escapeXml } from '../maven/index.ts'
-import { homeOf, type Variables } from './installations.ts'
-import { mavenHome } from './maven-central.ts'
+/** Finds the settings that a command line of Maven would use, or says why it cannot. */
+import { existsSync, statSync } from 'node:fs'
+import { userInfo } from 'node:os'
+import { basename, dirname, join, resolve } from 'node:path'
+import { err, ok, type Result } from '../base/result.ts'
+import { type Failure, refused } from '../client/failure.ts'
+import { homeOf, scriptIn, type Variables } from './installations.ts'
+import {
+  afterRcFiles,
+  directoryWith,
+  jvmOptions,
+  launcherOf,
+  projectFlags,
+} from './maven-launcher.ts'
+import {
+  definedIn,
+  GLOBAL_SETTINGS,
+  type MavenOption,
+  POM_FILE,
+  USER_SETTINGS,
+  valuesOf,
+  withoutOption,
+  wordsIn,
+} from './maven-options.ts'
+import { type MavenSettings, NO_SETTINGS, readSettingsFile } from './maven-settings.ts'
+import { type BuildCommand, writeSecret } from './run-build.ts'
 
 export type MavenCommand = {
   /** Otherwise it may be a script that starts Maven. */
   readonly isMaven: boolean
-  /** Those of `MAVEN_ARGS`, which Maven reads from 3.9 on. */
-  readonly usualFlags: readonly string[]
-  /** The flags from all sources, the strongest first. */
+  /** The arguments from all sources, in the order in which Maven looks for an option. */
   readonly flags: readonly string[]
-  readonly userSettings: string
-  readonly globalSettings: string
+  /** Those of `-D` and the JVM, and the environment as `env.<name>`. */
+  readonly properties: ReadonlyMap<string, string | undefined>
+  /** It may not exist. */
+  readonly pomFile: string
+  readonly userSettings: MavenSettings
+  readonly globalSettings: MavenSettings
+}
+
+const NAME_THE_FILE = "The build was not started. Fix the file, or name Maven's settings with -s."
+
+export function isMavenProgram(program: string): boolean {
+  return /^mvnw?d?(?:\.cmd)?$/i.test(basename(program))
 }
 
 export async function readMavenCommand(
-  [program = '', ...args]: readonly string[],
-  env: Variables,
+  { words, env: given }: BuildCommand,
   cwd: string,
-): Promise<MavenCommand> {
-  const isMaven = /^mvnw?d?(?:\.cmd)?$/i.test(basename(program))
-  const usualFlags = env['MAVEN_ARGS']?.match(/\S+/g) ?? []
-  const flags = [...(isMaven ? args : []), ...usualFlags, ...(await projectFlags(cwd))]
-  const user = optionIn(flags, '-s', '--settings') ?? join(homeOf(env), '.m2', 'settings.xml')
-  const global =
-    optionIn(flags, '-gs', '--global-settings') ??
-    join(mavenHome(env) ?? '', 'conf', 'settings.xml')
-  const [userSettings, globalSettings] = [resolve(cwd, user), resolve(cwd, global)]
-  return { isMaven, usualFlags, flags, userSettings, globalSettings }
+): Promise<Result<MavenCommand, Failure>> {
+  const [program = '', ...rest] = words
+  const isMaven = isMavenProgram(program)
+  const args = isMaven ? rest : []
+  const afterRc = await afterRcFiles(given, cwd)
+  if (!afterRc.ok) return afterRc
+  const env = afterRc.value
+  const ofScript = /\bmvnw\b/.test(isMaven ? '' : scriptTextOf(words, cwd)) ? './mvnw' : 'mvn'
+  const launcher = await launcherOf(isMaven ? program : ofScript, env, cwd)
+  const usualFlags = launcher.isModern || !isMaven ? wordsIn(env['MAVEN_ARGS']) : []
+  const replaceable = settingsNamedIn(wordsIn(given['MAVEN_ARGS']))
+  if (settingsNamedIn(usualFlags).some((file) => !replaceable.includes(file))) {
+    const message = 'MAVEN_ARGS in a mavenrc file names settings, which this command cannot extend'
+    return err(refused(message, 'Set that variable in your shell instead.'))
+  }
+  const pomFile = pomFileOf([...usualFlags, ...args], cwd)
+  const top = dirname(pomFile)
+  const root = env['MAVEN_BASEDIR'] || (directoryWith('.mvn', top) ?? top)
+  const ofProject = await projectFlags(root, launcher)
+  const defined = definedIn([
+    ...(await jvmOptions(root, env)),
+    ...ofProject,
+    ...usualFlags,
+    ...args,
+  ])
+  const home = defined.get('user.home') ?? accountHome(env)
+  const properties = new Map([
+    ...Object.entries(env).map(([name, value]) => [`env.${name}`, value] as const),
+    ['user.home', home],
+    ['session.topDirectory', top],
+    ['session.rootDirectory', root],
+    ['maven.multiModuleProjectDirectory', root],
+    ...defined,
+  ])
+  const command = { isMaven, flags: [...usualFlags, ...args, ...ofProject], properties, pomFile }
+  const user = await settingsOf(command, USER_SETTINGS, join(home, '.m2'), cwd)
+  if (!user.ok) return err({ ...user.error, next: NAME_THE_FILE })
+  const conf = launcher.home && join(launcher.home, 'conf')
+  const global = await settingsOf(command, GLOBAL_SETTINGS, conf, cwd)
+  if (!global.ok) return err({ ...global.error, next: NAME_THE_FILE })
+  return ok({ ...command, userSettings: user.value, globalSettings: global.value })
 }
 
-/** The flags that Maven takes from the project. Those on the command line replace them. */
-async function projectFlags(cwd: string): Promise<readonly string[]> {
-  const text = await readFile(join(cwd, '.mvn', 'maven.config'), 'utf8').catch(() => '')
-  return text.replace(/^\s*#.*/gm, '').match(/\S+/g) ?? []
+/**
+ * Makes the build use a changed copy of its settings. A script gets changed global settings through
+ * `MAVEN_ARGS`, since it may name user settings of its own.
+ */
+export async function withChangedSettings(
+  { words, env }: BuildCommand,
+  { isMaven, userSettings, globalSettings }: MavenCommand,
+  change: (settings: string) => string,
+  { directory, cwd }: { readonly directory: string; readonly cwd: string },
+): Promise<Result<BuildCommand, Failure>> {
+  const option = isMaven ? USER_SETTINGS : GLOBAL_SETTINGS
+  const conflict = isMaven ? undefined : checkScript(words, cwd, [option])
+  if (conflict !== undefined) return err(conflict)
+  const copy = join(directory, 'settings.xml')
+  await writeSecret(copy, change((isMaven ? userSettings : globalSettings).text))
+  const usual = withoutOption(wordsIn(env['MAVEN_ARGS']), option)
+  const [program = '', ...args] = words
+  const own = [option.short, copy]
+  return ok({
+    words: isMaven ? [program, ...own, ...withoutOption(args, option)] : words,
+    env: { ...env, MAVEN_ARGS: (isMaven ? usual : [...own, ...usual]).join(' ') },
+  })
 }
 
-export function optionIn(args: readonly string[], short: string, long: string): string | undefined {
-  const at = args.findIndex((each) => each === short || each === long)
-  if (at >= 0) return args[at + 1]
-  return args.find((each) => each.startsWith(`${long}=`))?.slice(long.length + 1)
-}
-
-export function withoutOption(
-  args: readonly string[],
-  short: string,
-  long: string,
-): readonly string[] {
-  const isOption = (arg: string | undefined) => arg === short || arg === long
-  return args.filter(
-    (arg, at) => !isOption(arg) && !isOption(args[at - 1]) && !arg.startsWith(`${long}=`),
+/** Rejects a script that passes Maven one of these options, which `MAVEN_ARGS` would override. */
+export function checkScript(
+  words: readonly string[],
+  cwd: string,
+  options: readonly MavenOption[],
+): Failure | undefined {
+  const calls = scriptTextOf(words, cwd).match(/\bmvnw?\s[^\n;|&]*/g) ?? []
+  const args = calls.flatMap((call) => wordsIn(call))
+  const option = options.find((each) => valuesOf(args, each).length > 0)
+  if (option === undefined) return undefined
+  return refused(
+    `the script passes ${option.short} to Maven, and this command would replace those settings`,
+    'Move that option into the variable MAVEN_ARGS, or run Maven without the script.',
   )
 }
 
-const EMPTY_SETTINGS = '<settings></settings>'
-
-/**
- * Without comments, whose examples look like settings, and without the declaration, since the copy
- * is in UTF-8.
- */
-export async function settingsIn(file: string): Promise<string> {
-  const text = (await readFile(file).then(decodeXml, () => undefined)) ?? EMPTY_SETTINGS
-  const plain = text
-    .replace(/^<\?xml[^>]*>|<!--[\s\S]*?-->/g, '')
-    .replace(/<(settings|servers|profiles|activeProfiles)\b([^>]*)\/>/g, '<$1$2></$1>')
-  return plain.includes('</settings>') ? plain : EMPTY_SETTINGS
+/** Joins the command and the script that it names, as in `./release.sh` or `sh release.sh`. */
+function scriptTextOf(words: readonly string[], cwd: string): string {
+  const files = words.slice(0, 2).map((word) => resolve(cwd, word))
+  return [words.join(' '), ...files.map(scriptIn)].join('\n').replace(/^\s*#.*|\\\r?\n/gm, ' ')
 }
 
-/** Adds an entry at the end of a section of `settingsIn`, which need not exist. */
-export function withEntry(settings: string, section: string, entry: string): string {
-  const end = new RegExp(`</${section}\\s*>`)
-  return end.test(settings)
-    ? settings.replace(end, (tag) => entry + tag)
-    : settings.replace('</settings>', (tag) => `<${section}>${entry}</${section}>${tag}`)
+function settingsNamedIn(args: readonly string[]): readonly string[] {
+  return [...valuesOf(args, USER_SETTINGS), ...valuesOf(args, GLOBAL_SETTINGS)]
 }
 
-/**
- * The header is sent unasked; credentials would be only after a refusal, which a node on loopback
- * never gives.
- */
-export function withServer(settings: string, id: string, token: string): string {
-  const header = `<property><name>Authorization</name><value>Bearer ${escapeXml(token)}</value></property>`
-  const configuration = `<configuration><httpHeaders>${header}</httpHeaders></configuration>`
-  return withEntry(settings, 'servers', `<server><id>${id}</id>${configuration}</server>`)
+function pomFileOf(args: readonly string[], cwd: string): string {
+  return pomFileAt(resolve(cwd, valuesOf(args, POM_FILE)[0] ?? '.'))
+}
+
+/** Maven accepts a directory wherever it expects a POM. */
+export function pomFileAt(path: string): string {
+  return existsSync(path) && statSync(path).isDirectory() ? join(path, 'pom.xml') : path
+}
+
+/** Java takes `user.home` from the account, not from `HOME`. They differ in many CI containers. */
+function accountHome(env: Variables): string {
+  try {
+    return userInfo().homedir
+  } catch {
+    return homeOf(env)
+  }
+}
+
+/** Reads the file that the option names, or else the optional file in the default directory. */
+async function settingsOf(
+  { flags, properties }: Pick<MavenCommand, 'flags' | 'properties'>,
+  option: MavenOption,
+  defaultDirectory: string | undefined,
+  cwd: string,
+): Promise<Result<MavenSettings, Failure>> {
+  const [named] = valuesOf(flags, option)
+  if (named === undefined) {
+    const file = defaultDirectory && resolve(cwd, defaultDirectory, 'settings.xml')
+    return file && existsSync(file) ? readSettingsFile(file) : ok(NO_SETTINGS)
+  }
+  const path = named.replace(/\$\{([^}]+)\}/g, (whole, name) => properties.get(name) ?? whole)
+  if (path.includes('${')) return err(refused(`${option.long} ${path} has an unknown property`))
+  return readSettingsFile(resolve(cwd, path))
 }

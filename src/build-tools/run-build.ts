@@ -3,7 +3,7 @@ import type { StdioOptions } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'
 import { copyFile, mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { constants, tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import spawn from 'cross-spawn'
 import { err, ok, type Result } from '../base/result.ts'
 import type { Environment } from '../client/caller.ts'
@@ -56,6 +56,15 @@ export async function inPrivateDirectory<T>(
 export async function writeSecret(path: string, text: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true })
   await writeFile(path, text, { mode: 0o600 })
+}
+
+export function isGradleProgram(program: string): boolean {
+  return /^gradlew?(?:\.bat)?$/i.test(basename(program))
+}
+
+/** Whether a build with empty caches keeps this entry of Gradle's home. */
+export function isGradleSetting(name: string): boolean {
+  return ['wrapper', 'gradle.properties', 'jdks', 'init.gradle', 'init.gradle.kts'].includes(name)
 }
 
 /**

@@ -1,16 +1,24 @@
 import { join } from 'node:path'
 import { mirrorLines } from '../base/build-settings/maven.ts'
 import { ALL_EXTERNAL } from '../base/build-settings/snippet.ts'
+import { err, ok, type Result } from '../base/result.ts'
 import type { Variables } from '../build-tools/installations.ts'
+import { checkScript, type MavenCommand, readMavenCommand } from '../build-tools/maven-command.ts'
 import {
-  type MavenCommand,
-  readMavenCommand,
-  settingsIn,
-  withEntry,
+  GLOBAL_SETTINGS,
+  USER_SETTINGS,
   withoutOption,
-  withServer,
-} from '../build-tools/maven-command.ts'
-import { type BuildCommand, gradleHomeIn, writeSecret } from '../build-tools/run-build.ts'
+  withoutProperty,
+  wordsIn,
+} from '../build-tools/maven-options.ts'
+import { withEntry, withServer } from '../build-tools/maven-settings.ts'
+import {
+  type BuildCommand,
+  gradleHomeIn,
+  isGradleSetting,
+  writeSecret,
+} from '../build-tools/run-build.ts'
+import type { Failure } from '../client/failure.ts'
 import { gradleScript } from './gradle-script.ts'
 import { sbtVariables } from './sbt.ts'
 
@@ -35,9 +43,6 @@ export const MIRROR_ID = 'aether-record'
 /** A module that Maven restores from a build cache asks for none of its dependencies. */
 const SKIP_CACHE = '-Dmaven.build.cache.skipCache=true'
 
-/** What Gradle keeps of the user's home: no caches. */
-const KEPT_OF_GRADLE = ['wrapper', 'gradle.properties', 'jdks', 'init.gradle', 'init.gradle.kts']
-
 /**
  * Lets the command's build resolve through one repository, with local ones that are empty, so that
  * it has to ask for all that it uses. Repositories in directories and the user's other settings
@@ -49,28 +54,31 @@ export async function redirected(
   recorded: Recorded,
   directory: string,
   cwd = '.',
-): Promise<Command> {
+): Promise<Result<Command, Failure>> {
   const [program = '', ...args] = words
-  const given = await readMavenCommand(words, env, cwd)
-  const { isMaven, usualFlags } = given
+  const given = await readMavenCommand({ words, env }, cwd)
+  if (!given.ok) return given
+  const { isMaven } = given.value
+  const conflict = isMaven ? undefined : checkScript(words, cwd, [USER_SETTINGS, GLOBAL_SETTINGS])
+  if (conflict !== undefined) return err(conflict)
+  const usualFlags = wordsIn(env['MAVEN_ARGS'])
   const localRepository = join(directory, 'repository')
-  const settings = await settingsFlags(given, recorded, directory)
+  const settings = await settingsFlags(given.value, recorded, directory)
   const maven = [...settings, SKIP_CACHE, `-Dmaven.repo.local=${localRepository}`]
   const url = `${recorded.baseUrl}/repository/${recorded.repository}`
   const script = gradleScript(url, recorded.token)
-  const isKept = (name: string) => KEPT_OF_GRADLE.includes(name)
-  return {
+  return ok({
     words: isMaven ? [program, ...maven, ...withoutReplaced(args)] : words,
     maven: isMaven ? [program, ...maven, ...choosingProject(withoutReplaced(args))] : undefined,
     localRepository,
     env: {
       ...env,
       ...(await sbtVariables(env, { ...recorded, id: MIRROR_ID }, directory)),
-      GRADLE_USER_HOME: await gradleHomeIn(directory, env, script, isKept),
+      GRADLE_USER_HOME: await gradleHomeIn(directory, env, script, isGradleSetting),
       // Maven 3.9 and later read it when a script starts them.
       MAVEN_ARGS: [...(isMaven ? [] : maven), ...withoutReplaced(usualFlags)].join(' '),
     },
-  }
+  })
 }
 
 /** The flags with which Maven uses copies of these settings with our mirror instead of others. */
@@ -82,9 +90,9 @@ async function settingsFlags(
   const [userCopy, globalCopy] = [join(directory, 'settings.xml'), join(directory, 'global.xml')]
   // `*` would replace `file:` repositories too.
   const mirror = mirrorLines({ id: MIRROR_ID, baseUrl }, ALL_EXTERNAL, repository).join('')
-  const mirrored = withEntry(withoutMirrors(await settingsIn(userSettings)), 'mirrors', mirror)
+  const mirrored = withEntry(withoutMirrors(userSettings.text), 'mirrors', mirror)
   await writeSecret(userCopy, withServer(mirrored, MIRROR_ID, token))
-  await writeSecret(globalCopy, withoutMirrors(await settingsIn(globalSettings)))
+  await writeSecret(globalCopy, withoutMirrors(globalSettings.text))
   return ['-s', userCopy, '-gs', globalCopy]
 }
 
@@ -93,10 +101,10 @@ async function settingsFlags(
  * repository, with which nothing would be recorded.
  */
 function withoutReplaced(args: readonly string[]): readonly string[] {
-  const isReplaced = (arg: string) =>
-    /^(?:-Dmaven\.(?:repo\.local|build\.cache\.skipCache)=|-o$|--offline$)/.test(arg)
-  const kept = withoutOption(withoutOption(args, '-s', '--settings'), '-gs', '--global-settings')
-  return kept.filter((arg) => !isReplaced(arg))
+  const withoutSettings = [USER_SETTINGS, GLOBAL_SETTINGS].reduce(withoutOption, args)
+  const properties = ['maven.repo.local', 'maven.build.cache.skipCache']
+  const kept = properties.reduce(withoutProperty, withoutSettings)
+  return kept.filter((arg) => arg !== '-o' && arg !== '--offline')
 }
 
 /** The flags that name the POM, its profiles and its properties. */

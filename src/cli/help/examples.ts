@@ -22,6 +22,7 @@ export const EXAMPLES: readonly string[] = [
   'aether stage open --with user:alice',
   'aether stage list --all',
   'aether stage show 3fa9c1d07b52',
+  'aether stage test 3fa9c1d07b52 -- mvn verify',
   'aether stage publish 3fa9c1d07b52 --fail-on high',
   'aether stage drop 3fa9c1d07b52',
   'aether promote com.acme:app:1.0 --from staging --to releases',

@@ -21,6 +21,10 @@ aether start also reads:
 aether stage run gives its build:
 
   AETHER_STAGE_URL     URL to which the build deploys
+
+aether stage test gives its build:
+
+  AETHER_STAGE_TEST_URL  URL of public with the stage on top
 `
 
 const EXIT_CODES = `  0   done
@@ -30,7 +34,7 @@ const EXIT_CODES = `  0   done
   4   aether config plan: the server differs from the file
   75  aether start: the node was asked to restart, and its supervisor has to start it
 
-aether stage run and aether mirror record end with the exit code of a build that has failed.
+aether stage run, stage test and mirror record end with the exit code of a build that has failed.
 With --json, a failure is printed as {"error":{"kind":…,"message":…}}.
 `
 

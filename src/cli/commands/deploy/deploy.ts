@@ -3,7 +3,9 @@ import { basename, resolve as resolvePath } from 'node:path'
 import { utf8 } from '../../../base/bytes.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { stageView } from '../../../base/stage-marker.ts'
 import { type EmbeddedProject, readEmbeddedProjects } from '../../../build-tools/jar.ts'
+import { isSameServer } from '../../../build-tools/maven-central.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import {
   artifactPath,
@@ -97,8 +99,7 @@ async function store(
   const { coordinates } = target.value
   const parts = await collectParts(path, target.value, flags)
   if (!parts.ok) return parts
-  const repository =
-    session.repository ?? (isSnapshot(coordinates.version) ? 'snapshots' : 'releases')
+  const repository = destinationOf(coordinates, session)
   if (!isSnapshot(coordinates.version) && /snapshot$/i.test(coordinates.version)) {
     warn(session, `${coordinates.version} is a release. A snapshot's version ends in -SNAPSHOT.`)
   }
@@ -121,6 +122,18 @@ async function store(
     if (!completed.ok) return completed
   }
   return ok(report(coordinates, repository, session, { files: stored.value, hasPom: hasPom.value }))
+}
+
+/** Chooses the repository. Inside `aether stage run`, a release goes through that stage. */
+function destinationOf(
+  { version }: Coordinates,
+  { server, repository, environment }: Session,
+): string {
+  if (isSnapshot(version)) return repository ?? 'snapshots'
+  const stageUrl = environment.env['AETHER_STAGE_URL'] ?? ''
+  if (!isSameServer(stageUrl, server.url)) return repository ?? 'releases'
+  const stage = basename(stageUrl)
+  return repository === undefined || repository === stage ? stage : stageView(stage, repository)
 }
 
 /** A deploy first reads what is stored, so the server names a smaller right than it takes. */

@@ -59,7 +59,9 @@ async function recordIn(
   const forWrapper = { MVNW_REPOURL: url, MVNW_USERNAME: 'record', MVNW_PASSWORD: token }
   const variables = { ...env, ...(wrappers.hasMaven && forWrapper) }
   const recorded = { baseUrl, repository, token, realm }
-  const build = await redirected(command, variables, recorded, directory, cwd)
+  const prepared = await redirected(command, variables, recorded, directory, cwd)
+  if (!prepared.ok) return prepared
+  const build = prepared.value
   const ran = await runBuild(build, session)
   if (!ran.ok) return ran
   const notes = [...wrappers.notes]

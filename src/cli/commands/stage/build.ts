@@ -1,85 +1,62 @@
 /** Makes a build deploy to a stage, without a change to its project. It resolves as it always does. */
 import { randomBytes } from 'node:crypto'
-import { basename, join } from 'node:path'
-import { gradleStageScript } from '../../../base/build-settings/gradle-init-script.ts'
-import { deployFlag } from '../../../base/build-settings/maven.ts'
-import type { Variables } from '../../../build-tools/installations.ts'
+import { join } from 'node:path'
 import {
-  type MavenCommand,
-  readMavenCommand,
-  settingsIn,
-  withoutOption,
-  withServer,
-} from '../../../build-tools/maven-command.ts'
-import { type BuildCommand, gradleHomeIn, writeSecret } from '../../../build-tools/run-build.ts'
-import type { CliEnvironment } from '../../session/session.ts'
+  gradleStageScript,
+  type StageTarget,
+} from '../../../base/build-settings/gradle-stage-scripts.ts'
+import { ok, type Result } from '../../../base/result.ts'
+import { withStageMarker } from '../../../base/stage-marker.ts'
+import type { Variables } from '../../../build-tools/installations.ts'
+import { isMavenProgram } from '../../../build-tools/maven-command.ts'
+import {
+  type BuildCommand,
+  gradleHomeIn,
+  isGradleProgram,
+  writeSecret,
+} from '../../../build-tools/run-build.ts'
+import type { Failure } from '../../../client/failure.ts'
+import type { Session } from '../../session/session.ts'
+import { stagedMavenBuild } from './maven-build.ts'
 
-type Target = {
-  readonly url: string
-  /** The destination of the stage. */
-  readonly repository: string
-  /** That of the opener: the token in the user's settings may be another. */
-  readonly token: string | undefined
+export type RunTarget = StageTarget & {
+  readonly id: string
+  /** False for a server before 0.6.0, which would reject a token with a marker. */
+  readonly readsMarkers: boolean
 }
-
-/** The id of our server in Maven's settings. */
-const SERVER_ID = 'aether-stage'
 
 const AES_KEY_BYTES = 16
 
 /** `directory` is for the files that this takes, which contain the token. */
 export async function deployingTo(
-  target: Target,
+  target: RunTarget,
   words: readonly string[],
-  { env: usual, cwd }: Pick<CliEnvironment, 'env' | 'cwd'>,
+  session: Session,
   directory: string,
-): Promise<BuildCommand> {
+): Promise<Result<BuildCommand, Failure>> {
   const [program = '', ...args] = words
-  const env: Variables = { ...usual, AETHER_STAGE_URL: target.url }
+  const env = variablesFor(target, session.environment.env)
   const script = gradleStageScript(target)
-  if (/^gradlew?(?:\.bat)?$/i.test(basename(program))) {
+  if (isGradleProgram(program)) {
     const file = join(directory, 'stage.gradle')
     await writeSecret(file, script)
-    return { words: [program, '--init-script', file, ...args], env }
+    return ok({ words: [program, '--init-script', file, ...args], env })
   }
-  const maven = await readMavenCommand(words, env, cwd)
-  const forMaven = await mavenDeployingTo(target, { words, env }, maven, directory)
-  if (maven.isMaven) return forMaven
+  const forMaven = await stagedMavenBuild(target, { words, env }, session, directory)
+  if (!forMaven.ok || isMavenProgram(program)) return forMaven
   // A script may start either tool. A daemon of Gradle must not outlive its home.
   const home = await gradleHomeIn(directory, env, script, (name) => name !== 'daemon')
   // Gradle refuses to keep the key of its configuration cache behind a link, as `caches` is there.
   const key = env['GRADLE_ENCRYPTION_KEY'] || randomBytes(AES_KEY_BYTES).toString('base64')
-  return { words, env: { ...forMaven.env, GRADLE_USER_HOME: home, GRADLE_ENCRYPTION_KEY: key } }
+  return ok({
+    words,
+    env: { ...forMaven.value.env, GRADLE_USER_HOME: home, GRADLE_ENCRYPTION_KEY: key },
+  })
 }
 
-async function mavenDeployingTo(
-  { url, token }: Target,
-  { words: [program = '', ...args], env }: BuildCommand,
-  { isMaven, usualFlags, userSettings, globalSettings }: MavenCommand,
-  directory: string,
-): Promise<BuildCommand> {
-  const server = { id: SERVER_ID, url }
-  // The second is the stronger one, from version 2.8 of the deploy plugin on.
-  const redirect = [deployFlag(server), deployFlag(server, 'altReleaseDeploymentRepository')]
-  // A script may name user settings of its own, which Maven merges with the global ones.
-  const [short, long, original] = isMaven
-    ? ['-s', '--settings', userSettings]
-    : ['-gs', '--global-settings', globalSettings]
-  const copy = join(directory, 'settings.xml')
-  await writeSecret(copy, withToken(await settingsIn(original), token))
-  const others = withoutOption(usualFlags, short, long)
-  const variables: Variables = {
-    ...env,
-    // Unlike flags, these reach the Maven that release:perform starts.
-    MAVEN_OPTS: [env['MAVEN_OPTS'] ?? [], redirect].flat().join(' '),
-    MAVEN_ARGS: [...(isMaven ? [] : [short, copy]), ...others].join(' '),
-  }
-  const flags = isMaven ? [short, copy, ...withoutOption(args, short, long), ...redirect] : args
-  return { words: [program, ...flags], env: variables }
-}
-
-/** Version 3.0.0-M1 of the deploy plugin takes the layout for a part of the server's id. */
-function withToken(settings: string, token: string | undefined): string {
-  if (token === undefined) return settings
-  return withServer(withServer(settings, SERVER_ID, token), `${SERVER_ID}::default`, token)
+/** Marks `AETHER_TOKEN` if it is this server's token. A build without that variable gets none. */
+function variablesFor({ id, url, token, readsMarkers }: RunTarget, usual: Variables): Variables {
+  const env = { ...usual, AETHER_STAGE_URL: url }
+  const isMarked = readsMarkers && token !== undefined && usual['AETHER_TOKEN']?.trim() === token
+  return isMarked ? { ...env, AETHER_TOKEN: withStageMarker(token, id) } : env
 }

@@ -12,13 +12,15 @@ type Run = (work: (session: Session) => Outcome) => Promise<void>
 export function defineStage(program: Command, run: Run): void {
   const commands = () => import('./stage.ts')
   const stage = program.command('stage').description('publish a release whole or not at all')
-  withCheckOptions(withOpenOptions(stage.command('run <command...>')))
+  withCheckOptions(
+    withOpenOptions(stage.command('run <command...>'), 'the one that the build names, or releases'),
+  )
     .description('let a build deploy to a new stage, and publish that if the build succeeds')
     .option('--hold', 'keep the stage for testing instead, and print its URL')
     .action((words: string[], flags: RunFlags) =>
       run(async (session) => (await import('./run.ts')).runStaged(words, flags, session)),
     )
-  withOpenOptions(stage.command('open'))
+  withOpenOptions(stage.command('open'), 'releases')
     .description(
       'open a stage for --repository (default: releases), and print the URL to deploy to',
     )
@@ -34,6 +36,13 @@ export function defineStage(program: Command, run: Run): void {
     .action((id: string, checks: StageChecks) =>
       run(async (session) => (await commands()).show(id, checks, session)),
     )
+  stage
+    .command('test <stage> <command...>')
+    .description('build another project against an open stage, with temporary caches')
+    .addOption(repositoryOption('where everything else comes from (default: public)'))
+    .action((id: string, words: string[]) =>
+      run(async (session) => (await import('./consumer-test.ts')).testStage(id, words, session)),
+    )
   withCheckOptions(stage.command('publish <stage>'))
     .description('check a stage, and make all of it appear in its repository')
     .action((id: string, checks: StageChecks) =>
@@ -46,9 +55,9 @@ export function defineStage(program: Command, run: Run): void {
     .action((id: string) => run(async (session) => (await commands()).drop(id, session)))
 }
 
-function withOpenOptions(command: Command): Command {
+function withOpenOptions(command: Command, destination: string): Command {
   return command
-    .addOption(repositoryOption('where the stage is published (default: releases)'))
+    .addOption(repositoryOption(`where the stage is published (default: ${destination})`))
     .option(
       '--with <name>',
       'a token, user:<name> or trust:<rule> that may also fill, publish and drop it; repeatable',

@@ -1,14 +1,22 @@
-import type { ShownStage, Stage, StageChecks } from '../../../api-types/stages.ts'
-import { err, ok } from '../../../base/result.ts'
+import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
+import {
+  listOutsideReleases,
+  openStageRun,
+  type ShownStage,
+  type Stage,
+  type StageChecks,
+} from '../../../api-types/stages.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { inPrivateDirectory, runBuild } from '../../../build-tools/run-build.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { warn } from '../../output/warn.ts'
+import { callAdmin } from '../../session/call-admin.ts'
 import type { Outcome, Session } from '../../session/session.ts'
-import { deployingTo } from './build.ts'
+import { deployingTo, type RunTarget } from './build.ts'
 import { findBypassing } from './bypassing.ts'
-import { drop, type OpenFlags, open, publish, read, reportOf } from './stage.ts'
+import { drop, type OpenFlags, open, openInput, publish, read, reportOf } from './stage.ts'
 
 export type RunFlags = OpenFlags & StageChecks & { readonly hold?: true }
 
@@ -18,19 +26,75 @@ export async function runStaged(
   flags: RunFlags,
   session: Session,
 ): Outcome {
-  const opened = await open(flags, session)
+  const opened = await openRun(flags, session)
   if (!opened.ok) return opened
-  const stage = opened.value.data
-  const { id, repository } = stage
-  // The build runs on this machine, which may not reach `public_url`.
-  const url = session.server.url + stage.path
-  const { environment, server } = session
-  environment.stderr.write(`aether: ${plain(`deploying to stage ${id} for ${repository}`)}\n`)
+  const { stage, target } = opened.value
+  const destination = target.repository === undefined ? '' : ` for ${target.repository}`
+  session.environment.stderr.write(
+    `aether: ${plain(`deploying to stage ${stage.id}${destination}`)}\n`,
+  )
   const ran = await inPrivateDirectory('aether-stage-', async (directory) => {
-    const target = { url, repository, token: server.token }
-    return runBuild(await deployingTo(target, words, environment, directory), session)
+    const build = await deployingTo(target, words, session, directory)
+    return build.ok ? runBuild(build.value, session) : build
   })
-  if (ran.ok && ran.value === 0) return finish(stage, flags, session)
+  const isListable = ran.ok && target.readsMarkers
+  const releasedOutside = isListable ? await reportOutsideReleases(stage, session) : undefined
+  const outcome =
+    ran.ok && ran.value === 0
+      ? await finish(stage, flags, session)
+      : await abandon(stage, ran, session)
+  return outcome.ok
+    ? ok({ ...outcome.value, data: { ...outcome.value.data, releasedOutside } })
+    : err({ ...outcome.error, data: { ...outcome.error.data, releasedOutside } })
+}
+
+const OLD_SERVER =
+  'A node is older than 0.6.0, so a plugin with its own URL bypasses the stage, and may go unnoticed.'
+
+/** Opens the stage. A server that does not read markers yet gets a plain stage. */
+async function openRun(
+  flags: RunFlags,
+  session: Session,
+): Promise<Result<{ readonly stage: Stage; readonly target: RunTarget }, Failure>> {
+  const run = await callAdmin(session, ARTIFACT_REPO, openStageRun, await openInput(flags, session))
+  if (!run.ok && ![404, 501].includes(run.error.statusCode ?? 0)) return run
+  const opened = run.ok ? ok({ data: run.value }) : await open(flags, session)
+  if (!opened.ok) return opened
+  if (!run.ok) warn(session, OLD_SERVER)
+  const stage = opened.value.data
+  const isExplicit = session.repository !== undefined
+  const target = {
+    id: stage.id,
+    // The build runs on this machine, which may not reach `public_url`.
+    url: session.server.url + stage.path,
+    token: session.server.token,
+    repository: isExplicit || !run.ok ? stage.repository : undefined,
+    isExplicit,
+    destinations: run.ok ? run.value.destinations : [stage.repository],
+    readsMarkers: run.ok,
+  }
+  return ok({ stage, target })
+}
+
+/** Only warns, since another job may release with the same token meanwhile. */
+async function reportOutsideReleases({ id }: Stage, session: Session) {
+  const found = await callAdmin(session, ARTIFACT_REPO, listOutsideReleases, { id })
+  if (!found.ok) {
+    warn(session, `Could not check for releases outside the stage: ${found.error.message}`)
+    return undefined
+  }
+  const { releases, hasMore } = found.value
+  if (releases.length === 0) return releases
+  warn(session, 'These were released outside the stage, by this build or another under your name:')
+  const lines = releases.map(({ artifact, repository }) => `${artifact} in ${repository}`)
+  if (hasMore) lines.push('and more')
+  for (const line of lines) session.environment.stderr.write(`  ${plain(line)}\n`)
+  return releases
+}
+
+/** Drops the stage of a build that has failed or could not start. */
+async function abandon(stage: Stage, ran: Result<number, Failure>, session: Session): Outcome {
+  const { id } = stage
   const dropped = await dropOrWarn(stage, session)
   if (!ran.ok) return ran
   const exitCode = ran.value
@@ -54,8 +118,8 @@ async function finish(stage: Stage, flags: RunFlags, session: Session): Outcome 
 }
 
 const NOTHING_DEPLOYED = refused(
-  'The build succeeded, but deployed nothing to its stage: it does not deploy, or it went around the stage',
-  'Use a goal such as deploy or publish. A plugin or script with a URL of its own has to take it from the variable AETHER_STAGE_URL.',
+  'The build succeeded, but deployed nothing to its stage: it has no release to deploy, or it went around the stage',
+  'Use a goal such as deploy or publish, and a version that is no SNAPSHOT. Other tools have to use the variable AETHER_TOKEN or AETHER_STAGE_URL.',
 )
 
 function bypassed(stage: ShownStage, artifacts: readonly string[]): Failure {
@@ -64,7 +128,7 @@ function bypassed(stage: ShownStage, artifacts: readonly string[]): Failure {
     kind: 'refused',
     message: `Stage ${id} was not published, since the build went around it. These modules are in '${repository}' already:`,
     lines: artifacts,
-    next: `Remove the repository from the configuration of their deploy plugin. To publish the rest: aether stage publish ${shellWord(id)}`,
+    next: `Let their plugin deploy to the URL in AETHER_STAGE_URL. To publish the rest: aether stage publish ${shellWord(id)}`,
     data: stage,
   }
 }

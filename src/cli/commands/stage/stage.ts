@@ -11,18 +11,23 @@ import {
   type StageChecks,
   showStage,
 } from '../../../api-types/stages.ts'
+import { whoAmI } from '../../../api-types/users.ts'
 import { deployFlag } from '../../../base/build-settings/maven.ts'
 import { DEFAULT_ID } from '../../../base/build-settings/snippet.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { showCount } from '../../../base/text.ts'
+import { callApi } from '../../../client/api.ts'
 import type { Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { publicUrlOf } from '../../../client/public-url.ts'
+import { Server } from '../../../client/server.ts'
+import { PermissionIndex } from '../../../slice/index.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
+import { keptToken } from '../../session/kept-tokens.ts'
 import type { Report, Session } from '../../session/session.ts'
 import { showTime } from '../lifecycle/format.ts'
 
@@ -37,9 +42,23 @@ async function stageUrl({ server }: Session, { path }: Stage): Promise<string> {
   return (await publicUrlOf(server)) + path
 }
 
+export async function openInput(flags: OpenFlags, session: Session) {
+  const builds = (await areBuildsAnonymous(session)) ? ['anonymous'] : []
+  return { repository: session.repository, with: [...(flags.with ?? []), ...builds] }
+}
+
+/** On loopback, commands use the token that the node has kept, while builds deploy without one. */
+async function areBuildsAnonymous({ server, environment }: Session): Promise<boolean> {
+  const { url, token } = server
+  if (token === undefined || token !== keptToken(url, environment.env)) return false
+  const anonymous = await callApi(new Server(url, undefined, () => {}), whoAmI)
+  const permissions = new PermissionIndex(anonymous.ok ? anonymous.value.permissions : [])
+  return permissions.find('deploy', {}) !== undefined
+}
+
 /** `aether stage open --with user:alice` */
 export async function open(flags: OpenFlags, session: Session) {
-  const input = { repository: session.repository, with: flags.with }
+  const input = await openInput(flags, session)
   const opened = await callAdmin(session, ARTIFACT_REPO, openStage, input)
   if (!opened.ok) return opened
   const { id, repository, expiresMs } = opened.value
@@ -96,6 +115,7 @@ export async function reportOf(shown: ShownStage, session: Session): Promise<Rep
     `URL: ${url}`,
     `It is for ${[openedBy, ...shown.with].join(', ')}, and expires on ${showTime(expiresMs)} UTC.`,
     ...artifactLines(shown),
+    `To build a project against it: aether stage test ${shellWord(id)} -- mvn verify`,
     ...verdict,
   ]
   const head = `Stage ${id} for ${repository} is ${state}${outcome ? `: ${outcome}` : ''}.`
@@ -137,7 +157,7 @@ function inputOf(stage: string, { allowSnapshots, failOn, allowUnchecked }: Stag
 }
 
 /** A stage is named by its id or its URL. */
-function idIn(stage: string): string {
+export function idIn(stage: string): string {
   return /stage-(\w+)\/?$/.exec(stage)?.[1] ?? stage
 }
 

@@ -1,10 +1,23 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { redirected } from '../../../../src/mirror/build.ts'
+import { redirected as prepare } from '../../../../src/mirror/build.ts'
 import { temporaryDirectory } from '../../fixture.ts'
 
 const RECORDED = { baseUrl: 'http://127.0.0.1', repository: 'public', token: 'aether_secret' }
+
+async function redirected(words, env, ...rest) {
+  const prepared = await prepare(words, { ...env, MAVEN_OPTS: `-Duser.home=${env.HOME}` }, ...rest)
+  expect(prepared.error).toBeUndefined()
+  return prepared.value
+}
+
+test('a script that names its own settings is not run with others', async () => {
+  const directory = temporaryDirectory()
+  writeFileSync(join(directory, 'ci.sh'), 'curl -s x\nmvn -B \\\n  -s ci.xml verify')
+  const { error } = await prepare(['./ci.sh'], { HOME: directory }, RECORDED, directory, directory)
+  expect(error.message).toContain('the script passes -s to Maven')
+})
 
 test('Maven keeps the settings of the user, except for mirrors and proxies', async () => {
   const home = temporaryDirectory()
@@ -66,11 +79,12 @@ test('settings that the project names hold, and further goals get only its flags
 
 test("the build's own flags hold, except for its settings and its local repository", async () => {
   const directory = temporaryDirectory()
+  writeFileSync(join(directory, 'ci.xml'), '<settings/>')
   const env = { HOME: directory, MAVEN_ARGS: '-B -s ci.xml -Pfast' }
   const words = ['mvn', '-Dmaven.repo.local=.m2', '--settings=ci.xml', 'verify']
-  const maven = await redirected(words, env, RECORDED, directory)
+  const maven = await redirected(words, env, RECORDED, directory, directory)
   expect(maven.words.slice(7)).toEqual(['verify'])
   expect(maven.env['MAVEN_ARGS']).toBe('-B -Pfast')
-  const script = await redirected(['make'], env, RECORDED, directory)
+  const script = await redirected(['make'], env, RECORDED, directory, directory)
   expect(script.env['MAVEN_ARGS']).toMatch(/^-s .*repository -B -Pfast$/)
 })

@@ -1,28 +1,36 @@
 /** `aether stage run` with a script as the build. Maven and Gradle are in `test/clients`. */
+
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { keepToken } from '../../../../src/cli/session/kept-tokens.ts'
+import { startServer } from '../../../fixture/server.ts'
 import { chainOf, uploadsOf } from '../../../maven/stages/release.ts'
-import { type Actor, pomPath, startCompany } from '../../../node/access/fixture.ts'
+import { Actor, pomPath, startCompany } from '../../../node/access/fixture.ts'
 
 let company: Awaited<ReturnType<typeof startCompany>>
 let ci: Actor
 
 beforeAll(async () => {
   company = await startCompany()
+  await company.admin.ok('repo add payroll --type hosted --no-public')
   ci = await company.admin.createToken('ci --role deploy --group com.shop')
 })
 afterAll(() => company.server.stop())
 
-/** Deploys `staged` to the stage and `direct` to releases, and then does `last`. */
-function run(flags: string[], staged = {}, { direct = {}, last = '' } = {}) {
+/** Deploys `staged` to the stage, `marked` to repositories, `direct` with a stored token. */
+function run(flags: string[], staged = {}, { marked = {}, direct = {}, last = '' } = {}) {
+  const routes = Object.entries(marked).map(([path, projects]) => [path, uploadsOf(projects)])
   const script = `
-    const headers = { Authorization: 'Bearer ' + process.env.AETHER_TOKEN }
-    async function deploy(url, uploads) {
-      for (const [path, body] of uploads) await fetch(url + '/' + path, { method: 'PUT', headers, body })
+    async function deploy(url, uploads, token = process.env.AETHER_TOKEN) {
+      const headers = { Authorization: 'Bearer ' + token }
+      for (const [path, body] of uploads) {
+        if (!(await fetch(url + '/' + path, { method: 'PUT', headers, body })).ok) process.exit(9)
+      }
     }
+    for (const [path, uploads] of ${JSON.stringify(routes)}) await deploy('${ci.url}' + path, uploads)
     await deploy(process.env.AETHER_STAGE_URL, ${JSON.stringify(uploadsOf(staged))})
-    await deploy('${ci.url}/repository/releases', ${JSON.stringify(uploadsOf(direct))})
+    await deploy('${ci.url}/repository/releases', ${JSON.stringify(uploadsOf(direct))}, '${ci.token}')
     ${last}`
   writeFileSync(join(ci.home, 'build.mjs'), script)
   return ci.run(['stage', 'run', ...flags, '--', process.execPath, 'build.mjs'].join(' '))
@@ -85,4 +93,68 @@ test('a build that cannot be started leaves no open stage', async () => {
   const { exitCode, stderr } = await ci.run('stage run -- no-such-program')
   expect([exitCode, (await newestStage()).state]).toEqual([1, 'dropped'])
   expect(stderr).toContain('no-such-program cannot be started')
+})
+
+test("a script with the run's token is staged for the repository that it names", async () => {
+  const marked = { '/artifactory/payroll': releaseOf('7') }
+  const held = JSON.parse((await run(['--hold', '--json'], {}, { marked })).stdout)
+  expect(held).toMatchObject({ repository: 'payroll', files: 5, releasedOutside: [] })
+  const pom = `payroll/${pomPath('com.shop:m1:7')}`
+  expect(await ci.status(pom)).toBe(404)
+  await ci.ok(`stage publish ${held.id}`)
+  expect([await ci.status(pom), await statusOf('7')]).toEqual([200, 404])
+})
+
+test('a failed run lists only what its caller released outside the stage meanwhile', async () => {
+  await ci.deploy('com.shop:earlier:8')
+  const other = JSON.stringify(uploadsOf({ 'com.shop:of-admin:8': {} }))
+  const { stdout, stderr } = await run(['--json'], releaseOf('8'), {
+    direct: { 'com.shop:escaped:8': {} },
+    marked: { '/repository/snapshots': { 'com.shop:next:9-SNAPSHOT': {} } },
+    last: `await deploy('${ci.url}/repository/releases', ${other}, '${company.admin.token}')
+      process.exit(7)`,
+  })
+  expect(stderr).toMatch(/outside the stage.*\n {2}com.shop:escaped:8 in releases/)
+  expect(JSON.parse(stdout)).toMatchObject({
+    exitCode: 7,
+    releasedOutside: [{ repository: 'releases', artifact: 'com.shop:escaped:8' }],
+  })
+})
+
+test.each([
+  ['releases', '', ''],
+  ['payroll', '', ' --repository payroll'],
+  ['payroll', ' --repository payroll', ''],
+])('aether deploy is staged for %s with run%s and deploy%s', async (repository, outer, inner) => {
+  writeFileSync(join(ci.home, 'notes.txt'), 'notes')
+  const aether = `${process.execPath} ${join(import.meta.dirname, '../../../../bin/aether.mjs')}`
+  const deploy = `deploy notes.txt --group com.shop --artifact notes --version 1 --token ${ci.token}`
+  const held = await ci.ok(`stage run --hold --json${outer} -- ${aether} ${deploy}${inner}`)
+  expect(JSON.parse(held)).toMatchObject({ repository, files: 2, releasedOutside: [] })
+})
+
+test('a build whose settings cannot be read is not started', async () => {
+  const { exitCode, stderr } = await ci.run('stage run -- mvn -s nosuch.xml deploy')
+  expect([exitCode, (await newestStage()).state]).toEqual([1, 'dropped'])
+  expect(stderr).toMatch(/nosuch.xml.*was not started/s)
+})
+
+test('stage test needs an open stage, and warns of a build that does not use it', async () => {
+  const { id } = JSON.parse((await run(['--hold', '--json'], releaseOf('10'))).stdout)
+  const command = `stage test ${id} -- ${process.execPath} -e process.exit(4)`
+  const unused = expect.stringContaining('Neither Maven nor Gradle downloaded')
+  expect(await ci.run(command)).toMatchObject({ exitCode: 4, stderr: unused })
+  await ci.ok(`stage drop ${id}`)
+  expect((await ci.run(command)).stderr).toContain(`no open stage ${id}`)
+})
+
+test("on loopback, builds without a token fill the stage of the node's own user", async () => {
+  const local = await startServer()
+  onTestFinished(() => local.stop())
+  const user = new Actor(local.url)
+  keepToken(local.url, local.token, user.env)
+  const own = await user.json('stage open')
+  expect(await user.deploy('com.shop:a:1', `stage-${own.id}`)).toBe(201)
+  const other = await (await user.createToken('ci --role deploy')).json('stage open')
+  expect(await user.deploy('com.shop:a:1', `stage-${other.id}`)).toBe(401)
 })

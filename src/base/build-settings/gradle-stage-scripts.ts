@@ -1,0 +1,138 @@
+/** Gradle's init scripts for `aether stage run` and `aether stage test`. */
+import { stageView } from '../stage-marker.ts'
+import { redirectWithToken } from './gradle-init-script.ts'
+import { urlLiteral } from './snippet.ts'
+
+export type StageAccess = { readonly url: string; readonly token: string | undefined }
+
+export type StageTarget = StageAccess & {
+  /** The destination, unless the first upload chooses it. */
+  readonly repository: string | undefined
+  /** `--repository` was given, and replaces the only repository that a project names. */
+  readonly isExplicit: boolean
+  /** A URL on another host counts as this server's if it ends in one of these names. */
+  readonly destinations: readonly string[]
+}
+
+/** Captures the name in a repository's URL here, in Nexus or in Artifactory. Java reads it too. */
+export const REPOSITORY_PATH =
+  /\/(?:repository|repositories|groups|repo_groups|artifactory)\/+([\w.-]+)(?:;.*|\/content)?\/*$/
+
+/** Defines `isOurs(url)`, `nameOf(url)`, `viewOf(name)` and `point(repository, url)`. */
+function stageFunctions({ url, token }: StageAccess): string {
+  return `${redirectWithToken(url, token ?? '')}
+def serverOf = { URI url ->
+  def host = url.host ==~ /localhost|127\\..*|\\[::1]/ ? 'localhost' : url.host?.toLowerCase()
+  [host, url.port in [80, 443] ? -1 : url.port]
+}
+def isOurs = { URI url -> serverOf(url) == serverOf(new URI(address)) }
+def nameOf = { URI url ->
+  def found = url.path =~ /${REPOSITORY_PATH.source}/
+  found.find() ? found.group(1).toLowerCase(Locale.ROOT).replace('.', '-') : null
+}
+def viewOf = { name -> ${urlLiteral(stageView(url, ''))} + name }
+def point = { repository, url ->
+  if (token) redirectWithToken(repository)
+  if (repository.hasProperty('allowInsecureProtocol')) repository.allowInsecureProtocol = true
+  repository.url = url
+}`
+}
+
+/**
+ * Makes a build publish releases through the stage: those for this server, or else those for a
+ * project's only remote repository. Plugins may add repositories until all projects are evaluated.
+ */
+export function gradleStageScript(target: StageTarget): string {
+  const { repository, isExplicit, destinations } = target
+  return `${stageFunctions(target)}
+def destination = ${repository === undefined ? 'null' : urlLiteral(repository)}
+def destinations = [${destinations.map(urlLiteral).join(', ')}]
+def isExplicit = ${isExplicit}
+def publishTo = { repository, url ->
+  point(repository, url)
+  if (!token) return
+  // Newer versions check the class of the credentials of a task that publishes.
+  try {
+    def type = Class.forName('org.gradle.internal.credentials.DefaultPasswordCredentials')
+    def real = gradle.rootProject.objects.newInstance(type)
+    real.username = 'token'
+    real.password = token
+    repository.setConfiguredCredentials(real)
+  } catch (ClassNotFoundException ignored) {}
+}
+def isSnapshot = { it.hasProperty('version') && it.version.toString().endsWith('SNAPSHOT') }
+projectsEvaluated {
+  def named = []
+  rootProject.allprojects { project ->
+    def publishing = project.extensions.findByName('publishing')
+    if (publishing == null) return
+    if ((publishing.publications.toList() ?: [project]).every(isSnapshot)) return
+    def remote = publishing.repositories.findAll { it.hasProperty('url') && it.url?.host }
+    def ours = remote.findAll { isOurs(it.url) && nameOf(it.url) } ?:
+      remote.findAll { nameOf(it.url) in destinations }
+    def own = ours.findAll { it.url.toString().startsWith(address) }
+    def isOnly = remote.size() == 1 && remote.every { it instanceof MavenArtifactRepository }
+    named.addAll(ours - own)
+    def unnamed = ours.isEmpty() && isOnly ? remote : own
+    unnamed.each { publishTo(it, address) }
+  }
+  def isReplaced = isExplicit && named.collect { nameOf(it.url) }.unique().size() == 1
+  named.each {
+    def name = nameOf(it.url)
+    publishTo(it, isReplaced || name == destination ? address : viewOf(name))
+  }
+}
+${WARN_OF_OTHER_SERVERS}
+`
+}
+
+const WARN_OF_OTHER_SERVERS = `def publishers = ~/publishPlugins|artifactoryPublish|jreleaser(Deploy|FullRelease)|.*To(MavenCentral|CentralPortal)/
+gradle.taskGraph.whenReady { graph ->
+  graph.allTasks.each { task ->
+    def isUpload = task instanceof PublishToMavenRepository || task instanceof PublishToIvyRepository
+    def url = isUpload ? task.repository?.url : null
+    if (url?.host ? !isOurs(url) : task.name ==~ publishers) {
+      logger.error("aether: warning: \${task.path} publishes to \${url?.host ?: 'another server'}, which the stage cannot hold back.")
+    }
+  }
+}`
+
+/** Makes a build look for libraries and plugins first in the stage, on top of `repository`. */
+export function gradleStageTestScript(access: StageAccess, repository: string): string {
+  return `${stageFunctions(access)}
+gradle.startParameter.buildCacheEnabled = false
+def addStage = { repositories ->
+  def stage = repositories.maven { it.name = 'aetherStage'; point(it, viewOf(${urlLiteral(repository)})) }
+  repositories.remove(stage)
+  repositories.addFirst(stage)
+}
+// A content filter may reserve the staged group for one of the build's own repositories.
+def overlay = { repositories ->
+  repositories.withType(MavenArtifactRepository).each {
+    def name = it.url?.host && isOurs(it.url) ? nameOf(it.url) : null
+    if (name && !it.url.toString().startsWith(address)) point(it, viewOf(name))
+  }
+}
+def isInSettings = false
+settingsEvaluated { settings ->
+  def plugins = settings.pluginManagement.repositories
+  if (plugins.isEmpty()) plugins.gradlePluginPortal()
+  overlay(plugins)
+  addStage(plugins)
+  if (!settings.hasProperty('dependencyResolutionManagement')) return
+  def libraries = settings.dependencyResolutionManagement.repositories
+  isInSettings = !libraries.isEmpty()
+  overlay(libraries)
+  if (isInSettings) addStage(libraries)
+}
+allprojects { project ->
+  addStage(project.buildscript.repositories)
+  // A project with a repository of its own ignores those of the settings.
+  if (!isInSettings) addStage(project.repositories)
+  project.afterEvaluate {
+    overlay(project.repositories)
+    if (isInSettings && !project.repositories.isEmpty()) addStage(project.repositories)
+  }
+}
+`
+}

@@ -1,0 +1,106 @@
+/** What Maven's start script adds to a command: its rc files, and the project's `.mvn` folder. */
+import { execFile } from 'node:child_process'
+import { existsSync, globSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { basename, dirname, join, resolve } from 'node:path'
+import { promisify } from 'node:util'
+import { err, ok, type Result } from '../base/result.ts'
+import { type Failure, refused } from '../client/failure.ts'
+import { homeOf, installationOf, MAVEN, type Variables } from './installations.ts'
+import { wordsIn } from './maven-options.ts'
+
+export type Launcher = {
+  /** Undefined if no installation was found, or the wrapper has yet to download it. */
+  readonly home: string | undefined
+  /** From 3.9 on, Maven reads `MAVEN_ARGS`, and one argument from each line of `maven.config`. */
+  readonly isModern: boolean
+}
+
+/** An rc file sets a few variables, and at most looks for a JDK. */
+const RC_TIMEOUT_MS = 30_000
+
+const PRINT_VARIABLES =
+  'for file do . "$file" >&2 </dev/null; done; printf "%s\\0%s" "$MAVEN_OPTS" "$MAVEN_ARGS"'
+
+/** Returns the variables as they are after the rc files, which are shell scripts. */
+export async function afterRcFiles(
+  env: Variables,
+  cwd: string,
+): Promise<Result<Variables, Failure>> {
+  const all = ['/usr/local/etc/mavenrc', '/etc/mavenrc', join(homeOf(env), '.mavenrc')]
+  const files = all.filter((file) => existsSync(file))
+  if (env['MAVEN_SKIP_RC'] || process.platform === 'win32' || files.length === 0) return ok(env)
+  try {
+    const args = ['-c', PRINT_VARIABLES, 'sh', ...files]
+    const options = { env, cwd, timeout: RC_TIMEOUT_MS }
+    const { stdout } = await promisify(execFile)('/bin/sh', args, options)
+    const [MAVEN_OPTS, MAVEN_ARGS] = stdout.split('\0')
+    return ok({ ...env, MAVEN_OPTS, MAVEN_ARGS })
+  } catch {
+    const message = `${files.join(' or ')} fails, so Maven's settings are unknown`
+    return err(refused(message, 'Fix it, or set MAVEN_SKIP_RC=1.'))
+  }
+}
+
+/** Finds the nearest directory that has an entry of this name, from `start` upwards. */
+export function directoryWith(name: string, start: string): string | undefined {
+  if (existsSync(join(start, name))) return start
+  return dirname(start) === start ? undefined : directoryWith(name, dirname(start))
+}
+
+/** Finds the installation that `program` starts. The scripts ignore `MAVEN_HOME`. */
+export async function launcherOf(program: string, env: Variables, cwd: string): Promise<Launcher> {
+  const directory = dirname(resolve(cwd, program))
+  if (/^mvnw/i.test(basename(program))) return wrapperIn(directory, env)
+  const path = basename(program) === program ? {} : { PATH: directory }
+  const home =
+    installationOf({ ...MAVEN, homeVariables: [] }, { ...env, ...path }) ??
+    installationOf(MAVEN, env)
+  const script = home === undefined ? '' : await textIn(join(home, 'bin', 'mvn'))
+  return { home, isModern: !script.includes('classworlds') || script.includes('MAVEN_ARGS') }
+}
+
+async function wrapperIn(directory: string, env: Variables): Promise<Launcher> {
+  const properties = await textIn(join(directory, '.mvn', 'wrapper', 'maven-wrapper.properties'))
+  const [, name] = /^distributionUrl.*\/([\w.-]+)-bin\./m.exec(properties) ?? []
+  const cwd = join(MAVEN.userHome(env), 'wrapper', 'dists')
+  const [conf] = name === undefined ? [] : globSync(`${name}{,-bin}/{*,*/*}/conf`, { cwd })
+  return { home: conf && join(cwd, dirname(conf)), isModern: !/-3\.[0-8]\./.test(name ?? '') }
+}
+
+/** Reads the arguments in `.mvn/maven.config`. */
+export async function projectFlags(root: string, launcher: Launcher): Promise<readonly string[]> {
+  const lines = await linesIn(join(root, '.mvn', 'maven.config'))
+  return lines.flatMap((line) =>
+    launcher.isModern && !/^-[\w-]+\s/.test(line) ? line : wordsIn(line),
+  )
+}
+
+/** Collects the options of Maven's JVM, the strongest last. */
+export async function jvmOptions(root: string, env: Variables): Promise<readonly string[]> {
+  const ofProject = await linesIn(join(root, '.mvn', 'jvm.config'))
+  const before = [env['JAVA_TOOL_OPTIONS'], env['JDK_JAVA_OPTIONS']]
+  const after = [env['MAVEN_OPTS'], env['MAVEN_DEBUG_OPTS'], env['_JAVA_OPTIONS']]
+  return [...before, ...ofProject, ...after].flatMap((text) => wordsIn(text))
+}
+
+/**
+ * No single variable is enough. Scripts and rc files often overwrite the first, Maven 4 clears the
+ * second, and Maven 3.8 ignores the third.
+ */
+const PROPERTY_VARIABLES = ['MAVEN_OPTS', 'MAVEN_DEBUG_OPTS', 'MAVEN_ARGS']
+
+/** Adds `-D` flags for each Maven that a build starts, and for no other JVM. */
+export function withMavenProperties(env: Variables, flags: readonly string[]): Variables {
+  const added = PROPERTY_VARIABLES.map((name) => [name, [env[name] || [], flags].flat().join(' ')])
+  return { ...env, ...Object.fromEntries(added) }
+}
+
+async function linesIn(file: string): Promise<readonly string[]> {
+  const lines = (await textIn(file)).split('\n').map((line) => line.trim())
+  return lines.filter((line) => line !== '' && !line.startsWith('#'))
+}
+
+function textIn(file: string): Promise<string> {
+  return readFile(file, 'utf8').catch(() => '')
+}

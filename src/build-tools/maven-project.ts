@@ -1,0 +1,184 @@
+/** Reads the POMs of a project's modules and their parents, without starting Maven. */
+import { readFile } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import {
+  artifactPath,
+  childrenOf,
+  type Gav,
+  isValidGav,
+  POM_BYTES_MAX,
+  parseXml,
+  textOf,
+  type XmlElement,
+} from '../maven/index.ts'
+import { type MavenCommand, pomFileAt } from './maven-command.ts'
+import { PROFILES, valuesOf } from './maven-options.ts'
+
+/** A POM with those of its profiles that may be active. */
+export type PomLayer = { readonly pom: XmlElement; readonly profiles: readonly XmlElement[] }
+
+export type ProjectModule = {
+  /** Its own POM, and then its parents. */
+  readonly layers: readonly PomLayer[]
+  /** False if its POM, or a parent of the same organization, could not be read. */
+  readonly isComplete: boolean
+}
+
+/** Fetches a file by its path in a repository. */
+export type FetchPom = (path: string) => Promise<Uint8Array | undefined>
+
+type LoadedPom = { readonly pom: XmlElement; readonly file?: string }
+
+/** More than the largest builds have. */
+const MODULES_MAX = 5_000
+
+/** Ends parents that inherit from each other. */
+const PARENTS_MAX = 20
+
+const READ = [
+  'parent',
+  'groupId',
+  'artifactId',
+  'version',
+  'properties',
+  'modules',
+  'subprojects',
+  'profiles',
+  'build',
+  'distributionManagement',
+]
+
+/** Returns the elements at a path such as `build/plugins/plugin`. */
+export function elementsAt(parents: readonly XmlElement[], path: string): readonly XmlElement[] {
+  return path
+    .split('/')
+    .reduce((found, name) => found.flatMap((each) => childrenOf(each, name)), parents)
+}
+
+export function textsAt(parents: readonly XmlElement[], path: string): readonly string[] {
+  return elementsAt(parents, path).flatMap(({ text }) => text.trim() || [])
+}
+
+export class MavenProject {
+  readonly #command: MavenCommand
+  readonly #fetch: FetchPom
+  readonly #settings: readonly XmlElement[]
+  readonly #parents = new Map<string, XmlElement | undefined>()
+
+  constructor(command: MavenCommand, fetch: FetchPom) {
+    this.#command = command
+    this.#fetch = fetch
+    this.#settings = [command.userSettings.root, command.globalSettings.root]
+  }
+
+  /** The profiles of the settings that may be active. */
+  get settingsProfiles(): readonly XmlElement[] {
+    return this.#settings.flatMap((settings) => this.#profilesOf(settings))
+  }
+
+  /** Reads these POMs and the POMs of all their modules. */
+  async modules(pomFiles: readonly string[]): Promise<readonly ProjectModule[]> {
+    const modules: ProjectModule[] = []
+    const files = new Set(pomFiles)
+    // The loop also visits what it adds.
+    for (const file of files) {
+      const module = await this.#read(file)
+      if (module === undefined) continue
+      modules.push(module)
+      const own = module.layers.slice(0, 1).flatMap(({ pom, profiles }) => [pom, ...profiles])
+      const names = [...textsAt(own, 'modules/module'), ...textsAt(own, 'subprojects/subproject')]
+      for (const name of names.slice(0, MODULES_MAX - files.size)) {
+        files.add(pomFileAt(resolve(file, '..', name)))
+      }
+    }
+    return modules
+  }
+
+  async #read(file: string): Promise<ProjectModule | undefined> {
+    const bytes = await bytesIn(file)
+    if (bytes === undefined) return undefined
+    const own = parse(bytes)
+    const layers: PomLayer[] = []
+    let current: LoadedPom | undefined = own && { pom: own, file }
+    while (current !== undefined && layers.length < PARENTS_MAX) {
+      layers.push({ pom: current.pom, profiles: this.#profilesOf(current.pom) })
+      const [parent] = childrenOf(current.pom, 'parent')
+      if (parent === undefined) return { layers, isComplete: true }
+      const isThirdParty = organizationOf(parent) !== organizationOf(current.pom)
+      current = (await this.#localParent(parent, current.file)) ?? (await this.#stored(parent))
+      if (current === undefined && isThirdParty) return { layers, isComplete: true }
+    }
+    return { layers, isComplete: false }
+  }
+
+  async #localParent(parent: XmlElement, child?: string): Promise<LoadedPom | undefined> {
+    const relativePath = childrenOf(parent, 'relativePath')[0]?.text.trim() ?? '..'
+    if (child === undefined || relativePath === '') return undefined
+    const file = pomFileAt(resolve(child, '..', relativePath))
+    const pom = await this.#cached(file, () => bytesIn(file))
+    if (pom === undefined) return undefined
+    const found = gavOf(pom)
+    const wanted = gavOf(parent)
+    // Maven 4 infers the coordinates that a child leaves out.
+    const isMatch = (['groupId', 'artifactId', 'version'] as const).every(
+      (key) => wanted[key] === '' || wanted[key] === found[key],
+    )
+    return isMatch ? { pom, file } : undefined
+  }
+
+  async #stored(parent: XmlElement): Promise<LoadedPom | undefined> {
+    const gav = gavOf(parent)
+    if (!isValidGav(gav)) return undefined
+    const { properties } = this.#command
+    const localRepository =
+      properties.get('maven.repo.local') ??
+      textsAt(this.#settings, 'localRepository')[0] ??
+      join(properties.get('user.home') ?? '', '.m2', 'repository')
+    const path = artifactPath({ ...gav, extension: 'pom' })
+    const load = async () => (await bytesIn(join(localRepository, path))) ?? this.#fetch(path)
+    const pom = await this.#cached(path, load)
+    return pom && { pom }
+  }
+
+  async #cached(key: string, load: () => Promise<Uint8Array | undefined>) {
+    if (!this.#parents.has(key)) this.#parents.set(key, parse(await load()))
+    return this.#parents.get(key)
+  }
+
+  /** Leaves out only what is certainly inactive. Scripts and the release plugin add profiles. */
+  #profilesOf(owner: XmlElement): readonly XmlElement[] {
+    const { isMaven, flags } = this.#command
+    const all = elementsAt([owner], 'profiles/profile')
+    if (!isMaven || flags.some((flag) => /release.*:(?:perform|stage)$/.test(flag))) return all
+    const named = [
+      ...valuesOf(flags, PROFILES).flatMap((list) => list.split(/[\s,+?]+/)),
+      ...textsAt(this.#settings, 'activeProfiles/activeProfile'),
+    ]
+    return all.filter(
+      (profile) =>
+        named.includes(textOf(profile, 'id') ?? 'default') ||
+        childrenOf(profile, 'activation').length > 0,
+    )
+  }
+}
+
+/** Returns the coordinates of a `<project>` or `<parent>`, with properties as they are written. */
+export function gavOf(element: XmlElement): Gav {
+  const [parent] = childrenOf(element, 'parent')
+  const inherited = (name: string) => textOf(element, name) ?? textOf(parent, name) ?? ''
+  const artifactId = textOf(element, 'artifactId') ?? ''
+  return { groupId: inherited('groupId'), artifactId, version: inherited('version') }
+}
+
+function organizationOf(element: XmlElement): string {
+  return gavOf(element).groupId.split('.', 2).join('.')
+}
+
+function bytesIn(file: string): Promise<Uint8Array | undefined> {
+  return readFile(file).catch(() => undefined)
+}
+
+function parse(bytes: Uint8Array | undefined): XmlElement | undefined {
+  const pom = bytes && parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children: READ })
+  return pom?.ok ? pom.value : undefined
+}

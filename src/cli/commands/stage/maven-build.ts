@@ -1,0 +1,132 @@
+/** Marks the requests of a Maven build, and redirects its deploy plugin as `planMaven` decides. */
+import { existsSync, globSync, realpathSync } from 'node:fs'
+import { dirname, join, relative, resolve } from 'node:path'
+import type { StageTarget } from '../../../base/build-settings/gradle-stage-scripts.ts'
+import { deployFlag } from '../../../base/build-settings/maven.ts'
+import { element } from '../../../base/build-settings/snippet.ts'
+import { ok, type Result } from '../../../base/result.ts'
+import { stageMarker } from '../../../base/stage-marker.ts'
+import {
+  isMavenProgram,
+  type MavenCommand,
+  readMavenCommand,
+  withChangedSettings,
+} from '../../../build-tools/maven-command.ts'
+import {
+  ANY_REDIRECT,
+  DeployTargets,
+  RELEASE_REDIRECT,
+} from '../../../build-tools/maven-deploy-targets.ts'
+import { directoryWith, withMavenProperties } from '../../../build-tools/maven-launcher.ts'
+import { type FetchPom, MavenProject } from '../../../build-tools/maven-project.ts'
+import { withEntry, withServer, withUserAgent } from '../../../build-tools/maven-settings.ts'
+import type { BuildCommand } from '../../../build-tools/run-build.ts'
+import type { Failure } from '../../../client/failure.ts'
+import { escapeXml } from '../../../maven/index.ts'
+import { warn } from '../../output/warn.ts'
+import type { Session } from '../../session/session.ts'
+import { planMaven } from './maven-plan.ts'
+
+/** The id of the stage in Maven's settings. No other server gets the token. */
+export const SERVER_ID = 'aether-stage'
+
+/** Those of Maven 3 and Maven 4, whose resolver was once called Aether too. */
+const USER_AGENT_PROPERTIES = ['aether.connector.userAgent', 'aether.transport.http.userAgent']
+
+/** The redirect's properties for each directory in which the project's own Maven may run. */
+type Redirects = ReadonlyMap<string, readonly string[]>
+
+export async function stagedMavenBuild(
+  target: StageTarget & { readonly id: string },
+  build: BuildCommand,
+  session: Session,
+  directory: string,
+): Promise<Result<BuildCommand, Failure>> {
+  const cwd = realpathSync(session.environment.cwd)
+  const userAgent = `Apache-Maven/${stageMarker(target.id)}`
+  const marker = USER_AGENT_PROPERTIES.map((name) => `-D${name}=${userAgent}`)
+  const marked = { words: build.words, env: withMavenProperties(build.env, marker) }
+  const isScript = !isMavenProgram(build.words[0] ?? '')
+  const nearby = isScript ? pomFilesNear(cwd) : []
+  if (isScript && nearby.length === 0) return ok(marked)
+  const read = await readMavenCommand(build, cwd)
+  if (!read.ok) return read
+  const command = read.value
+  const pomFiles = isScript ? nearby : [command.pomFile]
+  const project = new MavenProject(command, pomFetcher(target, session))
+  const modules = (await project.modules(pomFiles)).map(
+    (module) => new DeployTargets(module, command.properties, project.settingsProfiles),
+  )
+  const { redirectUrl: url, warnings } = planMaven(target, modules, isScript)
+  for (const warning of warnings) warn(session, warning)
+  if (isScript && url === undefined) return ok(marked)
+  const redirects = redirectsOf(command, modules, pomFiles, cwd)
+  const change = (settings: string) => {
+    const changed = url
+      ? withRedirects(withToken(settings, target.token), redirects, url)
+      : settings
+    return withUserAgent(changed, userAgent)
+  }
+  // Flags also beat the command's own properties, and reach a daemon.
+  const redirect =
+    url && redirects.get(cwd)?.map((name) => deployFlag({ id: SERVER_ID, url }, name))
+  const words = isScript ? build.words : [...build.words, ...marker, ...(redirect || [])]
+  return withChangedSettings({ ...marked, words }, command, change, { directory, cwd })
+}
+
+/** Finds the projects that a script probably builds. */
+function pomFilesNear(cwd: string): readonly string[] {
+  const own = join(cwd, 'pom.xml')
+  return existsSync(own) ? [own] : globSync('*/pom.xml', { cwd }).map((file) => join(cwd, file))
+}
+
+function pomFetcher({ destinations }: StageTarget, { server }: Session): FetchPom {
+  return async (path) => {
+    for (const repository of ['public', ...destinations]) {
+      const found = await server.read(server.urlOf(repository, path))
+      if (found.ok && found.value !== undefined) return found.value
+    }
+    return undefined
+  }
+}
+
+function redirectsOf(
+  { properties }: MavenCommand,
+  modules: readonly DeployTargets[],
+  pomFiles: readonly string[],
+  cwd: string,
+): Redirects {
+  // Without the stronger property, a script's own `-DaltDeploymentRepository` still holds.
+  const needsBoth = modules.some((module) => module.hasReleaseRedirect)
+  const forRelease = needsBoth ? [RELEASE_REDIRECT, ANY_REDIRECT] : [ANY_REDIRECT]
+  const own = modules.some((module) => module.mayBeSnapshot) ? [RELEASE_REDIRECT] : forRelease
+  const redirects = new Map([[cwd, own]])
+  for (const project of pomFiles.map(dirname)) {
+    // `release:perform` builds the release in a checkout of the whole Git repository.
+    const checkout = resolve(project, properties.get('workingDirectory') ?? 'target/checkout')
+    const below = relative(directoryWith('.git', project) ?? project, project)
+    redirects.set(project, own).set(checkout, forRelease).set(join(checkout, below), forRelease)
+  }
+  return redirects
+}
+
+/** Adds a profile for each directory, so that a nested test build elsewhere is not redirected. */
+function withRedirects(settings: string, redirects: Redirects, url: string): string {
+  const value = escapeXml(`${SERVER_ID}::default::${url}`)
+  const profiles = [...redirects].flatMap(([directory, names], index) => {
+    const condition = ['<name>user.dir</name>', `<value>${escapeXml(directory)}</value>`]
+    const properties = names.map((name) => `<${name}>${value}</${name}>`)
+    return element('profile', [
+      `<id>${SERVER_ID}-${index}</id>`,
+      ...element('activation', element('property', condition)),
+      ...element('properties', properties),
+    ])
+  })
+  return withEntry(settings, 'profiles', profiles.join('\n'))
+}
+
+/** Version 3.0.0-M1 of the deploy plugin takes the layout for a part of the server's id. */
+function withToken(settings: string, token: string | undefined): string {
+  if (token === undefined) return settings
+  return withServer(withServer(settings, SERVER_ID, token), `${SERVER_ID}::default`, token)
+}

@@ -1,0 +1,77 @@
+/**
+ * Decides whether Maven's deploy plugin is redirected to the stage. A redirect gives the build the
+ * command's token, but hides its destination from the server. So it applies only where the POMs
+ * leave no doubt; any other build keeps its URLs, and the server routes it by its marker.
+ */
+import {
+  REPOSITORY_PATH,
+  type StageTarget,
+} from '../../../base/build-settings/gradle-stage-scripts.ts'
+import { stageView } from '../../../base/stage-marker.ts'
+import { isSameServer } from '../../../build-tools/maven-central.ts'
+import type { DeployTargets } from '../../../build-tools/maven-deploy-targets.ts'
+import { repositoryNameFor } from '../../../maven/index.ts'
+
+export type MavenPlan = {
+  /** Undefined leaves the deploy plugin alone. */
+  readonly redirectUrl: string | undefined
+  readonly warnings: readonly string[]
+}
+
+const NOT_HELD = 'which the stage cannot hold back'
+
+const UNKNOWN_DESTINATION =
+  'The POMs do not show where this build deploys, so only its uploads to this server are staged. To stage it anyway, add --repository.'
+
+export function planMaven(
+  target: StageTarget,
+  modules: readonly DeployTargets[],
+  isScript: boolean,
+): MavenPlan {
+  const declared = modules.map((module) => module.releaseUrls())
+  const urls = [...new Set(declared.flatMap((each) => each ?? []))]
+  const names = [...new Set(urls.flatMap((url) => repositoryAt(url, target) ?? []))]
+  const isKnown = modules.length > 0 && !declared.includes(undefined)
+  const isCertain = isKnown && !(isScript && modules.some((module) => module.hasVariableUrl))
+  const isRedirected = names.length <= 1 && (isCertain || target.isExplicit)
+  const hosts = urls.flatMap((url) => otherHostAt(url, target) ?? [])
+  const warnings = new Set(modules.flatMap((module) => pluginWarnings(module, target)))
+  if (!isRedirected) {
+    if (!isKnown) warnings.add(UNKNOWN_DESTINATION)
+    for (const host of hosts) warnings.add(`This build may deploy to ${host}, ${NOT_HELD}.`)
+    return { redirectUrl: undefined, warnings: [...warnings] }
+  }
+  for (const host of isScript ? hosts : []) {
+    warnings.add(`If the script starts a Maven before 3.9, that deploys to ${host}, ${NOT_HELD}.`)
+  }
+  const other = names.find((name) => name !== target.repository)
+  if (other !== undefined && target.isExplicit) {
+    warnings.add(`The project names '${other}'. --repository stages it for '${target.repository}'.`)
+  }
+  const redirectUrl =
+    other === undefined || target.isExplicit ? target.url : stageView(target.url, other)
+  return { redirectUrl, warnings: [...warnings] }
+}
+
+/** Returns the repository of this server that a URL names. The server may have other host names. */
+function repositoryAt(url: string, target: StageTarget): string | undefined {
+  const parsed = URL.parse(url.replace(/^dav:/, ''))
+  const [, found] = REPOSITORY_PATH.exec(parsed?.pathname ?? '') ?? []
+  if (!parsed?.host || found === undefined || url.startsWith(target.url)) return undefined
+  const name = repositoryNameFor(found)
+  const isOurs = isSameServer(parsed.href, target.url) || target.destinations.includes(name)
+  return isOurs ? name : undefined
+}
+
+/** Returns only the host, since a URL may contain a password. */
+function otherHostAt(url: string, target: StageTarget): string | undefined {
+  const isRemote = !url.startsWith('file:') && !isSameServer(url, target.url)
+  return (isRemote && URL.parse(url)?.host) || undefined
+}
+
+function pluginWarnings(module: DeployTargets, target: StageTarget): readonly string[] {
+  return module.publishingPlugins().flatMap(({ name, url }) => {
+    const host = url === undefined ? 'another server' : otherHostAt(url, target)
+    return host === undefined ? [] : `${name} may publish to ${host}, ${NOT_HELD}.`
+  })
+}

@@ -1,0 +1,184 @@
+/**
+ * Real Maven and Gradle release to a repository outside `public` with `aether stage run`, and build
+ * a consumer with `aether stage test`. `stage.test.ts` has the failures of nodes.
+ */
+import { chmodSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { withLock } from '../fixture/port.ts'
+import { temporaryDirectory } from '../fixture/server.ts'
+import { pomOf } from '../maven/dependencies/poms.ts'
+import { pathOf } from '../maven/stages/release.ts'
+import { type Actor, startCompany } from '../node/access/fixture.ts'
+import { Developer } from './developer.ts'
+import { GRADLE_OPTS } from './gradle.ts'
+import { isInstalled, Maven, missingMaven, PLUGIN_CACHE } from './maven.ts'
+
+const AETHER = join(import.meta.dirname, '../../bin/aether.mjs')
+const RELEASE_PLUGIN = 'org.apache.maven.plugins:maven-release-plugin:3.1.1'
+
+const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
+const isMissing = missingMaven() !== undefined || !isInstalled('which', 'gradle-current')
+
+describe.skipIf(isMissing && !isRequired)('a staged release', () => {
+  const directory = temporaryDirectory()
+  const maven = new Maven(directory, '')
+  let company: Awaited<ReturnType<typeof startCompany>>
+  let ci: Actor
+  let user: Developer
+
+  beforeAll(async () => {
+    company = await startCompany()
+    await company.admin.ok('repo add payroll --type hosted --no-public')
+    ci = await company.admin.createToken('ci --role deploy')
+    user = new Developer(ci)
+    // The token is stored, and the rc file overwrites MAVEN_OPTS: neither carries the marker.
+    const header = `<property><name>Authorization</name><value>Bearer ${ci.token}</value></property>`
+    mkdirSync(join(ci.home, '.m2'))
+    writeFileSync(
+      join(ci.home, '.m2/settings.xml'),
+      `<settings><localRepository>${PLUGIN_CACHE}</localRepository><servers>
+        <server><id>login</id><username>ci</username><password>${ci.token}</password></server>
+        <server><id>header</id><configuration><httpHeaders>${header}</httpHeaders></configuration></server>
+      </servers></settings>`,
+    )
+    writeFileSync(join(ci.home, '.mavenrc'), `MAVEN_OPTS="${GRADLE_OPTS} -Duser.home=$HOME"`)
+  })
+  afterAll(() => company?.server.stop())
+
+  const stageIn = (output) => /deploying to stage (\w+)/.exec(output)[1]
+  const withPlugins = (cwd, script) => withLock('maven-plugins', () => user.bash(cwd, script))
+  const deployingTo = (url) =>
+    `<distributionManagement><repository><id>login</id><url>${url}</url></repository></distributionManagement>`
+  const pomFor = (name, xml) =>
+    pomOf(name, { packaging: 'pom', properties: { 'maven.install.skip': 'true' }, xml })
+
+  /** The module `extra` also deploys two files to a URL of its own. */
+  function mavenProject(group: string, lastFile = 'pom.xml') {
+    const executionOf = (id, file) =>
+      `<execution><id>${id}</id><phase>deploy</phase><goals><goal>deploy-file</goal></goals><configuration>
+        <url>${ci.url}/artifactory/payroll</url><repositoryId>${id}</repositoryId><file>${file}</file>
+        <groupId>${group}</groupId><artifactId>${id}</artifactId><version>1</version><packaging>txt</packaging>
+      </configuration></execution>`
+    const executions = executionOf('login', 'pom.xml') + executionOf('header', lastFile)
+    const plugin = `<artifactId>maven-deploy-plugin</artifactId><executions>${executions}</executions>`
+    const destination = deployingTo(`${ci.url}/repository/payroll`)
+    return maven.project({
+      'pom.xml': pomFor(
+        `${group}:all:1`,
+        `${destination}<modules><module>extra</module></modules>`,
+      ),
+      'extra/pom.xml': pomFor(
+        `${group}:extra:1`,
+        `${destination}<build><plugins><plugin>${plugin}</plugin></plugins></build>`,
+      ),
+    })
+  }
+
+  test('Maven releases nothing when its last upload fails', { tags: ['ci'] }, async () => {
+    const cwd = mavenProject('com.failed', 'missing.txt')
+    const { code, output } = await withPlugins(cwd, `${AETHER} stage run -- mvn -B deploy`)
+    expect(output).toMatch(/Uploaded to login.*login-1.txt.*BUILD FAILURE/s)
+    expect([code, await ci.status('payroll/com/failed/')]).toEqual([1, 404])
+  })
+
+  test('release:perform is held, tested behind a mirror, and published', {
+    tags: ['ci'],
+  }, async () => {
+    const { code, output } = await withPlugins(
+      mavenProject('com.shop'),
+      `git init -q; git add .; git -c user.name=CI -c user.email=ci@shop.test commit -qm 1; git tag v1
+      printf '%s\\n' scm.url=scm:git:file://$PWD scm.tag=v1 completedPhase=end-release > release.properties
+      ${AETHER} stage run --hold -- mvn -B ${RELEASE_PLUGIN}:perform`,
+    )
+    expect([code, await ci.status('payroll/com/shop/')], output).toEqual([0, 404])
+    const id = stageIn(output)
+    const mirror = '<mirror><id>old</id><mirrorOf>*</mirrorOf><url>file:///nowhere</url></mirror>'
+    const consumer = maven.project({
+      'pom.xml': pomOf('org.user:user:1', { parent: 'com.shop:extra:[1,2)' }),
+      'mirror.xml': `<settings><mirrors>${mirror}</mirrors></settings>`,
+    })
+    const tested = await user.succeed(
+      consumer,
+      `${AETHER} stage test ${id} -- mvn -B -s mirror.xml validate`,
+    )
+    expect(tested).toContain(`of stage ${id}:\n  com.shop:extra:1`)
+    expect(globSync('.m2/**/extra-1.pom', { cwd: ci.home })).toEqual([])
+    expect(await ci.json(`stage publish ${id}`)).toMatchObject({ repository: 'payroll', files: 6 })
+    expect(await ci.status('public/com/shop/')).toBe(404)
+  })
+
+  test.each(['3.9.16', '4.0.0-rc-4'])(
+    'Maven %s in a script stages its own project only',
+    async (version) => {
+      await maven.fetchMaven(version)
+      const mvn = `${directory}/maven-${version}/apache-maven-${version}/bin/mvn -B deploy`
+      const fixture = maven.project({
+        'pom.xml': pomFor('org.fixture:dummy:1', deployingTo(`file://\${project.basedir}/out`)),
+      })
+      const group = `com.maven${version[0]}`
+      const script = `export MAVEN_OPTS=-Xmx256m; ${mvn} && cd ${fixture} && ${mvn}`
+      const { code, output } = await withPlugins(
+        mavenProject(group),
+        `${AETHER} stage run --hold -- sh -c '${script}'`,
+      )
+      expect([code, await ci.status(`payroll/${group.replace('.', '/')}/`)], output).toEqual([
+        0, 404,
+      ])
+      const { artifacts } = await ci.json(`stage show ${stageIn(output)}`)
+      expect(artifacts.map(({ artifact }) => artifact.split(':')[0])).toEqual(Array(4).fill(group))
+      expect(globSync('out/**/dummy-1.pom', { cwd: fixture })).toHaveLength(1)
+    },
+  )
+
+  function gradleProject(files: Record<string, string>) {
+    const cwd = maven.project({
+      ...files,
+      gradlew: '#!/bin/sh\nexec gradle-current --no-daemon "$@"',
+    })
+    chmodSync(join(cwd, 'gradlew'), 0o755)
+    return cwd
+  }
+
+  test('Gradle with two repositories is held, tested, and published', {
+    tags: ['ci'],
+  }, async () => {
+    const cwd = gradleProject({
+      'settings.gradle': "rootProject.name = 'app'; include 'api'",
+      'api/build.gradle': '',
+      'build.gradle': `allprojects {
+        apply plugin: 'java-library'
+        apply plugin: 'maven-publish'
+        group = 'com.bank'
+        version = '1'
+        publishing {
+          publications { library(MavenPublication) { from components.java } }
+          repositories {
+            maven { url = '${ci.url}/artifactory/payroll'; allowInsecureProtocol = true }
+            maven { name = 'partner'; url = 'https://127.0.0.1:1/libs' }
+          }
+        }
+        tasks.matching { it.name.contains('Partner') }.all { onlyIf { false } }
+      }
+      dependencies { api project(':api') }`,
+    })
+    const output = await user.succeed(cwd, `${AETHER} stage run --hold -- ./gradlew publish`)
+    expect(output).toMatch(/PartnerRepository publishes to 127.0.0.1, which the stage cannot hold/)
+    expect(await ci.status('payroll/com/bank/')).toBe(404)
+    const id = stageIn(output)
+    const consumer = gradleProject({
+      'settings.gradle': `dependencyResolutionManagement {
+        repositoriesMode = RepositoriesMode.FAIL_ON_PROJECT_REPOS
+        repositories { maven { url = '${ci.url}/repository/public'; allowInsecureProtocol = true } }
+      }`,
+      'build.gradle': `configurations { used }
+        dependencies { used 'com.bank:app:+' }
+        tasks.register('fetch', Copy) { from configurations.used; into 'lib' }`,
+    })
+    const tested = await user.succeed(consumer, `${AETHER} stage test ${id} -- ./gradlew fetch`)
+    expect(tested).toContain(`of stage ${id}:\n  com.bank:api:1\n  com.bank:app:1`)
+    expect(globSync('.gradle/**/com.bank', { cwd: ci.home })).toEqual([])
+    await ci.ok(`stage publish ${id}`)
+    expect(await ci.status(`payroll/${pathOf('com.bank:api:1', 'jar')}`)).toBe(200)
+  })
+})
