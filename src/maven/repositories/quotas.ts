@@ -2,9 +2,9 @@ import { showBytes } from '../../base/quantity.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
-import { amountIn } from '../store/entry-move.ts'
 import { JsonEntry } from '../store/json-entry.ts'
 import { partitionKeyOf } from '../store/partition-key.ts'
+import { decodeRecord } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { directoriesIn, versionsIn } from '../store/walk.ts'
@@ -15,6 +15,9 @@ type QuotasParts = { readonly store: ArtifactStore; readonly tree: Tree }
 
 /** `countedMs`: when the files were last added up. */
 type Used = { readonly bytes: number; readonly countedMs: number }
+
+/** Files that were deployed directly have no publication. */
+type BytesByPublication = ReadonlyMap<string | undefined, number>
 
 type Charge = {
   readonly repository: HostedRepository
@@ -118,17 +121,9 @@ export class Quotas {
     const { store } = this.#parts
     const before = await this.#entryOf(repository).read()
     if (!before.ok) return before
-    const stages = await new StageStore(store).all()
-    if (!stages.ok) return stages
-    const staged = stages.value
-      .filter((stage) => stage.repository === repository.name && stage.state !== 'published')
-      .map(({ id }) => stageName(id))
-    let bytes = 0
-    for (const name of [...staged, repository.name]) {
-      const counted = await this.#bytesIn(name)
-      if (!counted.ok) return counted
-      bytes += counted.value
-    }
+    const counted = await this.#bytesWithStages(repository.name)
+    if (!counted.ok) return counted
+    const bytes = counted.value
     let used: Used = { bytes, countedMs: store.nowMs() }
     const written = await this.#entryOf(repository).update((now) => {
       // Another node has finished a count meanwhile.
@@ -140,15 +135,40 @@ export class Quotas {
     return written.ok ? ok(written.value ?? used) : written
   }
 
-  async #bytesIn(name: string): Promise<Result<number, Refusal>> {
+  /** Counts a release once, although its stage and the repository may each have a part of it. */
+  async #bytesWithStages(name: string): Promise<Result<number, Refusal>> {
+    const stageStore = new StageStore(this.#parts.store)
+    const stages = await stageStore.all()
+    if (!stages.ok) return stages
+    const own = await this.#bytesIn(name)
+    if (!own.ok) return own
+    let bytes = sumOf(own.value)
+    for (const { id, repository, state } of stages.value) {
+      if (repository !== name || state === 'published') continue
+      const staged = await this.#bytesIn(stageName(id))
+      if (!staged.ok) return staged
+      const now = await stageStore.read(id)
+      if (!now.ok) return now
+      const stage = now.value?.stage
+      const isClosed = stage?.state === 'publishing' || stage?.state === 'published'
+      const release = isClosed ? stage.publication : undefined
+      bytes += release ? release.bytes - (own.value.get(release.id) ?? 0) : sumOf(staged.value)
+    }
+    return ok(bytes)
+  }
+
+  async #bytesIn(name: string): Promise<Result<BytesByPublication, Refusal>> {
     const { store, tree } = this.#parts
-    let bytes = 0
+    const bytes = new Map<string | undefined, number>()
     for await (const artifactDirectory of directoriesIn(tree, name, '')) {
       if (!artifactDirectory.ok) return artifactDirectory
       for await (const version of versionsIn(store, name, artifactDirectory.value)) {
         if (!version.ok) return version
         if (this.#isClosed) return err(refusal('unavailable', 'The node stops.'))
-        bytes += amountIn(version.value.files).bytes
+        for (const { value } of version.value.files) {
+          const { publication, sizeBytes } = decodeRecord(value)
+          bytes.set(publication, (bytes.get(publication) ?? 0) + sizeBytes)
+        }
       }
     }
     return ok(bytes)
@@ -159,6 +179,10 @@ export class Quotas {
     const { store } = this.#parts
     return new JsonEntry(store, store.tree, partitionKeyOf(name, ''), 'quota:')
   }
+}
+
+function sumOf(bytes: BytesByPublication): number {
+  return [...bytes.values()].reduce((sum, each) => sum + each, 0)
 }
 
 function overQuota(
