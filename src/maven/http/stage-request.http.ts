@@ -10,7 +10,9 @@ import type { Repositories } from '../repositories/repository.ts'
 
 const ID = `([0-9a-f]{${STAGE_ID_LENGTH}})`
 const NAME = new RegExp(`^${STAGE_PREFIX}${ID}$`)
-const VIEW = new RegExp(`^((?:https?://[^/]*)?/repository)/${STAGE_PREFIX}${ID}${STAGE_VIEW_SUFFIX}(/.*)`)
+const VIEW = new RegExp(
+  `^((?:https?://[^/]*)?/repository)/${STAGE_PREFIX}${ID}${STAGE_VIEW_SUFFIX}(/.*)`,
+)
 
 /** Returns the stage id in a name below `/repository/`. A real repository of that name wins. */
 export function stageNamed(repositories: Repositories, name: string): string | undefined {

@@ -1,4 +1,5 @@
 /** Everything that speaks against publishing a stage, all at once. */
+
 import type { StageChecks, StageFault } from '../../api-types/stages.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
@@ -24,9 +25,13 @@ import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { joinParts } from '../store/whole-versions.ts'
 import { checkAdvisories, type GateParts } from './advisory-gate.ts'
+import { type HiddenLibraryParts, hiddenLibraryWarnings } from './hidden-libraries.ts'
+import { checkLeftovers } from './leftover-files.ts'
 import { inStage } from './stage-access.ts'
+import { checkVersion, type Findings } from './version-checks.ts'
 
 export type CheckParts = PlanParts &
+  HiddenLibraryParts &
   GateParts & {
     readonly repositories: Repositories
     readonly policy: DownloadPolicy
@@ -78,8 +83,11 @@ export async function checkStage(
   if (!room.ok && room.error.kind !== 'quota') return room
   const advisories = await checkAdvisories(parts, { ...request, principal })
   if (!advisories.ok) return advisories
+  const contents = await checkContents(parts, request, plans.value)
+  if (!contents.ok) return contents
   const { levels, missing, snapshots, unread } = needs.value
   const faults = [
+    ...faultsIn('incomplete', contents.value.faults),
     ...plans.value.flatMap((plan) => faultsOf(plan, to.name)),
     ...faultsIn('rule', room.ok ? [] : [room.error.detail]),
     ...faultsIn('missing', missing),
@@ -98,20 +106,42 @@ export async function checkStage(
       ),
       ...(allowSnapshots ? snapshots : []),
       ...unread,
+      ...contents.value.warnings,
       ...advisories.value.warnings,
     ],
   })
 }
 
+/** Finds what the destination would accept, but what breaks the builds of consumers. */
+async function checkContents(
+  parts: CheckParts,
+  { from, principal }: CheckRequest,
+  plans: readonly ModulePlan[],
+): Promise<Result<Findings, Refusal>> {
+  const artifacts = plans.flatMap((plan) =>
+    plan.version === undefined ? [] : plan.artifactDirectory,
+  )
+  const [versions, hidden] = await Promise.all([
+    mapModules(plans, (plan) => checkVersion(parts.store, from.name, plan)),
+    hiddenLibraryWarnings(parts, principal, artifacts),
+  ])
+  if (!versions.ok) return versions
+  if (!hidden.ok) return hidden
+  const all = [...versions.value, checkLeftovers(plans)]
+  return ok({
+    faults: all.flatMap(({ faults }) => faults),
+    warnings: [...all.flatMap(({ warnings }) => warnings), ...hidden.value],
+  })
+}
+
 /** Any file of a version counts as the version, so of two stages only one can win. */
 function faultsOf(plan: ModulePlan, destination: string): readonly StageFault[] {
-  const { version, presence, incomplete, refusals, clashes } = plan
+  const { version, presence, refusals, clashes } = plan
   const name = moduleName(plan)
   const remove = `aether delete ${shellWord(name)} --modules --repository ${shellWord(destination)}`
   const exists = `'${destination}' has ${name} already. Release a new version. If nobody uses this one, an administrator can delete it: ${remove}`
   const isTaken = version !== undefined && presence !== 'absent'
   return [
-    ...faultsIn('incomplete', incomplete === undefined ? [] : [incomplete.detail]),
     ...faultsIn(
       'rule',
       refusals.map(({ needed, detail }) =>

@@ -78,7 +78,12 @@ export type FileRecord = {
   readonly imported?: Imported
   /** The publication of several modules that has added it. */
   readonly publication?: string | undefined
+  /** Only in a stage, for a file that was uploaded more than once. */
+  readonly redeployed?: Redeployed | undefined
 }
+
+/** How often and when last a file was uploaded again, and whether ever with other bytes. */
+type Redeployed = { readonly count: number; readonly timeMs: number; readonly isChanged: boolean }
 
 /** When a file came here, and its last download before that: 0 for never, absent if unknown. */
 export type Imported = { readonly timeMs: number; readonly downloadedMs?: number | undefined }

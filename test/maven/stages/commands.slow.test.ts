@@ -223,3 +223,20 @@ test('promote only warns of what a stage is refused for', async () => {
   ])
   expect(await node.versions('org/p/a')).toEqual(['1'])
 })
+
+test("a patched library is announced with the command that keeps its upstream's versions", async () => {
+  for (const name of ['org.used:lib:1', 'org.known:sibling:1'])
+    await node.get(central.artifact(name).jar)
+  const libraries = ['org.known:lib', 'org.unused:lib', 'org.used:lib']
+  const publish = async (version) => {
+    const projects = Object.fromEntries(libraries.map((name) => [`${name}:${version}`, {}]))
+    const { id } = await staged(projects, { by: 'mac' })
+    return JSON.parse((await stage('mac', 'publish', id, '--json')).stdout).warnings
+  }
+  const warnings = await publish('1-patched')
+  expect(warnings[2]).toContain("Builds get org.used:lib from 'central'")
+  for (const warning of warnings) await node.json(...warning.split(': aether ')[1].split(' '))
+  for (const name of libraries)
+    expect(await node.get(central.artifact(`${name}:2`).jar)).toBe(`${name}:2`)
+  expect(await publish('2-patched')).toEqual([])
+})

@@ -30,6 +30,9 @@ export type ReleaseNeeds = {
   readonly unread: readonly string[]
 }
 
+/** Maven's properties for versions that the releasing build gets on its command line. */
+const CI_FRIENDLY = /\$\{(?:revision|sha1|changelist)\}/
+
 /** A need with the first module that has it. */
 type Asked = { readonly need: Need; readonly user: Version }
 
@@ -42,6 +45,7 @@ export async function needsOfRelease(
   const edges = new Map<string, Set<string>>()
   const outside = new Map<string, Asked>()
   const unread: string[] = []
+  const unresolved: string[] = []
   for (const user of versions) {
     const found = await parts.stored.of({ repository: from, ...user })
     if (!found.ok) return found
@@ -56,6 +60,8 @@ export async function needsOfRelease(
       const matches = matcherOf(need)
       const sibling = byDirectory.get(artifactDirectory)?.find(({ version }) => matches(version))
       const name = versionName(artifactDirectory, need.version)
+      if (fault === undefined && need.isTransitive && CI_FRIENDLY.test(need.version))
+        unresolved.push(`${nameOf(user)} needs ${name}, and no POM defines that property.`)
       if (sibling !== undefined) {
         if (need.isTransitive) needed.add(nameOf(sibling))
       } else if (concernsUsers({ need, user }) && !outside.get(name)?.need.isTransitive) {
@@ -72,7 +78,8 @@ export async function needsOfRelease(
     levels: levelsOf(edges),
     missing: released
       .filter((_, at) => lacking.value[at])
-      .map((each) => `${describe(each)} is neither in '${from}' nor in '${release.to}'.`),
+      .map((each) => `${describe(each)} is neither in '${from}' nor in '${release.to}'.`)
+      .concat(unresolved),
     snapshots: [...outside]
       .filter(([, { need }]) => isSnapshot(need.version))
       .map((each) => `${describe(each)} is a SNAPSHOT.`),

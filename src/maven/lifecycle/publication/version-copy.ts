@@ -85,7 +85,7 @@ export async function prepareCopy(
   }
   const source = await store.sourceOf(from, stored)
   if (!source.ok) return source
-  let record: FileRecord = { ...stored.record, timeMs, publication }
+  let record: FileRecord = { ...stored.record, timeMs, publication, redeployed: undefined }
   if (source.value.kind === 'blob') {
     const retained = await store.blobs.retain(source.value.digest)
     if (!retained.ok) {

@@ -2,6 +2,7 @@ import type { Digest } from '../../../base/ids.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { ArtifactPath, OtherPath } from '../../model/layout.ts'
 import type { Refusal } from '../../model/refusal.ts'
+import { isStage } from '../../repositories/repository.ts'
 import { recordKeyOf } from '../../store/partition-key.ts'
 import { type EarlySums, isQuarantined } from '../../store/record.ts'
 import type { StoredFile } from '../../store/store.ts'
@@ -91,10 +92,23 @@ export class FileUpload implements Upload {
     }
     if (this.#refusal === undefined) {
       const stored = await commitFiles(this.#parts, [file])
-      return stored.ok ? ok(stored.value[0] as Stored) : stored
+      if (!stored.ok) return stored
+      const noted = before && isStage(repository) ? await this.#noteRedeploy(before) : stored
+      return noted.ok ? ok(stored.value[0] as Stored) : noted
     }
     await file.end()
     return this.#compare(digest, this.#refusal)
+  }
+
+  /** Lets the checks of a stage tell the files of a repeated build from those left over. */
+  #noteRedeploy({ record: { redeployed, sums } }: StoredFile): Promise<Result<void, Refusal>> {
+    const { store } = this.#parts
+    const { repository, layout } = this.#request
+    const count = (redeployed?.count ?? 0) + 1
+    return store.changeFile(recordKeyOf(repository.name, layout), (record) => {
+      const isChanged = redeployed?.isChanged || record.sums.sha256 !== sums.sha256
+      return { ...record, redeployed: { count, timeMs: store.nowMs(), isChanged } }
+    })
   }
 
   async #compare(digest: Digest, why: Refusal): Promise<Result<Stored, Refusal>> {

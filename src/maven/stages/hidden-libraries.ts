@@ -1,0 +1,61 @@
+/** Warns of claims with which publishing would hide an upstream's versions. No upstream is asked. */
+import { shareCommand } from '../../api-types/claims-text.ts'
+import { ok, type Result } from '../../base/result.ts'
+import type { Principal } from '../../slice/index.ts'
+import { mapModules } from '../lifecycle/publication/module-plan.ts'
+import { METADATA_FILE, parseLayout } from '../model/layout.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { idsOf } from '../policy/access/scope.ts'
+import { type EvidenceParts, hasCopies } from '../policy/claims/claim-evidence.ts'
+import { isSharedWith } from '../policy/claims/claim-store.ts'
+import { targetAt, withGroup } from '../policy/claims/claim-target.ts'
+import type { Claims } from '../policy/claims/claims.ts'
+import type { Ownership } from '../proxy/ownership.ts'
+
+export type HiddenLibraryParts = EvidenceParts & {
+  readonly claims: Claims
+  readonly ownership: Ownership
+}
+
+export async function hiddenLibraryWarnings(
+  parts: HiddenLibraryParts,
+  principal: Principal,
+  artifactDirectories: readonly string[],
+): Promise<Result<readonly string[], Refusal>> {
+  const found = await mapModules([...new Set(artifactDirectories)], (directory) =>
+    warningFor(parts, principal, directory),
+  )
+  return found.ok ? ok([...new Set(found.value.flatMap((warning) => warning ?? []))]) : found
+}
+
+async function warningFor(
+  { store, repositories, claims, ownership }: HiddenLibraryParts,
+  principal: Principal,
+  artifactDirectory: string,
+): Promise<Result<string | undefined, Refusal>> {
+  const layout = parseLayout(`${artifactDirectory}/${METADATA_FILE}`)
+  if (layout.kind !== 'metadata') return ok(undefined)
+  const verdict = await ownership.judge(repositories.proxies(), layout)
+  if (!verdict.ok) return verdict
+  if (verdict.value.asked.length === 0) return ok(undefined)
+  const target = targetAt('artifact', artifactDirectory)
+  const claimed = await claims.find(withGroup(target))
+  if (!claimed.ok) return claimed
+  const hidden = verdict.value.asked.filter(
+    (proxy) => !claimed.value.some(({ entry }) => isSharedWith(entry, proxy)),
+  )
+  if (hidden.length === 0) return ok(undefined)
+  const ids = idsOf(artifactDirectory)
+  const visible = hidden.filter(({ name }) => principal.may('read', { repository: name, ...ids }))
+  for (const { name } of visible) {
+    const isUsed = await hasCopies(store, { repository: name, artifactDirectory })
+    if (!isUsed.ok) return isUsed
+    if (!isUsed.value) continue
+    return ok(
+      `Builds get ${target.name} from '${name}', and publishing hides its other versions there. To keep them, run after publishing: ${shareCommand(target.name, name)}`,
+    )
+  }
+  return ok(
+    `Publishing claims new names in ${ids.groupId}, which hides any versions that upstreams have. Only if this is a patched third-party library, run after publishing: ${shareCommand(ids.groupId, visible[0]?.name)}`,
+  )
+}

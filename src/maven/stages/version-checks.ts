@@ -1,0 +1,99 @@
+/** Checks that consumers can use a staged version: its POM, its main file and its coordinates. */
+import { ok, type Result } from '../../base/result.ts'
+import { readDescriptor } from '../dependencies/stored-poms.ts'
+import { type ModulePlan, moduleName } from '../lifecycle/publication/module-plan.ts'
+import { isMainFile } from '../model/file-fact.ts'
+import { parseLayout } from '../model/layout.ts'
+import { POM_BYTES_MAX } from '../model/pom.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { childrenOf, parseXml, textOf, type XmlElement } from '../model/xml.ts'
+import { idsOf } from '../policy/access/scope.ts'
+import { isQuarantined } from '../store/record.ts'
+import type { ArtifactStore } from '../store/store.ts'
+
+/** Each list has sentences. */
+export type Findings = { readonly faults: readonly string[]; readonly warnings: readonly string[] }
+
+/** `isFatal`: no build publishes a version like this on purpose. */
+type Gap = { readonly clause: string; readonly isFatal: boolean }
+
+const READ = ['parent', 'version', 'packaging', 'properties', 'distributionManagement']
+
+const JAR_PACKAGINGS = ['jar', 'bundle', 'ejb', 'maven-plugin', 'maven-archetype']
+
+const FLATTEN = 'Add flatten-maven-plugin to the build, so that it deploys the real version.'
+
+export async function checkVersion(
+  store: ArtifactStore,
+  stageName: string,
+  plan: ModulePlan,
+): Promise<Result<Findings, Refusal>> {
+  const pomFile = plan.files.find(({ from }) => from.path.endsWith(`/${baseNameOf(plan)}.pom`))
+  const bytes =
+    pomFile && (await readDescriptor(store, { place: pomFile.from, stored: pomFile.stored }))
+  if (bytes?.ok === false) return bytes
+  const options = { root: 'project', bytesMax: POM_BYTES_MAX, children: READ }
+  const parsed = bytes?.value && parseXml(bytes.value, options)
+  const pom = parsed?.ok ? parsed.value : undefined
+  const name = moduleName(plan)
+  const faults = pom === undefined ? [] : unresolvedVersion(plan, pom)
+  const gap = gapOf(plan, pomFile !== undefined, pom)
+  if (gap === undefined) return ok({ faults, warnings: [] })
+  // Uploaded metadata says that the build has deployed all that it meant to.
+  if (gap.isFatal || plan.incomplete !== undefined) {
+    const fault = `${name} is not complete in '${stageName}': ${gap.clause}.`
+    return ok({ faults: [...faults, fault], warnings: [] })
+  }
+  return ok({ faults, warnings: [`${name} may be incomplete: ${gap.clause}.`] })
+}
+
+function gapOf(plan: ModulePlan, hasPom: boolean, pom: XmlElement | undefined): Gap | undefined {
+  const damaged = plan.files.find(({ stored }) => isQuarantined(stored.record))
+  if (damaged) return { clause: `${damaged.from.path} did not match its checksum`, isFatal: true }
+  if (plan.version === undefined) return undefined
+  if (!hasPom) return { clause: `its POM ${baseNameOf(plan)}.pom is missing`, isFatal: false }
+  const kinds = plan.files.flatMap(({ from }) => {
+    const layout = parseLayout(from.path)
+    return layout.kind === 'artifact' ? layout.coordinates : []
+  })
+  const packaging = textOf(pom, 'packaging') ?? 'jar'
+  const isRelocated =
+    childrenOf(childrenOf(pom, 'distributionManagement')[0], 'relocation').length > 0
+  if (packaging === 'pom' || isRelocated || kinds.some(isMainFile)) return undefined
+  const extension = JAR_PACKAGINGS.includes(packaging) ? 'jar' : packaging
+  // Native libraries often have only files with classifiers.
+  const hasVariants = kinds.some(
+    ({ classifier }) => classifier && !/^(?:sources|javadoc)$/.test(classifier),
+  )
+  const isFatal = pom !== undefined && /^[jwe]ar$/.test(extension) && !hasVariants
+  return { clause: `its main file ${baseNameOf(plan)}.${extension} is missing`, isFatal }
+}
+
+/** Finds a property such as `${revision}` that only the releasing build could resolve. */
+function unresolvedVersion(plan: ModulePlan, pom: XmlElement): readonly string[] {
+  const name = moduleName(plan)
+  const [parent] = childrenOf(pom, 'parent')
+  const ofParent = textOf(parent, 'version')
+  if (ofParent?.includes('${')) {
+    return [
+      `${name} names its parent's version as ${ofParent}, which consumers cannot resolve. ${FLATTEN}`,
+    ]
+  }
+  const written = textOf(pom, 'version')
+  if (!written?.includes('${')) return []
+  const [properties] = childrenOf(pom, 'properties')
+  const resolved = written.replace(
+    /\$\{([^}]+)\}/g,
+    (whole, key: string) => childrenOf(properties, key)[0]?.text.trim() ?? whole,
+  )
+  const mayBeDefinedElsewhere =
+    resolved.includes('${') && (parent !== undefined || resolved !== written)
+  if (resolved === plan.version || mayBeDefinedElsewhere) return []
+  return [
+    `The POM of ${name} has the version ${written}, which is not ${plan.version} for consumers. ${FLATTEN}`,
+  ]
+}
+
+function baseNameOf({ artifactDirectory, version }: ModulePlan): string {
+  return `${idsOf(artifactDirectory).artifactId}-${version}`
+}
