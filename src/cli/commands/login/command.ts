@@ -33,6 +33,10 @@ export function defineLogin(
       ).choices(['central', 'external:*']),
     )
     .option('--replace-mirror', 'replace an older mirror in settings.xml without asking')
+    .option(
+      '--replace-password',
+      'replace an encrypted, variable or unknown password without asking',
+    )
     .option('--id <id>', 'the name of the repository in builds', 'aether')
     .action((flags: LoginFlags) =>
       run(async (session) => (await import('./login.ts')).login(flags, session)),

@@ -42,8 +42,15 @@ export async function login(flags: LoginFlags, { server, environment }: Session)
     return err(badUsage('--link is not the whole link that aether user add has printed'))
   }
   const url = link?.serverUrl ?? server.url
-  if (flags.writeSettings === false && (flags.mirrorOf || flags.replaceMirror)) {
-    return err(badUsage('--mirror-of and --replace-mirror do not go with --no-write-settings'))
+  if (
+    flags.writeSettings === false &&
+    (flags.mirrorOf || flags.replaceMirror || flags.replacePassword)
+  ) {
+    return err(
+      badUsage(
+        '--mirror-of, --replace-mirror and --replace-password do not go with --no-write-settings',
+      ),
+    )
   }
   const folder = userFile('', env)
   if (folder === undefined) return err(refused('there is no folder for your token', 'Set HOME.'))
@@ -147,7 +154,7 @@ async function askForPassword(
 
 async function wantsSettings(flags: LoginFlags, environment: CliEnvironment): Promise<boolean> {
   if (flags.writeSettings !== undefined) return flags.writeSettings
-  if (flags.mirrorOf || flags.replaceMirror) return true
+  if (flags.mirrorOf || flags.replaceMirror || flags.replacePassword) return true
   const files = buildFilesOf(environment.env).join(' and ')
   const question = `Put a token for your builds into ${files}, as "${flags.id}"?`
   return askYesNo(question, environment)

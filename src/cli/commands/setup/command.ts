@@ -24,7 +24,11 @@ export function defineSetup(
         'what builds get from this server (default: central, if it has that)',
       ).choices(['central', ALL_EXTERNAL]),
     )
-    .option('--replace-mirror', 'replace an older mirror without asking')
+    .option('--replace-mirror', 'replace an older mirror or server without asking')
+    .option(
+      '--replace-password',
+      'replace an encrypted, variable or unknown password without asking',
+    )
     .option('--id <id>', 'the name of the repository in builds', DEFAULT_ID)
     .action((tool: BuildTool, flags: SetupFlags) =>
       run(async (session) => (await import('./setup.ts')).setup(tool, flags, session)),

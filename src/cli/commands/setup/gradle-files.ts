@@ -1,4 +1,5 @@
 /** What `--write` changes in the user's `gradle.properties` and `init.d`. */
+
 import { dirname, join } from 'node:path'
 import { gradleLogin } from '../../../base/build-settings/gradle.ts'
 import {
@@ -6,11 +7,14 @@ import {
   INIT_SCRIPT_TITLE,
 } from '../../../base/build-settings/gradle-init-script.ts'
 import { ALL_EXTERNAL } from '../../../base/build-settings/snippet.ts'
-import { ok, type Result } from '../../../base/result.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
 import { GRADLE, type Variables } from '../../../build-tools/installations.ts'
-import type { Failure } from '../../../client/failure.ts'
+import { isSameServer } from '../../../build-tools/maven-central.ts'
+import { type Failure, refused } from '../../../client/failure.ts'
 import { warn } from '../../output/warn.ts'
-import { withProperties } from './gradle-properties.ts'
+import { propertiesIn, withProperties } from './gradle-properties.ts'
+import { mavenPassword } from './maven-files.ts'
+import { ID_IS_TAKEN, mayStoreToken, type StoredPassword } from './stored-password.ts'
 import { type Changes, readUserFile, type UserFile, type WriteRequest } from './user-files.ts'
 
 export function gradlePropertiesPath(env: Variables): string {
@@ -21,32 +25,62 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
   const properties = await readUserFile(gradlePropertiesPath(request.environment.env))
   if (!properties.ok) return properties
   const { path, text } = properties.value
-  const script = await initScript(join(dirname(path), 'init.d'), request)
-  if (!script.ok) return script
-  const scripts = script.value ? [script.value] : []
+  const { id, baseUrl } = request.access
+  const oldScript = await readUserFile(join(dirname(path), 'init.d', `${id}.gradle`))
+  if (!oldScript.ok) return oldScript
+  const stored = propertiesIn(text)
+  const password = stored.get(`${id}Password`)
+  const urlKey = `${id}ServerUrl`
+  const url = addressIn(oldScript.value) ?? stored.get(urlKey)
+  const server = await serverOf(url, password, request)
+  if (server === 'other' && !request.replaceMirror) {
+    return err(refused(`${id} in ${dirname(path)} is another server`, ID_IS_TAKEN))
+  }
+  const takesToken = await mayStoreToken({ path, password, server }, request)
+  if (!takesToken.ok) return takesToken
+  const script = initScript(oldScript.value, request)
+  if (script === undefined && server === 'other' && addressIn(oldScript.value) !== undefined) {
+    const message = `${oldScript.value.path} would send your token to another server`
+    return err(
+      refused(message, 'Nothing was changed. Delete it, or choose another name with --id.'),
+    )
+  }
+  const scripts = script ? [script] : []
+  // Without a script, nothing else tells a later run which server the token belongs to.
+  const owner = script === undefined || stored.has(urlKey) ? { [urlKey]: baseUrl } : {}
   const files = (token: string | undefined) => {
     if (token === undefined) return scripts
-    const changed = withProperties(text, gradleLogin(request.access.id, token))
+    const changed = withProperties(text, { ...gradleLogin(id, token), ...owner })
     return [{ ...properties.value, text: changed }, ...scripts]
   }
   const notes = scripts.map(() => 'Gradle asks this server instead of mavenCentral().')
-  return ok({ files, notes })
+  return ok({ files, takesToken: takesToken.value, notes })
+}
+
+function addressIn({ text }: UserFile): string | undefined {
+  return /^def address = new URI\(["'](.+?)["']\)/m.exec(text)?.[1]
+}
+
+async function serverOf(
+  url: string | undefined,
+  password: string | undefined,
+  request: WriteRequest,
+): Promise<StoredPassword['server']> {
+  if (url !== undefined) return isSameServer(url, request.access.baseUrl) ? 'this' : 'other'
+  return password === (await mavenPassword(request)) ? 'this' : 'unknown'
 }
 
 /** Undefined when Gradle needs none, or the user has a script of this name. */
-async function initScript(
-  directory: string,
+function initScript(
+  { path, text }: UserFile,
   { access: { id, baseUrl, mirrorOf, proxies }, environment }: WriteRequest,
-): Promise<Result<UserFile | undefined, Failure>> {
-  if (!proxies.hasCentral && mirrorOf === undefined) return ok(undefined)
-  const file = await readUserFile(join(directory, `${id}.gradle`))
-  if (!file.ok) return file
-  const { path, text } = file.value
+): UserFile | undefined {
+  if (!proxies.hasCentral && mirrorOf === undefined) return undefined
   if (text !== '' && !text.startsWith(INIT_SCRIPT_TITLE)) {
     warn({ environment }, `${path} is not Aether's and stays, so Gradle may ask Central itself.`)
-    return ok(undefined)
+    return undefined
   }
   const isForAll = mirrorOf ? mirrorOf === ALL_EXTERNAL : /^def all = true/m.test(text)
   const script = gradleInitScript({ id, baseUrl, urls: proxies.urls, isForAll })
-  return ok({ path, text: `${script}\n`, encoding: 'latin1' })
+  return { path, text: `${script}\n`, encoding: 'latin1' }
 }

@@ -1,12 +1,14 @@
 import { logicalLines, parseProperties } from '../../../build-tools/properties.ts'
 
+export function propertiesIn(text: string): ReadonlyMap<string, string> {
+  return parseProperties(Buffer.from(text, 'latin1'))
+}
+
 /** A properties file with these entries at its end. Keys and values need no escapes. */
 export function withProperties(text: string, entries: Readonly<Record<string, string>>): string {
   const lineEnd = text.includes('\r\n') ? '\r\n' : '\n'
   const isReplaced = (line: string) =>
-    [...parseProperties(Buffer.from(line, 'latin1')).keys()].some((key) =>
-      Object.hasOwn(entries, key),
-    )
+    [...propertiesIn(line).keys()].some((key) => Object.hasOwn(entries, key))
   const kept = logicalLines(text)
     .filter((line) => !isReplaced(line))
     .join('')

@@ -1,4 +1,5 @@
 /** What `--write` changes in the user's `settings.xml`. */
+
 import { join } from 'node:path'
 import { ALL_EXTERNAL } from '../../../base/build-settings/snippet.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
@@ -18,8 +19,9 @@ import {
   withMirror,
   withoutOlderMirrors,
 } from './maven-mirrors.ts'
-import { foreignProfile, withProfile, withToken } from './maven-settings.ts'
+import { foreignProfile, storedPasswordIn, withProfile, withToken } from './maven-settings.ts'
 import { SettingsFile } from './settings-file.ts'
+import { ID_IS_TAKEN, mayStoreToken } from './stored-password.ts'
 import { type Changes, readUserFile, type WriteRequest } from './user-files.ts'
 import { commentOut } from './xml-edit.ts'
 
@@ -43,6 +45,9 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   const plan = { id, baseUrl, hasCentral: proxies.hasCentral, mirrorOf, global }
   const settings = await chooseSettings(before.value, plan, request)
   if (!settings.ok) return settings
+  const stored = { path: file.value.path, ...storedPasswordIn(parsed.value, access) }
+  const takesToken = await mayStoreToken(stored, request)
+  if (!takesToken.ok) return takesToken
   const mirror = centralMirror(settings.value, plan)
   if (mirror !== undefined && mirror.id !== id) {
     const next = `If it needs it, give it the id ${id}.`
@@ -58,7 +63,18 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
     const { text } = isOpen ? settings.value : withToken(settings.value, id, token)
     return [{ ...file.value, text }]
   }
-  return ok({ files, notes })
+  return ok({ files, takesToken: takesToken.value, notes })
+}
+
+/** Returns Maven's password for this server. `aether login` gives Gradle the same token. */
+export async function mavenPassword({
+  access,
+  environment,
+}: WriteRequest): Promise<string | undefined> {
+  const file = await readUserFile(mavenSettingsPath(environment.env))
+  const parsed = file.ok ? SettingsFile.parse(file.value.text) : undefined
+  const stored = parsed?.ok ? storedPasswordIn(parsed.value, access) : undefined
+  return stored?.server === 'this' ? stored.password : undefined
 }
 
 function withoutForeignProfile(
@@ -71,8 +87,6 @@ function withoutForeignProfile(
   const message = `the profile ${access.id} in settings.xml names another server, which would get your token`
   return err(refused(message, ID_IS_TAKEN))
 }
-
-const ID_IS_TAKEN = 'Nothing was changed. Add --replace-mirror, or choose another name with --id.'
 
 /** The settings with the server's profile and mirror. Older mirrors go only if the user agrees. */
 async function chooseSettings(

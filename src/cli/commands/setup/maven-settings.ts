@@ -4,10 +4,12 @@ import {
   serverLines,
   TOKEN_FROM_VARIABLE,
 } from '../../../base/build-settings/maven.ts'
+import { STAGE_PREFIX } from '../../../base/stage-marker.ts'
 import { isSameServer } from '../../../build-tools/maven-central.ts'
 import { escapeXml } from '../../../maven/index.ts'
 import { type SettingsFile, textIn } from './settings-file.ts'
-import { setChild, type XmlElement } from './xml-edit.ts'
+import type { StoredPassword } from './stored-password.ts'
+import { childOf, setChild, type XmlElement } from './xml-edit.ts'
 
 /**
  * The file with the token for a server. Every other byte stays. Without a token, a server that is
@@ -25,15 +27,35 @@ export function withToken(file: SettingsFile, id: string, token: string | undefi
   return changed
 }
 
-/** The file with a profile that resolves from a server, unless one names that server already. */
+/** Returns the password of the server's id, and which server the file uses that id for. */
+export function storedPasswordIn(
+  file: SettingsFile,
+  { id, baseUrl }: MavenServer,
+): Omit<StoredPassword, 'path'> {
+  const entry = file.entry('servers', id)
+  const password = entry && textIn(entry, 'password')
+  const sources = [...file.entries('mirrors'), ...file.entries('profiles').flatMap(repositoriesIn)]
+  const urls = sources.filter((source) => textIn(source, 'id') === id).map(urlOf)
+  if (urls.some((url) => isForeign(url, baseUrl))) return { password, server: 'other' }
+  const isNamed = urls.some((url) => isSameServer(url, baseUrl))
+  return { password, server: isNamed ? 'this' : 'unknown' }
+}
+
+/** The file with a profile that resolves from a server, unless a profile does that already. */
 export function withProfile(file: SettingsFile, server: MavenServer): SettingsFile {
   const { id, baseUrl } = server
-  const urls = file.entries('profiles').flatMap(repositoriesIn).map(urlOf)
-  const isNamed = urls.some((url) => url.startsWith(`${baseUrl}/repository/`))
+  const mount = `${baseUrl}/repository/`
+  const isNamed = file.entries('profiles').some((profile) => {
+    // The user may switch a profile for `public` on and off on purpose.
+    const prefix = isAlwaysActive(file, profile) ? mount : `${mount}public`
+    const urls = repositoriesIn(profile).map(urlOf)
+    return urls.some((url) => url.startsWith(prefix) && !url.startsWith(mount + STAGE_PREFIX))
+  })
   if (isNamed || file.entry('profiles', id)) return file
   const added = file.add('profiles', profileLines(server))
-  const isActive = file.entries('activeProfiles').some(({ text }) => text.trim() === id)
-  return isActive ? added : added.add('activeProfiles', [`<activeProfile>${id}</activeProfile>`])
+  return isActivated(file, id)
+    ? added
+    : added.add('activeProfiles', [`<activeProfile>${id}</activeProfile>`])
 }
 
 /** The profile of this id, if a repository of that id in it is on another server. */
@@ -43,9 +65,22 @@ export function foreignProfile(
 ): XmlElement | undefined {
   const profile = file.entry('profiles', id)
   const namesakes = (profile ? repositoriesIn(profile) : []).filter((it) => textIn(it, 'id') === id)
-  // An address with a variable may be that of this server.
-  const isForeign = (url: string) => URL.canParse(url) && !isSameServer(url, baseUrl)
-  return namesakes.map(urlOf).some(isForeign) ? profile : undefined
+  return namesakes.some((each) => isForeign(urlOf(each), baseUrl)) ? profile : undefined
+}
+
+/** An address with a variable may be that of this server. */
+function isForeign(url: string, baseUrl: string): boolean {
+  return URL.canParse(url) && !isSameServer(url, baseUrl)
+}
+
+function isAlwaysActive(file: SettingsFile, profile: XmlElement): boolean {
+  const activation = childOf(profile, 'activation')
+  if (activation !== undefined && textIn(activation, 'activeByDefault') === 'true') return true
+  return isActivated(file, textIn(profile, 'id'))
+}
+
+function isActivated(file: SettingsFile, id: string): boolean {
+  return file.entries('activeProfiles').some(({ text }) => text.trim() === id)
 }
 
 function repositoriesIn({ children }: XmlElement): readonly XmlElement[] {

@@ -1,4 +1,5 @@
 /** What `--write` changes in the user's `.sbt`. */
+
 import { join } from 'node:path'
 import { SBT_CENTRAL, sbtLogin, sbtRepositoryLine } from '../../../base/build-settings/sbt.ts'
 import type { BuildAccess } from '../../../base/build-settings/snippet.ts'
@@ -7,7 +8,8 @@ import { homeOf } from '../../../build-tools/installations.ts'
 import { isSameServer } from '../../../build-tools/maven-central.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { warn } from '../../output/warn.ts'
-import { withProperties } from './gradle-properties.ts'
+import { propertiesIn, withProperties } from './gradle-properties.ts'
+import { ID_IS_TAKEN, mayStoreToken } from './stored-password.ts'
 import { type Changes, readUserFile, type WriteRequest } from './user-files.ts'
 
 export async function sbtChanges(request: WriteRequest): Promise<Result<Changes, Failure>> {
@@ -20,9 +22,21 @@ export async function sbtChanges(request: WriteRequest): Promise<Result<Changes,
   const namesake = new RegExp(`^\\s*${access.id}\\s*:\\s*([^\\s,]+)`, 'm')
   const url = namesake.exec(repositories.value.text)?.[1]
   if (url !== undefined && !isSameServer(url, access.baseUrl) && !request.replaceMirror) {
-    const next = 'Nothing was changed. Add --replace-mirror, or choose another name with --id.'
-    return err(refused(`${access.id} in ${repositories.value.path} is another server`, next))
+    return err(refused(`${access.id} in ${repositories.value.path} is another server`, ID_IS_TAKEN))
   }
+  const login = propertiesIn(credentials.value.text)
+  const isOurs = url
+    ? isSameServer(url, access.baseUrl)
+    : login.get('host') === new URL(access.baseUrl).hostname
+  const takesToken = await mayStoreToken(
+    {
+      path: credentials.value.path,
+      password: login.get('password'),
+      server: isOurs ? 'this' : 'other',
+    },
+    request,
+  )
+  if (!takesToken.ok) return takesToken
   const present = environment.env['SBT_CREDENTIALS']
   if (present && present !== credentials.value.path && !access.mayDeploy) {
     warn({ environment }, `SBT_CREDENTIALS names ${present}, and sbt reads only one such file.`)
@@ -33,7 +47,7 @@ export async function sbtChanges(request: WriteRequest): Promise<Result<Changes,
     const text = withProperties(credentials.value.text, sbtLogin(access, token))
     return [listed, { ...credentials.value, text }]
   }
-  return ok({ files, notes: [] })
+  return ok({ files, takesToken: takesToken.value, notes: [] })
 }
 
 const HEAD = '[repositories]'

@@ -8,20 +8,15 @@ import {
 import { setupSnippets } from '../../../base/build-setup.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { withoutStageMarker } from '../../../base/stage-marker.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure, refused } from '../../../client/failure.ts'
 import { ADMIN_TOKEN_IN_BUILDS } from '../../../safeguards/credentials.ts'
 import { warn } from '../../output/warn.ts'
 import { keptToken } from '../../session/kept-tokens.ts'
 import type { Outcome, Session } from '../../session/session.ts'
-import {
-  accessTo,
-  type BuildFlags,
-  type BuildToken,
-  checkId,
-  newBuildToken,
-  writeSettings,
-} from './write-settings.ts'
+import { NEW_TOKEN, type WriteRequest } from './user-files.ts'
+import { accessTo, type BuildFlags, checkId, writeSettings } from './write-settings.ts'
 
 export type SetupFlags = BuildFlags & { readonly write?: true }
 
@@ -41,8 +36,18 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
     return ok({ data: { tool, files: [], snippets }, text: show(snippets, closing.join('\n')) })
   }
   const { environment } = session
-  const request = { access: access.value, replaceMirror: flags.replaceMirror, command, environment }
-  const written = await writeSettings([tool], request, () => tokenFor(access.value, session))
+  const token = await tokenFor(access.value, session)
+  if (!token.ok) return token
+  const { replaceMirror, replacePassword } = flags
+  const request = {
+    access: access.value,
+    token: token.value,
+    replaceMirror,
+    replacePassword,
+    command,
+    environment,
+  } as const
+  const written = await writeSettings([tool], request, session.server)
   if (!written.ok) return written
   const rest = snippets.filter(({ kind }) => kind !== 'user')
   const text = `${written.value.text}\n\nThe rest belongs into your project or your shell.`
@@ -61,7 +66,7 @@ function show(snippets: readonly SetupSnippet[], ...more: string[]): string {
 
 function checkFlags(tool: BuildTool, flags: SetupFlags): Failure | undefined {
   if (flags.replaceMirror && !flags.write) return badUsage('--replace-mirror needs --write')
-  if (flags.replaceMirror && tool.startsWith('gradle')) return badUsage('Gradle has no mirrors')
+  if (flags.replacePassword && !flags.write) return badUsage('--replace-password needs --write')
   if (flags.mirrorOf && tool === 'sbt') {
     const next = 'To replace all repositories of a build, run sbt -Dsbt.override.build.repos=true'
     return badUsage('--mirror-of is for Maven and Gradle', next)
@@ -73,11 +78,11 @@ function checkFlags(tool: BuildTool, flags: SetupFlags): Failure | undefined {
 async function tokenFor(
   { mayDeploy, mayRead }: BuildAccess,
   session: Session,
-): Promise<Result<BuildToken, Failure>> {
+): Promise<Result<WriteRequest['token'], Failure>> {
   const { server, environment } = session
   const me = await callApi(server, whoAmI)
   if (!me.ok) return me
-  if (me.value.loginToken !== undefined) return newBuildToken(server)
+  if (me.value.loginToken !== undefined) return ok(NEW_TOKEN)
   const { token } = server
   const isAdministrator = me.value.permissions.some(({ action }) => action === 'administer')
   // A node keeps its administrator's token for the commands of its user, and not for builds.
@@ -85,13 +90,13 @@ async function tokenFor(
   if (isGiven && isAdministrator) {
     warn(session, `${ADMIN_TOKEN_IN_BUILDS}. ${WEAKER}`)
   }
-  if (isGiven || mayDeploy) return ok({ token: isGiven ? token : undefined })
+  if (isGiven || mayDeploy) return ok(isGiven ? withoutStageMarker(token) : undefined)
   if (!mayRead) {
     const next = `Nothing was changed. ${isAdministrator ? WEAKER : 'Run aether login.'}`
     return err(refused('builds need a token of their own in AETHER_TOKEN', next))
   }
   warn(session, 'no token is stored. To deploy, builds need one in AETHER_TOKEN.')
-  return ok({})
+  return ok(undefined)
 }
 
 const WEAKER = 'Make one for them: aether token create <name> --role deploy'

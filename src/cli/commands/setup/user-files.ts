@@ -1,14 +1,20 @@
 /** Reads and writes the settings of build tools, in whatever encoding they are. */
-import { mkdir, readFile, realpath, rename, writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { lchown, mkdir, readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { BuildAccess } from '../../../base/build-settings/snippet.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Failure, fileFailure } from '../../../client/failure.ts'
 import type { CliEnvironment } from '../../session/session.ts'
 
+/** A personal token that is created once it is certain that a file takes it. */
+export const NEW_TOKEN = Symbol('new token')
+
 export type WriteRequest = {
   readonly access: BuildAccess
   readonly replaceMirror?: true | undefined
+  readonly replacePassword?: true | undefined
+  readonly token: string | typeof NEW_TOKEN | undefined
   /** The command that the user runs, for advice. */
   readonly command: string
   readonly environment: CliEnvironment
@@ -17,6 +23,7 @@ export type WriteRequest = {
 /** The files of one tool as they will be. Without a token, one that they have stays. */
 export type Changes = {
   readonly files: (token: string | undefined) => readonly UserFile[]
+  readonly takesToken: boolean
   readonly notes: readonly string[]
 }
 
@@ -41,22 +48,64 @@ export async function readUserFile(path: string): Promise<Result<UserFile, Failu
   }
 }
 
-/** Replaces the file atomically, readable by this user only. A symbolic link stays one. */
+type Owner = { readonly uid: number; readonly gid: number }
+
+/**
+ * Replaces the file, and returns the path of its backup copy if it has changed. The owner and a
+ * symbolic link stay. The copy is beside the link, which often points into a Git repository.
+ */
 export async function writeUserFile({
   path,
   text,
   encoding,
-}: UserFile): Promise<Failure | undefined> {
+}: UserFile): Promise<Result<string | undefined, Failure>> {
   const bytes = Buffer.from(text, encoding === 'latin1' ? 'latin1' : 'utf16le')
   if (encoding === 'utf16be') bytes.swap16()
   try {
-    const target = await realpath(path).catch(() => path)
-    const part = `${target}.${process.pid}`
-    await mkdir(dirname(target), { recursive: true })
-    await writeFile(part, bytes, { mode: 0o600, flush: true })
-    await rename(part, target)
-    return undefined
+    if (!existsSync(path)) {
+      await writePrivately(path, bytes, await createDirectory(dirname(path)))
+      return ok(undefined)
+    }
+    const before = await readFile(path)
+    if (before.equals(bytes)) return ok(undefined)
+    const owner = await stat(path)
+    // The first copy is never overwritten.
+    const first = `${path}.aether-backup`
+    const backup = existsSync(first) ? `${first}-latest` : first
+    await writePrivately(backup, before, owner)
+    await writePrivately(await realpath(path), bytes, owner)
+    return ok(backup)
   } catch (cause) {
-    return fileFailure(path, cause)
+    return err(fileFailure(path, cause))
   }
+}
+
+/** Writes atomically, readable by the owner only. */
+async function writePrivately(
+  path: string,
+  bytes: Uint8Array,
+  owner: Owner | undefined,
+): Promise<void> {
+  const part = `${path}.${process.pid}`
+  try {
+    await writeFile(part, bytes, { mode: 0o600, flag: 'wx', flush: true })
+    await giveTo(owner, part)
+    await rename(part, path)
+  } finally {
+    await rm(part, { force: true })
+  }
+}
+
+/** Returns the owner of new files there: for root, the owner of the nearest existing directory. */
+async function createDirectory(directory: string): Promise<Owner | undefined> {
+  if (existsSync(directory)) return process.getuid?.() === 0 ? stat(directory) : undefined
+  const owner = await createDirectory(dirname(directory))
+  await mkdir(directory, { recursive: true })
+  await giveTo(owner, directory)
+  return owner
+}
+
+/** Changes the owner if the process is root. Nobody else may give a file away. */
+async function giveTo(owner: Owner | undefined, path: string): Promise<void> {
+  if (owner !== undefined && process.getuid?.() === 0) await lchown(path, owner.uid, owner.gid)
 }

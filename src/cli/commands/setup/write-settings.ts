@@ -9,7 +9,7 @@ import {
   NO_PROXIES,
   type PublicProxies,
 } from '../../../base/build-settings/snippet.ts'
-import { err, ok, type Result } from '../../../base/result.ts'
+import { ok, type Result } from '../../../base/result.ts'
 import { callApi, callRepository } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { publicUrlOf } from '../../../client/public-url.ts'
@@ -19,17 +19,18 @@ import type { CliEnvironment } from '../../session/session.ts'
 import { gradleChanges, gradlePropertiesPath } from './gradle-files.ts'
 import { mavenChanges, mavenSettingsPath } from './maven-files.ts'
 import { sbtChanges } from './sbt-files.ts'
-import { type Changes, type WriteRequest, writeUserFile } from './user-files.ts'
+import { type Changes, NEW_TOKEN, type WriteRequest, writeUserFile } from './user-files.ts'
 
 export type BuildFlags = {
   readonly id: string
   /** `central`, or `external:*`. */
   readonly mirrorOf?: string
   readonly replaceMirror?: true
+  readonly replacePassword?: true
 }
 
 /** A token for the files. It has a name if it is new. */
-export type BuildToken = { readonly token?: string | undefined; readonly name?: string }
+type BuildToken = { readonly token?: string | undefined; readonly name?: string }
 
 type Written = { readonly files: readonly string[]; readonly text: string }
 
@@ -58,10 +59,17 @@ export async function setUpBuildTools(
 ): Promise<Result<Written, Failure>> {
   const access = await accessTo(server, flags)
   if (!access.ok) return access
-  const { replaceMirror } = flags
+  const { replaceMirror, replacePassword } = flags
   const command = 'aether login --write-settings'
-  const request = { access: access.value, replaceMirror, command, environment }
-  const written = await writeSettings(['maven', 'gradle'], request, () => newBuildToken(server))
+  const request: WriteRequest = {
+    access: access.value,
+    token: NEW_TOKEN,
+    replaceMirror,
+    replacePassword,
+    command,
+    environment,
+  }
+  const written = await writeSettings(['maven', 'gradle'], request, server)
   if (!written.ok) return written
   return ok({ ...written.value, text: `${written.value.text}\n${FOR_PROJECTS}` })
 }
@@ -75,7 +83,7 @@ const FOR_PROJECTS = 'What belongs into a project: aether setup maven, gradle, g
 export async function writeSettings(
   tools: readonly BuildTool[],
   request: WriteRequest,
-  tokenFor: () => Promise<Result<BuildToken, Failure>>,
+  server: Server,
 ): Promise<Result<Written, Failure>> {
   const changes: Changes[] = []
   for (const tool of tools) {
@@ -83,19 +91,24 @@ export async function writeSettings(
     if (!planned.ok) return planned
     changes.push(planned.value)
   }
-  const found = await tokenFor()
+  const wanted = changes.some(({ takesToken }) => takesToken) ? request.token : undefined
+  const found =
+    wanted === NEW_TOKEN ? await newBuildToken(server) : ok<BuildToken>({ token: wanted })
   if (!found.ok) return found
   const { token, name } = found.value
-  const files = changes.flatMap((each) => each.files(token))
+  const files = changes.flatMap((each) => each.files(each.takesToken ? token : undefined))
+  const backups: string[] = []
   for (const file of files) {
-    const failure = await writeUserFile(file)
-    if (failure !== undefined) return err(failure)
+    const backup = await writeUserFile(file)
+    if (!backup.ok) return backup
+    if (backup.value !== undefined) backups.push(backup.value)
   }
   const lines = [
     ...files.map(({ path, text }) => {
       const hasToken = token !== undefined && text.includes(token)
       return `Wrote ${path}${hasToken ? `, with your ${name ? `new token ${name}` : 'token'}` : ''}.`
     }),
+    ...backups.map((path) => `The previous content is in ${path}.`),
     ...(files.length === 0 ? ['There is nothing to write into your own files.'] : []),
     ...changes.flatMap(({ notes }) => notes),
     ...(request.access.proxies.hasCentral ? [] : [NO_CENTRAL]),
@@ -107,7 +120,7 @@ const NO_CENTRAL =
   'This server has no proxy named central that you may read. Its blocks do not hold for what builds get elsewhere.'
 
 /** It is not the token of the sign-in: builds run other people's code, which should at most deploy. */
-export async function newBuildToken(server: Server): Promise<Result<BuildToken, Failure>> {
+async function newBuildToken(server: Server): Promise<Result<BuildToken, Failure>> {
   const name = `builds-${randomBytes(4).toString('hex')}`
   const created = await callApi(server, createOwnToken, { body: { name, role: 'deploy' } })
   return created.ok ? ok({ name, token: created.value.token }) : created

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { chownSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { BUILD_TOOLS, DEFAULT_ID } from '../../../../src/base/build-settings/snippet.ts'
@@ -128,4 +128,63 @@ test("the administrator's token that a node has kept does not get into builds", 
   const closed = new Actor(company.admin.url)
   keepToken(closed.url, company.admin.token, closed.env)
   expect((await closed.run('setup maven --write')).stderr).toContain('aether token create')
+})
+
+const PROPERTIES = '.gradle/gradle.properties'
+
+test("Gradle keeps another server's token, with and without an init script", async () => {
+  const second = await startCompany()
+  onTestFinished(() => second.server.stop())
+  for (const [first, next] of [
+    [company.admin, second.admin],
+    [second.admin, company.admin],
+  ]) {
+    const { user, read } = userWith({}, new Actor(first.url, first.token))
+    await user.ok('setup gradle --write')
+    const other = new Actor(next.url, next.token, user.home)
+    expect((await other.run('setup gradle --write')).stderr).toMatch(/another server.*--id/s)
+    await other.ok('setup gradle --write --id other')
+    expect(read(PROPERTIES)).toContain(`aetherPassword=${first.token}`)
+    const rotated = await first.createToken('rotated --role deploy')
+    await new Actor(first.url, rotated.token, user.home).ok('setup gradle --write')
+    expect(read(PROPERTIES)).toContain(`aetherPassword=${rotated.token}`)
+  }
+})
+
+const withPassword = (password) =>
+  `<settings><servers><server><id>aether</id><password>${password}</password></server></servers></settings>`
+
+test.each([
+  ['maven', SETTINGS, 0, withPassword('{COQLCE6DU6GtcS5P=}')],
+  ['maven', SETTINGS, 0, withPassword(`\${env.AETHER_TOKEN}`)],
+  ['maven', SETTINGS, 1, withPassword('of-another-server')],
+  ['gradle', PROPERTIES, 1, 'aetherPassword=of-another-server'],
+  ['sbt', '.sbt/aether.credentials', 1, 'host=other.test\npassword=secret'],
+])('a password of %s is replaced only with consent (%#)', async (tool, path, exitCode, text) => {
+  const { user, read } = userWith({ [path]: text })
+  const stderr = expect.stringContaining('--replace-password')
+  expect(await user.run(`setup ${tool} --write`)).toMatchObject({ exitCode, stderr })
+  expect(read(path)).not.toContain(token)
+  expect(await user.ok(`setup ${tool} --write --replace-password`)).toContain('.aether-backup')
+  expect(read(path)).toContain(token)
+  expect(read(`${path}.aether-backup`)).toBe(text)
+})
+
+test('files and backup copies belong to the owner of the home, also when root writes them', async () => {
+  const { user } = userWith({ [SETTINGS]: '<settings/>' })
+  const owner = process.getuid() || 65_534
+  for (const path of ['', SETTINGS]) chownSync(join(user.home, path), owner, -1)
+  for (const tool of ['maven', 'gradle']) await user.ok(`setup ${tool} --write`)
+  for (const path of [SETTINGS, `${SETTINGS}.aether-backup`, '.gradle/init.d', PROPERTIES])
+    expect(statSync(join(user.home, path)).uid, path).toBe(owner)
+})
+
+test('an inactive profile that names the server does not replace ours', async () => {
+  const stage = OTHER.replace('https://other.test/r', `${company.admin.url}/repository/stage-1`)
+  const profile = `<profile><id>test</id>${stage}</profile>`
+  const { user, read } = userWith({
+    [SETTINGS]: `<settings><profiles>${profile}</profiles></settings>`,
+  })
+  await user.ok('setup maven --write')
+  expect(read(SETTINGS)).toContain('<activeProfile>aether</activeProfile>')
 })
