@@ -9,6 +9,7 @@ import {
   afterRcFiles,
   directoryWith,
   jvmOptions,
+  type Launcher,
   launcherOf,
   projectFlags,
 } from './maven-launcher.ts'
@@ -28,6 +29,8 @@ import { type BuildCommand, writeSecret } from './run-build.ts'
 export type MavenCommand = {
   /** Otherwise it may be a script that starts Maven. */
   readonly isMaven: boolean
+  /** For a script, that of the first Maven which its text names, or else of `mvn`. */
+  readonly launcher: Launcher
   /** The arguments from all sources, in the order in which Maven looks for an option. */
   readonly flags: readonly string[]
   /** Those of `-D` and the JVM, and the environment as `env.<name>`. */
@@ -54,8 +57,7 @@ export async function readMavenCommand(
   const afterRc = await afterRcFiles(given, cwd)
   if (!afterRc.ok) return afterRc
   const env = afterRc.value
-  const ofScript = /\bmvnw\b/.test(isMaven ? '' : scriptTextOf(words, cwd)) ? './mvnw' : 'mvn'
-  const launcher = await launcherOf(isMaven ? program : ofScript, env, cwd)
+  const launcher = await launcherOf(isMaven ? program : mavenInScript(words, cwd), env, cwd)
   const usualFlags = launcher.isModern || !isMaven ? wordsIn(env['MAVEN_ARGS']) : []
   const replaceable = settingsNamedIn(wordsIn(given['MAVEN_ARGS']))
   if (settingsNamedIn(usualFlags).some((file) => !replaceable.includes(file))) {
@@ -87,7 +89,7 @@ export async function readMavenCommand(
   const conf = launcher.home && join(launcher.home, 'conf')
   const global = await settingsOf(command, GLOBAL_SETTINGS, conf, cwd)
   if (!global.ok) return err({ ...global.error, next: NAME_THE_FILE })
-  return ok({ ...command, userSettings: user.value, globalSettings: global.value })
+  return ok({ ...command, launcher, userSettings: user.value, globalSettings: global.value })
 }
 
 /**
@@ -128,6 +130,10 @@ export function checkScript(
     `the script passes ${option.short} to Maven, and this command would replace those settings`,
     'Move that option into the variable MAVEN_ARGS, or run Maven without the script.',
   )
+}
+
+function mavenInScript(words: readonly string[], cwd: string): string {
+  return wordsIn(scriptTextOf(words, cwd)).find(isMavenProgram) ?? 'mvn'
 }
 
 /** Joins the command and the script that it names, as in `./release.sh` or `sh release.sh`. */

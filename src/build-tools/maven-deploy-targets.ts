@@ -60,21 +60,36 @@ export class DeployTargets {
     return this.#property(RELEASE_REDIRECT).length > 0
   }
 
+  /** Returns the ids of the `<server>` entries with which plugins may upload. */
+  serverIds(): readonly string[] {
+    const plugins = [...this.#plugins('build'), ...this.#plugins('build/pluginManagement')]
+    const ids = ['repositoryId', 'serverId', RELEASE_REDIRECT, ANY_REDIRECT].flatMap((name) => [
+      ...this.#property(name),
+      ...parameterOf(plugins, name),
+    ])
+    return [...this.#inherited('distributionManagement/repository/id'), ...ids]
+      .flatMap((text) => this.#expand(text))
+      .map((text) => text.replace(/::.*/, ''))
+  }
+
   publishingPlugins(): readonly PublishingPlugin[] {
-    const sections = this.#module.layers.flatMap(({ pom, profiles }) => [pom, ...profiles])
-    const used = elementsAt(sections, 'build/plugins/plugin')
-    const managed = elementsAt(sections, 'build/pluginManagement/plugins/plugin')
+    const used = this.#plugins('build')
+    const managed = this.#plugins('build/pluginManagement')
     return [...PUBLISHERS].flatMap(([name, parameters]): readonly PublishingPlugin[] => {
       const hasName = (plugin: XmlElement) => textOf(plugin, 'artifactId') === name
       if (name !== 'maven-deploy-plugin' && !used.some(hasName)) return []
       if (parameters.length === 0) return [{ name, url: undefined }]
       const plugins = [...used, ...managed].filter(hasName)
-      const owners = [...plugins, ...elementsAt(plugins, 'executions/execution')]
       return parameters
-        .flatMap((parameter) => textsAt(owners, `configuration/${parameter}`))
+        .flatMap((parameter) => parameterOf(plugins, parameter))
         .flatMap((text) => this.#expand(text))
         .map((text) => ({ name, url: withoutServerId(text) }))
     })
+  }
+
+  #plugins(path: string): readonly XmlElement[] {
+    const sections = this.#module.layers.flatMap(({ pom, profiles }) => [pom, ...profiles])
+    return elementsAt(sections, `${path}/plugins/plugin`)
   }
 
   #declaredUrls(): readonly string[] {
@@ -121,6 +136,11 @@ export class DeployTargets {
     }
     return texts
   }
+}
+
+function parameterOf(plugins: readonly XmlElement[], name: string): readonly string[] {
+  const owners = [...plugins, ...elementsAt(plugins, 'executions/execution')]
+  return textsAt(owners, `configuration/${name}`)
 }
 
 /** Takes the URL out of `id::url` or `id::layout::url`. */

@@ -14,6 +14,7 @@ export type Launcher = {
   readonly home: string | undefined
   /** From 3.9 on, Maven reads `MAVEN_ARGS`, and one argument from each line of `maven.config`. */
   readonly isModern: boolean
+  readonly isMaven4: boolean
 }
 
 /** An rc file sets a few variables, and at most looks for a JDK. */
@@ -57,15 +58,21 @@ export async function launcherOf(program: string, env: Variables, cwd: string): 
     installationOf({ ...MAVEN, homeVariables: [] }, { ...env, ...path }) ??
     installationOf(MAVEN, env)
   const script = home === undefined ? '' : await textIn(join(home, 'bin', 'mvn'))
-  return { home, isModern: !script.includes('classworlds') || script.includes('MAVEN_ARGS') }
+  const isModern = !script.includes('classworlds') || script.includes('MAVEN_ARGS')
+  const isMaven4 = home !== undefined && globSync('lib/maven-api-*', { cwd: home }).length > 0
+  return { home, isModern, isMaven4 }
 }
 
 async function wrapperIn(directory: string, env: Variables): Promise<Launcher> {
   const properties = await textIn(join(directory, '.mvn', 'wrapper', 'maven-wrapper.properties'))
-  const [, name] = /^distributionUrl.*\/([\w.-]+)-bin\./m.exec(properties) ?? []
+  const [, name = ''] = /^distributionUrl.*\/([\w.-]+)-bin\./m.exec(properties) ?? []
   const cwd = join(MAVEN.userHome(env), 'wrapper', 'dists')
-  const [conf] = name === undefined ? [] : globSync(`${name}{,-bin}/{*,*/*}/conf`, { cwd })
-  return { home: conf && join(cwd, dirname(conf)), isModern: !/-3\.[0-8]\./.test(name ?? '') }
+  const [conf] = name === '' ? [] : globSync(`${name}{,-bin}/{*,*/*}/conf`, { cwd })
+  return {
+    home: conf && join(cwd, dirname(conf)),
+    isModern: !/-3\.[0-8]\./.test(name),
+    isMaven4: name.includes('-4.'),
+  }
 }
 
 /** Reads the arguments in `.mvn/maven.config`. */
@@ -85,8 +92,8 @@ export async function jvmOptions(root: string, env: Variables): Promise<readonly
 }
 
 /**
- * No single variable is enough. Scripts and rc files often overwrite the first, Maven 4 clears the
- * second, and Maven 3.8 ignores the third.
+ * No single variable is enough. Scripts and rc files often overwrite the first, the release plugin
+ * may clear the second, and Maven 3.8 ignores the third.
  */
 const PROPERTY_VARIABLES = ['MAVEN_OPTS', 'MAVEN_DEBUG_OPTS', 'MAVEN_ARGS']
 

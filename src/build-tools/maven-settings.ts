@@ -18,7 +18,7 @@ export const NO_SETTINGS: MavenSettings = {
   root: { name: 'settings', text: '', children: [] },
 }
 
-const SECTION = 'settings|servers|mirrors|profiles|activeProfiles'
+const SECTION = 'settings|servers|mirrors|profiles|activeProfiles|configuration|httpHeaders'
 
 export async function readSettingsFile(file: string): Promise<Result<MavenSettings, Failure>> {
   let bytes: Uint8Array
@@ -31,7 +31,7 @@ export async function readSettingsFile(file: string): Promise<Result<MavenSettin
   if (!root.ok) return err(refused(`${file} cannot be read: ${root.error.detail}`))
   const text = (decodeXml(bytes) ?? '')
     .replace(/^<\?xml[^>]*>|<!--.*?-->|<!\[CDATA\[(.*?)]]>/gs, (_, data = '') => escapeXml(data))
-    .replace(new RegExp(`<(${SECTION})\\b([^>]*)/>`, 'g'), '<$1$2></$1>')
+    .replace(new RegExp(`<(${SECTION})(\\s[^>]*)?/>`, 'g'), '<$1$2></$1>')
     .replace(/<\/settings\s+>/, '</settings>')
   return ok({ text, root: root.value })
 }
@@ -52,6 +52,21 @@ export function withServer(settings: string, id: string, token: string): string 
   const header = `<property><name>Authorization</name><value>Bearer ${escapeXml(token)}</value></property>`
   const configuration = `<configuration><httpHeaders>${header}</httpHeaders></configuration>`
   return withEntry(settings, 'servers', `<server><id>${id}</id>${configuration}</server>`)
+}
+
+/** Gives every server a list of headers, also these new servers, which get no credentials. */
+export function withHeaderLists(settings: string, newIds: readonly string[]): string {
+  const added = newIds.map((id) => `<server><id>${escapeXml(id)}</id></server>`).join('')
+  const list = '<httpHeaders></httpHeaders>'
+  return withEntry(settings, 'servers', added).replace(
+    /(?<=<server>)\s*<(?!\/).*?(?=<\/server>)/gs,
+    (server) => {
+      if (server.includes('<httpHeaders')) return server
+      if (server.includes('</configuration>'))
+        return server.replace('</configuration>', `${list}$&`)
+      return `${server}<configuration>${list}</configuration>`
+    },
+  )
 }
 
 /** Adds a user agent to servers with their own headers, which replace all of Maven 3.8's. */

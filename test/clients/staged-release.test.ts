@@ -108,28 +108,41 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
     expect(await ci.status('public/com/shop/')).toBe(404)
   })
 
-  test.each(['3.9.16', '4.0.0-rc-4'])(
-    'Maven %s in a script stages its own project only',
-    async (version) => {
-      await maven.fetchMaven(version)
-      const mvn = `${directory}/maven-${version}/apache-maven-${version}/bin/mvn -B deploy`
-      const fixture = maven.project({
-        'pom.xml': pomFor('org.fixture:dummy:1', deployingTo(`file://\${project.basedir}/out`)),
-      })
-      const group = `com.maven${version[0]}`
-      const script = `export MAVEN_OPTS=-Xmx256m; ${mvn} && cd ${fixture} && ${mvn}`
-      const { code, output } = await withPlugins(
-        mavenProject(group),
-        `${AETHER} stage run --hold -- sh -c '${script}'`,
-      )
-      expect([code, await ci.status(`payroll/${group.replace('.', '/')}/`)], output).toEqual([
-        0, 404,
-      ])
-      const { artifacts } = await ci.json(`stage show ${stageIn(output)}`)
-      expect(artifacts.map(({ artifact }) => artifact.split(':')[0])).toEqual(Array(4).fill(group))
-      expect(globSync('out/**/dummy-1.pom', { cwd: fixture })).toHaveLength(1)
-    },
-  )
+  /** Returns the command that deploys with another version of Maven. */
+  async function deployWith(version: string) {
+    await maven.fetchMaven(version)
+    return `${directory}/maven-${version}/apache-maven-${version}/bin/mvn -B deploy`
+  }
+
+  async function expectHeld(group: string, build: string) {
+    const { code, output } = await withPlugins(
+      mavenProject(group),
+      `${AETHER} stage run --hold -- ${build}`,
+    )
+    expect([code, await ci.status(`payroll/${group.replace('.', '/')}/`)], output).toEqual([0, 404])
+    const { artifacts } = await ci.json(`stage show ${stageIn(output)}`)
+    expect(artifacts.map(({ artifact }) => artifact.split(':')[0])).toEqual(Array(4).fill(group))
+  }
+
+  test("a script's Maven 3.8 is staged, unless its own headers would replace the marker", async () => {
+    const command = `${AETHER} stage run --hold -- sh -c 'mvn -B deploy'`
+    const pom = pomFor('com.old:a:1', deployingTo(`${ci.url}/repository/payroll`))
+    const staged = await withPlugins(maven.project({ 'pom.xml': pom }), command)
+    expect(staged.output).toContain('for payroll is open')
+    const stopped = await withPlugins(mavenProject('com.old'), command)
+    expect(stopped.output).toContain('Run Maven without the script')
+    expect([staged.code, stopped.code, await ci.status('payroll/com/old/')]).toEqual([0, 1, 404])
+  })
+
+  test('Maven 4 is staged', async () => expectHeld('com.four', await deployWith('4.0.0-rc-4')))
+
+  test('a nested build keeps its destination', { tags: ['ci'] }, async () => {
+    const mvn = await deployWith('3.9.16')
+    const pom = pomFor('org.fixture:dummy:1', deployingTo(`file://\${project.basedir}/out`))
+    const fixture = maven.project({ 'pom.xml': pom })
+    await expectHeld('com.outer', `sh -c '${mvn} && cd ${fixture} && ${mvn}'`)
+    expect(globSync('out/**/dummy-1.pom', { cwd: fixture })).toHaveLength(1)
+  })
 
   function gradleProject(files: Record<string, string>) {
     const cwd = maven.project({

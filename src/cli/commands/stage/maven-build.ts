@@ -4,7 +4,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import type { StageTarget } from '../../../base/build-settings/gradle-stage-scripts.ts'
 import { deployFlag } from '../../../base/build-settings/maven.ts'
 import { element } from '../../../base/build-settings/snippet.ts'
-import { ok, type Result } from '../../../base/result.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
 import { stageMarker } from '../../../base/stage-marker.ts'
 import {
   isMavenProgram,
@@ -18,11 +18,21 @@ import {
   RELEASE_REDIRECT,
 } from '../../../build-tools/maven-deploy-targets.ts'
 import { directoryWith, withMavenProperties } from '../../../build-tools/maven-launcher.ts'
-import { type FetchPom, MavenProject } from '../../../build-tools/maven-project.ts'
-import { withEntry, withServer, withUserAgent } from '../../../build-tools/maven-settings.ts'
+import {
+  elementsAt,
+  type FetchPom,
+  MavenProject,
+  textsAt,
+} from '../../../build-tools/maven-project.ts'
+import {
+  withEntry,
+  withHeaderLists,
+  withServer,
+  withUserAgent,
+} from '../../../build-tools/maven-settings.ts'
 import type { BuildCommand } from '../../../build-tools/run-build.ts'
-import type { Failure } from '../../../client/failure.ts'
-import { escapeXml } from '../../../maven/index.ts'
+import { type Failure, refused } from '../../../client/failure.ts'
+import { escapeXml, textOf } from '../../../maven/index.ts'
 import { warn } from '../../output/warn.ts'
 import type { Session } from '../../session/session.ts'
 import { planMaven } from './maven-plan.ts'
@@ -30,8 +40,10 @@ import { planMaven } from './maven-plan.ts'
 /** The id of the stage in Maven's settings. No other server gets the token. */
 export const SERVER_ID = 'aether-stage'
 
-/** Those of Maven 3 and Maven 4, whose resolver was once called Aether too. */
-const USER_AGENT_PROPERTIES = ['aether.connector.userAgent', 'aether.transport.http.userAgent']
+/** Maven's resolver was once called Aether too. Maven 4 takes a user agent only from a server. */
+const USER_AGENT_PROPERTY = 'aether.connector.userAgent'
+
+const RUN_MAVEN_ITSELF = `Run Maven without the script, or write \${env.AETHER_TOKEN} for the token in its settings.`
 
 /** The redirect's properties for each directory in which the project's own Maven may run. */
 type Redirects = ReadonlyMap<string, readonly string[]>
@@ -44,7 +56,7 @@ export async function stagedMavenBuild(
 ): Promise<Result<BuildCommand, Failure>> {
   const cwd = realpathSync(session.environment.cwd)
   const userAgent = `Apache-Maven/${stageMarker(target.id)}`
-  const marker = USER_AGENT_PROPERTIES.map((name) => `-D${name}=${userAgent}`)
+  const marker = [`-D${USER_AGENT_PROPERTY}=${userAgent}`]
   const marked = { words: build.words, env: withMavenProperties(build.env, marker) }
   const isScript = !isMavenProgram(build.words[0] ?? '')
   const nearby = isScript ? pomFilesNear(cwd) : []
@@ -57,21 +69,45 @@ export async function stagedMavenBuild(
   const modules = (await project.modules(pomFiles)).map(
     (module) => new DeployTargets(module, command.properties, project.settingsProfiles),
   )
-  const { redirectUrl: url, warnings } = planMaven(target, modules, isScript)
+  const { redirectUrl: url, changesDestination, warnings } = planMaven(target, modules, isScript)
   for (const warning of warnings) warn(session, warning)
-  if (isScript && url === undefined) return ok(marked)
+  const { isModern, isMaven4 } = command.launcher
+  if (isScript && dropsMarker(command, modules)) {
+    const message = 'in a script, this version of Maven sends uploads that the server cannot stage'
+    if (url === undefined || !isModern) return err(refused(message, RUN_MAVEN_ITSELF))
+    warn(session, `${message}, if a plugin has its own URL. ${RUN_MAVEN_ITSELF}`)
+  }
+  if (isScript && url === undefined && !isMaven4) return ok(marked)
   const redirects = redirectsOf(command, modules, pomFiles, cwd)
   const change = (settings: string) => {
-    const changed = url
-      ? withRedirects(withToken(settings, target.token), redirects, url)
-      : settings
+    let changed = settings
+    if (isMaven4) changed = withHeaderLists(changed, missingServerIds(command, modules))
+    if (url) changed = withRedirects(withToken(changed, target.token), redirects, url)
     return withUserAgent(changed, userAgent)
   }
+  const names = redirects.get(cwd) ?? []
+  const redirect = url ? names.map((name) => deployFlag({ id: SERVER_ID, url }, name)) : []
   // Flags also beat the command's own properties, and reach a daemon.
-  const redirect =
-    url && redirects.get(cwd)?.map((name) => deployFlag({ id: SERVER_ID, url }, name))
-  const words = isScript ? build.words : [...build.words, ...marker, ...(redirect || [])]
-  return withChangedSettings({ ...marked, words }, command, change, { directory, cwd })
+  const words = isScript ? build.words : [...build.words, ...marker, ...redirect]
+  // A script's Maven 3.8 gets no settings, and so no token. A 401 is better than a release elsewhere.
+  const needsVariables = isScript && !isModern && changesDestination
+  const env = needsVariables ? withMavenProperties(marked.env, redirect) : marked.env
+  return withChangedSettings({ words, env }, command, change, { directory, cwd })
+}
+
+/** Checks for a server whose requests get the marker only from a copy of the user's settings. */
+function dropsMarker(
+  { launcher, userSettings }: MavenCommand,
+  modules: readonly DeployTargets[],
+): boolean {
+  const ids = new Set(modules.flatMap((module) => module.serverIds()))
+  return elementsAt([userSettings.root], 'servers/server').some((server) => {
+    if (!ids.has(textOf(server, 'id') ?? '')) return false
+    const headers = textsAt([server], 'configuration/httpHeaders/property/value')
+    const secrets = [...headers, ...textsAt([server], 'password')]
+    if (secrets.some((secret) => secret.includes('env.AETHER_TOKEN'))) return false
+    return launcher.isMaven4 || (!launcher.isModern && headers.length > 0)
+  })
 }
 
 /** Finds the projects that a script probably builds. */
@@ -88,6 +124,17 @@ function pomFetcher({ destinations }: StageTarget, { server }: Session): FetchPo
     }
     return undefined
   }
+}
+
+/** Returns the ids under which the build may upload without credentials, as on loopback. */
+function missingServerIds(
+  { userSettings, globalSettings, properties }: MavenCommand,
+  modules: readonly DeployTargets[],
+): readonly string[] {
+  const present = textsAt([userSettings.root, globalSettings.root], 'servers/server/id')
+  const ofDeployFile = properties.get('repositoryId') ?? 'remote-repository'
+  const used = new Set([ofDeployFile, ...modules.flatMap((module) => module.serverIds())])
+  return [...used].filter((id) => id !== SERVER_ID && !present.includes(id))
 }
 
 function redirectsOf(

@@ -15,6 +15,8 @@ import { repositoryNameFor } from '../../../maven/index.ts'
 export type MavenPlan = {
   /** Undefined leaves the deploy plugin alone. */
   readonly redirectUrl: string | undefined
+  /** Without the redirect the build would deploy elsewhere. */
+  readonly changesDestination: boolean
   readonly warnings: readonly string[]
 }
 
@@ -39,10 +41,7 @@ export function planMaven(
   if (!isRedirected) {
     if (!isKnown) warnings.add(UNKNOWN_DESTINATION)
     for (const host of hosts) warnings.add(`This build may deploy to ${host}, ${NOT_HELD}.`)
-    return { redirectUrl: undefined, warnings: [...warnings] }
-  }
-  for (const host of isScript ? hosts : []) {
-    warnings.add(`If the script starts a Maven before 3.9, that deploys to ${host}, ${NOT_HELD}.`)
+    return { redirectUrl: undefined, changesDestination: false, warnings: [...warnings] }
   }
   const other = names.find((name) => name !== target.repository)
   if (other !== undefined && target.isExplicit) {
@@ -50,7 +49,9 @@ export function planMaven(
   }
   const redirectUrl =
     other === undefined || target.isExplicit ? target.url : stageView(target.url, other)
-  return { redirectUrl, warnings: [...warnings] }
+  const changesDestination =
+    names.length === 0 || hosts.length > 0 || (target.isExplicit && other !== undefined)
+  return { redirectUrl, changesDestination, warnings: [...warnings] }
 }
 
 /** Returns the repository of this server that a URL names. The server may have other host names. */
