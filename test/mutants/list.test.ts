@@ -7,11 +7,13 @@ import { MOVE_MUTANTS } from './move-list.ts'
 import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
 import { REPOSITORY_MUTANTS } from './repository-list.ts'
+import { STAGE_MUTANTS } from './stage-list.ts'
 
 const ALL = [
   ...MUTANTS,
   ...REPLICATION_MUTANTS,
   ...MOVE_MUTANTS,
+  ...STAGE_MUTANTS,
   ...ROUTING_MUTANTS,
   ...BLOB_MUTANTS,
   ...REMOVAL_MUTANTS,

@@ -5,6 +5,7 @@
  *
  * npm run mutants -- [pattern of names]
  */
+
 import { spawn } from 'node:child_process'
 import {
   cpSync,
@@ -24,6 +25,7 @@ import type { Mutant } from './mutant.ts'
 import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
 import { REPOSITORY_MUTANTS } from './repository-list.ts'
+import { STAGE_MUTANTS } from './stage-list.ts'
 import { judge, SURVIVED, type Verdict, verdictOfProperties, verdictOfTests } from './verdict.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
@@ -53,6 +55,7 @@ const CONSENSUS = 'test/mutants/properties.ts'
 const REPLICATION = 'test/mutants/replication-properties.ts'
 const MOVES = 'test/mutants/move-properties.ts'
 const REPOSITORY = 'test/mutants/repository-properties.ts'
+const STAGED_RELEASE = 'clients/staged-release'
 
 /** The tests that state a property of the protocol, for what the models, the soak and the simulation cannot see; cheap ones first. */
 const SCENARIOS = [
@@ -127,7 +130,12 @@ const OTHERS = [
 
 const pattern = new RegExp(process.argv[2] ?? '')
 
-const ALL = [...MUTANTS, ...REPOSITORY_MUTANTS, ...OTHERS.flatMap(({ mutants }) => mutants)]
+const ALL = [
+  ...MUTANTS,
+  ...REPOSITORY_MUTANTS,
+  ...STAGE_MUTANTS,
+  ...OTHERS.flatMap(({ mutants }) => mutants),
+]
 for (const { name, edits } of ALL) {
   for (const { file, find } of edits) {
     const occurrences = readFileSync(join(ROOT, file), 'utf8').split(find).length - 1
@@ -222,6 +230,7 @@ type Check = { readonly name: string; readonly run: (directory: string) => Promi
 /** The cheap ones first. */
 function checksOf(mutant: Mutant): Check[] {
   if (REPOSITORY_MUTANTS.includes(mutant)) return [{ name: REPOSITORY, run: tryModel }]
+  if (STAGE_MUTANTS.includes(mutant)) return [{ name: STAGED_RELEASE, run: tryStagedRelease }]
   const other = OTHERS.find(({ mutants }) => mutants.includes(mutant))
   if (other === undefined) {
     const scope = mutant.edits.some(({ file }) => /slot|voterSet/.test(file)) ? 'slot' : 'log'
@@ -240,10 +249,19 @@ function scenarios(names: readonly string[]): Check {
 }
 
 /** A node loads the repository from its jar, so that is built first. */
-async function tryModel(directory: string): Promise<Verdict> {
+async function build(directory: string): Promise<void> {
   const { status } = await run(directory, ['scripts/build.ts', '--quiet'])
   if (status !== 0) throw new Error(`${directory} cannot be built`)
+}
+
+async function tryModel(directory: string): Promise<Verdict> {
+  await build(directory)
   return tryProperties(directory, [REPOSITORY])
+}
+
+async function tryStagedRelease(directory: string): Promise<Verdict> {
+  await build(directory)
+  return tryScenarios([STAGED_RELEASE], directory, ['--project=clients', '--tags-filter=ci'])
 }
 
 async function tryProperties(directory: string, command: readonly string[]): Promise<Verdict> {
@@ -251,24 +269,19 @@ async function tryProperties(directory: string, command: readonly string[]): Pro
   return verdictOfProperties(status, output)
 }
 
-async function tryScenarios(names: readonly string[], directory: string): Promise<Verdict> {
+async function tryScenarios(
+  names: readonly string[],
+  directory: string,
+  selection = ['--project=unit', '--project=slow', '--project=long'],
+): Promise<Verdict> {
   const report = join(directory, 'report.json')
   const files = names.flatMap((name) => [`/${name}.test.ts`, `/${name}.slow.test.ts`])
   // Another mutant's may be there still.
   rmSync(report, { force: true })
   const options = [
-    ...[
-      '--project',
-      'unit',
-      '--project',
-      'slow',
-      '--project',
-      'long',
-      '--maxWorkers',
-      '1',
-      '--bail',
-      '1',
-    ],
+    ...selection,
+    '--maxWorkers=1',
+    '--bail=1',
     ...['--reporter', 'json', '--outputFile', report],
   ]
   const command = ['node_modules/vitest/vitest.mjs', 'run', ...options, ...files]

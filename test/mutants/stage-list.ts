@@ -1,0 +1,17 @@
+import { type Mutant, mutant } from './mutant.ts'
+
+/** Ways in which `stage run` bypasses its stage. Real builds that are tagged `ci` have to notice. */
+export const STAGE_MUTANTS: readonly Mutant[] = [
+  mutant(
+    'stage run: bypass the stage with marked uploads',
+    'src/maven/http/stage.http.ts',
+    "method === 'PUT' ? markerOf(request)",
+    "method === 'POST' ? markerOf(request)",
+  ),
+  mutant(
+    'stage run: bypass the stage when mavenrc sets MAVEN_OPTS',
+    'src/build-tools/maven-launcher.ts',
+    "['MAVEN_OPTS', 'MAVEN_DEBUG_OPTS', 'MAVEN_ARGS']",
+    "['MAVEN_OPTS']",
+  ),
+]
