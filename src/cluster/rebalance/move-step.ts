@@ -9,6 +9,9 @@
  * 3. A learner becomes a replica when it is ready. A live replica is removed when all that remain
  *    are, so a move never lowers the number of good copies.
  * 4. A removed replica keeps its copy until the last row is complete.
+ * 5. A row of two needs both nodes. While a cluster has one voter, a row that has grown from that
+ *    voter stays incomplete, and shrinks back if the joining node fails. This is the exception to
+ *    rule 2: the voter is in every quorum that can still form, so it has every acknowledged write.
  */
 import type { NodeId } from '../../base/ids.ts'
 import { LOST, type MemberCondition, type PartitionRow } from '../partition/index.ts'
@@ -24,6 +27,8 @@ export type MoveFacts = {
   readonly isReady: (partition: number, node: NodeId) => boolean
   /** The primary has confirmed that its followers have the row's eventual partition, if used. */
   readonly isEventualCopied: (partition: number, primary: NodeId) => boolean
+  /** The voter of a cluster that has only one. */
+  readonly soleVoter?: NodeId | undefined
 }
 
 /**
@@ -76,11 +81,18 @@ function step(row: PartitionRow, partition: number, facts: MoveFacts): Partition
   const isSettled =
     replicas.filter(isReady).length >= majority(replicas.length) &&
     facts.isEventualCopied(partition, primary)
+  const joiner = joinerOf(row, facts)
+  if (joiner !== undefined && !isUp(facts.conditionOf(joiner))) {
+    return withoutJoiner(row, joiner, facts)
+  }
+  // Until the row is settled, `former` is the only sign that an earlier quorum may still form.
+  if (replicas.length === 2 && row.former !== undefined && !isSettled) return undefined
   if (learners.some((id) => !missing.includes(id))) return withLearners(row, missing, facts)
   if (replicas.length > target.length) {
     return isSettled ? withoutSurplus(row, target, isReady, facts) : undefined
   }
   if (missing.length === 0) {
+    if (joiner !== undefined) return undefined
     const isComplete = isSettled && replicas.every((id) => isReady(id) || facts.isGone(id))
     return isComplete ? { replicas: target, primary, epoch: row.epoch } : undefined
   }
@@ -93,6 +105,22 @@ function step(row: PartitionRow, partition: number, facts: MoveFacts): Partition
   }
   const canBegin = missing.some((id) => !learners.includes(id) && hasRoom(facts.conditionOf(id)))
   return canBegin ? withLearners(row, missing, facts) : undefined
+}
+
+/** Returns the second replica of a row to which rule 5 applies. */
+function joinerOf(row: PartitionRow, { soleVoter }: MoveFacts): NodeId | undefined {
+  const { replicas, primary, target = [], former, origin } = row
+  const hasGrown = replicas.length === 2 && former === undefined && origin === undefined
+  const isLedByVoter = primary === soleVoter && primary === replicas[0] && target.includes(primary)
+  return hasGrown && isLedByVoter ? replicas[1] : undefined
+}
+
+/** Makes the joining node a learner again, so that it keeps its copy, unless it is gone. */
+function withoutJoiner(row: PartitionRow, joiner: NodeId, { isGone }: MoveFacts): PartitionRow {
+  const { primary, epoch, target = [], learners = [] } = row
+  const shrunk = { ...row, epoch: epoch + 1, replicas: [primary] }
+  if (isGone(joiner)) return { ...shrunk, target: target.filter((id) => id !== joiner) }
+  return { ...shrunk, learners: [...learners, joiner] }
 }
 
 /** Not without room on a majority: the new epoch begins with a write, and serves nothing before. */

@@ -67,6 +67,22 @@ export class Moves {
     this.#reporter?.repeat()
   }
 
+  /** Call it whenever the voters change. */
+  setVoters(voters: readonly NodeId[]): void {
+    this.#rebalancer.soleVoter = voters.length === 1 ? voters[0] : undefined
+  }
+
+  /**
+   * Whether the only voter still has partitions to copy to a second node. That node gets its vote
+   * afterwards: two voters need each other, so its failure would stop the cluster.
+   */
+  get awaitsSecondCopy(): boolean {
+    const { soleVoter } = this.#rebalancer
+    if (soleVoter === undefined || !this.isEnabled || this.#reporter === undefined) return false
+    const rows = this.#table?.rows ?? []
+    return rows.some(({ replicas }) => replicas.length === 1 && replicas[0] === soleVoter)
+  }
+
   /** A peer is reached anew, and may have missed reports. */
   connected(): void {
     this.#reporter?.repeat()

@@ -40,6 +40,8 @@ export const BUSY_STEPS_PER_MEMBER = 16
 const BUSY_PAUSE_MS = 1_000
 
 export class Rebalancer {
+  /** As in `MoveFacts`. */
+  soleVoter: NodeId | undefined
   readonly #reports: MoveReports
   readonly #replaceAfterMs: number
   readonly #downSinceMs = new Map<NodeId, number>()
@@ -146,6 +148,7 @@ export class Rebalancer {
       isGone: (id) => !conditions.has(id) || excluded?.get(id) === 'absent',
       isReady: (partition, id) => this.#reports.isReady(version, partition, id),
       isEventualCopied: (partition, id) => this.#reports.isEventualCopied(version, partition, id),
+      soleVoter: this.soleVoter,
     }
     const stepsMax = yields ? BUSY_STEPS_PER_MEMBER * conditions.size : undefined
     const next = advanceMoves(rows, facts, stepsMax)

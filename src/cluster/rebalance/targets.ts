@@ -55,7 +55,9 @@ function placeKeepers({ table, members }: TargetOptions): (node: NodeId) => bool
 function withTarget(row: PartitionRow, target: readonly NodeId[]): PartitionRow {
   const isSameSet =
     target.length === row.replicas.length && target.every((id) => row.replicas.includes(id))
-  if (isSameSet && row.learners === undefined && row.former === undefined) {
+  // Only a step completes a move to two replicas: their order shows from which one the row grew.
+  const isOpenPair = row.replicas.length === 2 && row.target !== undefined
+  if (isSameSet && !isOpenPair && row.learners === undefined && row.former === undefined) {
     return { ...row, replicas: target, target: undefined }
   }
   return { ...row, target }

@@ -161,6 +161,8 @@ class MoveExplorer {
         isGone: () => false,
         isReady: (index, id) => this.#reports.isReady(version, index, id),
         isEventualCopied: () => true,
+        // Shrinking a row of two must be safe whoever votes.
+        soleVoter: this.#down.size > 0 ? before.primary : undefined,
       }) ?? []
     if (row === undefined) return
     this.#checkStep(before, row)

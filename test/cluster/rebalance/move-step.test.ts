@@ -16,13 +16,21 @@ function show({ replicas, target, learners, former }): string {
   return replicas.join('') + part('→', target) + part('+', learners) + part('-', former)
 }
 
-function factsOf({ lacking = '', down = '', gone = '', full = '', isEventualCopied = true }) {
+function factsOf({
+  lacking = '',
+  down = '',
+  gone = '',
+  full = '',
+  isEventualCopied = true,
+  soleVoter,
+}) {
   const conditionOf = (id) => {
     if ((down + gone).includes(id)) return 'down'
     return full.includes(id) ? 'full' : 'steady'
   }
   return {
     conditionOf,
+    soleVoter,
     isGone: (id) => gone.includes(id),
     isReady: (_, id) => !lacking.includes(id),
     isEventualCopied: () => isEventualCopied,
@@ -46,6 +54,11 @@ test.each([
   ['does not end while a replica lacks data', 'ABD→ABD-C', { lacking: 'D' }, undefined],
   ['ends in the order of its target', 'ABD→DAB-C', {}, 'DAB'],
   ['ends without a replica that is gone for good', 'ABD→ABD-C', { gone: 'B' }, 'ABD'],
+  ['drops a joining node that is down', 'AB→BA', { down: 'B', soleVoter: 'A' }, 'A→BA+B'],
+  ['forgets a joining node that was removed', 'AB→BA', { gone: 'B', soleVoter: 'A' }, 'A→A'],
+  ['stays open until the joining node votes', 'AB→BA', { soleVoter: 'A' }, undefined],
+  ['keeps a second voter that is down', 'AB→BA', { down: 'B' }, undefined],
+  ['keeps both of a row that has shrunk', 'AB→AB-C', { down: 'B', soleVoter: 'A' }, undefined],
 ])('a move %s', (_, row, facts, expected) => {
   expect(advanceMoves([parse(row)], factsOf(facts))?.map(show)[0]).toBe(expected)
 })

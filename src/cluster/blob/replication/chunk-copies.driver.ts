@@ -235,6 +235,10 @@ class ChunkCopy {
     if (published?.ok === false) return published
     round.hasMajority = missing <= 0
     if (round.hasMajority) return ok(undefined)
+    // The row has dropped a joining node that failed.
+    const row = this.#options.placement.rowOf(this.#chunk.digest)
+    const hasShrunk = replicas.length === 2 && row?.replicas.length === 1
+    if (hasShrunk && replicas.includes(row.primary)) return this.#awaitMajority(row, round)
     const reason = `too few of ${replicas.length} nodes could store a chunk`
     return err({ kind: 'unavailable', reason })
   }
