@@ -132,6 +132,10 @@ export const FEATURES = {
   'node-tls': 7,
   /** The request `restart-check`. */
   'restart-check': 7,
+  /** `DISK_CLOCK_CHANNEL`, on which members detect a disk that was rolled back. */
+  'disk-clocks': 8,
+  /** The map call with which a node finds out whether it has caught up after a pause. */
+  'partition-version': 8,
 } as const
 
 export type Feature = keyof typeof FEATURES

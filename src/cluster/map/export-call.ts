@@ -6,6 +6,7 @@ import { PARTITIONS_MAX } from './partitioning.ts'
 
 export type ExportCall =
   | { readonly kind: 'cursor'; readonly partition: PartitionId }
+  | { readonly kind: 'partition-version'; readonly partition: PartitionId }
   | { readonly kind: 'export'; readonly partition: PartitionId; readonly query: ExportQuery }
 
 export type ExportQuery = {

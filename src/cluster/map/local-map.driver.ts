@@ -31,6 +31,8 @@ import type { TombstonePurger } from './tombstone-purger.driver.ts'
 export class LocalMap {
   /** A write of the partition that was committed before this start, if `peek` may go by it. */
   committedEarlier: ((partition: PartitionId) => Version | undefined) | undefined
+  /** The replicas in which `peek` must find nothing; undefined on a single node. */
+  staleness: Staleness | undefined
   readonly #parts: LocalMapParts
 
   constructor(parts: LocalMapParts) {
@@ -243,6 +245,9 @@ export class LocalMap {
     this.#parts.cache.set(name, { entry, answer })
   }
 }
+
+/** As in `StaleReplicas`. */
+export type Staleness = { readonly hasAny: boolean; isStale(partition: PartitionId): boolean }
 
 export type LocalMapParts = {
   readonly host: ReplicaHost

@@ -76,6 +76,7 @@ export type MapAnswers = {
   readonly version: Version
   readonly write: Written
   readonly cursor: string
+  readonly 'partition-version': Version
   readonly export: ExportPage | undefined
 }
 
@@ -161,6 +162,7 @@ const CALLS: { readonly [K in ListKind]: Field<Parts<K>> } = {
   ),
   version: record<Parts<'version'>>(target, isPlaced),
   cursor: record<Parts<'cursor'>>({ partition: PARTITION }),
+  'partition-version': record<Parts<'partition-version'>>({ partition: PARTITION }),
   export: record<Parts<'export'>>({ partition: PARTITION, query: EXPORT_QUERY }),
 }
 
@@ -171,6 +173,7 @@ const ANSWERS: { readonly [K in MapCall['kind']]: AnswerCodec<MapAnswers[K]> } =
   scan: answers(record<Page>({ entries: list(entry), next: maybe(key, undefined), version })),
   version: answers(version),
   cursor: answers(CURSOR),
+  'partition-version': answers(version),
   export: answers(maybe(EXPORT_PAGE, undefined)),
   write: {
     encode: encodeWritten,

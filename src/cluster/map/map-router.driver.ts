@@ -116,6 +116,9 @@ export class MapRouter {
   async #answer(call: MapCall): Promise<Uint8Array> {
     const { exporter } = this.#options
     if (call.kind === 'cursor') return encodeAnswer('cursor', await exporter.cursor(call.partition))
+    if (call.kind === 'partition-version') {
+      return encodeAnswer(call.kind, await exporter.version(call.partition))
+    }
     if (call.kind === 'export') {
       return encodeAnswer('export', await exporter.page(call.partition, call.query))
     }

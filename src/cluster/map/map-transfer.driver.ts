@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { PartitionId, RequestId } from '../../base/ids.ts'
+import type { Version } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { ExportPage, ExportQuery, MapEntry } from './export-call.ts'
 import { isSpaceName, writeFault } from './limit.ts'
@@ -24,6 +25,15 @@ export class MapTransfer {
     const here = () => exporter.cursor(partition)
     if (router === undefined) return settled(await here())
     return router.route<'cursor'>({ partition }, { kind: 'cursor', partition }, here)
+  }
+
+  /** As `PartitionExport.version`. Feature `partition-version`. */
+  async version(partition: PartitionId): Promise<Result<Version, RoutedRefusal>> {
+    const { router, exporter } = this.#parts
+    const here = () => exporter.version(partition)
+    if (router === undefined) return settled(await here())
+    const kind = 'partition-version'
+    return router.route<typeof kind>({ partition }, { kind, partition }, here)
   }
 
   /** As `PartitionExport.page`. */

@@ -8,7 +8,7 @@ import { ReplicaHost } from './host/replica-host.driver.ts'
 import type { ReplicaHostOptions } from './host-options.ts'
 import { entryName } from './key.ts'
 import { isSpaceName } from './limit.ts'
-import { LocalMap } from './local-map.driver.ts'
+import { LocalMap, type Staleness } from './local-map.driver.ts'
 import { type MapCluster, MapRouter, WAIT_MS } from './map-router.driver.ts'
 import { MapTransfer } from './map-transfer.driver.ts'
 import { PartitionExport } from './partition-export.driver.ts'
@@ -94,6 +94,11 @@ export class ReplicatedMap implements DistributedMap {
   /** From now on `peek` also returns entries up to the write that `committedIn` names. */
   assumeCommitted(committedIn: (partition: PartitionId) => Version | undefined): void {
     this.#parts.local.committedEarlier = committedIn
+  }
+
+  /** From now on `peek` finds nothing in stale replicas. */
+  useStaleness(staleness: Staleness): void {
+    this.#parts.local.staleness = staleness
   }
 
   /** The replicas of this node. */

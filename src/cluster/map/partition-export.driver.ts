@@ -8,11 +8,13 @@
  * A replica can lack entries until a repair, which leaves no write record. So in a cluster a cursor
  * holds only for the process that gave it, and until that repairs the partition.
  */
+
 import { randomUUID } from 'node:crypto'
 import { concat, hex, utf8 } from '../../base/bytes.ts'
 import { isDamage } from '../../base/fault.ts'
 import { sha256 } from '../../base/hash.ts'
 import type { PartitionId } from '../../base/ids.ts'
+import type { Version } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Engine, type EngineEntry, type EngineSnapshot, isCut } from '../../storage/index.ts'
 import { decodeEntry } from './entry.ts'
@@ -84,7 +86,12 @@ export class PartitionExport {
   async cursor(partition: PartitionId): ExportResult<string> {
     const { host, engine } = this.#parts
     if (host.opened(partition) === undefined && isUnused(engine, partition)) return ok(CURSOR_EMPTY)
-    return this.#readCommitted(partition, (seq) => this.#cursorAt(partition, seq))
+    return this.#readCommitted(partition, ({ seq }) => this.#cursorAt(partition, seq))
+  }
+
+  /** Returns a committed version that includes every write acknowledged so far. */
+  version(partition: PartitionId): ExportResult<Version> {
+    return this.#readCommitted(partition, (version) => version)
   }
 
   /**
@@ -114,7 +121,7 @@ export class PartitionExport {
       return err({ kind: 'unavailable', reason: 'too many backups are reading from this node' })
     }
     const id = randomUUID()
-    const update = await this.#readCommitted(partition, (seq) => {
+    const update = await this.#readCommitted(partition, ({ seq }) => {
       const cursor = this.#cursorAt(partition, seq)
       const entries = this.#changes(partition, seq, query)
       if (entries !== undefined) return { cursor, isUpdate: true, entries, next: undefined }
@@ -133,15 +140,15 @@ export class PartitionExport {
     for (const id of this.#open.keys()) this.#release(id)
   }
 
-  /** Calls `read` with the engine's last seq, and resolves once that state is committed. */
-  async #readCommitted<T>(partition: PartitionId, read: (seq: number) => T): ExportResult<T> {
+  /** Calls `read` with the engine's last version, and resolves once that state is committed. */
+  async #readCommitted<T>(partition: PartitionId, read: (last: Version) => T): ExportResult<T> {
     const { host, isAlone } = this.#parts
     const replica = await host.replica(partition)
     if (this.#isClosed) return err({ kind: 'unavailable', reason: 'this node has stopped' })
     const refusal = host.refusal()
     if (refusal !== undefined) return err(refusal)
     const confirmed = isAlone ? ok(undefined) : host.read(partition, replica, WHOLE_PARTITION)
-    const value = read(replica.version().seq)
+    const value = read(replica.version())
     const outcome = await confirmed
     return outcome.ok ? ok(value) : outcome
   }

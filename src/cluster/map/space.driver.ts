@@ -42,6 +42,10 @@ export class Space implements MapSpace {
   }
 
   peek(partitionKey: string, sortKey: string): Versioned | undefined {
+    const { staleness } = this.#parts.local
+    if (staleness?.hasAny && staleness.isStale(this.#locationOf(partitionKey).partition)) {
+      return undefined
+    }
     const cached = this.#parts.cache.get(entryName(this.#name, partitionKey, sortKey))
     if (cached !== undefined) return cached.entry
     assertKey(partitionKey)
