@@ -1,5 +1,6 @@
 import type { ClusterStatus } from './cluster.ts'
 import type { Link } from './links.ts'
+import { describeConflicts } from './member-causes.ts'
 
 type Member = ClusterStatus['members'][number]
 
@@ -58,7 +59,11 @@ export function unreadiness(status: ClusterStatus, tolerance: Tolerance): string
   if (members.length === 0) return `${self} does not know the members yet`
   const stalled = members.find(({ isDiskStalled }) => isDiskStalled)
   if (stalled !== undefined) return `the disk of ${stalled.id} has stalled`
+  const [conflict] = describeConflicts(status)
+  if (conflict !== undefined) return conflict
   if (!hasQuorum) return `${self} does not reach enough voters`
+  const unavailable = describeUnavailable(status)
+  if (unavailable !== undefined) return unavailable
   const away = members.find(({ state }) => state !== 'up')
   const failing = status.links?.find((link) => link.state === 'failing' && !tolerance.link(link))
   // It comes first, since members lag behind by it.
@@ -68,8 +73,7 @@ export function unreadiness(status: ClusterStatus, tolerance: Tolerance): string
     if (reason !== undefined) return reason
   }
   if (partitions === undefined) return 'the partitions are not assigned to members yet'
-  const { underReplicated, total, lost } = partitions
-  if (lost !== undefined) return `${lost} of ${total} partitions are lost`
+  const { underReplicated, total } = partitions
   if (underReplicated > tolerance.underReplicated) {
     return `${underReplicated} of ${total} partitions are under-replicated`
   }
@@ -79,6 +83,15 @@ export function unreadiness(status: ClusterStatus, tolerance: Tolerance): string
   }
   const outage = status.serviceOutages?.find((each) => !tolerance.outage(each))
   return outage && describeOutage(outage)
+}
+
+function describeUnavailable({ partitions, members }: ClusterStatus): string | undefined {
+  const { total, lost, withoutMajority } = partitions ?? {}
+  if (lost !== undefined) return `${lost} of ${total} partitions are lost`
+  if (withoutMajority === undefined) return undefined
+  const down = members.filter(({ state }) => state === 'down').map(({ id }) => id)
+  const cause = down.length > 0 ? ` while ${down.join(' and ')} is down` : ''
+  return `${withoutMajority} of ${total} partitions have no majority${cause}`
 }
 
 /** Why one member has not caught up; undefined when it has. */

@@ -41,6 +41,8 @@ const Member = z.object({
   isConnected: z.boolean(),
   /** Why a member that runs is not reached, such as another secret. Absent up to 0.4.0. */
   cause: z.optional(z.string()),
+  /** Why this node exchanges no data with the member. */
+  conflict: z.optional(z.enum(['rolled-back', 'diverged'])),
   behindSlots: z.optional(z.number()),
   replicas: z.number(),
   replicasBehind: z.number(),
@@ -69,7 +71,9 @@ const Partitions = z.object({
   underReplicated: z.number(),
   led: z.array(z.object({ node: z.string(), partitions: z.number() })),
   removed: z.optional(z.array(z.string())),
+  withoutMajority: z.optional(z.number()),
   lost: z.optional(z.number()),
+  stranded: z.optional(z.number()),
   moves: z.optional(Moves),
   awaitsUpgrade: z.optional(z.boolean()),
 })
@@ -106,6 +110,10 @@ export const ClusterStatus = z.object({
   partitions: z.optional(Partitions),
   copies: z.optional(Copies),
   clocks: z.optional(Clocks),
+  /** Settings that must agree and do not. The nodes of one group have the same value. */
+  settingDifferences: z.optional(
+    z.array(z.object({ setting: z.string(), groups: z.array(z.array(z.string())) })),
+  ),
   /** Encryption at rest, and the cluster's secret. Absent from servers up to 0.3.0. */
   keys: z.optional(Keys),
   /** Where a required service does not serve. Absent from servers up to 0.3.0. */
@@ -192,6 +200,16 @@ export const restartMember = endpoint({
     'with "boot" if it is to be that one.',
   status: 202,
   response: z.object({ node: z.string(), boot: z.string() }),
+})
+
+export const checkMemberRestart = endpoint({
+  method: 'GET',
+  path: '/cluster/members/{id}/restart-check',
+  summary:
+    'Check that a node would come back from a restart, and get the version that it would run',
+  right: 'administer',
+  /** Nodes up to 0.5.0 report no version, and those up to 0.4.0 prevent the check of others. */
+  response: z.object({ isChecked: z.boolean(), version: z.optional(z.string()) }),
 })
 
 export const acceptLoss = endpoint({

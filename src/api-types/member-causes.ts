@@ -2,8 +2,12 @@
 import type { ClusterStatus } from './cluster.ts'
 
 /** Whether starting the member could help. */
-export function mayBeOff({ isConnected, cause }: ClusterStatus['members'][number]): boolean {
-  return !isConnected && cause === undefined
+export function mayBeOff({
+  isConnected,
+  cause,
+  conflict,
+}: ClusterStatus['members'][number]): boolean {
+  return !isConnected && cause === undefined && conflict === undefined
 }
 
 /** `n2 runs, but: its certificate has expired: renew it` */
@@ -11,4 +15,22 @@ export function describeCauses({ members }: ClusterStatus): string[] {
   return members.flatMap(({ id, cause }) =>
     cause === undefined ? [] : `${id} runs, but: ${cause}`,
   )
+}
+
+/** Describes the members with which the responding node exchanges no data. */
+export function describeConflicts({ members, self }: ClusterStatus): string[] {
+  return members.flatMap(({ id, conflict }) => {
+    if (conflict === undefined) return []
+    return conflict === 'rolled-back'
+      ? `the disk of ${id} was rolled back`
+      : `the histories of ${id} and ${self} have diverged after the rollback of a disk`
+  })
+}
+
+/** `private_groups differs: one value on n1 and n2, another on n3` */
+export function describeSettingDifferences({ settingDifferences = [] }: ClusterStatus): string[] {
+  return settingDifferences.map(({ setting, groups }) => {
+    const places = groups.map((nodes) => nodes.join(' and ')).join(', another on ')
+    return `${setting} differs: one value on ${places}`
+  })
 }

@@ -35,6 +35,7 @@ import { NodeChecks } from './node-checks.driver.ts'
 import type { PartitionDirectory } from './partition/directory.driver.ts'
 import { connectWith, foundingOf, namesOf, type Peering } from './peering.driver.ts'
 import type { ReplicationHealth } from './replication-health.ts'
+import { StaleReplicas } from './stale-replicas.driver.ts'
 import { TakeoverLog } from './takeover-log.driver.ts'
 import type { ClockStatus } from './time/index.ts'
 import { NodeClock } from './time/node-clock.driver.ts'
@@ -182,6 +183,7 @@ async function openOn(
     const jobs = systemJobs((fields, message) => report('warn', message, fields))
     const clock = await NodeClock.open({ self, directory, member, report })
     const map = await openMap(member, storage, { self, isAlone, jobs }, report)
+    if (!isAlone) watchReplicas(self, member, map)
     const isCurrent = () =>
       (member.unavailableReason() ?? member.roles.catchUpReason()) === undefined
     const lastQuorum = await LastQuorum.open({ directory, storage, map, isCurrent, jobs })
@@ -272,6 +274,14 @@ async function openOn(
     await member.close()
     throw cause
   }
+}
+
+/** Keeps this node from serving as current after a pause or a rollback. */
+function watchReplicas(self: NodeId, member: ClusterMember, map: ReplicatedMap): void {
+  const stale = new StaleReplicas(self, member, map)
+  map.useStaleness(stale)
+  member.roles.onTick = (hasQuorum) => stale.tick(hasQuorum)
+  map.replicas.onStored(() => member.guard.noteWrite())
 }
 
 async function openOutside(

@@ -1,4 +1,4 @@
-/** The control state in the salvage of a single node. */
+/** The control state in a salvage. */
 import { randomUUID } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { AetherError, isDamage } from '../base/fault.ts'
@@ -10,12 +10,20 @@ import type { Storage } from '../storage/storage.disk.ts'
 import { INDEXED_KEY } from './blob/references/index-backfill.driver.ts'
 import type { Consensus } from './control/consensus.driver.ts'
 import { replacement } from './control/index.ts'
-import { openConsensusDirectory } from './membership/consensus-directory.driver.ts'
+import {
+  type ConsensusDirectory,
+  openConsensusDirectory,
+} from './membership/consensus-directory.driver.ts'
+import { diskName } from './membership/index.ts'
 import { foundingOf, namesOf, type Peering } from './peering.driver.ts'
 import { NO_METER } from './recovery.driver.ts'
 
-/** `earlier`: the state before the damage in its log. `lost`: the node begins with an empty one. */
-export type ControlSalvage = 'intact' | 'earlier' | 'lost'
+/**
+ * - `earlier`: the state before the damage in its log.
+ * - `lost`: the node begins with an empty one.
+ * - `diverged`: it conflicts with that of other members, so the copy becomes a separate cluster.
+ */
+export type ControlSalvage = 'intact' | 'earlier' | 'lost' | 'diverged'
 
 type ControlSalvageOptions = {
   readonly from: string
@@ -33,13 +41,15 @@ export async function salvageControl(options: ControlSalvageOptions): Promise<Co
   if (!(await localDisk.exists(`${from}/consensus`))) return lost(options)
   await copyTree(`${from}/consensus`, `${to}/consensus`)
   const isCut = await cutLogAtDamage(`${to}/consensus/log`)
-  const consensus = await openCopy(options)
-  if (consensus === undefined) return lost(options)
+  const copy = await openCopy(options)
+  if (copy === undefined) return lost(options)
+  const { consensus } = copy
   try {
     if (consensus.stalled !== undefined) {
       const next = 'Use the version that this node has run.'
       throw new AetherError('data-format-newer', consensus.stalled, next)
     }
+    if (hasDiverged(copy)) return diverged(peering)
     const isAlone = consensus.machine.membership.members.length === 1
     // A member may have been added in the part of the log that is lost.
     if (peering !== undefined && (!isAlone || isCut)) throw mayHaveOthers(peering)
@@ -50,14 +60,26 @@ export async function salvageControl(options: ControlSalvageOptions): Promise<Co
   return isCut ? 'earlier' : 'intact'
 }
 
+function hasDiverged({ identity, clocks, consensus }: ConsensusDirectory): boolean {
+  const { members } = consensus.machine.membership
+  const disks = members.map(({ incarnation = '' }) => diskName(incarnation))
+  return identity.isRolledBack || disks.some((disk) => clocks.conflicts.has(disk))
+}
+
+function diverged(peering: Peering | undefined): 'diverged' {
+  if (peering !== undefined) return 'diverged'
+  const next = 'Name the file with which the node was started: --config <file>'
+  throw new AetherError('settings-refused', 'the settings have no [cluster]', next)
+}
+
 /** Undefined when it is damaged. */
-async function openCopy(options: ControlSalvageOptions): Promise<Consensus | undefined> {
+async function openCopy(options: ControlSalvageOptions): Promise<ConsensusDirectory | undefined> {
   const { to: directory, storage, peering } = options
   const { cluster, self } = namesOf(peering)
   const founding = foundingOf(peering)
   try {
     const home = { disk: localDisk, directory, storage, cluster, self, founding, meter: NO_METER }
-    return (await openConsensusDirectory(home)).consensus
+    return await openConsensusDirectory({ ...home, acceptsRollback: true })
   } catch (error) {
     if (isDamage(error)) return undefined
     throw error

@@ -28,6 +28,8 @@ export type Peering = {
    * it has to found the cluster: see `discovery.driver.ts`.
    */
   readonly autoJoin?: boolean | undefined
+  /** Only `aether cluster init` or `join` lets an empty data directory begin. */
+  readonly needsEnrollment?: boolean | undefined
   /** `host:port` to listen on. */
   readonly listen: string
   /** `host:port` under which the other nodes reach this one. */
@@ -59,6 +61,7 @@ export function foundingOf(peering: Peering | undefined, report: Report = () => 
   if (peering === undefined) return { kind: 'form', founders: new Map([[ALONE, '']]) }
   const { name: cluster, id: self, address, peers, join, autoJoin } = peering
   const contacts = new Map([...peers].filter(([id]) => id !== self))
+  if (peering.needsEnrollment) return { kind: 'enrolled', contacts, address }
   if (!autoJoin) return join ? { kind: 'join', contacts } : { kind: 'form', founders: peers }
   const discovery = { cluster, self, address, contacts, connect: connectWith(peering), report }
   return {

@@ -41,6 +41,8 @@ export type RecoveryOptions = {
   /** The data directory, absolute. */
   readonly directory: string
   readonly peering: Peering
+  /** Another name for the recovered cluster, so that it and the old members ignore each other. */
+  readonly newName?: string
   /** Gets the plan before anything is changed, and decides whether to carry it out. */
   readonly confirm: (plan: RecoveryPlan) => Promise<boolean>
 }
@@ -74,7 +76,7 @@ async function begin(storage: Storage, options: RecoveryOptions): Promise<boolea
   const { name: cluster, id: self, address } = peering
   const founding = foundingOf(peering)
   const home = { disk: localDisk, directory, storage, cluster, self, founding, meter: NO_METER }
-  const old = await openConsensusDirectory(home)
+  const old = await openConsensusDirectory({ ...home, acceptsRollback: true })
   await old.consensus.close()
   const { machine, stalled } = old.consensus
   if (stalled !== undefined) {
@@ -93,7 +95,8 @@ async function begin(storage: Storage, options: RecoveryOptions): Promise<boolea
     missingChunks: await countMissingChunks(storage),
   })
   // The survivor may lack the references of chunks that it has: record them again before a sweep.
-  if (isConfirmed) await beginRefounding({ ...home, address }, old, table, [INDEXED_KEY])
+  const next = { ...home, address, cluster: options.newName ?? cluster }
+  if (isConfirmed) await beginRefounding(next, old, table, [INDEXED_KEY])
   return isConfirmed
 }
 

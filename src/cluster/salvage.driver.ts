@@ -1,4 +1,5 @@
-/** Copies what is readable of a single node's data directory into a new one. */
+/** Copies what is readable of a single or diverged node's data directory into a new one. */
+
 import { isDamage } from '../base/fault.ts'
 import type { Digest, PartitionId } from '../base/ids.ts'
 import { localDisk } from '../storage/disk.ts'
@@ -28,6 +29,7 @@ import {
   upgradeRecords,
 } from './map/index.ts'
 import type { Peering } from './peering.driver.ts'
+import { recoverCluster } from './recovery.driver.ts'
 
 export type EntryName = {
   readonly space: string
@@ -72,6 +74,9 @@ export type Salvage = {
   readonly damagedFiles: readonly string[]
 }
 
+/** The cluster name of a diverged member's copy. The name keeps it apart from the members. */
+export const SALVAGED_CLUSTER = 'salvaged'
+
 /** What is salvaged in its own way, is made again when it is missing, or belongs to a process. */
 const NOT_COPIED = new Set([
   'engine',
@@ -98,7 +103,7 @@ export async function salvageDirectory(options: SalvageOptions): Promise<Salvage
   onStep('copying large files')
   const chunks = await copyChunks(`${from}/chunks`, `${to}/chunks`)
   const damagedFiles = await copyTree(from, to, NOT_COPIED)
-  return using(await openStorage(place), async (storage) => {
+  const salvage = await using(await openStorage(place), async (storage) => {
     const { engine } = storage
     onStep('copying records')
     const copy = await copyEngine({ from, to: engine, scratch: `${to}/sorting` })
@@ -118,6 +123,11 @@ export async function salvageDirectory(options: SalvageOptions): Promise<Salvage
       damagedFiles,
     }
   })
+  if (control === 'diverged' && peering !== undefined) {
+    const confirm = async () => true
+    await recoverCluster({ directory: to, peering, newName: SALVAGED_CLUSTER, confirm })
+  }
+  return salvage
 }
 
 function using<T>(storage: Storage, work: (storage: Storage) => Promise<T>): Promise<T> {

@@ -48,6 +48,7 @@ export class VitalSigns {
       removedBlobs: 0,
       level: LEVEL,
       version: this.#options.version,
+      settings: this.#options.settings,
       diskWaitMs: this.#options.diskWaitMs(),
       clockMs: Date.now(),
       censusAgeMs: chunks.censusAgeMs,
@@ -78,6 +79,7 @@ export class VitalSigns {
 export type VitalSignsOptions = {
   /** The version of this program. */
   readonly version: string
+  readonly settings?: Vitals['settings']
   readonly isReady: () => boolean
   readonly freeSpace: () => Promise<{ readonly freeBytes: number; readonly totalBytes: number }>
   readonly diskWaitMs: () => number

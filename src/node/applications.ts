@@ -127,7 +127,7 @@ export function createApplications(
       ...admin.services(),
     ],
     clusterFailed: cluster.failed.then(async (cause) => {
-      if (cause instanceof AetherError && cause.code === 'membership-lost') {
+      if (cause instanceof AetherError && ['membership-lost', 'drained'].includes(cause.code)) {
         // A service without a lease would otherwise run for good, and keep its ports.
         await platform.close(false)
         await stopRunner(config.data).catch(() => {})

@@ -4,7 +4,12 @@ import { mkdir, realpath, rename, rm, rmdir } from 'node:fs/promises'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { AetherError } from '../base/fault.ts'
 import { shellWord } from '../base/shell-word.ts'
-import { type Salvage, type SalvageOptions, salvageDirectory } from '../cluster/salvage.driver.ts'
+import {
+  SALVAGED_CLUSTER,
+  type Salvage,
+  type SalvageOptions,
+  salvageDirectory,
+} from '../cluster/salvage.driver.ts'
 import { hasRunningInstances, isRunning, readNode } from '../platform/agent/shutdown.process.ts'
 import { localDisk } from '../storage/disk.ts'
 import { namesIn } from '../storage/salvage/file-copy.disk.ts'
@@ -50,6 +55,12 @@ export async function salvageNode(
     process.umask(umask)
     await rm(unfinished, { recursive: true, force: true })
   }
+}
+
+/** Returns the command that serves the copy of a diverged member beside its cluster. */
+export function startOfDivergedCopy(directory: string): string {
+  const cluster = `AETHER_CLUSTER_NAME=${shellWord(SALVAGED_CLUSTER)} AETHER_CLUSTER_LISTEN=127.0.0.1:8190`
+  return `${cluster} aether start --port 8180 --data ${shellWord(directory)}`
 }
 
 async function checkSource(from: string): Promise<void> {

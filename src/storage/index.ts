@@ -21,6 +21,7 @@ export {
   entriesBytes,
   isCut,
 } from './engine.ts'
+export { FailStop } from './fail-stop.ts'
 export type { Disk, TimeSync } from './file-system.ts'
 export { isFull } from './free-space.ts'
 export type { HighWater } from './high-water.ts'

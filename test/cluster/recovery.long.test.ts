@@ -1,5 +1,5 @@
 /** `aether cluster recover` on real nodes. */
-import { renameSync } from 'node:fs'
+import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { partitionOf } from '../../src/cluster/map/partitioning.ts'
@@ -145,4 +145,44 @@ test('partitions without a complete copy answer 503 until their loss is accepted
   await next.start()
   await next.ready(SLOW.timeout)
   for (const [path, digest] of kept) expect(await at('n1').digest(path), path).toBe(digest)
+})
+
+test('after the rollback of a majority, one side is recovered and the other salvaged', async () => {
+  const { cluster, at } = await startCluster(3)
+  const [n1, n2, n3] = [...cluster.nodes.values()] as [ClusterNode, ClusterNode, ClusterNode]
+  const start = (...nodes: ClusterNode[]) =>
+    Promise.all(nodes.map((node) => node.start().then(() => node.ready(SLOW.timeout))))
+  const killAll = () => Promise.all([n1, n2, n3].map((node) => node.kill()))
+  const [forgotten, forked] = [bytesOf('forgotten', 100_000), bytesOf('forked', 100_000)]
+  await killAll()
+  for (const { data } of [n1, n2]) cpSync(data, `${data}.copy`, { recursive: true })
+  await start(n1, n2, n3)
+  await at('n3').deploy(jarPath('forgotten'), forgotten)
+  await untilStatus(at('n3'), 'strength: full')
+  await n3.stop()
+  await killAll()
+  for (const { data } of [n1, n2]) {
+    rmSync(data, { recursive: true })
+    renameSync(`${data}.copy`, data)
+  }
+  await start(n1, n2)
+  await at('n1').deploy(jarPath('forked'), forked)
+
+  const ended = Promise.all([n1.ends(), n2.ends()])
+  await n3.start()
+  expect(await ended).toMatchObject([{ code: 1 }, { code: 1 }])
+  expect(n1.logTail()).toContain('aether salvage')
+  await untilStatus(at('n3'), 'history: CONFLICT, the disk of n')
+  await n3.stop()
+  expect(await recover(n3, '--others-are-off')).toMatchObject({ exitCode: 0 })
+  const salvaged = await aether(['salvage', `${n1.data}.salvaged`, '--config', n1.config])
+  expect(salvaged.stdout, salvaged.stderr).toContain('AETHER_CLUSTER_NAME=salvaged')
+  rmSync(n1.data, { recursive: true })
+  renameSync(`${n1.data}.salvaged`, n1.data)
+  const settings = readFileSync(n1.config, 'utf8').replace(/^name = .*\n/m, '')
+  writeFileSync(n1.config, settings.replace('[cluster]', '[cluster]\nname = "salvaged"'))
+  await start(n1, n3)
+  await at('n3').json('import', `${n1.origin}/repository/releases`, '--repository', 'releases')
+  expect(await at('n3').digest(jarPath('forgotten'))).toBe(sha256(forgotten))
+  expect(await at('n3').digest(jarPath('forked'))).toBe(sha256(forked))
 })

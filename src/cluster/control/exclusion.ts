@@ -6,12 +6,15 @@ import { AetherError } from '../../base/fault.ts'
 import type { NodeId } from '../../base/ids.ts'
 import { shellWord } from '../../base/shell-word.ts'
 
+const SALVAGE =
+  'Writes since then may be only on this disk: `aether salvage <new directory>` makes them readable.'
+
 /** The disk lacks promises that other nodes remember. */
 export function rolledBack(self: NodeId): AetherError {
   return new AetherError(
     'membership-lost',
     'other nodes remember what this one has promised, and its disk does not: an older copy of the data directory was put back',
-    replacement(self),
+    `${SALVAGE}\n${replacement(self)}`,
   )
 }
 
@@ -38,6 +41,12 @@ export function removed(self: NodeId, cluster: string): AetherError {
   )
 }
 
+/** The planned end of a node, which is no failure. */
+export function drained(self: NodeId, cluster: string): AetherError {
+  const { message, next } = removed(self, cluster)
+  return new AetherError('drained', `the drain is complete: ${message}`, next)
+}
+
 /** The commands for a member whose disk can no longer be used. */
 export function replacement(self: NodeId): string {
   return `On another node run \`aether cluster remove ${shellWord(self)}\`.\n${readdition(self)}`
@@ -47,7 +56,8 @@ export function replacement(self: NodeId): string {
 function readdition(self: NodeId): string {
   return [
     'Here end what still runs with `aether stop --data <directory>`, empty the data directory,',
-    'set `join = true` in [cluster] and start; then on another node run',
+    'run the command that `aether cluster invite` prints on another node, and start.',
+    'With hand-written settings, set `join = true` in [cluster] and start; then on another node run',
     `\`aether cluster add ${shellWord(self)}\`. The others give it what it needs.`,
     'With `auto_join` it is enough to empty the data directory and start.',
   ].join('\n')

@@ -1,6 +1,6 @@
 export { type Encryption, outdatedValues } from './encrypted-value.ts'
 export { readEngineState, removeEngineState } from './engine-state.ts'
-export { excluded, removed, replacement, rolledBack } from './exclusion.ts'
+export { drained, excluded, removed, replacement, rolledBack } from './exclusion.ts'
 export { ControlMachine } from './machine.ts'
 export {
   type Member,

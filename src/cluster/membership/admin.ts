@@ -5,7 +5,9 @@ import type { ReplicationFactor } from '../partition/index.ts'
 import type { MoveStatus } from '../rebalance/index.ts'
 import type { StorageVitals, Vitals } from '../wire/index.ts'
 import type { CopyStatus } from './copies.ts'
+import type { HistoryConflict } from './disk-clock.ts'
 import type { MemberState } from './member-health.ts'
+import type { SettingDifference } from './setting-differences.ts'
 
 /** The administrator's view of the cluster, served by any node. */
 export interface ClusterAdmin {
@@ -61,6 +63,8 @@ export type ClusterStatus = {
   readonly partitions: PartitionStatus | undefined
   /** The records and chunks that lack copies. */
   readonly copies: CopyStatus
+  /** The settings that must agree and differ between running members; undefined for none. */
+  readonly settingDifferences: readonly SettingDifference[] | undefined
 }
 
 export type NodeLink = {
@@ -86,6 +90,8 @@ export type MemberStatus = {
   readonly isConnected: boolean
   /** Why they do not, in words; present only if the member is known to run. */
   readonly cause?: string
+  /** Why the node that answers exchanges no data with it. */
+  readonly conflict?: HistoryConflict
   /** How many slots it is behind the latest one that this node knows of; undefined when unknown. */
   readonly behindSlots: number | undefined
   /** Partitions of which it holds a replica; 0 until partitions are assigned. */
@@ -121,6 +127,7 @@ export type MemberVitals = Omit<
   | 'duplicates'
   | 'keys'
   | 'slot'
+  | 'settings'
   | 'lagging'
   | 'uploadsBegun'
   | 'oldestUpload'
@@ -145,8 +152,12 @@ export type PartitionStatus = {
   readonly led: readonly { readonly node: NodeId; readonly partitions: number }[]
   /** Removed members whose replicas have not been rebuilt elsewhere yet, ascending. */
   readonly removed: readonly NodeId[]
-  /** Partitions that answer 503 until their loss is accepted; absent for none. */
+  /** Partitions that respond with 503, including those of the next two fields; absent for none. */
+  readonly withoutMajority?: number
+  /** Partitions of which no member has a replica; absent for none. */
   readonly lost?: number
+  /** Partitions with a replica on a member, whose majority was removed; absent for none. */
+  readonly stranded?: number
   /** Absent when nothing moves. */
   readonly moves?: MoveStatus
   /** Present while nothing can move, because a member runs an older release. */

@@ -2,6 +2,7 @@
  * The cluster's part of a data directory, below `<data>/consensus`: the log, the snapshot that it
  * continues, and the identity. The identity is written last, so that its presence proves the rest.
  */
+
 import { AetherError } from '../../base/fault.ts'
 import type { NodeId } from '../../base/ids.ts'
 import type { Disk } from '../../storage/index.ts'
@@ -18,11 +19,20 @@ import {
 import type { Keyring } from '../control/keyring.driver.ts'
 import { decodeTable, TABLE_KEY } from '../partition/index.ts'
 import { genesis, type RabiaLimits } from '../rabia/index.ts'
+import { diskName } from './disk-clock.ts'
+import { DiskClocksFile } from './disk-clocks.disk.ts'
+import { notEnrolled, readEnrollment } from './enrollment.disk.ts'
 import { IdentityFile } from './identity.disk.ts'
 import { type SeedPeers, seedPeersHash } from './seed-peers.ts'
 import { ownEpoch } from './view.ts'
 
-export type ConsensusDirectory = { readonly identity: IdentityFile; readonly consensus: Consensus }
+export type ConsensusDirectory = {
+  readonly identity: IdentityFile
+  readonly consensus: Consensus
+  readonly clocks: DiskClocksFile
+  /** The nodes to ask while this node is no member. */
+  readonly contacts: SeedPeers
+}
 
 export type ConsensusDirectoryOptions = {
   readonly disk: Disk
@@ -35,6 +45,8 @@ export type ConsensusDirectoryOptions = {
   readonly meter: ConsensusMeter
   /** Absent in recovery and salvage. */
   readonly keyring?: Keyring | undefined
+  /** Opens a disk that was rolled back too. For recovery and salvage, which replace its identity. */
+  readonly acceptsRollback?: boolean
 }
 
 /**
@@ -45,6 +57,14 @@ export type Founding =
   | { readonly kind: 'form'; readonly founders: SeedPeers }
   | { readonly kind: 'join'; readonly contacts: SeedPeers }
   | AutoJoin
+  | Enrolled
+
+/** The data directory decides: see `enrollment.disk.ts`. `contacts` only help to find members. */
+type Enrolled = {
+  readonly kind: 'enrolled'
+  readonly contacts: SeedPeers
+  readonly address: string
+}
 
 /** With `auto_join` the same settings serve the node that has founded the cluster and all others. */
 type AutoJoin = {
@@ -55,7 +75,9 @@ type AutoJoin = {
   readonly shouldFound: () => Promise<boolean>
 }
 
-type DecidedOptions = ConsensusDirectoryOptions & { readonly founding: Exclude<Founding, AutoJoin> }
+type DecidedOptions = ConsensusDirectoryOptions & {
+  readonly founding: Exclude<Founding, AutoJoin | Enrolled>
+}
 
 /**
  * Opens or creates it. Control state in the engine, from before there was a log, becomes the
@@ -73,7 +95,7 @@ export async function openConsensusDirectory(
   const shared = { disk, failStop: storage.failStop, admit }
   const identity = await IdentityFile.open({ ...shared, path: `${directory}/identity` })
   checkIdentity(given, identity)
-  if (identity.isRolledBack) throw rolledBack(self)
+  if (identity.isRolledBack && !given.acceptsRollback) throw rolledBack(self)
   const founding = await decideFounding(given, identity)
   const options = { ...given, founding }
   const { file, content } = await SnapshotFile.open({ ...shared, path: `${directory}/snapshot` })
@@ -102,11 +124,18 @@ export async function openConsensusDirectory(
   })
   try {
     await settleIdentity(options, identity, consensus)
+    const path = `${directory}/disk-clocks`
+    const clocks = await DiskClocksFile.open({ ...shared, path }, diskName(consensus.incarnation))
+    const contacts = contactsOf(founding) ?? contactsOf(given.founding) ?? new Map()
+    return { identity, consensus, clocks, contacts }
   } catch (cause) {
     await consensus.close()
     throw cause
   }
-  return { identity, consensus }
+}
+
+function contactsOf(founding: Founding): SeedPeers | undefined {
+  return founding.kind === 'form' ? undefined : founding.contacts
 }
 
 /** The control key with the time at which the cluster was recovered from one node, if it was. */
@@ -122,14 +151,21 @@ export async function isRefounding({
 }
 
 async function decideFounding(
-  { self, founding }: ConsensusDirectoryOptions,
+  { self, founding, disk, directory }: ConsensusDirectoryOptions,
   { identity }: IdentityFile,
 ): Promise<DecidedOptions['founding']> {
-  if (founding.kind !== 'auto') return founding
-  const { address, contacts, shouldFound } = founding
-  const isFounder = identity === undefined ? await shouldFound() : identity.roster !== undefined
-  if (isFounder) return { kind: 'form', founders: new Map([[self, address]]) }
-  return { kind: 'join', contacts }
+  if (founding.kind === 'form' || founding.kind === 'join') return founding
+  const alone = { kind: 'form', founders: new Map([[self, founding.address]]) } as const
+  if (identity?.roster !== undefined) return alone
+  if (founding.kind === 'auto') {
+    const isFounder = identity === undefined && (await founding.shouldFound())
+    return isFounder ? alone : { kind: 'join', contacts: founding.contacts }
+  }
+  const enrollment = await readEnrollment(disk, directory)
+  if (identity === undefined && enrollment === undefined) throw notEnrolled(directory)
+  if (identity === undefined && enrollment?.kind === 'found') return alone
+  const invitedBy = enrollment?.kind === 'join' ? enrollment.contacts : []
+  return { kind: 'join', contacts: new Map([...invitedBy, ...founding.contacts]) }
 }
 
 /** The state that a founder begins with, durable; undefined for a node that joins. */

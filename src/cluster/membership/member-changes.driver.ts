@@ -202,7 +202,7 @@ export type MemberChangesOptions = {
   readonly isAutoJoin: boolean
   readonly gate: Gate
   readonly consensus: Consensus
-  /** As `Detector.isFitToVote`. */
+  /** As `Roles.isFitToVote`. */
   readonly isFitToVote: (learner: NodeId) => boolean
   readonly table: () => PartitionTable | undefined
   /** A member whose drain is complete, if any. */

@@ -9,13 +9,14 @@ import type { NodeId } from '../../base/ids.ts'
 import type { Result } from '../../base/result.ts'
 import { systemClock } from '../../base/system-clock.driver.ts'
 import { type Consensus, TICK_MS } from '../control/consensus.driver.ts'
-import { excluded, type ReplicatedControlStore, removed } from '../control/index.ts'
+import { excluded, type ReplicatedControlStore } from '../control/index.ts'
 import { isDraining, ROLES_TICK_MS } from '../partition/index.ts'
 import type { Message } from '../rabia/index.ts'
 import type { Report } from '../report.ts'
 import {
   type Admission,
   CONSENSUS_CHANNEL,
+  DISK_CLOCK_CHANNEL,
   decodeMessage,
   encodeMessage,
   type FrameCounts,
@@ -23,11 +24,9 @@ import {
   type Hello,
   MOVE_CHANNEL,
   type PeerNetwork,
-  type RefusalReason,
   type Transport,
 } from '../wire/index.ts'
 import type { AddRefusal, ClusterAdmin, ClusterStatus, NodeLink, RemoveRefusal } from './admin.ts'
-import { isFinal } from './admission.ts'
 import { AutoJoinReadiness } from './auto-join-readiness.ts'
 import type { TransportCallbacks } from './callbacks.ts'
 import { missingQuorum } from './change-rules.ts'
@@ -36,13 +35,14 @@ import {
   type ConsensusDirectoryOptions,
   openConsensusDirectory,
 } from './consensus-directory.driver.ts'
-import { Departure } from './departure.driver.ts'
+import { Eviction } from './eviction.driver.ts'
 import { Gate } from './gate.driver.ts'
 import { MemberChanges } from './member-changes.driver.ts'
 import { nodeLinks } from './node-links.ts'
 import { PartitionAdmin } from './partition-admin.ts'
 import { PeerLinks } from './peer-links.driver.ts'
 import { Roles } from './roles.driver.ts'
+import { RollbackGuard } from './rollback-guard.driver.ts'
 import type { SeedPeers } from './seed-peers.ts'
 import { clusterStatus } from './status.ts'
 import { unavailableReason } from './unavailable-reason.ts'
@@ -56,6 +56,7 @@ export class ClusterMember implements ClusterAdmin {
   /** Which members are up, and which lead which partition. */
   readonly roles: Roles
   readonly data: PartitionAdmin
+  readonly guard: RollbackGuard
   readonly readiness: AutoJoinReadiness
   /** The channels to other members. */
   readonly network: PeerNetwork
@@ -66,7 +67,7 @@ export class ClusterMember implements ClusterAdmin {
   readonly #links: PeerLinks
   readonly #isAlone: boolean
   readonly #gate: Gate
-  readonly #departure: Departure
+  readonly #eviction: Eviction
   readonly #changes: MemberChanges
   readonly #fail: (fault: unknown) => void
   #epoch = -1
@@ -88,14 +89,6 @@ export class ClusterMember implements ClusterAdmin {
     this.#options = options
     this.#home = home
     const { cluster, self, address, report } = options
-    this.#departure = new Departure({
-      members: home.consensus.machine.membership,
-      stays: (peers) =>
-        report('warn', 'this node was removed, and keeps running until these nodes know it', {
-          peers,
-        }),
-      leave: () => this.#leave(),
-    })
     this.#gate = new Gate({
       cluster,
       self,
@@ -103,13 +96,24 @@ export class ClusterMember implements ClusterAdmin {
       incarnation: home.consensus.incarnation,
       identity: home.identity,
       members: home.consensus.machine.membership,
-      contacts: new Set(this.#contacts().keys()),
+      contacts: new Set(this.#home.contacts.keys()),
     })
+    const isSelfDraining = () => isDraining(this.roles.partitions.table, self)
+    this.#eviction = new Eviction({
+      cluster,
+      self,
+      home,
+      gate: this.#gate,
+      isDraining: isSelfDraining,
+      stop: this.#fail,
+      report,
+    })
+    this.guard = this.#openGuard()
     this.readiness = new AutoJoinReadiness({
       isAutoJoin: options.founding.kind === 'auto',
       hasJoined: home.identity.hasJoined,
       isMember: () => this.#gate.ownEpoch > 0,
-      isDraining: () => isDraining(this.roles.partitions.table, self),
+      isDraining: isSelfDraining,
       status: () => this.status(),
     })
     this.#isAlone = options.connect === undefined
@@ -143,7 +147,7 @@ export class ClusterMember implements ClusterAdmin {
       consensus: home.consensus,
       observe: () => this.#observe(),
       health: () => this.roles.liveness.health(),
-      isFitToVote: (learner) => this.roles.liveness.isFitToVote(learner),
+      isFitToVote: (learner) => this.roles.isFitToVote(learner),
       table: () => this.roles.partitions.table,
       drained: () => this.data.drained(),
       status: () => this.status(),
@@ -174,10 +178,7 @@ export class ClusterMember implements ClusterAdmin {
     return this.consensus.control
   }
 
-  /**
-   * Starts to listen and to take part. Rejects with the system's error when the address cannot be
-   * listened on.
-   */
+  /** Starts to take part. Rejects with the system's error if it cannot listen on its address. */
   async start(): Promise<void> {
     await this.#links.start()
     this.#stateMayHaveChanged()
@@ -194,7 +195,7 @@ export class ClusterMember implements ClusterAdmin {
   status(): ClusterStatus {
     const { cluster, self } = this.#options
     const { epoch, members } = this.#members
-    const hasLeft = this.#departure.unaware !== undefined
+    const hasLeft = this.#eviction.unaware !== undefined
     return clusterStatus({
       cluster,
       committed: { epoch, members: members.filter(({ id }) => !hasLeft || id !== self) },
@@ -204,6 +205,7 @@ export class ClusterMember implements ClusterAdmin {
       table: this.roles.partitions.table,
       moves: this.roles.moves,
       causeOf: (id) => this.#links.causeOf(id),
+      conflictWith: (id) => this.guard.conflictWith(id),
       remainsOn: (id) => this.data.remainsOn(id),
     })
   }
@@ -228,14 +230,16 @@ export class ClusterMember implements ClusterAdmin {
     return unavailableReason({
       ...this.#observe(),
       committed: this.#members,
-      contacts: [...this.#contacts().keys()],
+      contacts: [...this.#home.contacts.keys()],
       isAutoJoin: this.#options.founding.kind === 'auto',
       refusals: this.#links.refusals,
       causeOf: (id) => this.#links.causeOf(id),
+      conflictWith: (id) => this.guard.conflictWith(id),
+      isRolledBack: this.guard.isRolledBack,
       awaitedFounders: this.#links.awaitedFounders,
       isWithdrawn: this.roles.liveness.isWithdrawn,
       stalled: this.consensus.stalled,
-      unaware: this.#departure.unaware,
+      unaware: this.#eviction.unaware,
       latest: this.#gate.latest,
     })
   }
@@ -250,12 +254,28 @@ export class ClusterMember implements ClusterAdmin {
 
   /** Ends the connections, answers waiting requests and closes the files. No call may follow. */
   async close(): Promise<void> {
-    this.#departure.cancel()
-    await closeInOrder([() => this.#links.close(), () => this.consensus.close()])
+    this.#eviction.close()
+    await closeInOrder([
+      () => this.#links.close(),
+      () => this.guard.close(),
+      () => this.consensus.close(),
+    ])
   }
 
   get #members() {
     return this.consensus.machine.membership
+  }
+
+  #openGuard(): RollbackGuard {
+    return new RollbackGuard({
+      file: this.#home.clocks,
+      members: this.#members,
+      isEnabled: () => this.control.isKnownByAll('disk-clocks'),
+      send: (to, payload) => this.network.send(to, DISK_CLOCK_CHANNEL, payload),
+      onRolledBack: () => this.#eviction.stopRolledBack(),
+      onDiskFailed: this.#fail,
+      report: this.#options.report,
+    })
   }
 
   #openLinks(): PeerLinks {
@@ -267,12 +287,13 @@ export class ClusterMember implements ClusterAdmin {
       directory,
       founders: isForming ? votersOf(this.#members).filter((id) => id !== self) : [],
       liveness: this.roles.liveness,
+      guard: this.guard,
       connect,
       report,
       hello: () => this.#gate.hello(),
       admit: (hello, sought) => this.#admit(hello, sought),
       requiresTls: () => this.control.isKnownByAll('node-tls'),
-      onRefused: (peer, reason, epoch) => this.#refused(peer, reason, epoch),
+      onRefused: (peer, reason, epoch) => this.#eviction.refusedBy(peer, reason, epoch),
     })
   }
 
@@ -289,10 +310,6 @@ export class ClusterMember implements ClusterAdmin {
     return Math.max(0, this.consensus.status().slot - 1)
   }
 
-  #find(id: NodeId) {
-    return this.#members.find(id)
-  }
-
   #observe(): Observations {
     const { self } = this.#options
     const { applied } = this.consensus.status()
@@ -304,24 +321,10 @@ export class ClusterMember implements ClusterAdmin {
     }
   }
 
-  /** The nodes that a joining node asks. */
-  #contacts(): SeedPeers {
-    const { founding } = this.#options
-    return founding.kind === 'form' ? new Map() : founding.contacts
-  }
-
-  /**
-   * `sought` is the incarnation by which the peer knows this node. If it is another one, this node
-   * may have to stop.
-   */
-  #admit(hello: Hello, sought: string | undefined): Promise<Admission> {
-    const { cluster, self } = this.#options
-    const isOther = sought !== undefined && sought !== this.consensus.incarnation
-    const reason = 'other-incarnation'
-    if (isOther && hello.cluster === cluster && isFinal(reason, hello.epoch, this.#gate.ownEpoch)) {
-      this.#fail(excluded(self, reason, hello.node))
-    }
-    return this.#gate.admit(hello, this.#tick)
+  async #admit(hello: Hello, sought: string | undefined): Promise<Admission> {
+    const admission = await this.#gate.admit(hello, this.#tick)
+    if (sought !== undefined) this.#eviction.dialedBy(hello, sought, admission)
+    return admission
   }
 
   #receiveMessage(from: NodeId, payload: Uint8Array): boolean {
@@ -335,17 +338,8 @@ export class ClusterMember implements ClusterAdmin {
     if (!this.#isAlone) this.#links.send(to, CONSENSUS_CHANNEL, encodeMessage(message))
   }
 
-  #refused(peer: NodeId, reason: RefusalReason, epoch: number): void {
-    const { self } = this.#options
-    if (isFinal(reason, epoch, this.#gate.ownEpoch)) {
-      const isDrained = reason === 'removed' && isDraining(this.roles.partitions.table, self)
-      if (isDrained) this.#departure.confirm()
-      else this.#fail(excluded(self, reason, peer))
-    }
-    this.#departure.refused(peer, epoch)
-  }
-
   #stateMayHaveChanged(): void {
+    this.guard.noteWrite()
     this.#membersMayHaveChanged()
     // A joining node replays tables from before it was added, which may name an earlier disk.
     if (this.#home.identity.hasJoined) this.roles.partitions.refresh()
@@ -358,40 +352,27 @@ export class ClusterMember implements ClusterAdmin {
     if (epoch === this.#epoch) return
     this.#epoch = epoch
     const { report, founding } = this.#options
-    const configured = founding.kind === 'form' ? founding.founders : founding.contacts
-    const contacts: SeedPeers = this.#gate.ownEpoch > 0 ? new Map() : this.#contacts()
+    const configured = founding.kind === 'form' ? founding.founders : this.#home.contacts
+    const contacts: SeedPeers = this.#gate.ownEpoch > 0 ? new Map() : this.#home.contacts
     const voters = votersOf(this.#members)
     const ids = members.map(({ id }) => id)
-    this.roles.liveness.take({ kind: 'members', members: ids, voters })
+    this.roles.setMembers(ids, voters)
     this.#links.setPeers(peersOf(this.#members, configured, contacts))
-    this.roles.moves.setMembers(ids)
     const names = members.map(({ id, role }) => (role === 'voter' ? id : `${id} (${role})`))
     const hasOthers = !this.#isAlone && epoch > 0
     if (hasOthers) report('info', 'the members of the cluster', { epoch, members: names })
-    const { identity } = this.#home
-    if (this.#gate.ownEpoch > 0) {
-      // A node that was killed may have lost the slot in which it was added, and believe that it
-      // was removed.
-      this.#departure.cancel()
-      identity.join().catch(this.#fail)
-    } else if (epoch > 0 && identity.hasJoined) this.#departure.begin()
-  }
-
-  #leave(): void {
-    const { cluster, self } = this.#options
-    const incarnation = this.#find(self)?.incarnation
-    const isReplaced = incarnation !== undefined && incarnation !== this.consensus.incarnation
-    this.#fail(isReplaced ? excluded(self, 'other-incarnation') : removed(self, cluster))
+    this.#eviction.membersChanged()
   }
 
   #ticked(): void {
     this.#tick++
     if (this.#tick % ROLES_TICKS === 0) this.#tickRoles()
+    if (this.#tick % GUARD_TICKS === 0) this.guard.tick()
     this.#changes.tick(this.#tick)
   }
 
   #tickRoles(): void {
-    const isBound = this.#gate.ownEpoch > 0 && this.#find(this.#options.self)?.incarnation
+    const isBound = this.#gate.ownEpoch > 0 && this.#members.find(this.#options.self)?.incarnation
     if (!isBound) return
     this.roles.tick(votersOf(this.#members))
     if (!this.#isAlone) this.#links.review()
@@ -400,6 +381,9 @@ export class ClusterMember implements ClusterAdmin {
 
 /** Checking all members is most of an idle node's work, and roles change within seconds. */
 const ROLES_TICKS = ROLES_TICK_MS / TICK_MS
+
+/** A busy node saves its clock this often. A rollback by less than twice that may go unnoticed. */
+const GUARD_TICKS = 500 / TICK_MS
 
 export type ClusterMemberOptions = ConsensusDirectoryOptions & {
   /** `host:port` for the other members; empty when this node does not listen. */

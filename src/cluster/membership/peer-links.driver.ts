@@ -2,11 +2,13 @@
  * The connections of a member to the other nodes: passes their events to the failure detector and
  * to the channels, logs why they fail, and pauses those that may carry only heartbeats.
  */
+
 import type { NodeId } from '../../base/ids.ts'
 import type { Report } from '../report.ts'
 import {
   type Channel,
   Channels,
+  DISK_CLOCK_CHANNEL,
   type FailedAttempt,
   FORMATION_CHANNEL,
   type FrameCounts,
@@ -21,6 +23,7 @@ import type { TransportCallbacks } from './callbacks.ts'
 import { Formation, type FormationOptions } from './formation.driver.ts'
 import type { Liveness } from './liveness.driver.ts'
 import { Reachability } from './reachability.ts'
+import type { RollbackGuard } from './rollback-guard.driver.ts'
 
 export class PeerLinks {
   readonly dropped: FrameCounts = frameCounts()
@@ -98,14 +101,17 @@ export class PeerLinks {
 
   /**
    * Pauses all links while this node waits for founders or has withdrawn, and those to members that
-   * have withdrawn, so that nothing waits for them. Call it when their health may have changed.
+   * have withdrawn or have a conflicting history, so that nothing waits for them. Call it when their
+   * health may have changed.
    */
   review(): void {
-    const { liveness } = this.#options
+    const { liveness, guard } = this.#options
     const health = liveness.health()
     if (health.some(({ progress }) => progress?.tableVersion)) this.#formation.end()
-    const isApart = this.#formation.awaited.length > 0 || liveness.isWithdrawn
-    const paused = health.filter(({ vitals }) => isApart || vitals?.isWithdrawn)
+    const isApart = this.#formation.awaited.length > 0 || liveness.isWithdrawn || guard.isRolledBack
+    const paused = health.filter(
+      ({ id, vitals }) => isApart || vitals?.isWithdrawn || guard.conflictWith(id),
+    )
     this.network.pause(new Set(paused.map(({ id }) => id)))
   }
 
@@ -116,6 +122,13 @@ export class PeerLinks {
   }
 
   #listen(): void {
+    this.network.listen(DISK_CLOCK_CHANNEL, {
+      receive: (from, payload) => {
+        const isValid = this.#options.guard.receive(from, payload)
+        this.review()
+        return isValid
+      },
+    })
     this.network.listen(HEARTBEAT_CHANNEL, {
       receive: (from, payload) => {
         const isHeartbeat = this.#options.liveness.receive(from, payload)
@@ -154,13 +167,18 @@ export class PeerLinks {
     }
   }
 
-  /** Any frame shows that its sender is alive. */
+  /** Any accepted frame shows that its sender is alive. */
   #receive(from: NodeId, channel: Channel, payload: Uint8Array): void {
-    this.#options.liveness.take({ kind: 'heard', from })
+    const { guard, liveness } = this.#options
+    if (channel !== DISK_CLOCK_CHANNEL) {
+      if (!guard.accepts(from, channel)) return
+      liveness.take({ kind: 'heard', from })
+    }
     if (!this.network.receive(from, channel, payload)) this.dropped.malformed++
   }
 
   #connected(peer: NodeId): void {
+    this.#options.guard.greet(peer)
     this.#reachability.reached(peer)
     this.#options.liveness.take({ kind: 'connected', peer })
     this.network.connected(peer)
@@ -190,6 +208,7 @@ export type PeerLinksOptions = Pick<
 > &
   Pick<FormationOptions, 'disk' | 'directory' | 'founders'> & {
     readonly liveness: Liveness
+    readonly guard: RollbackGuard
     /** Makes the transport; undefined for a single node. */
     readonly connect: ((callbacks: TransportCallbacks) => Transport) | undefined
     readonly report: Report

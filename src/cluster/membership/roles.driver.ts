@@ -14,6 +14,8 @@ export class Roles {
   readonly moves: Moves
   /** Called when all replicas of this node have caught up. */
   onCaughtUp: () => void = () => {}
+  /** Called every `ROLES_TICK_MS` on a member of a cluster. */
+  onTick: (hasQuorum: boolean) => void = () => {}
   readonly #options: RolesOptions
   readonly #behind = new Set<PartitionId>()
   #lapses = 0
@@ -73,6 +75,21 @@ export class Roles {
     return this.#lapses
   }
 
+  /** Call it whenever the members change. */
+  setMembers(members: readonly NodeId[], voters: readonly NodeId[]): void {
+    this.liveness.take({ kind: 'members', members, voters })
+    this.moves.setMembers(members)
+    this.moves.setVoters(voters)
+  }
+
+  get hasQuorum(): boolean {
+    return this.#options.hasQuorum()
+  }
+
+  isFitToVote(learner: NodeId): boolean {
+    return this.liveness.isFitToVote(learner) && !this.moves.awaitsSecondCopy
+  }
+
   /** Publishes this node's vitals to the other nodes. */
   setVitals(vitals: Vitals): void {
     this.liveness.setVitals(vitals)
@@ -102,7 +119,9 @@ export class Roles {
     this.#hasTicked = true
     this.liveness.tick()
     const situation = this.liveness.situation(voters)
-    this.moves.tick(situation.conditions, hasQuorum())
+    const isQuorate = hasQuorum()
+    this.onTick(isQuorate)
+    this.moves.tick(situation.conditions, isQuorate)
     this.partitions.tick(situation, hasQuorum)
     if (this.partitions.led === 0 || !this.#canBeRelieved(situation)) this.#handedOver?.()
   }

@@ -6,9 +6,11 @@ import {
   type IsBehind,
   isDraining,
   LOST,
+  lacksMajority,
   lostPartitions,
   type MemberCondition,
   type PartitionTable,
+  partitionsInMinority,
   partitionsLed,
   underReplicated,
 } from '../partition/index.ts'
@@ -17,9 +19,11 @@ import type { Vitals } from '../wire/index.ts'
 import type { ClusterStatus, MemberStatus, MemberVitals, PartitionStatus } from './admin.ts'
 import { missingQuorum } from './change-rules.ts'
 import { copyStatus } from './copies.ts'
+import type { HistoryConflict } from './disk-clock.ts'
 import { duplicateHost } from './duplicates.ts'
 import { progressOf } from './member-condition.ts'
 import type { MemberHealth } from './member-health.ts'
+import { settingDifferences } from './setting-differences.ts'
 import type { Observations } from './view.ts'
 import type { Applicant } from './waiting-list.ts'
 
@@ -40,6 +44,9 @@ export function clusterStatus(known: Known): ClusterStatus {
     get partitions() {
       return table && partitionStatus(table, known)
     },
+    get settingDifferences() {
+      return settingDifferences(known.health)
+    },
     get copies() {
       return copyStatus(table, known.health)
     },
@@ -56,6 +63,7 @@ export type Known = {
   readonly moves: Pick<Moves, 'isEnabled' | 'status' | 'heldBytes'>
   /** As `PeerLinks.causeOf`. */
   readonly causeOf?: (id: NodeId) => string | undefined
+  readonly conflictWith?: (id: NodeId) => HistoryConflict | undefined
   /** What a draining member still has besides partitions. */
   readonly remainsOn: (id: NodeId) => readonly string[]
 }
@@ -74,7 +82,9 @@ function memberStatuses(known: Known): readonly MemberStatus[] {
     const heldBytes = moves.heldBytes(id)
     const duplicateAt = duplicateHost(id, health)
     // A node whose disk has stalled gives up its contact, which is no fault of the network.
-    const cause = stalled.includes(id) || stalled.includes(self) ? undefined : known.causeOf?.(id)
+    const isStalled = stalled.includes(id) || stalled.includes(self)
+    const conflict = known.conflictWith?.(id)
+    const cause = isStalled || conflict ? undefined : known.causeOf?.(id)
     return {
       id,
       address,
@@ -83,6 +93,7 @@ function memberStatuses(known: Known): readonly MemberStatus[] {
       state: id === self && member?.state === 'down' ? 'up' : (member?.state ?? 'up'),
       isConnected: id === self || connected.has(id),
       ...(cause !== undefined && { cause }),
+      ...(conflict !== undefined && { conflict }),
       behindSlots: slot === undefined ? undefined : latest - slot,
       replicas: held.length,
       replicasBehind: Math.max(
@@ -155,6 +166,7 @@ function shown({
   duplicates: _duplicates,
   keys: _keys,
   slot: _slot,
+  settings: _settings,
   ...vitals
 }: Vitals): MemberVitals {
   const { lagging: _lagging, uploadsBegun: _begun, oldestUpload: _oldest, ...others } = vitals
@@ -186,6 +198,9 @@ function partitionStatus(table: PartitionTable, known: Known): PartitionStatus {
   const holders = new Set(table.rows.flatMap(({ replicas }) => replicas))
   const staying = members.filter((id) => !isDraining(table, id)).length
   const lost = lostPartitions(table, members)
+  const stranded = partitionsInMinority(table, members)
+  const up = members.filter((id) => conditions.get(id) !== 'down')
+  const withoutMajority = table.rows.filter((row) => lacksMajority(row, up)).length
   const moves = known.moves.status()
   const led = [...partitionsLed(table)]
     .filter(([node]) => node !== LOST)
@@ -198,6 +213,8 @@ function partitionStatus(table: PartitionTable, known: Known): PartitionStatus {
     led,
     removed: [...holders].filter((id) => !members.includes(id) && id !== LOST).sort(),
     ...(lost > 0 && { lost }),
+    ...(stranded > 0 && { stranded }),
+    ...(withoutMajority > 0 && { withoutMajority }),
     ...(moves !== undefined && { moves }),
     ...(!known.moves.isEnabled && members.length > 1 && { awaitsUpgrade: true }),
   }

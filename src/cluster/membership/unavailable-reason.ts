@@ -4,6 +4,7 @@ import type { MembershipSnapshot } from '../control/index.ts'
 import { quorum } from '../rabia/index.ts'
 import type { RefusalReason } from '../wire/index.ts'
 import { missingQuorum } from './change-rules.ts'
+import type { HistoryConflict } from './disk-clock.ts'
 import type { Latest, Observations } from './view.ts'
 
 /** Why a node does not serve control state, in words for its operator; undefined when it does. */
@@ -14,6 +15,7 @@ export function unavailableReason(view: MemberView): string | undefined {
     const when = unaware.length > 0 ? `when enough of ${listed(unaware)} know it` : 'soon'
     return `was removed from the cluster, and stops ${when}`
   }
+  if (view.isRolledBack) return 'the disk of this node was rolled back, and the node stops'
   if (view.isWithdrawn) return WITHDRAWN
   if (committed.epoch === 0) return explainJoining(view)
   const { awaitedFounders: awaited = [] } = view
@@ -48,6 +50,8 @@ export type MemberView = Pick<Observations, 'self' | 'connected'> & {
   readonly refusals: ReadonlyMap<NodeId, RefusalReason>
   /** As `PeerLinks.causeOf`. */
   readonly causeOf?: (id: NodeId) => string | undefined
+  readonly conflictWith?: (id: NodeId) => HistoryConflict | undefined
+  readonly isRolledBack?: boolean
   /** The founders without whose answer this one forms no cluster. */
   readonly awaitedFounders?: readonly NodeId[]
   /** As `Withdrawal.isWithdrawn`. */
@@ -68,7 +72,7 @@ function explainStranding(
   absent: readonly NodeId[],
 ): string {
   const known = `${node}, which this node does not know, is at epoch ${epoch} of the members, this node at ${committed.epoch}`
-  const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}; here empty the data directory, set \`join = true\` in [cluster] and start; then run \`aether cluster add ${shellWord(self)}\` on ${node}`
+  const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}; here empty the data directory, and join with an invitation. With hand-written settings, set \`join = true\` in [cluster], start, and run \`aether cluster add ${shellWord(self)}\` on ${node}`
   return `${known}: if ${listed(absent, 'or')} does not come back with the disk that it had, ${way}`
 }
 
@@ -76,8 +80,11 @@ function explainDuplicate(self: NodeId): string {
   return `two processes claim to be ${self}, and this one is refused while the other answers: stop the clone. For a further node, give it an empty data directory, another id and \`join = true\``
 }
 
-function explainCauses(nodes: readonly NodeId[], { refusals, causeOf }: MemberView): string[] {
+function explainCauses(nodes: readonly NodeId[], view: MemberView): string[] {
+  const { refusals, causeOf, conflictWith } = view
   return nodes.flatMap((node) => {
+    const conflict = conflictWith?.(node)
+    if (conflict !== undefined) return [`${node} ${CONFLICTS[conflict]}`]
     const reason = refusals.get(node)
     if (reason !== undefined) return [`${node} ${REFUSALS[reason]}`]
     const cause = causeOf?.(node)
@@ -111,6 +118,11 @@ const REFUSALS: Readonly<Record<RefusalReason, string>> = {
   'foreign-cluster': 'belongs to a cluster with another name',
   'foreign-roster': 'forms a cluster with other [cluster.peers]',
   duplicate: 'is connected to another process with the id and the data of this node',
+}
+
+const CONFLICTS: Readonly<Record<HistoryConflict, string>> = {
+  'rolled-back': 'has a disk that was rolled back',
+  diverged: 'has a history that has diverged from that of this node',
 }
 
 const WITHDRAWN =

@@ -3,7 +3,8 @@
  *
  * - A cluster was recovered from one survivor that had no complete copy. The row names `LOST` as
  *   its only replica, and keeps the survivor as its origin.
- * - Members were removed by force, and those that remain in the row are no majority.
+ * - Members were removed by force, and those that remain in the row are no majority. The status
+ *   calls such a partition *stranded* if a member has a replica.
  */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -37,8 +38,15 @@ export function recoveredTable(
   return { factor: table.factor, version: table.version + 1, rows }
 }
 
+/** Counts the partitions of which no member has a replica. */
 export function lostPartitions({ rows }: PartitionTable, members: readonly NodeId[]): number {
-  return rows.filter((row) => isLost(row, members)).length
+  return rows.filter(({ replicas }) => !replicas.some((id) => members.includes(id))).length
+}
+
+/** Counts the partitions that have a replica among `nodes`, but no majority. */
+export function partitionsInMinority({ rows }: PartitionTable, nodes: readonly NodeId[]): number {
+  const isPresent = ({ replicas }: PartitionRow) => replicas.some((id) => nodes.includes(id))
+  return rows.filter((row) => isPresent(row) && lacksMajority(row, nodes)).length
 }
 
 /**
@@ -51,7 +59,7 @@ export function withLossAccepted(
   fallback: NodeId,
 ): PartitionTable {
   const rows = table.rows.map((row) => {
-    if (!isLost(row, members)) return row
+    if (!lacksMajority(row, members)) return row
     const isMember = (id: NodeId | undefined) => id !== undefined && members.includes(id)
     const replicas = row.replicas.filter(isMember)
     const [primary] = replicas
@@ -62,7 +70,7 @@ export function withLossAccepted(
   return { ...table, version: table.version + 1, rows }
 }
 
-function isLost({ replicas }: PartitionRow, members: readonly NodeId[]): boolean {
+export function lacksMajority({ replicas }: PartitionRow, members: readonly NodeId[]): boolean {
   return replicas.filter((id) => members.includes(id)).length < majority(replicas.length)
 }
 

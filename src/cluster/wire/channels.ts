@@ -1,7 +1,13 @@
 /** Shares the one transport of a node among its users, by channel. */
 import { assert } from '../../base/assert.ts'
 import type { NodeId } from '../../base/ids.ts'
-import { type Channel, FORMATION_CHANNEL, HEARTBEAT_CHANNEL, type Transport } from './transport.ts'
+import {
+  type Channel,
+  DISK_CLOCK_CHANNEL,
+  FORMATION_CHANNEL,
+  HEARTBEAT_CHANNEL,
+  type Transport,
+} from './transport.ts'
 
 /** The other nodes as a part of this one uses them, by channels. */
 export interface PeerNetwork {
@@ -25,6 +31,8 @@ export type ChannelListener = {
   /** A `send` that was refused because of a full queue may be tried again. */
   drained?(peer: NodeId): void
 }
+
+const NEVER_PAUSED = [HEARTBEAT_CHANNEL, FORMATION_CHANNEL, DISK_CLOCK_CHANNEL]
 
 export class Channels implements PeerNetwork {
   readonly #transport: () => Pick<Transport, 'send' | 'isConnected'> | undefined
@@ -84,6 +92,6 @@ export class Channels implements PeerNetwork {
   }
 
   #carries(peer: NodeId, channel: Channel): boolean {
-    return !this.#paused.has(peer) || channel === HEARTBEAT_CHANNEL || channel === FORMATION_CHANNEL
+    return !this.#paused.has(peer) || NEVER_PAUSED.includes(channel)
   }
 }

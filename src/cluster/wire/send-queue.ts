@@ -3,6 +3,7 @@ import {
   CALL_CHANNEL,
   type Channel,
   CONSENSUS_CHANNEL,
+  DISK_CLOCK_CHANNEL,
   HEARTBEAT_CHANNEL,
   MAP_CHANNEL,
   RELAY_CHANNEL,
@@ -63,6 +64,7 @@ export class SendQueue {
   #laneOf(channel: Channel): Lane {
     switch (channel) {
       case CONSENSUS_CHANNEL:
+      case DISK_CLOCK_CHANNEL:
       case HEARTBEAT_CHANNEL:
         return this.#consensus
       case REPLICA_CHANNEL:

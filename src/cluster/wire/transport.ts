@@ -196,6 +196,8 @@ export const MOVE_CHANNEL: Channel = 9
 export const VERIFY_CHANNEL: Channel = 12
 /** The founders that an operator has said to form the cluster without. */
 export const FORMATION_CHANNEL: Channel = 20
+/** The clocks of disks. Its message is the first on each connection, so it has the first queue. */
+export const DISK_CLOCK_CHANNEL: Channel = 21
 
 /** Shorter ones could be guessed offline from one recorded handshake. */
 export const SECRET_BYTES_MIN = 32

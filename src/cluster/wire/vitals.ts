@@ -61,7 +61,11 @@ export type Vitals = {
   readonly keys?: KeyVitals | undefined
   /** The last slot of the control state that it has applied. Absent from nodes up to 0.3.0. */
   readonly slot?: number | undefined
+  /** The settings that must agree on all nodes. Absent from nodes up to 0.5.0. */
+  readonly settings?: readonly SettingDigest[] | undefined
 }
+
+export type SettingDigest = { readonly name: string; readonly digest: string }
 
 /** The keys in a node's settings, by their fingerprints. */
 export type KeyVitals = {
@@ -140,13 +144,17 @@ const known = record<Vitals>({
   version: maybe(word(1, 64), undefined),
   keys: maybe(keys, undefined),
   slot: maybe(whole(0), undefined),
+  settings: maybe(
+    list(record<SettingDigest>({ name: word(1, 64), digest: word(0, 64) })),
+    undefined,
+  ),
 })
 
 /** Nodes of the first release send this many values. */
 const FIRST_LENGTH = 12
 
 /** What stands for each later value when a node does not send it. */
-const LATER_DEFAULTS = [FIRST_LEVEL, null, null, null, null, null, null, null, null, null]
+const LATER_DEFAULTS = [FIRST_LEVEL, null, null, null, null, null, null, null, null, null, null]
 
 /**
  * Undefined when the sender does not know them yet, and for what cannot be read: whether a node is

@@ -5,6 +5,7 @@ import {
   formTable,
   LOST,
   lostPartitions,
+  partitionsInMinority,
   recoveredTable,
   withLossAccepted,
 } from '../../../src/cluster/partition/index.ts'
@@ -46,10 +47,11 @@ test('accepted partitions go to the survivor, or to another member if it is gone
   expect(withLossAccepted(table, ['e'], 'e').rows[0]).toMatchObject({ primary: 'e', origin: 'e' })
 })
 
-test('a partition is lost with a majority of its members, and goes on with those that remain', () => {
+test('a partition is lost only with all its members, and goes on with those that remain', () => {
   const placement = [['a', 'b', 'c'], ['b', 'c', 'd'], ...Array(1_022).fill(['a', 'b', 'e'])]
   const table = formTable(3, placement)
-  expect(lostPartitions(table, ['a', 'e'])).toBe(2)
+  expect(lostPartitions(table, ['a', 'e'])).toBe(1)
+  expect(partitionsInMinority(table, ['a', 'e'])).toBe(1)
   const { rows } = withLossAccepted(table, ['a', 'e'], 'e')
   expect(rows[0]).toEqual({ replicas: ['a'], primary: 'a', epoch: 2 })
   expect(rows[1]).toEqual({ replicas: ['e'], primary: 'e', epoch: 2, origin: 'e' })

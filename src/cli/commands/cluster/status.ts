@@ -1,6 +1,11 @@
 import type { ClusterStatus } from '../../../api-types/cluster.ts'
 import { weakness } from '../../../api-types/cluster-strength.ts'
-import { describeCauses, mayBeOff } from '../../../api-types/member-causes.ts'
+import {
+  describeCauses,
+  describeConflicts,
+  describeSettingDifferences,
+  mayBeOff,
+} from '../../../api-types/member-causes.ts'
 import { roughDuration } from '../../../base/duration.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { SLOW_SYNC_MS } from '../../../base/slow-sync.ts'
@@ -19,6 +24,8 @@ export function formatStatus(status: ClusterStatus): string {
   lines.push(quorumOf(status), partitionsOf(status))
   if (members.length > 0) lines.push(strengthOf(status), ...describeCopies(status))
   lines.push(...describeCauses(status), ...members.flatMap(describeSlowDisk))
+  lines.push(...describeConflicts(status).map((conflict) => `history: CONFLICT, ${conflict}`))
+  lines.push(...describeSettingDifferences(status).map((difference) => `settings: ${difference}`))
   lines.push(...describeKeys(status), ...describeLinks(status))
   lines.push(...describeServices(status), ...describeClocks(status), ...describeMoves(status), '')
   const rows = members.map((member) => [
@@ -36,6 +43,7 @@ export function formatStatus(status: ClusterStatus): string {
     member.vitals?.version ?? '?',
   ])
   if (rows.length > 0) lines.push(...table([HEADINGS, ...rows]))
+  lines.push(...adviseOnConflicts(status))
   lines.push(...adviseOnAbsent(status), ...waiting.flatMap((node) => adviseOnWaiting(node, status)))
   // No server can steer the terminal.
   return lines.map((line) => line.replace(/\p{Cc}/gu, ' ').trimEnd()).join('\n')
@@ -72,6 +80,18 @@ function adviseOnAbsent({ members, waiting, hasQuorum }: ClusterStatus): string[
     `Start ${absent.join(' and ')} again; in Kubernetes, restore the number of replicas.`,
     `To shrink the cluster, drain a node while it runs: aether cluster drain ${shellWord(last)}`,
     ...(hasQuorum ? [`Only if its disk is lost: aether cluster remove ${shellWord(last)}`] : []),
+  ]
+}
+
+function adviseOnConflicts({ members, hasQuorum }: ClusterStatus): string[] {
+  const member = members.find(({ conflict }) => conflict !== undefined)
+  if (member === undefined) return []
+  return [
+    '',
+    'Nothing is merged, and each side keeps its copy. To read one, on its machine: aether salvage',
+    hasQuorum
+      ? `Then: aether cluster remove ${shellWord(member.id)}, and let it join with an empty data directory`
+      : 'If no side has a quorum, stop all nodes, and on the one to keep: aether cluster recover',
   ]
 }
 
@@ -134,13 +154,11 @@ function quorumOf({ self, members, hasQuorum }: ClusterStatus): string {
 
 function partitionsOf({ partitions, members, hasQuorum }: ClusterStatus): string {
   if (partitions === undefined) return 'partitions: not assigned to members yet'
-  const { tableVersion, total, underReplicated, removed = [], lost } = partitions
+  const { tableVersion, total, underReplicated, removed = [] } = partitions
   const version = `table version ${tableVersion}`
   if (!hasQuorum) return `partitions: ${total}, whose replicas are unknown now, ${version}`
-  if (lost !== undefined) {
-    const next = 'to go on without their data: aether cluster accept-loss'
-    return `partitions: ${lost} of ${total} LOST, ${version}; ${next}`
-  }
+  const unavailable = describeUnavailable(partitions)
+  if (unavailable) return `partitions: ${unavailable.count}, ${version}; ${unavailable.next}`
   if (underReplicated === 0) return `partitions: ${total}, none under-replicated, ${version}`
   const many = `partitions: ${underReplicated} of ${total} UNDER-REPLICATED`
   if (removed.length > 0) {
@@ -154,6 +172,26 @@ function partitionsOf({ partitions, members, hasQuorum }: ClusterStatus): string
   const behind = members.filter(({ replicasBehind }) => replicasBehind > 0).map(({ id }) => id)
   if (behind.length === 0) return `${many}, ${version}`
   return `${many} until ${behind.join(' and ')} has caught up, ${version}`
+}
+
+function describeUnavailable(partitions: NonNullable<ClusterStatus['partitions']>) {
+  const { total, lost, stranded, withoutMajority } = partitions
+  const accept = 'aether cluster accept-loss'
+  const remains = 'WITHOUT A MAJORITY since a removal, but with a copy on a member'
+  if (lost !== undefined) {
+    const others = stranded === undefined ? '' : `, and ${stranded} ${remains}`
+    return {
+      count: `${lost} of ${total} LOST${others}`,
+      next: `to go on without their data: ${accept}`,
+    }
+  }
+  if (stranded !== undefined) {
+    const next = `to go on with that copy, which may miss the latest writes: ${accept}`
+    return { count: `${stranded} of ${total} ${remains}`, next }
+  }
+  if (withoutMajority === undefined) return undefined
+  const next = 'requests for them get 503 until their members are back'
+  return { count: `${withoutMajority} of ${total} WITHOUT A MAJORITY`, next }
 }
 
 /** Whether every record and every chunk has all its copies. */

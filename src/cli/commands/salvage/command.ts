@@ -9,7 +9,9 @@ export function defineSalvage(
   run: (work: (session: Session) => Outcome) => Promise<void>,
 ): void {
   withoutServer(program.command('salvage <new-directory>'))
-    .description('copy what is readable of a stopped single node, and list what is lost')
+    .description(
+      'copy what is readable of a stopped single or diverged node, and list what is lost',
+    )
     .option('--data <directory>', 'the damaged data directory, which is only read')
     .option('--config <file>', 'the settings of the node, instead of aether.toml')
     .action((to: string, flags: SalvageFlags) =>

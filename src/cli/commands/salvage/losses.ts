@@ -60,6 +60,9 @@ const UNREADABLE =
 
 const CONTROL: Readonly<Record<Salvage['control'], readonly string[]>> = {
   intact: [],
+  diverged: [
+    'The history of this node conflicts with that of other members, so the copy is a separate cluster. Bring its files into yours with: aether import <URL of a repository of the copy>',
+  ],
   earlier: [
     'LOST: the later changes of tokens, grants, repositories and blueprints. Check them: revoked tokens may be valid again. If yours is missing, start with --new-admin-token.',
   ],

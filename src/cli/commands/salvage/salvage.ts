@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { type CheckedFiles, checkSalvagedFiles } from '../../../maven/index.ts'
-import { salvageNode } from '../../../node/salvage.ts'
+import { salvageNode, startOfDivergedCopy } from '../../../node/salvage.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { localFailure } from '../cluster/local-failure.ts'
 import { describeLosses, lossesOf } from './losses.ts'
@@ -30,11 +30,15 @@ export async function salvage(target: string, flags: SalvageFlags, session: Sess
     const losses = lossesOf(salvaged, files)
     const report = join(to, 'salvage-report.txt')
     await writeFile(report, `${describeLosses(losses, Number.POSITIVE_INFINITY)}\n`)
+    const start =
+      losses.control === 'diverged'
+        ? startOfDivergedCopy(to)
+        : `aether start --data ${shellWord(to)}`
     const text = [
       describeLosses(losses, SHOWN_MAX),
       '',
       `${from} is unchanged, and the whole report is in ${report}.`,
-      `Start the node on the copy, with its other settings as before: aether start --data ${shellWord(to)}`,
+      `Start the node on the copy, with its other settings as before: ${start}`,
     ]
     return ok({ data: { from, to, ...losses }, text: text.join('\n') })
   } catch (error) {

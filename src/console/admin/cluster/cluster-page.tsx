@@ -1,6 +1,6 @@
 import type { ClusterStatus, getCluster } from '../../../api-types/cluster.ts'
 import { weakness } from '../../../api-types/cluster-strength.ts'
-import { describeCauses, mayBeOff } from '../../../api-types/member-causes.ts'
+import { describeCauses, describeConflicts, mayBeOff } from '../../../api-types/member-causes.ts'
 import { call } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
@@ -66,6 +66,7 @@ function Trouble({ status }: { readonly status: ClusterStatus }) {
       <Notice tone="bad">
         <strong>No quorum.</strong> This node does not reach a majority of the voters, so nothing
         can be changed. {missing.length > 0 && `Start ${missing.map(({ id }) => id).join(' or ')}.`}
+        {describeConflicts(status).map((conflict) => ` Conflict: ${conflict}.`)}
       </Notice>
     )
   }
@@ -74,6 +75,14 @@ function Trouble({ status }: { readonly status: ClusterStatus }) {
       <Notice tone="bad">
         <strong>{showCount(partitions.lost, 'partition')} lost.</strong> To go on without their
         data: <code>aether cluster accept-loss</code>
+      </Notice>
+    )
+  }
+  if (partitions?.stranded !== undefined) {
+    return (
+      <Notice tone="bad">
+        <strong>{showCount(partitions.stranded, 'partition')} without a majority.</strong> To go on
+        with the remaining copies: <code>aether cluster accept-loss</code>
       </Notice>
     )
   }

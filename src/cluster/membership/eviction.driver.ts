@@ -1,0 +1,117 @@
+/** Stops this node when it can no longer be a member: it was removed, replaced or rolled back. */
+import type { NodeId } from '../../base/ids.ts'
+import { drained, excluded, removed, rolledBack } from '../control/index.ts'
+import { TABLE_KEY } from '../partition/index.ts'
+import type { Report } from '../report.ts'
+import type { Admission, Hello, RefusalReason } from '../wire/index.ts'
+import { isFinal } from './admission.ts'
+import type { ConsensusDirectory } from './consensus-directory.driver.ts'
+import { Departure } from './departure.driver.ts'
+import type { Gate } from './gate.driver.ts'
+
+export type EvictionOptions = {
+  readonly cluster: string
+  readonly self: NodeId
+  readonly home: ConsensusDirectory
+  readonly gate: Gate
+  /** Whether the current table has this node as draining. */
+  readonly isDraining: () => boolean
+  readonly stop: (reason: unknown) => void
+  readonly report: Report
+}
+
+/** Enough to connect to the peers, which learn of the rollback from this node's clock. */
+const ROLLBACK_NOTICE_MS = 1_000
+
+export class Eviction {
+  readonly #options: EvictionOptions
+  readonly #departure: Departure
+  #wasDraining = false
+  #isCheckingEpoch = false
+
+  constructor(options: EvictionOptions) {
+    const { home, report } = options
+    this.#options = options
+    this.#departure = new Departure({
+      members: home.consensus.machine.membership,
+      stays: (peers) =>
+        report('warn', 'this node was removed, and keeps running until these nodes know it', {
+          peers,
+        }),
+      leave: () => this.#leave(),
+    })
+  }
+
+  /** As `Departure.unaware`. */
+  get unaware(): readonly NodeId[] | undefined {
+    return this.#departure.unaware
+  }
+
+  membersChanged(): void {
+    const { gate, home, isDraining, stop } = this.#options
+    if (gate.ownEpoch > 0) {
+      // A node that was killed may have lost the slot in which it was added, and believe that it
+      // was removed.
+      this.#departure.cancel()
+      home.identity.join().catch(stop)
+    } else if (home.consensus.machine.membership.epoch > 0 && home.identity.hasJoined) {
+      this.#wasDraining ||= isDraining()
+      this.#departure.begin()
+    }
+  }
+
+  /** Examines a peer that has dialed this node, and knows it by the incarnation `sought`. */
+  dialedBy(hello: Hello, sought: string, admission: Admission): void {
+    const { cluster, self, gate, home, stop } = this.#options
+    if (hello.cluster !== cluster) return
+    const reason = 'other-incarnation'
+    if (sought === home.consensus.incarnation) {
+      if (!admission.admit) void this.#checkEpoch(hello.epoch)
+    } else if (isFinal(reason, hello.epoch, gate.ownEpoch)) stop(excluded(self, reason, hello.node))
+  }
+
+  /** Examines the refusal by a peer that is at `epoch`. */
+  refusedBy(peer: NodeId, reason: RefusalReason, epoch: number): void {
+    const { self, gate, isDraining, stop } = this.#options
+    if (isFinal(reason, epoch, gate.ownEpoch)) {
+      this.#wasDraining = reason === 'removed' && isDraining()
+      if (this.#wasDraining) this.#departure.confirm()
+      else stop(excluded(self, reason, peer))
+    }
+    this.#departure.refused(peer, epoch)
+  }
+
+  /** Records the rollback first, since no witness may be there at the next start. */
+  stopRolledBack(delayMs = ROLLBACK_NOTICE_MS): void {
+    const { self, home, stop } = this.#options
+    const stopSoon = () => setTimeout(() => stop(rolledBack(self)), delayMs)
+    home.identity.condemn().then(stopSoon, stopSoon)
+  }
+
+  close(): void {
+    this.#departure.cancel()
+  }
+
+  /**
+   * Checks the epoch of a stranger that knows this very disk, and so is from the same founding. A
+   * node that is merely behind has reached that epoch after a linearizable read. If it has not, its
+   * quorum has forgotten a change of the members.
+   */
+  async #checkEpoch(epoch: number): Promise<void> {
+    const { gate, home } = this.#options
+    const isBehind = () => gate.ownEpoch > 0 && gate.ownEpoch < epoch
+    if (this.#isCheckingEpoch || !isBehind()) return
+    this.#isCheckingEpoch = true
+    const read = await home.consensus.control.get(TABLE_KEY)
+    if (read.ok && isBehind()) this.stopRolledBack(0)
+    else this.#isCheckingEpoch = false
+  }
+
+  #leave(): void {
+    const { cluster, self, home, stop } = this.#options
+    const incarnation = home.consensus.machine.membership.find(self)?.incarnation
+    const isReplaced = incarnation !== undefined && incarnation !== home.consensus.incarnation
+    if (isReplaced) stop(excluded(self, 'other-incarnation'))
+    else stop(this.#wasDraining ? drained(self, cluster) : removed(self, cluster))
+  }
+}

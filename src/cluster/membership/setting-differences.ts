@@ -1,0 +1,24 @@
+/** Compares the settings that must agree on all nodes, by the digests in their heartbeats. Pure. */
+import type { NodeId } from '../../base/ids.ts'
+import type { MemberHealth } from './member-health.ts'
+
+/** The nodes of one group have the same value. */
+export type SettingDifference = {
+  readonly setting: string
+  readonly groups: readonly (readonly NodeId[])[]
+}
+
+/** Ignores members that are down, and those whose version does not report the setting. */
+export function settingDifferences(
+  health: readonly MemberHealth[],
+): readonly SettingDifference[] | undefined {
+  const reports = health
+    .filter(({ state }) => state !== 'down')
+    .flatMap(({ id, vitals }) => (vitals?.settings ?? []).map((report) => ({ id, ...report })))
+  const differences = [...Map.groupBy(reports, ({ name }) => name)].flatMap(([setting, values]) => {
+    const byDigest = [...Map.groupBy(values, ({ digest }) => digest).values()]
+    const groups = byDigest.map((group) => group.map(({ id }) => id))
+    return groups.length > 1 ? { setting, groups } : []
+  })
+  return differences.length > 0 ? differences : undefined
+}
