@@ -18,6 +18,10 @@ export class PropertyViolation extends Error {
  * - `durability`: what was acknowledged is read from every node after healing.
  * - `full-strength`: once the faults end, every node says `strength: full`, with no write and no restart.
  * - `true-status`: no node says that while a member or a copy is missing.
+ * - `single-founding`: no cluster is founded without a command.
+ * - `no-false-proof`: a member that has kept its disk never stops by itself, and is never accused.
+ * - `reported-loss`: a node whose disk was rolled back stops, and the status names it.
+ * - `explained-failure`: a request that fails has a cause in the status.
  */
 export type Property =
   | 'agreement'
@@ -40,6 +44,10 @@ export type Property =
   | 'progress'
   | 'full-strength'
   | 'true-status'
+  | 'single-founding'
+  | 'no-false-proof'
+  | 'reported-loss'
+  | 'explained-failure'
 
 export function fail(property: Property, message: string): never {
   throw new PropertyViolation(property, message)

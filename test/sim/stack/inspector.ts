@@ -106,7 +106,7 @@ async function isPresent(machine: Machine, item: Item): Promise<boolean> {
   return machine.disk.exists(chunkPath(item.digest)).catch(() => false)
 }
 
-async function isIntact(machine: Machine, item: Item): Promise<boolean> {
+export async function isIntact(machine: Machine, item: Item): Promise<boolean> {
   if (!(await isPresent(machine, item))) return false
   if (item.kind === 'blob') {
     return hex(sha256(await readWhole(machine.disk, chunkPath(item.digest)))) === item.digest

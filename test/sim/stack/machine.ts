@@ -1,4 +1,5 @@
 /** A machine with its disk and clock, on which the shipped cluster runs as a node runs it. */
+
 import type { Digest, NodeId } from '../../../src/base/ids.ts'
 import {
   type Cluster,
@@ -6,6 +7,7 @@ import {
   openCluster,
 } from '../../../src/cluster/cluster.driver.ts'
 import type { Devices } from '../../../src/cluster/devices.driver.ts'
+import { type Enrollment, enroll } from '../../../src/cluster/membership/enrollment.disk.ts'
 import { VitalSigns } from '../../../src/cluster/vital-signs.driver.ts'
 import { type TimeSync, UNTIMED } from '../../../src/storage/file-system.ts'
 import type { LevelStore } from '../../../src/storage/level-store.ts'
@@ -25,6 +27,8 @@ export type MachineOptions = {
   /** The founders, or the members that a joining node asks, with their `host:port`. */
   readonly peers: ReadonlyMap<NodeId, string>
   readonly isJoining: boolean
+  /** Its settings are those of `cluster init` and `join`. */
+  readonly needsEnrollment?: boolean
 }
 
 export const PORT = 7_000
@@ -42,6 +46,7 @@ export class Machine {
   slowness = 1
   /** What each sync takes beyond that. */
   syncDelayMs = 0
+  secret: Uint8Array = SECRET
   disk: DiskTwin
   process: VirtualProcess | undefined
   /** Undefined while the node is down, and until it has started. */
@@ -60,8 +65,7 @@ export class Machine {
     this.address = options.address
     this.#options = options
     this.#random = options.world.random.split(`machine ${options.address}`)
-    const seed = this.#random.int(1, 2 ** 30)
-    this.disk = new DiskTwin({ seed, before: (call) => this.#beforeDiskCall(call) })
+    this.disk = this.#emptyDisk()
   }
 
   /** As `/health/ready`. */
@@ -127,7 +131,19 @@ export class Machine {
     await sleep(Math.min(latencyUs, SYNC_MAX_US) / MILLISECOND + this.syncDelayMs)
   }
 
-  copyDisk(original: Machine): void {
+  loseDisk(): void {
+    this.kill()
+    this.disk = this.#emptyDisk()
+  }
+
+  /** Does what `cluster init` and `join` do to the data directory. */
+  async enroll(enrollment: Enrollment): Promise<void> {
+    await this.disk.makeDirectory(DATA)
+    await this.disk.syncDirectory('/')
+    await enroll(this.disk, DATA, enrollment)
+  }
+
+  copyDisk(original: Pick<Machine, 'disk'>): void {
     this.disk = original.disk.copy({ before: (call) => this.#beforeDiskCall(call) })
   }
 
@@ -163,7 +179,8 @@ export class Machine {
       peering: {
         name: 'simulated',
         id,
-        secret: SECRET,
+        secret: this.secret,
+        needsEnrollment: this.#options.needsEnrollment,
         join: isJoining,
         listen,
         address: listen,
@@ -188,6 +205,11 @@ export class Machine {
     await cluster.start()
     this.cluster = cluster
     return cluster.failed
+  }
+
+  #emptyDisk(): DiskTwin {
+    const seed = this.#random.int(1, 2 ** 30)
+    return new DiskTwin({ seed, before: (call) => this.#beforeDiskCall(call) })
   }
 
   #devices(timeSync: TimeSync): Devices {

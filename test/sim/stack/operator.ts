@@ -52,13 +52,13 @@ export async function verify(site: Site): Promise<void> {
   })
 }
 
-async function remove(site: Site, lost: Machine, random: Random): Promise<void> {
+export async function remove(site: Site, lost: Machine, random: Random): Promise<void> {
   site.world.trace(`${lost.id} is lost`)
   retire(site, lost)
   await repeat(site, lost, random, ({ members }) => members.remove(lost.id), 'not-a-member')
 }
 
-async function join(site: Site, machine: Machine, random: Random): Promise<void> {
+export async function join(site: Site, machine: Machine, random: Random): Promise<void> {
   site.world.trace(`${machine.id} joins`)
   machine.start()
   await repeat(site, machine, random, ({ members }) => members.add(machine.id), 'already-member')

@@ -3,7 +3,7 @@ import { weakness } from '../../../src/api-types/cluster-strength.ts'
 import type { NodeId } from '../../../src/base/ids.ts'
 import type { ClusterStatus } from '../../../src/cluster/membership/index.ts'
 import type { PartitionTable } from '../../../src/cluster/partition/index.ts'
-import { fail } from '../property.ts'
+import { fail, type Property } from '../property.ts'
 import type { Random } from '../random.ts'
 import { SECOND, type World } from '../world.ts'
 import { Machine, PORT } from './machine.ts'
@@ -44,6 +44,22 @@ export class Site {
     return new Machine({ world, network, id, address, peers, isJoining: true })
   }
 
+  /** A machine with an empty disk, and settings that name no peers. */
+  machineWithoutPeers(): Machine {
+    const { world, network } = this
+    const address = this.#nextAddress()
+    const id = `n${this.#addresses}` as NodeId
+    return new Machine({
+      world,
+      network,
+      id,
+      address,
+      peers: new Map(),
+      isJoining: false,
+      needsEnrollment: true,
+    })
+  }
+
   /** The newest table that a node has. */
   get table(): PartitionTable | undefined {
     const tables = this.machines.flatMap(({ cluster }) => cluster?.partitions.table ?? [])
@@ -68,7 +84,7 @@ export class Site {
 
   /** Waits until `reasonToWait` gives none; the property is violated if that takes too long. */
   async until(
-    property: 'full-strength' | 'progress',
+    property: Property,
     reasonToWait: () => string | undefined | Promise<string | undefined>,
   ): Promise<void> {
     const deadlineUs = this.world.now + PATIENCE_SECONDS * SECOND

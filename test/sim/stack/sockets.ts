@@ -10,6 +10,8 @@ import type { VirtualProcess } from './process.ts'
 export class VirtualNetwork {
   /** Addresses from and to which nothing gets through. What was sent waits, as TCP repeats it. */
   readonly isolated = new Set<string>()
+  /** Two addresses between which nothing gets through. */
+  cut: readonly string[] = []
   /** Of 1: how many packets arrive with a flipped bit. */
   corruption = 0
   readonly #random: Random
@@ -52,6 +54,7 @@ export class VirtualNetwork {
   }
 
   reaches(from: string, to: string): boolean {
+    if (this.cut.includes(from) && this.cut.includes(to)) return false
     return !this.isolated.has(from) && !this.isolated.has(to)
   }
 

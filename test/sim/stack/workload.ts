@@ -1,4 +1,5 @@
 /** Clients that store records and blobs through any node, and what they were promised. */
+
 import { hex, utf8 } from '../../../src/base/bytes.ts'
 import { sha256 } from '../../../src/base/hash.ts'
 import type { Digest, PartitionId, RequestId } from '../../../src/base/ids.ts'
@@ -9,6 +10,7 @@ import { entryKey, entryPrefix } from '../../../src/cluster/map/key.ts'
 import { partitionOf } from '../../../src/cluster/map/partitioning.ts'
 import { fail } from '../property.ts'
 import type { Random } from '../random.ts'
+import type { Machine } from './machine.ts'
 import { sleep } from './runtime.ts'
 import type { Site } from './site.ts'
 
@@ -48,6 +50,15 @@ export class Workload {
     await Promise.all(writes)
   }
 
+  /** Stores everything that was acknowledged again, as the restore of a backup does. */
+  async restoreTo(machine: Machine): Promise<void> {
+    for (const { kind, name } of this.acknowledged.splice(0)) {
+      const store = kind === 'blob' ? storeBlob : storeRecord
+      const item = await machine.call((cluster) => store(cluster, name))
+      this.acknowledged.push(item ?? fail('progress', `${name} cannot be restored`))
+    }
+  }
+
   /** Every node reads all that was acknowledged. */
   async readEverywhere(): Promise<void> {
     const reads = this.#site.machines.map(async (machine) => {
@@ -79,7 +90,7 @@ async function storeBlob({ blobs }: Cluster, name: string): Promise<Item | undef
   return { kind: 'blob', name, partition: partitionOfChunk(digest), digest }
 }
 
-async function problemOf({ map, blobs }: Cluster, item: Item): Promise<string> {
+export async function problemOf({ map, blobs }: Cluster, item: Item): Promise<string> {
   if (item.kind === 'record') {
     const found = await map.space(SPACE).get(item.name, SORT_KEY)
     if (!found.ok) return found.error.reason
