@@ -2,17 +2,19 @@
  * Finds out whether a node would come back from a restart. The program that would replace it does
  * the check, since it may be another version with other settings.
  */
+
 import { type ExecFileException, execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import type { NodeId } from '../base/ids.ts'
 import { parseJson } from '../base/json.ts'
-import type { Unavailable } from '../base/port.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
+import { FEATURES, type Feature } from '../cluster/index.ts'
 import type { Platform } from '../platform/platform.driver.ts'
-import type { WouldNotStart } from './api/restart-requests.ts'
+import type { CheckOutcome } from './api/restart-requests.ts'
 import type { Config } from './config/config.ts'
 import type { Flags, Variables } from './config/given.ts'
+import { VERSION } from './program-version.ts'
 import { identityOf, NodeIdentity } from './start-check.ts'
 
 /** How this process would be replaced. */
@@ -29,8 +31,11 @@ export type RunningNode = NodeIdentity & {
   readonly encryptionKey: string | undefined
 }
 
-/** `problem` says in words why the node would not come back. */
-export type RestartCheck = { readonly problem?: string | undefined }
+/** `problem` says in words why the node would not come back. `version` is what it would run. */
+export type RestartCheck = { readonly problem?: string | undefined; readonly version?: string }
+
+/** The feature levels of the releases that do not report theirs. Earlier ones count as the first. */
+const RELEASE_LEVELS: Readonly<Record<string, number>> = { '0.2': 4, '0.3': 5, '0.4': 6, '0.5': 7 }
 
 /** A check takes a second or two, and far longer on a busy machine. */
 const CHECK_MS = 40_000
@@ -42,13 +47,15 @@ const ANSWER_MS = CHECK_MS + 5_000
 export async function askForRestartCheck(
   node: NodeId,
   { cluster, platform }: { readonly cluster: Cluster; readonly platform: Platform },
-): Promise<Result<void, WouldNotStart | Unavailable>> {
+): CheckOutcome {
   const isSelf = node === cluster.members.status().self
-  if (!isSelf && !cluster.isKnownByAll('restart-check')) return ok(undefined)
+  if (!isSelf && !cluster.isKnownByAll('restart-check')) return ok({ isChecked: false })
   const answer = await platform.ask<RestartCheck>(node, 'restart-check', ANSWER_MS)
   if (!answer.ok) return err({ kind: 'unavailable', reason: answer.error.reason })
-  const reason = answer.value.problem
-  return reason === undefined ? ok(undefined) : err({ kind: 'would-not-start', reason })
+  const { problem: reason, version } = answer.value
+  return reason === undefined
+    ? ok({ isChecked: true, version })
+    : err({ kind: 'would-not-start', reason })
 }
 
 /** Checks this node. Without `restart` it runs inside another program, and nothing is known. */
@@ -59,13 +66,35 @@ export async function checkRestart(
 ): Promise<RestartCheck> {
   if (restart === undefined) return {}
   const next = await checkedBySuccessor(restart)
+  const program = (next.ok && next.value?.program) || (await earlierRelease(restart))
+  // A downgrade comes first, since it also explains settings that the older version rejects.
+  if (program !== undefined && usesFeatureAbove(program.level, cluster)) {
+    const problem = `it would run ${program.version}, which is too old for the data and features that this cluster already uses: install ${VERSION} or later`
+    return { problem }
+  }
   if (!next.ok) return { problem: next.error }
   const running = {
     ...identityOf(config),
     hasPeers: cluster.members.status().members.length > 1,
     encryptionKey: cluster.keyStatus().encryption.keyId,
   }
-  return { problem: next.value && changeProblem(running, next.value) }
+  const problem = next.value && changeProblem(running, next.value)
+  return { problem, ...(program && { version: program.version }) }
+}
+
+function usesFeatureAbove(level: number, { isKnownByAll }: Cluster): boolean {
+  return Object.entries(FEATURES).some(
+    ([name, its]) => its > level && isKnownByAll(name as Feature),
+  )
+}
+
+/** Asks the successor for its version. Resolves with undefined unless that is 0.5 or earlier. */
+async function earlierRelease({ program, env }: Restart): Promise<NodeIdentity['program']> {
+  const { node, launcher } = program()
+  const options = { env, timeout: CHECK_MS, killSignal: 'SIGKILL' } as const
+  const ran = await promisify(execFile)(node, [launcher, '--version'], options).catch(() => {})
+  const [version, release = ''] = /(?<![\d.])(0\.[0-5])\.\d+/.exec(ran?.stdout ?? '') ?? []
+  return version === undefined ? undefined : { version, level: RELEASE_LEVELS[release] ?? 1 }
 }
 
 /** Settings that are valid, but with which the node would lose its data or its cluster. */

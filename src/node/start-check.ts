@@ -1,4 +1,5 @@
 /** `aether start --check`: reads the settings and the files that they name, as a start does. */
+
 import { X509Certificate } from 'node:crypto'
 import { accessSync, constants, existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,9 +10,11 @@ import * as z from 'zod'
 import { AetherError } from '../base/fault.ts'
 import { errorMessage } from '../base/text.ts'
 import { fingerprintOf } from '../cluster/control/keyring.driver.ts'
+import { LEVEL } from '../cluster/index.ts'
 import type { Config } from './config/config.ts'
 import { Certificates } from './http/certificates.ts'
 import { objectStorageOf } from './object-storage.ts'
+import { VERSION } from './program-version.ts'
 import { NodeServices } from './services/node-services.ts'
 import { LoadedSlices } from './slices.ts'
 import { isForThisMachine } from './stop-delay.ts'
@@ -23,6 +26,8 @@ export const NodeIdentity = z.object({
   id: z.string().optional(),
   secrets: z.array(z.string()),
   encryptionKeys: z.array(z.string()),
+  /** The version of the program and its feature level. Absent up to 0.5.0. */
+  program: z.object({ version: z.string(), level: z.number() }).optional(),
 })
 
 export type NodeIdentity = z.infer<typeof NodeIdentity>
@@ -35,6 +40,7 @@ export function identityOf({ data, cluster, encryptionKeys }: Config): NodeIdent
     id: cluster?.id,
     secrets: fingerprints(cluster?.secret, cluster?.previousSecret),
     encryptionKeys: fingerprints(encryptionKeys?.current, encryptionKeys?.previous),
+    program: { version: VERSION, level: LEVEL },
   }
 }
 

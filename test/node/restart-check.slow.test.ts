@@ -1,8 +1,11 @@
 import { spawnSync } from 'node:child_process'
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { changeProblem } from '../../src/node/restart-check.ts'
+import { aether } from '../cli/fixture.ts'
+import { ClusterNode } from '../fixture/cluster.ts'
+import { freePort } from '../fixture/port.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
 
 const LAUNCHER = join(import.meta.dirname, '../../bin/aether.mjs')
@@ -43,4 +46,35 @@ test.each([
   expect(ran.stdout + ran.stderr).toContain(words)
   expect(ran.status).toBe(status)
   expect(existsSync(join(cwd, 'data'))).toBe(false)
+})
+
+test('a rolling restart rejects a version that is too old for the data', async () => {
+  const [directory, http] = [temporaryDirectory(), await freePort(2)]
+  const launcher = join(directory, 'current')
+  symlinkSync(LAUNCHER, launcher)
+  const node = new ClusterNode({
+    id: 'a',
+    directory,
+    host: '127.0.0.1',
+    http,
+    listen: http + 1,
+    flags: [],
+    launcher,
+  })
+  onTestFinished(() => node.close())
+  node.runAlone()
+  await node.start()
+  await node.ready()
+  // Responds as 0.4.0 does.
+  const older = `if (process.argv[2] === '--version') console.log('0.4.0')
+    else throw "unknown option '--check'"`
+  mkdirSync(join(directory, 'bin'))
+  writeFileSync(join(directory, 'bin/aether.mjs'), older)
+  unlinkSync(launcher)
+  symlinkSync(join(directory, 'bin/aether.mjs'), launcher)
+  const token = await vi.waitUntil(() => /aether_[\w-]{20,}/.exec(node.logTail(Infinity)), 30_000)
+  const env = { AETHER_TOKEN: token[0] }
+  const ran = await aether(['cluster', 'rolling-restart', '--server', node.origin], { env })
+  expect(ran.stderr).toContain('it would run 0.4.0, which is too old')
+  expect(ran.stdout).not.toContain('node-1 restarts')
 })

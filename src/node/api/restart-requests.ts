@@ -58,6 +58,11 @@ export class RestartRequests {
     })
   }
 
+  /** Checks whether `node` would come back, without restarting it. */
+  check(node: NodeId): CheckOutcome {
+    return this.#options.check(node)
+  }
+
   /** Reads the requests for this node until `close`; resolves when the earlier ones are known. */
   follow(): Promise<void> {
     return this.#follower.follow(KEY, () => this.#poll())
@@ -108,8 +113,16 @@ export type RestartOptions = Omit<FollowerOptions, 'sleep'> & {
   readonly boot: string
   readonly newRequestId: () => RequestId
   /** Has a node find out whether it would come back. */
-  readonly check: (node: NodeId) => Promise<Result<void, WouldNotStart | Unavailable>>
+  readonly check: (node: NodeId) => CheckOutcome
 }
+
+/** `version` is what the node would run, if it reports that. */
+export type CheckOutcome = Promise<
+  Result<
+    { readonly isChecked: boolean; readonly version?: string | undefined },
+    WouldNotStart | Unavailable
+  >
+>
 
 export type WouldNotStart = { readonly kind: 'would-not-start'; readonly reason: string }
 

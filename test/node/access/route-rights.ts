@@ -78,6 +78,7 @@ export const ROUTES = {
   'PUT /cluster/replicas': ADMIN,
   'GET /cluster/requests': READ,
   'POST /cluster/restart': ADMIN,
+  'GET /cluster/members/{id}/restart-check': ADMIN,
   'GET /cluster/unreadable': ADMIN,
   'GET /cluster/verification': ADMIN,
   'POST /cluster/verification': ADMIN,

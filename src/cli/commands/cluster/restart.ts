@@ -1,5 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type ClusterStatus, restartMember } from '../../../api-types/cluster.ts'
+import {
+  type ClusterStatus,
+  checkMemberRestart,
+  restartMember,
+} from '../../../api-types/cluster.ts'
 import {
   describeOutage,
   memberUnreadiness,
@@ -10,6 +14,8 @@ import {
 import { err, ok, type Result } from '../../../base/result.ts'
 import { callApi } from '../../../client/api.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
+import { plain } from '../../../client/plain.ts'
+import { warn } from '../../output/warn.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import {
   askServices,
@@ -19,6 +25,7 @@ import {
 } from '../infra/service-versions.ts'
 import { askStatus } from './admin.ts'
 import { MissingBefore } from './missing-before.ts'
+import { warnOfOutdated } from './node-versions.ts'
 
 export type RollingRestartFlags = {
   /** How long to wait for anything, in seconds. */
@@ -34,6 +41,8 @@ export async function clusterRollingRestart(flags: RollingRestartFlags, session:
   const first = await askStatus(session)
   if (!first.ok) return first
   const run = new RollingRestart(session, flags)
+  const checked = await run.checkAll(first.value)
+  if (!checked.ok) return checked
   const changes = await run.takeDeployed()
   if (!changes.ok) return changes
   const restarted = await run.all(first.value, changes.value)
@@ -44,13 +53,21 @@ export async function clusterRollingRestart(flags: RollingRestartFlags, session:
       ? `${nodes.length} nodes restarted; all are healthy, and every partition has all its replicas`
       : `${nodes.length} nodes restarted; aether cluster status shows what is still missing`
   const services = changes.value.length === 0 ? {} : { services: changes.value }
+  const outdated = warnOfOutdated(run.lastStatus ?? first.value, session)
+  const versions = nodes.flatMap(({ node, version }) =>
+    version ? plain(`${node} runs ${version}`) : [],
+  )
   return ok({
-    data: { restarted: nodes, ...services },
-    text: nodes.length === 1 ? `${nodes[0]?.node} restarted` : text,
+    data: { restarted: nodes, ...services, ...outdated },
+    text: [nodes.length === 1 ? `${nodes[0]?.node} restarted` : text, ...versions].join('\n'),
   })
 }
 
-type Restarted = { readonly node: string; readonly seconds: number }
+type Restarted = {
+  readonly node: string
+  readonly seconds: number
+  readonly version: string | undefined
+}
 
 /** Restarts nodes and reports on it. */
 export class RollingRestart {
@@ -62,6 +79,9 @@ export class RollingRestart {
   readonly #warned = new Set<string>()
   /** Why the cluster was not at full strength when the last wait for it ended. */
   lastWeakness: string | undefined
+  /** The status at that time. */
+  lastStatus: ClusterStatus | undefined
+  readonly #checked = new Set<string>()
 
   constructor(session: Session, { timeout = TIMEOUT_SECONDS }: RollingRestartFlags = {}) {
     this.#session = session
@@ -109,6 +129,36 @@ export class RollingRestart {
     return whole.ok ? ok(restarted) : err(withDone(whole.error, restarted))
   }
 
+  /** Checks once that each ready member would come back. No node restarts until all are ready. */
+  async checkAll({ members }: ClusterStatus): Promise<Result<void, Failure>> {
+    const unchecked: string[] = []
+    for (const { id, isConnected, vitals } of members) {
+      if (this.#checked.has(id) || !isConnected || !vitals?.isReady) continue
+      const checked = await this.#check(id)
+      // Servers up to 0.5.0 check a node only right before its restart.
+      if (!checked.ok && checked.error.statusCode !== 404) return checked
+      this.#checked.add(id)
+      if (!checked.ok || checked.value.isChecked === false) unchecked.push(id)
+      else if (checked.value.version && checked.value.version !== vitals.version) {
+        this.say(`${id}: ${vitals.version} → ${checked.value.version}`)
+      }
+    }
+    if (unchecked.length > 0 && members.length > 1) {
+      warn(this.#session, `the running version cannot check ${unchecked.join(', ')} in advance`)
+    }
+    return ok(undefined)
+  }
+
+  async #check(id: string) {
+    const deadlineMs = performance.now() + this.#timeoutMs
+    for (;;) {
+      const checked = await callApi(this.#session.server, checkMemberRestart, { params: { id } })
+      if (checked.ok || !mayPass(checked.error) || performance.now() > deadlineMs) return checked
+      this.#sayWaiting(checked.error.message)
+      await sleep(POLL_MS)
+    }
+  }
+
   /** Prints a line. */
   say(text: string): void {
     const { json, environment } = this.#session
@@ -120,6 +170,8 @@ export class RollingRestart {
   async restart(node: string): Promise<Result<Restarted, Failure>> {
     const before = await this.untilCaughtUp()
     if (!before.ok) return before
+    const checked = await this.checkAll(before.value)
+    if (!checked.ok) return checked
     const boot = bootOf(before.value, node)
     if (boot === undefined) return err(refused(`${node} is no member any more`, NEXT))
     const asked = await this.#ask(node, boot)
@@ -132,7 +184,7 @@ export class RollingRestart {
     if (!back.ok) return err(refused(`${node} did not come back: ${back.error}`, BACK_NEXT(node)))
     const seconds = Math.round((performance.now() - asked.value) / 100) / 10
     this.say(`${node} is back after ${seconds} s`)
-    return ok({ node, seconds })
+    return ok({ node, seconds, version: vitalsOf(back.value, node)?.version })
   }
 
   /** Waits until something else, such as Kubernetes, has brought all members to this version. */
@@ -155,6 +207,7 @@ export class RollingRestart {
       return reason
     })
     if (!ready.ok) return err(refused(`the cluster is not at full strength: ${ready.error}`, NEXT))
+    this.lastStatus = ready.value
     this.lastWeakness = weakness(ready.value)
     if (this.lastWeakness !== undefined) this.#warn(this.lastWeakness, ready.value)
     return ready
@@ -228,8 +281,12 @@ function mayPass({ kind, statusCode = 0 }: Failure): boolean {
   return kind === 'no-connection' || statusCode === 409 || statusCode >= 500
 }
 
-function bootOf({ members }: ClusterStatus, node: string): string | undefined {
-  return members.find(({ id }) => id === node)?.vitals?.boot
+function bootOf(status: ClusterStatus, node: string): string | undefined {
+  return vitalsOf(status, node)?.boot
+}
+
+function vitalsOf({ members }: ClusterStatus, node: string) {
+  return members.find(({ id }) => id === node)?.vitals
 }
 
 function withDone(failure: Failure, restarted: readonly Restarted[]): Failure {

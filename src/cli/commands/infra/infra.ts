@@ -12,6 +12,7 @@ import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { askStatus } from '../cluster/admin.ts'
+import { warnOfOutdated } from '../cluster/node-versions.ts'
 import { RollingRestart } from '../cluster/restart.ts'
 import { deployService } from '../deploy/deploy.ts'
 import { askServices, changeVersion, type VersionChange } from './service-versions.ts'
@@ -80,6 +81,9 @@ export async function upgrade(
     const names = services.value.map((service) => service.name).join(', ')
     return err(refused(`there is no service ${name}; there are ${names}`))
   }
+  const status = await askStatus(session)
+  if (!status.ok) return status
+  const outdated = warnOfOutdated(status.value, session)
   const restart = new RollingRestart(session)
   const changes: VersionChange[] = []
   for (const service of named) {
@@ -92,14 +96,16 @@ export async function upgrade(
   }
   const inside = changes.filter(({ isInside }) => isInside)
   if (inside.length > 0) {
-    const status = await askStatus(session)
-    if (!status.ok) return status
     const restarted = await restart.all(status.value, inside)
     if (!restarted.ok) return restarted
   }
   const done = changes.map(({ name, to }) => `${name} ${to} runs on all nodes`)
-  const none = named.map(({ name, version }) => `${name} ${version} is the newest that there is`)
-  return ok({ data: { upgraded: changes }, text: (done.length > 0 ? done : none).join('\n') })
+  const scope = 'outdated' in outdated ? `${status.value.self} has` : 'there is'
+  const none = named.map(({ name, version }) => `${name} ${version} is the newest that ${scope}`)
+  return ok({
+    data: { upgraded: changes, ...outdated },
+    text: (done.length > 0 ? done : none).join('\n'),
+  })
 }
 
 /** The manifest of a slice names it: there need not be a POM. */

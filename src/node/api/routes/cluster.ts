@@ -2,6 +2,7 @@ import {
   acceptLoss,
   addMember,
   cancelDrain,
+  checkMemberRestart,
   drainMember,
   getCluster,
   removeMember,
@@ -81,6 +82,14 @@ export function clusterRoutes(
       }
       const requested = await restarts.request(node, boot, ids)
       return requested.ok ? ok({ node, boot }) : err(restartRefusal(node, requested.error))
+    }),
+
+    route(checkMemberRestart, async ({ params }) => {
+      const id = params.id as NodeId
+      const members = admin.status().members.map((member) => member.id)
+      if (!members.includes(id)) return err(restartRefusal(id, { kind: 'not-a-member', members }))
+      const checked = await restarts.check(id)
+      return checked.ok ? checked : err(restartRefusal(id, checked.error))
     }),
 
     route(acceptLoss, async () => {

@@ -35,6 +35,8 @@ class Cluster {
   isCounted = true
   serviceOutages: object[] | undefined = []
   links: object[] = []
+  /** The node whose check fails. */
+  unfit: string | undefined
   readonly asked: string[] = []
   /** Called with each request; true when it has been answered. */
   intercept: (line: string) => number | undefined = () => undefined
@@ -46,6 +48,8 @@ class Cluster {
     const server = await startServer((request, response) => {
       // As a node of the first release, which has no services that change.
       if (request.url === '/api/v1/services') return problem(response, 404, 'Not Found', 'No.')
+      const [, checked] = /members\/(\w+)\/restart-check/.exec(request.url) ?? []
+      if (checked !== undefined) return this.#check(checked, response)
       const status = this.intercept(`${request.method} ${request.url}`)
       if (status !== undefined) return problem(response, status, 'No', 'It is not to be.')
       const chunks: Buffer[] = []
@@ -58,6 +62,12 @@ class Cluster {
       return true
     })
     return aether(['cluster', 'rolling-restart', ...flags, '--server', server.url])
+  }
+
+  #check(id: string, response) {
+    if (id === this.unfit) return problem(response, 422, 'No', `${id} would not start again`)
+    response.writeHead(200).end('{"isChecked":true}')
+    return true
   }
 
   #take(body: string): void {
@@ -105,6 +115,26 @@ test('with --json there is one document, and the steps are on stderr', async () 
     restarted: IDS.map((node) => ({ node, seconds: expect.any(Number) })),
   })
   expect(stderr).toMatch(/^n1 restarts\n/)
+})
+
+test('no node restarts when the last one would not come back', async () => {
+  const cluster = new Cluster()
+  cluster.unfit = 'n3'
+  const { exitCode, stderr } = await cluster.run()
+  expect([exitCode, cluster.asked]).toEqual([1, []])
+  expect(stderr).toContain('n3 would not start again')
+})
+
+test('the version of each node is printed, and a forgotten host is named', async () => {
+  const cluster = new Cluster()
+  cluster.restart = (member) => {
+    member.address = `${member.id}.test:8090`
+    member.vitals.boot = 'next'
+    member.vitals.version = member.id === 'n2' ? '0.9.0' : '0.10.0'
+  }
+  const { stdout, stderr } = await cluster.run()
+  expect(stdout).toContain('n1 runs 0.10.0\nn2 runs 0.9.0\nn3 runs 0.10.0\n')
+  expect(stderr).toContain('n2 at n2.test:8090 still runs 0.9.0: install 0.10.0 there')
 })
 
 const LACKING = { missingChunks: 4, hasAllChunks: false }

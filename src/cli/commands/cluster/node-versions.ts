@@ -1,0 +1,24 @@
+/** Finds the hosts on which a new version was not installed. */
+
+import type { ClusterStatus } from '../../../api-types/cluster.ts'
+import { sortVersions } from '../../../maven/index.ts'
+import { warn } from '../../output/warn.ts'
+import type { Session } from '../../session/session.ts'
+
+type OutdatedNode = { readonly node: string; readonly version: string | undefined }
+
+/** Warns of each member that runs an older version than another. Returns them for `--json`. */
+export function warnOfOutdated(
+  { members }: ClusterStatus,
+  session: Session,
+): { readonly outdated?: readonly OutdatedNode[] } {
+  const versions = members.flatMap(({ vitals }) => vitals?.version ?? [])
+  const newest = sortVersions(versions).at(-1)
+  const outdated = members.filter(({ vitals }) => vitals !== undefined && vitals.version !== newest)
+  for (const { id, address, vitals } of outdated) {
+    const runs = `${id} at ${address} still runs ${vitals?.version ?? '0.3.0 or older'}`
+    warn(session, `${runs}: install ${newest} there, then: aether cluster rolling-restart`)
+  }
+  if (outdated.length === 0) return {}
+  return { outdated: outdated.map(({ id, vitals }) => ({ node: id, version: vitals?.version })) }
+}
