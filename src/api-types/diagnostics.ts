@@ -18,6 +18,8 @@ const NodeDiagnostics = z.object({
   openFilesMax: z.optional(z.number()),
   /** Files with keys that other users of the machine may read. */
   openKeyFiles: z.array(z.string()),
+  /** With an empty data directory, the node would found a cluster without asking any other. */
+  foundsAlone: z.optional(z.boolean()),
   /** Absent without `[backup]`. */
   backup: z.optional(
     z.object({

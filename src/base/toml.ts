@@ -1,4 +1,4 @@
-import { parse, TomlError, type TomlTable } from 'smol-toml'
+import { parse, stringify, TomlError, type TomlTable } from 'smol-toml'
 import { err, ok, type Result } from './result.ts'
 import { decodeUserText } from './user-text.ts'
 
@@ -52,6 +52,22 @@ export class TomlFile {
     return found.line
   }
 
+  /** Returns the text without the top-level keys and sections for which `isDropped` holds. */
+  textWithout(isDropped: (key: string) => boolean): string {
+    const dropped = new Set<number>()
+    let section: string | undefined
+    for (const { line, text } of statementsOf(this.text)) {
+      const [key = ''] = Object.keys(parse(text))
+      if (text.trimStart().startsWith('[')) section = key
+      if (!isDropped(section ?? key)) continue
+      for (const offset of text.trimEnd().split('\n').keys()) dropped.add(line - 1 + offset)
+    }
+    return this.text
+      .split('\n')
+      .filter((_, at) => !dropped.has(at))
+      .join('\n')
+  }
+
   static #parse(text: string): Result<TomlFile, TomlRefusal> {
     try {
       return ok(new TomlFile(text))
@@ -62,6 +78,11 @@ export class TomlFile {
       return err({ line: cause.line, detail: [what + hint, ...rest].join('\n') })
     }
   }
+}
+
+/** Formats a table as TOML. Keys whose value is undefined are left out. */
+export function formatToml(table: Readonly<Record<string, unknown>>): string {
+  return stringify(table).trim()
 }
 
 /** What is mostly behind an error of the parser. */

@@ -36,6 +36,11 @@ export async function diagnosticsOf(
     openKeyFiles: keyFiles.flatMap((file) =>
       file && deviceOf(file) !== undefined && isOpenToOthers(file) ? file : [],
     ),
+    foundsAlone:
+      cluster !== undefined &&
+      !cluster.needsEnrollment &&
+      cluster.peers.size === 1 &&
+      !cluster.join,
     backup: await backupOf(config),
     settings: settingsOf(config),
     log: redact(log) as string[],

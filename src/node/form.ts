@@ -53,7 +53,7 @@ function checkFounders(peering: Peering | undefined, absent: readonly NodeId[]):
     const next = 'Start the missing node, or take it out of the peers of all nodes.'
     throw new AetherError('settings-refused', 'with auto_join no founder can be left out', next)
   }
-  if (peering === undefined || peering.join) {
+  if (peering === undefined || peering.join || peering.needsEnrollment) {
     const next = 'Name the file with which a waiting founder was started: --config <file>'
     throw new AetherError('settings-refused', 'these are not the settings of a founder', next)
   }

@@ -23,6 +23,7 @@ import { NodeBackups } from './backup/node-backups.ts'
 import { BringUp } from './bring-up.ts'
 import type { Config } from './config/config.ts'
 import { publicPathOf } from './config/public-url.ts'
+import { settingDigestsOf } from './config/shared-settings.ts'
 import { Certificates } from './http/certificates.ts'
 import { lazyHandler } from './http/lazy-handler.ts'
 import type { RequestLog } from './http/request-log.ts'
@@ -400,11 +401,12 @@ async function listen(
   }
 }
 
-function vitalSigns(cluster: Cluster, { data }: Config, isReady: () => boolean): VitalSigns {
+function vitalSigns(cluster: Cluster, config: Config, isReady: () => boolean): VitalSigns {
   return new VitalSigns({
     version: VERSION,
+    settings: settingDigestsOf(config),
     isReady,
-    freeSpace: () => localDisk.freeSpace(data),
+    freeSpace: () => localDisk.freeSpace(config.data),
     diskWaitMs: () => cluster.disk.waitMs,
     health: () => cluster.health(),
     say: (vitals) => cluster.setVitals(vitals),

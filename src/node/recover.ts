@@ -1,10 +1,12 @@
 /** `aether cluster recover` on the data directory of a stopped node. */
+
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { AetherError } from '../base/fault.ts'
 import { type RecoveryPlan, recoverCluster } from '../cluster/recovery.driver.ts'
 import { parseAddress } from '../cluster/wire/index.ts'
 import { readConfig } from './config/config.ts'
+import { asOwner, ownerOf } from './config/file-owner.ts'
 import type { Flags, Variables } from './config/given.ts'
 
 export type RecoverOptions = {
@@ -28,13 +30,9 @@ export async function recoverNode(options: RecoverOptions): Promise<boolean> {
     const next = 'Name the file with which the survivor was started: --config <file>'
     throw new AetherError('settings-refused', 'the settings have no [cluster]', next)
   }
-  // As for a running node: only this user may read the data.
-  const umask = process.umask(0o077)
-  try {
-    return await recoverCluster({ directory, peering, confirm: (plan) => confirm(plan, options) })
-  } finally {
-    process.umask(umask)
-  }
+  return asOwner(ownerOf(`${directory}/engine`), () =>
+    recoverCluster({ directory, peering, confirm: (plan) => confirm(plan, options) }),
+  )
 }
 
 async function confirm(plan: RecoveryPlan, options: RecoverOptions): Promise<boolean> {

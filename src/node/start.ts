@@ -7,6 +7,7 @@ import { countBuffersAsHeap, releaseMemoryWhenIdle } from '../base/garbage-colle
 import { keepNextTickFast } from '../base/next-tick.driver.ts'
 import { errorMessage } from '../base/text.ts'
 import { findUnexpanded } from '../base/unexpanded.ts'
+import { notEnrolled } from '../cluster/membership/enrollment.disk.ts'
 import {
   ownIdentity,
   recordNode,
@@ -14,9 +15,10 @@ import {
   stopRunner,
 } from '../platform/agent/shutdown.process.ts'
 import { type Config, readConfig } from './config/config.ts'
-import type { Flags } from './config/given.ts'
+import type { Flags, Variables } from './config/given.ts'
 import { withDamageAdvice } from './damage-advice.ts'
 import { withReachableListener } from './joining/addresses.ts'
+import { awaitsEnrollment, untilEnrolled } from './joining/await-enrollment.ts'
 import { localUrl } from './local-url.ts'
 import { type NodeLog, openLog } from './log.ts'
 import { type AetherNode, openNode } from './node.ts'
@@ -61,6 +63,9 @@ type Running = {
 const EXIT_FAILED = 1
 const EXIT_BAD_USAGE = 2
 
+/** EX_CONFIG of sysexits.h, after which the systemd unit does not restart the node. */
+const EXIT_NO_MEMBER = 78
+
 /** A repeated signal within this time is the same one, and not a request to stop at once. */
 const SAME_SIGNAL_MS = 1_000
 
@@ -80,6 +85,8 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
   const { flags, env, successor } = options
   const slices = env['AETHER_INFRA']
   if (options.check) return { stopped: check(config.value, slices, options) }
+  if (await awaitsEnrollment(config.value))
+    return { stopped: startOnceEnrolled(config.value, options) }
   countBuffersAsHeap()
   keepNextTickFast()
   releaseMemoryWhenIdle({ isHeapSmall: true })
@@ -109,15 +116,22 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
   } catch (cause) {
     await log.close()
     options.stderr.write(`aether: ${explain(withDamageAdvice(cause, config.value))}\n`)
-    return { stopped: Promise.resolve(exitCodeOf(cause)) }
+    return { stopped: Promise.resolve(exitCodeOf(cause, env)) }
   }
+}
+
+/** Reads the settings again, since the commands that end the wait rewrite them. */
+async function startOnceEnrolled(config: Config, options: StartOptions): Promise<number> {
+  const enrolled = untilEnrolled(config)
+  options.stderr.write(`aether: waiting, since ${explain(notEnrolled(config.data))}\n`)
+  return (await enrolled) ? (await startNode(options)).stopped : 0
 }
 
 /** `aether start --check`. Resolves with the exit code. */
 async function check(
   config: Config,
   slices: string | undefined,
-  { json, stdout, stderr }: StartOptions,
+  { json, env, stdout, stderr }: StartOptions,
 ): Promise<number> {
   try {
     await checkStart(config, slices)
@@ -128,13 +142,20 @@ async function check(
     return 0
   } catch (cause) {
     stderr.write(`aether: ${explain(cause)}\n`)
-    return exitCodeOf(cause)
+    return exitCodeOf(cause, env)
   }
 }
 
-function exitCodeOf(cause: unknown): number {
+function exitCodeOf(cause: unknown, env: Variables): number {
   const isUsage = cause instanceof AetherError && cause.code === 'settings-refused'
-  return isUsage ? EXIT_BAD_USAGE : EXIT_FAILED
+  return isUsage ? EXIT_BAD_USAGE : failureCodeOf(cause, env)
+}
+
+function failureCodeOf(cause: unknown, env: Variables): number {
+  const code = cause instanceof AetherError ? cause.code : undefined
+  if (code === 'drained') return 0
+  // systemd sets the variable for the shipped unit. Other callers expect 1.
+  return code === 'membership-lost' && env['STATE_DIRECTORY'] ? EXIT_NO_MEMBER : EXIT_FAILED
 }
 
 /** A failure is harmless, since the token is shown too. */
@@ -237,12 +258,14 @@ async function run(running: Running, options: StartOptions): Promise<number> {
   if (end === 'restart' || !('cause' in end)) return close(running, end)
   // Data in memory may no longer reach the disk: nothing is closed in an orderly way, nothing more
   // is acknowledged, and everything acknowledged is synced already.
+  const exitCode = failureCodeOf(end.cause, options.env)
   if (!(end.cause instanceof AetherError)) logger.fatal({ err: end.cause }, 'the node has to stop')
+  else if (exitCode === 0) logger.info({ reason: end.cause.message }, 'stopped')
   else if (isUp) logger.fatal({ reason: end.cause.message }, 'the node has to stop')
   await log.close()
-  setTimeout(() => process.exit(EXIT_FAILED), CLOSE_GRACE_MS)
+  setTimeout(() => process.exit(exitCode), CLOSE_GRACE_MS)
   const fault = withDamageAdvice(end.cause, running.config)
-  options.stderr.write(`aether: ${explain(fault)}\n`, () => process.exit(EXIT_FAILED))
+  options.stderr.write(`aether: ${explain(fault)}\n`, () => process.exit(exitCode))
   return new Promise(() => {})
 }
 

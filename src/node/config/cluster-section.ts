@@ -58,6 +58,11 @@ export const ClusterSection = z.strictObject({
   name: Name.default('aether'),
   /** This node's permanent name, which is stored in its data directory. */
   id: Name,
+  /**
+   * `host:port` at which the other nodes reach this one. With it, a node whose data directory is
+   * empty waits for `aether cluster init` or `join`, unless `join` or `auto_join` is set.
+   */
+  advertise: Address.optional(),
   /** A file with at least 32 bytes, the same on all nodes. */
   secretFile: z.string().min(1),
   /** While the secret changes: the file of the old one, which is accepted too. */
@@ -70,8 +75,9 @@ export const ClusterSection = z.strictObject({
    */
   autoJoin: z._default(boolean(), false),
   /**
-   * Where other nodes connect. The default is its entry in `peers`, or `127.0.0.1:8090`. If that
-   * entry is a name that leads to loopback on this machine alone, it is all addresses.
+   * Where other nodes connect. The default is `advertise`, its entry in `peers`, or
+   * `127.0.0.1:8090`. If that is a name that leads to loopback on this machine alone, it is all
+   * addresses.
    */
   listen: Address.optional(),
   /** The node's rack or site. Replicas and instances are spread over the zones. */
@@ -90,9 +96,10 @@ export const ClusterSection = z.strictObject({
   tlsAuthority: z.string().min(1).optional(),
   /**
    * `<id> = "host:port"` of the founding nodes, or of members that a joining node asks; with
-   * `auto_join`, of all nodes. As a variable: `n1=host1:8090,n2=host2:8090`.
+   * `auto_join`, of all nodes. As a variable: `n1=host1:8090,n2=host2:8090`. With `advertise` it
+   * only helps to find members that have moved.
    */
-  peers: Peers,
+  peers: Peers.optional(),
 })
 
 /**
@@ -107,15 +114,22 @@ export function readClusterConfig(
   section: z.output<typeof ClusterSection>,
   file: string,
 ): Result<ClusterConfig, string> {
-  const { name, join, autoJoin, zone, replaceAfter } = section
+  const { name, advertise, join, autoJoin, zone, replaceAfter } = section
+  if (section.peers === undefined && (advertise === undefined || autoJoin)) {
+    return err(
+      'cluster.peers is missing: name the nodes there, or remove [cluster] and run aether cluster init or join',
+    )
+  }
   const id = section.id as NodeId
   const peers = new Map(
-    Object.entries(section.peers).map(([peer, address]) => [peer as NodeId, address]),
+    Object.entries(section.peers ?? {}).map(([peer, address]) => [peer as NodeId, address]),
   )
+  if (advertise !== undefined) peers.set(id, advertise)
+  const needsEnrollment = advertise !== undefined && !join && !autoJoin
   const own = peers.get(id)
   const listen = section.listen ?? own ?? LISTEN_DEFAULT
   const address = own ?? listen
-  const problem = problemOf({ id, join, autoJoin, peers, address })
+  const problem = problemOf({ id, join, autoJoin, needsEnrollment, peers, address })
   if (problem !== undefined) return err(problem)
   const directory = dirname(resolve(file))
   const secretFile = resolve(directory, section.secretFile)
@@ -138,6 +152,7 @@ export function readClusterConfig(
     keyFiles,
     join,
     autoJoin,
+    needsEnrollment,
     listen,
     isListenGiven: section.listen !== undefined,
     address,
@@ -148,9 +163,13 @@ export function readClusterConfig(
   })
 }
 
-type PeerSettings = Pick<ClusterConfig, 'id' | 'join' | 'autoJoin' | 'peers' | 'address'>
+type PeerSettings = Pick<
+  ClusterConfig,
+  'id' | 'join' | 'autoJoin' | 'needsEnrollment' | 'peers' | 'address'
+>
 
-function problemOf({ id, join, autoJoin, peers, address }: PeerSettings): string | undefined {
+function problemOf(settings: PeerSettings): string | undefined {
+  const { id, join, autoJoin, needsEnrollment, peers, address } = settings
   if (autoJoin && !peers.has(id)) {
     return `cluster.peers has no entry for this node, ${id}; with auto_join the peers of every node have to name all nodes`
   }
@@ -160,12 +179,13 @@ function problemOf({ id, join, autoJoin, peers, address }: PeerSettings): string
   if (join && [...peers.keys()].every((peer) => peer === id)) {
     return 'cluster.peers names no other node: with join = true at least one member of the cluster'
   }
-  if (!join && !autoJoin && peers.size > FOUNDERS_MAX) {
+  if (!join && !autoJoin && !needsEnrollment && peers.size > FOUNDERS_MAX) {
     return `cluster.peers has ${peers.size} nodes; a cluster is formed by at most ${FOUNDERS_MAX}, further ones join`
   }
   if (new Set(peers.values()).size < peers.size) return 'cluster.peers has an address twice'
   if (isWildcard(parseAddress(address)?.host ?? '')) {
-    return `the other nodes cannot reach ${address}: cluster.peers needs ${id} = "host:port" with an address of this machine`
+    const needs = needsEnrollment ? 'cluster.advertise needs' : `cluster.peers needs ${id} =`
+    return `the other nodes cannot reach ${address}: ${needs} "host:port" with an address of this machine`
   }
   return undefined
 }

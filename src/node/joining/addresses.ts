@@ -41,9 +41,15 @@ export function parseAdvertised(text: string, config: Pick<Config, 'port'>): Add
 
 /**
  * All addresses of the machine, unless the node is for this machine alone: the advertised one may
- * be that of a NAT, change, or lead to loopback here.
+ * be that of a NAT, change, or lead to loopback here. A node that keeps its address keeps `listen`.
  */
-export async function listenAddressFor({ host, port }: Address): Promise<Address> {
+export async function listenAddressFor(
+  { host, port }: Address,
+  { cluster }: Config,
+): Promise<Address> {
+  const isUnchanged = cluster?.isListenGiven && cluster.address === formatAddress({ host, port })
+  const given = isUnchanged ? parseAddress(cluster.listen) : undefined
+  if (given !== undefined) return given
   if (isLoopback(host)) return { host, port }
   const found = await addressesOf(host)
   const isOnlyIpv6 = found.length > 0 && found.every((address) => isIP(address) === 6)

@@ -1,18 +1,23 @@
 /** `aether cluster init`: makes a node the first member of a cluster that others can join. */
+
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { AetherError } from '../../base/fault.ts'
+import { isEnrolled } from '../../cluster/membership/enrollment.disk.ts'
 import { namesOf } from '../../cluster/peering.driver.ts'
 import { formatAddress, SECRET_BYTES_MIN } from '../../cluster/wire/index.ts'
+import { localDisk } from '../../storage/disk.ts'
 import { isLoopback } from '../access/guard.ts'
 import type { Config } from '../config/config.ts'
+import type { LocalNode } from '../config/systemd-unit.ts'
 import { addressesOf, listenAddressFor, parseAdvertised } from './addresses.ts'
 import { answerProbes, portTaken } from './ports.ts'
-import { SettingsFile, type SettingsTarget, type WrittenSettings } from './settings-file.ts'
+import { SettingsFile, type WrittenSettings } from './settings-file.ts'
 
-export type SetUpOptions = SettingsTarget & {
+export type SetUpOptions = LocalNode & {
+  readonly advertise: string | undefined
   readonly id: string | undefined
   readonly warn: (text: string) => void
 }
@@ -23,20 +28,37 @@ export type SetUp = WrittenSettings & {
   readonly address: string
 }
 
-/** Rejects with an AetherError or the system's error, and has written nothing then. */
+/**
+ * The new cluster gets a new secret, also over existing settings, so members of an earlier one can
+ * neither reach nor stop it. Rejects with an AetherError or the system's error, and has written
+ * nothing then.
+ */
 export async function initCluster(
-  options: SetUpOptions & { readonly advertise: string },
-): Promise<SetUp & { readonly hasData: boolean }> {
+  options: SetUpOptions,
+): Promise<SetUp & { readonly hasData: boolean; readonly hadCluster: boolean }> {
   const file = new SettingsFile(options)
-  const { cluster, self } = namesOf(undefined)
-  const { id = self } = options
-  const hasData = holdsData(file.config)
+  const { config } = file
+  const { cluster, self } = namesOf(config.cluster)
+  const { id = self, advertise = config.cluster?.address } = options
+  const hasData = holdsData(config)
+  const hadCluster = config.cluster !== undefined
+  if (hadCluster && (hasData || (await isEnrolled(localDisk, config.data)))) {
+    throw new AetherError(
+      'settings-refused',
+      `${file.path} has [cluster] already, for the node ${self}, and ${config.data} belongs to a cluster`,
+      'Start that node as usual. To found a new cluster, stop it and move that directory away.',
+    )
+  }
   if (hasData && id !== self) {
-    const message = `${file.config.data} holds the data of a single node, whose name is ${self}`
+    const message = `${config.data} holds the data of a single node, whose name is ${self}`
     throw new AetherError('settings-refused', message, 'Leave --id out.')
   }
-  const address = parseAdvertised(options.advertise, file.config)
-  const listen = await listenAddressFor(address)
+  if (advertise === undefined) {
+    const next = 'Name this machine: aether cluster init --advertise a.example.com'
+    throw new AetherError('settings-refused', 'the other nodes need the address of this one', next)
+  }
+  const address = parseAdvertised(advertise, config)
+  const listen = await listenAddressFor(address, config)
   const listener = await answerProbes(listen, '').catch((cause) => {
     throw portTaken(listen, cause)
   })
@@ -44,20 +66,20 @@ export async function initCluster(
   if ((await addressesOf(address.host)).length === 0) {
     options.warn(`the name ${address.host} is unknown on this machine; the other nodes need it`)
   }
-  const written = file.write({
+  const written = await file.write({
     cluster,
     id,
     address,
     listen,
-    members: new Map(),
+    enrollment: { kind: 'found' },
     hosts: isHostName(address.host) ? [address.host] : [],
     keys: { secret: newKey(), encryptionKey: newKey() },
   })
-  return { ...written, cluster, id, address: formatAddress(address), hasData }
+  return { ...written, cluster, id, address: formatAddress(address), hasData, hadCluster }
 }
 
 export function holdsData({ data }: Config): boolean {
-  return ['engine', 'consensus'].some((part) => existsSync(join(data, part)))
+  return ['engine', 'consensus/identity'].some((part) => existsSync(join(data, part)))
 }
 
 /** Whether clients can use `host` only if it is in the setting `hosts`. */

@@ -1,4 +1,5 @@
 /** A member's side of joining: makes invitations, serves their holders, and adds their nodes. */
+
 import { randomBytes } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { utf8 } from '../../base/bytes.ts'
@@ -8,6 +9,7 @@ import type { Job } from '../../base/jobs.ts'
 import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { CONTENDED, retryOnConflict } from '../../base/retry-on-conflict.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { errorMessage } from '../../base/text.ts'
 import type { Cluster } from '../../cluster/cluster.driver.ts'
 import { fingerprintOf } from '../../cluster/control/keyring.driver.ts'
@@ -15,6 +17,7 @@ import type { Report } from '../../cluster/index.ts'
 import { type InvitationListener, parseAddress } from '../../cluster/wire/index.ts'
 import type { ClusterConfig } from '../config/cluster-section.ts'
 import type { Config } from '../config/config.ts'
+import { settingDigestsOf, sharedSettingsOf } from '../config/shared-settings.ts'
 import { formatInvitation, INVITATION_BYTES } from './invitation.ts'
 import {
   INVITATION_MS,
@@ -28,6 +31,7 @@ import {
 import {
   Conversation,
   type JoinAnswer,
+  type JoinRefusal,
   JoinRequest,
   type Keys,
   type Offer,
@@ -165,6 +169,9 @@ export class Invitations implements InvitationListener {
 
   async #answer(running: Running, seed: string, request: JoinRequest): Promise<JoinAnswer> {
     const { cluster, audit } = running
+    const { config } = this.#options
+    const replaced = await this.#removePredecessor(running, seed, request)
+    if (!replaced.ok) return { refusal: replaced.error }
     const written = await this.#update(cluster, (list) =>
       redeem(list, seed, request, cluster.members.status().members),
     )
@@ -177,7 +184,30 @@ export class Invitations implements InvitationListener {
     const id = written.value.expected.at(-1)?.id ?? ''
     const subject = `keys to the invited node ${id} at ${request.address}`
     await audit.record({ by: 'aether', action: 'give', subject })
-    return { id, keys: keysOf(this.#options.config) }
+    const shared = { values: sharedSettingsOf(config), digests: settingDigestsOf(config) }
+    return { id, keys: keysOf(config), shared, isReplacement: replaced.value }
+  }
+
+  /**
+   * Removes the member whose name and address the guest has, unless that would lose data. Resolves
+   * with whether there was one.
+   */
+  async #removePredecessor(
+    { cluster, audit }: Running,
+    seed: string,
+    { id, address }: JoinRequest,
+  ): Promise<Result<boolean, JoinRefusal>> {
+    const member = cluster.members.status().members.find((it) => it.id === id)
+    const isInvited = this.#open().some((it) => it.seed === seed)
+    if (!isInvited || member?.address !== address || member.isConnected) return ok(false)
+    const removed = await cluster.members.remove(member.id)
+    if (!removed.ok) {
+      const message = `the member ${id} cannot be replaced now (${removed.error.kind})`
+      const next = `This explains it: aether cluster remove ${shellWord(member.id)}. The invitation is still good.`
+      return err({ message, next })
+    }
+    await audit.record({ by: 'aether', action: 'remove', subject: `node ${id}` })
+    return ok(true)
   }
 
   /** Runs on every member, since a new node may reach only some. One addition takes effect. */

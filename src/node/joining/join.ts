@@ -1,4 +1,5 @@
 /** `aether cluster join`: the invited machine's side of `messages.ts`. */
+
 import { randomUUID } from 'node:crypto'
 import type { Server } from 'node:net'
 import { hostname } from 'node:os'
@@ -6,6 +7,7 @@ import type { TLSSocket } from 'node:tls'
 import type * as z from 'zod'
 import { CLOCK_OFFSET_MAX_MS } from '../../base/deletion-clock.ts'
 import { AetherError } from '../../base/fault.ts'
+import type { NodeId } from '../../base/ids.ts'
 import { errorMessage, snakeCase } from '../../base/text.ts'
 import { fingerprintOf } from '../../cluster/control/keyring.driver.ts'
 import {
@@ -18,6 +20,7 @@ import { dialInvited } from '../../cluster/wire/secret-tls.tcp.ts'
 import { isLoopback } from '../access/guard.ts'
 import type { Config } from '../config/config.ts'
 import { defaultClusterPort, listenAddressFor, parseAdvertised } from './addresses.ts'
+import { settingsToCopy, settingWarnings } from './copied-settings.ts'
 import { holdsData, isHostName, type SetUp, type SetUpOptions } from './init.ts'
 import { type Invitation, parseInvitation } from './invitation.ts'
 import { INVITE_AGAIN } from './invitation-list.ts'
@@ -27,7 +30,6 @@ import { SettingsFile } from './settings-file.ts'
 
 export type JoinOptions = SetUpOptions & {
   readonly invitation: string
-  readonly advertise: string | undefined
   readonly version: string
   /** The ports at which the services of a node with these settings are reached by other nodes. */
   readonly servicePorts: (config: Config) => Promise<ReadonlyMap<number, string>>
@@ -36,9 +38,12 @@ export type JoinOptions = SetUpOptions & {
 export type Joined = SetUp & {
   /** The member that has answered. */
   readonly inviter: string
-  /** Whether the inviter was the only member, so that its settings name no other. */
+  /** Whether the inviter was the only member. */
   readonly isSecond: boolean
-  /** Its settings that this node does not have. */
+  /** Whether the member that this machine was before has been removed. */
+  readonly isReplacement: boolean
+  readonly copiedSettings: readonly string[]
+  /** The inviter's settings that this node does not have. */
   readonly missingSettings: readonly string[]
 }
 
@@ -61,39 +66,52 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   if (holdsData(config)) {
     throw refusal(
       `${config.data} holds the data of a node, and only an empty one can join`,
-      'Name an empty directory with --data. To let a node with data grow, run aether cluster init there.',
+      `Stop that node, and move the directory away. To let a node with data grow, run aether cluster init there instead. ${STILL_GOOD}`,
     )
   }
-  const { advertise } = options
+  const { advertise = config.cluster?.address } = options
   const advertised = advertise === undefined ? undefined : parseAdvertised(advertise, config)
   const services = await options.servicePorts(config)
   const socket = await connect(invitation)
   const conversation = new Conversation(socket)
   try {
     const offer = await receive(conversation, Offer)
-    checkOffer(offer, config, options)
+    checkOffer(offer, file, options)
     const candidates = advertised ? [advertised] : guessAddresses(invitation, socket, config)
     const [own] = await Promise.all([
-      checkOwnPorts({ conversation, offer, candidates, services, warn: options.warn }),
-      checkMembers(offer),
+      checkOwnPorts({ conversation, offer, candidates, config, services, warn: options.warn }),
+      checkMembers(offer, candidates),
     ])
     await checkHttpPort({
       host: file.has('host') ? config.host : own.listen.host,
       port: config.port,
     })
-    conversation.send({ address: formatAddress(own.address), id: options.id })
+    const address = formatAddress(own.address)
+    conversation.send({ address, id: options.id ?? config.cluster?.id })
     const answer = await receive(conversation, JoinAnswer)
     if ('refusal' in answer) throw refusal(answer.refusal.message, answer.refusal.next)
-    const { cluster, self: inviter, settings } = offer
-    const members = new Map(offer.members.map(({ id, address }) => [id, address]))
+    const { id, keys, shared, isReplacement = false } = answer
+    const { cluster, self: inviter } = offer
+    const others = offer.members.filter((member) => member.id !== id)
+    const contacts = others.map((member) => [member.id as NodeId, member.address] as const)
     const hosts = hostsFor(own.address, invitation, offer)
-    const written = file.write({ ...answer, ...own, cluster, members, hosts, proxy: offer.proxy })
-    const missingSettings = settings
-      .map(snakeCase)
-      .filter((name) => !OWN_SETTINGS.test(name) && !file.has(name))
-    const address = formatAddress(own.address)
-    const isSecond = members.size === 1
-    return { ...written, cluster, id: answer.id, address, inviter, isSecond, missingSettings }
+    const settings = settingsToCopy(offer, shared)
+    const enrollment = { kind: 'join', contacts } as const
+    const written = await file.write({ ...own, cluster, id, keys, hosts, settings, enrollment })
+    for (const warning of settingWarnings(file.read(), offer, shared)) options.warn(warning)
+    return {
+      ...written,
+      cluster,
+      id,
+      address,
+      inviter,
+      isSecond: offer.members.length === 1,
+      isReplacement,
+      copiedSettings: Object.keys(settings).filter((name) => !file.has(name)),
+      missingSettings: offer.settings
+        .map(snakeCase)
+        .filter((name) => !OWN_SETTINGS.test(name) && !(name in settings) && !file.has(name)),
+    }
   } finally {
     conversation.end()
   }
@@ -122,7 +140,8 @@ async function receive<T>(conversation: Conversation, schema: z.ZodType<T>): Pro
   throw refusal('the member has broken the connection off', next)
 }
 
-function checkOffer(offer: Offer, config: Config, { version, warn }: JoinOptions): void {
+function checkOffer(offer: Offer, file: SettingsFile, { version, warn }: JoinOptions): void {
+  const { config, hasReplaceableKey } = file
   const aheadMs = Date.now() - offer.clockMs
   if (Math.abs(aheadMs) > CLOCK_OFFSET_MAX_MS) {
     const offset = `${Math.round(Math.abs(aheadMs) / 1_000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'}`
@@ -132,7 +151,7 @@ function checkOffer(offer: Offer, config: Config, { version, warn }: JoinOptions
     )
   }
   const ownKey = config.encryptionKeys && fingerprintOf(config.encryptionKeys.current)
-  if (ownKey !== undefined && ownKey !== offer.encryptionKeyId) {
+  if (ownKey !== undefined && ownKey !== offer.encryptionKeyId && !hasReplaceableKey) {
     throw refusal(
       `the settings of this node have an encryption key that ${offer.self} does not have`,
       `Take it out: the node gets the keys of the cluster. ${STILL_GOOD}`,
@@ -157,14 +176,22 @@ type PortCheck = {
   readonly conversation: Conversation
   readonly offer: Offer
   readonly candidates: readonly Address[]
+  readonly config: Config
   readonly services: ReadonlyMap<number, string>
   readonly warn: (text: string) => void
 }
 
 /** Has the member connect to this machine, and resolves with the first address that it reaches. */
-async function checkOwnPorts({ conversation, offer, candidates, services, warn }: PortCheck) {
+async function checkOwnPorts({
+  conversation,
+  offer,
+  candidates,
+  config,
+  services,
+  warn,
+}: PortCheck) {
   const word = randomUUID()
-  const listen = await listenAddressFor(candidates.at(-1) ?? { host: '', port: 0 })
+  const listen = await listenAddressFor(candidates.at(-1) ?? { host: '', port: 0 }, config)
   const listeners: Server[] = []
   const servicePorts: number[] = []
   try {
@@ -218,8 +245,9 @@ async function checkHttpPort(address: Address): Promise<void> {
 }
 
 /** A member that is down proves nothing about the network. */
-async function checkMembers({ members, self }: Offer): Promise<void> {
-  const others = members.filter(({ id, isUp }) => isUp && id !== self)
+async function checkMembers({ members, self }: Offer, own: readonly Address[]): Promise<void> {
+  const isOwn = (address: string) => own.map(formatAddress).includes(address)
+  const others = members.filter(({ id, isUp, address }) => isUp && id !== self && !isOwn(address))
   const failures = await Promise.all(
     others.map(async ({ id, address }) => {
       const reason = await probe(address)

@@ -4,7 +4,7 @@
  *
  *     Offer                       member → guest   what the guest checks itself against
  *     ProbeRequest, ProbeResult   guest ⇄ member   the member connects to ports of the guest
- *     JoinRequest, JoinAnswer     guest ⇄ member   the guest gets its name and the keys
+ *     JoinRequest, JoinAnswer     guest ⇄ member   the guest gets its name, keys and shared settings
  */
 import { createInterface } from 'node:readline'
 import type { Duplex } from 'node:stream'
@@ -29,7 +29,7 @@ export const Offer = z.object({
   members: z.array(z.object({ id: Name, address: Address, isUp: z.boolean() })),
   /** The member's setting `hosts`. */
   hosts: z.array(z.string()),
-  /** Its settings `public_url` and `trusted_proxies`, which are the same on all nodes. */
+  /** Its settings `public_url` and `trusted_proxies`, for guests up to 0.5.0. */
   proxy: z.object({ publicUrl: z.string().optional(), trustedProxies: z.array(z.string()) }),
   /** The names of the other settings that the member was given. */
   settings: z.array(z.string()),
@@ -58,11 +58,24 @@ const Keys = z.object({
 })
 export type Keys = z.infer<typeof Keys>
 
+const SharedSettings = z.object({
+  values: z.record(z.string(), z.unknown()),
+  digests: z.array(z.object({ name: z.string(), digest: z.string() })),
+})
+export type SharedSettings = z.infer<typeof SharedSettings>
+
 const JoinRefusal = z.object({ message: z.string(), next: z.string() })
 export type JoinRefusal = z.infer<typeof JoinRefusal>
 
 export const JoinAnswer = z.union([
-  z.object({ id: Name, keys: Keys }),
+  z.object({
+    id: Name,
+    keys: Keys,
+    /** The settings that must agree on all nodes. Absent from members up to 0.5.0. */
+    shared: z.optional(SharedSettings),
+    /** Whether a member with this name and address was removed for the guest. */
+    isReplacement: z.optional(z.boolean()),
+  }),
   z.object({ refusal: JoinRefusal }),
 ])
 export type JoinAnswer = z.infer<typeof JoinAnswer>

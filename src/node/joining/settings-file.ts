@@ -1,29 +1,19 @@
-/** Writes the settings and keys with which a node becomes part of a cluster. */
-import {
-  accessSync,
-  chownSync,
-  constants,
-  existsSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs'
+/** Writes the settings, keys and enrollment with which a node becomes part of a cluster. */
+import { accessSync, constants, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { devNull } from 'node:os'
 import { dirname, join, parse, resolve, sep } from 'node:path'
 import { AetherError } from '../../base/fault.ts'
-import { TomlFile } from '../../base/toml.ts'
+import { formatToml, TomlFile } from '../../base/toml.ts'
+import { type Enrollment, enroll } from '../../cluster/membership/enrollment.disk.ts'
 import { type Address, formatAddress } from '../../cluster/wire/index.ts'
+import { isSameName } from '../../slice/index.ts'
+import { localDisk } from '../../storage/disk.ts'
 import { isLoopback } from '../access/guard.ts'
 import { type Config, readConfig } from '../config/config.ts'
-import { CONFIG_FILE, type Flags, type Variables } from '../config/given.ts'
-import type { Keys, Offer } from './messages.ts'
-
-export type SettingsTarget = {
-  readonly flags: Pick<Flags, 'config' | 'data' | 'port'>
-  readonly env: Variables
-  readonly cwd: string
-}
+import { asOwner, handOver, makeOwnedDirectory, type Owner, ownerOf } from '../config/file-owner.ts'
+import { isTable, type SettingValues } from '../config/shared-settings.ts'
+import { type LocalNode, settingsPathOf } from '../config/systemd-unit.ts'
+import type { Keys } from './messages.ts'
 
 /** A node's place in its cluster. */
 export type Place = {
@@ -31,42 +21,60 @@ export type Place = {
   readonly id: string
   readonly address: Address
   readonly listen: Address
-  /** The address of each other member by its id; none for the first node. */
-  readonly members: ReadonlyMap<string, string>
+  readonly enrollment: Enrollment
   /** The names under which clients reach the node, unless its settings have some. */
   readonly hosts: readonly string[]
   /** Copied from a member, unless the node's settings have them. */
-  readonly proxy?: Offer['proxy']
+  readonly settings?: SettingValues
   readonly keys: Keys
 }
 
 export type WrittenSettings = {
   readonly config: string
+  readonly data: string
   readonly keyFiles: readonly string[]
+  /** Whether the systemd unit runs this node. */
+  readonly isUnit: boolean
   /** Whether the node listened on loopback alone, and now takes requests from other machines. */
   readonly isOpened: boolean
 }
 
-type Settings = Readonly<Record<string, unknown>>
+type KeyFile = (name: string, key: string | undefined) => string | undefined
 
-/** The settings of a node that has no `[cluster]` yet. What its operator has written is kept. */
+/** The keys of `[cluster]` that `write` sets or removes. Others, such as `zone`, are kept. */
+const PLACE_KEYS = [
+  'name',
+  'id',
+  'advertise',
+  'listen',
+  'secret_file',
+  'previous_secret_file',
+  'join',
+  'auto_join',
+  'peers',
+]
+
+const ENCRYPTION_KEY_FILES = ['encryption_key_file', 'previous_encryption_key_file']
+
+/** The settings of a node that is to found or join a cluster. What its operator wrote is kept. */
 export class SettingsFile {
   readonly path: string
   /** With the flags and variables. */
   readonly config: Config
-  readonly #target: SettingsTarget
+  readonly #node: LocalNode
   readonly #before: Buffer | undefined
-  readonly #file: Pick<TomlFile, 'table' | 'text'>
+  readonly #file: Pick<TomlFile, 'table' | 'textWithout'>
+  readonly #owner: Owner | undefined
 
   /** Checks all that `write` needs. Throws an AetherError or the system's error. */
-  constructor(target: SettingsTarget) {
-    const { flags, env, cwd } = target
-    this.#target = target
-    this.path = resolve(cwd, flags.config ?? (env['AETHER_CONFIG'] || CONFIG_FILE))
+  constructor(node: LocalNode) {
+    this.#node = node
+    this.path = settingsPathOf(node)
     this.#before = existsSync(this.path) ? readFileSync(this.path) : undefined
-    this.config = this.#read(this.#before ? this.path : devNull)
+    this.config = this.read()
     const file = this.#before && TomlFile.read(this.#before)
-    this.#file = file?.ok ? file.value : { table: {}, text: '' }
+    this.#file = file?.ok ? file.value : { table: {}, textWithout: () => '' }
+    this.#owner = node.unitUser ?? ownerOf(this.config.data, dirname(this.path))
     this.#check()
   }
 
@@ -75,25 +83,47 @@ export class SettingsFile {
     return Object.keys(this.config.given.pick([name])).length > 0
   }
 
-  /** Changes nothing unless the node could start with the result. Throws as the constructor does. */
-  write(place: Place): WrittenSettings {
+  /** Whether the encryption key is that of an earlier membership, which a join replaces. */
+  get hasReplaceableKey(): boolean {
+    return this.config.cluster !== undefined && 'encryption_key_file' in this.#file.table
+  }
+
+  /** Reads the settings as they are now. */
+  read(): Config {
+    const path = existsSync(this.path) ? this.path : devNull
+    const config = readConfig({ ...this.#node.flags, config: path }, this.#node.env)
+    if (!config.ok) throw new AetherError('settings-refused', config.error.detail, '')
+    return config.value
+  }
+
+  /** Changes nothing unless the result is valid. Rejects as the constructor throws. */
+  async write(place: Place): Promise<WrittenSettings> {
     const made: string[] = []
     const keyFiles: string[] = []
-    const keyFile = (name: string, key: string | undefined) => {
+    const create = (path: string, content: string | Buffer) => {
+      writeFileSync(path, content, { mode: 0o600, flag: 'wx', flush: true })
+      made.push(path)
+      handOver(path, this.#owner)
+    }
+    const keyFile: KeyFile = (name, key) => {
       if (key === undefined) return undefined
       const content = Buffer.from(`${key}\n`, 'latin1')
       const path = pathFor(join(dirname(this.path), name), content)
-      if (!existsSync(path)) made.push(create(path, content))
+      if (!existsSync(path)) create(path, content)
       keyFiles.push(path)
       return path
     }
     const isOpened = !this.has('host') && !isLoopback(place.address.host)
     try {
       const text = this.#textFor(place, isOpened, keyFile)
-      if (this.#before === undefined) made.push(create(this.path, text))
-      else writeFileSync(this.path, text)
-      this.#read(this.path)
-      return { config: this.path, keyFiles, isOpened }
+      if (this.#before === undefined) create(this.path, text)
+      else writeFileSync(this.path, text, { flush: true })
+      const { data } = this.read()
+      // Last, since a waiting node starts as soon as it finds the enrollment.
+      makeOwnedDirectory(data, this.#owner)
+      await asOwner(ownerOf(data), () => enroll(localDisk, data, place.enrollment))
+      const isUnit = this.#node.unitUser !== undefined
+      return { config: this.path, data, keyFiles, isOpened, isUnit }
     } catch (cause) {
       for (const path of made) rmSync(path)
       if (this.#before !== undefined) writeFileSync(this.path, this.#before)
@@ -101,20 +131,13 @@ export class SettingsFile {
     }
   }
 
-  #read(path: string): Config {
-    const config = readConfig({ ...this.#target.flags, config: path }, this.#target.env)
-    if (!config.ok) throw new AetherError('settings-refused', config.error.detail, '')
-    return config.value
-  }
-
   #check(): void {
-    const { cluster, data } = this.config
-    if (cluster !== undefined) {
-      throw new AetherError(
-        'settings-refused',
-        `${this.path} has [cluster] already, for the node ${cluster.id}`,
-        'Start that node as usual. For another node, name other settings with --config.',
-      )
+    const { data } = this.config
+    const variables = PLACE_KEYS.map((key) => `AETHER_CLUSTER_${key.toUpperCase()}`)
+    const variable = variables.find((name) => this.#node.env[name])
+    if (variable !== undefined) {
+      const message = `${variable} would override what this command writes`
+      throw new AetherError('settings-refused', message, 'Remove that variable, also for the node.')
     }
     for (const [name, value] of Object.entries(this.#flags)) {
       const written = this.#file.table[name]
@@ -130,54 +153,75 @@ export class SettingsFile {
         'Name settings outside the data directory with --config.',
       )
     }
-    accessSync(dirname(this.path), constants.W_OK)
-    if (this.#before !== undefined) accessSync(this.path, constants.W_OK)
+    accessSync(dirname(this.path), constants.F_OK)
+    for (const path of [dirname(this.path), this.path, data]) checkWritable(path)
   }
 
-  get #flags(): Settings {
-    const { data, port } = this.#target.flags
+  get #flags(): SettingValues {
+    const { data, port } = this.#node.flags
     return { data: data && this.config.data, port }
   }
 
-  #unlessGiven(name: string, value: string | readonly string[] = []): Settings {
-    return this.has(name) || value.length === 0 ? {} : { [name]: value }
-  }
-
-  #textFor(
-    { cluster, id, address, listen, members, hosts, proxy, keys }: Place,
-    isOpened: boolean,
-    keyFile: (name: string, key: string | undefined) => string | undefined,
-  ): string {
+  #textFor(place: Place, isOpened: boolean, keyFile: KeyFile): string {
+    const { listen, hosts, keys, enrollment } = place
     const flags = Object.entries(this.#flags).filter(([name]) => !(name in this.#file.table))
+    const copied = Object.entries(place.settings ?? {}).filter(([name]) => !this.has(name))
+    const replacesKey = enrollment.kind === 'join' && this.hasReplaceableKey
     // In TOML a key after a section would belong to that section.
     const top = linesOf({
       ...Object.fromEntries(flags),
       host: isOpened ? listen.host : undefined,
-      ...this.#unlessGiven('hosts', hosts),
-      ...this.#unlessGiven('public_url', proxy?.publicUrl),
-      ...this.#unlessGiven('trusted_proxies', proxy?.trustedProxies),
-      ...(this.config.encryptionKeys === undefined && {
+      hosts: this.has('hosts') || hosts.length === 0 ? undefined : hosts,
+      ...Object.fromEntries(copied.filter(([, value]) => !isTable(value))),
+      ...((replacesKey || this.config.encryptionKeys === undefined) && {
         encryption_key_file: keyFile('encryption.key', keys.encryptionKey),
         previous_encryption_key_file: keyFile('previous.key', keys.previousEncryptionKey),
       }),
     })
-    const section = linesOf({
+    const replaced = ['cluster', ...(replacesKey ? ENCRYPTION_KEY_FILES : [])]
+    const own = this.#file.textWithout((key) => isAmong(replaced, key)).trim()
+    const sections = formatToml({
+      ...Object.fromEntries(copied.filter(([, value]) => isTable(value))),
+      cluster: this.#sectionFor(place, keyFile),
+    })
+    return `${[top, own, sections].filter((part) => part !== '').join('\n\n')}\n`
+  }
+
+  #sectionFor({ cluster, id, address, listen, keys }: Place, keyFile: KeyFile): SettingValues {
+    const [, before] =
+      Object.entries(this.#file.table).find(([key]) => isSameName(key, 'cluster')) ?? []
+    const kept = Object.entries(before ?? {}).filter(([key]) => !isAmong(PLACE_KEYS, key))
+    const advertise = formatAddress(address)
+    return {
       name: cluster,
       id,
+      advertise,
+      listen: formatAddress(listen) === advertise ? undefined : formatAddress(listen),
       secret_file: keyFile('cluster.secret', keys.secret),
       previous_secret_file: keyFile('previous.secret', keys.previousSecret),
-      listen: listen.host === address.host ? undefined : formatAddress(listen),
-      join: members.size > 0 || undefined,
-    })
-    const peers = linesOf(Object.fromEntries([...members, [id, formatAddress(address)]]))
-    const own = this.#file.text.trim()
-    const parts = [top, own, `[cluster]\n${section}`, `[cluster.peers]\n${peers}`]
-    return `${parts.filter((part) => part !== '').join('\n\n')}\n`
+      ...Object.fromEntries(kept),
+    }
+  }
+}
+
+function isAmong(names: readonly string[], key: string): boolean {
+  return names.some((name) => isSameName(name, key))
+}
+
+/** Checks the nearest existing parent of a path that is missing. */
+function checkWritable(path: string): void {
+  let existing = path
+  while (!existsSync(existing)) existing = dirname(existing)
+  try {
+    accessSync(existing, constants.W_OK)
+  } catch (cause) {
+    const next = 'Run this with sudo: the new files then belong to the user of the node.'
+    throw new AetherError('disk-failed', `this user cannot write to ${existing}`, next, cause)
   }
 }
 
 /** Texts, numbers and their lists are the same in JSON and in TOML. */
-function linesOf(settings: Settings): string {
+function linesOf(settings: SettingValues): string {
   return Object.entries(settings)
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name} = ${JSON.stringify(value)}`)
@@ -191,12 +235,4 @@ function pathFor(wanted: string, content: Buffer): string {
     const path = number === 1 ? wanted : join(dir, `${name}-${number}${ext}`)
     if (!existsSync(path) || readFileSync(path).equals(content)) return path
   }
-}
-
-/** What root makes belongs to the owner of the directory, who is the user that runs the node. */
-function create(path: string, content: string | Buffer): string {
-  writeFileSync(path, content, { mode: 0o600, flag: 'wx', flush: true })
-  const { uid, gid } = statSync(dirname(path))
-  if (process.getuid?.() === 0 && uid !== 0) chownSync(path, uid, gid)
-  return path
 }

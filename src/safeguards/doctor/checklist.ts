@@ -1,4 +1,5 @@
 import { checkClaims, checkStoppedCopies } from './claim-checks.ts'
+import { checkFounding, checkSharedSettings } from './cluster-checks.ts'
 import {
   checkBackup,
   checkBackupKey,
@@ -40,6 +41,8 @@ const CHECKLIST: Readonly<Record<string, Check>> = {
   backup: checkBackup,
   'backup-key': checkBackupKey,
   copies: checkCopies,
+  founding: checkFounding,
+  'shared-settings': checkSharedSettings,
   links: checkLinks,
   clocks: checkClocks,
   disks: checkDisks,

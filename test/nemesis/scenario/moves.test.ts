@@ -58,7 +58,7 @@ test(
       expect(drained.stdout).toBe(
         'n1 is drained and has left the cluster: it can be switched off.\n',
       )
-      await ended
+      expect((await ended).code).toBe(0)
       await arena.settle('n2')
 
       await arena.node('n2').kill()
@@ -102,7 +102,9 @@ test('two nodes that are lost at once are removed only by force, and the rest go
     for (const id of ['n1', 'n2']) {
       expect((await cluster(arena, 'n3', 'remove', id, '--force')).exitCode).toBe(0)
     }
-    expect((await cluster(arena, 'n3', 'status')).stdout).toMatch(/\d+ of 1024 LOST.*accept-loss/)
+    expect((await cluster(arena, 'n3', 'status')).stdout).toMatch(
+      /\d+ of 1024 WITHOUT A MAJORITY.*accept-loss/,
+    )
     expect((await cluster(arena, 'n3', 'accept-loss')).exitCode).toBe(0)
     const { members } = await arena.settle('n3')
     expect(members.map(({ replicas }) => replicas)).toEqual([1_024, 1_024, 1_024])

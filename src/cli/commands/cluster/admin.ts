@@ -6,6 +6,7 @@ import {
   removeMember,
   setReplicas,
 } from '../../../api-types/cluster.ts'
+import { weakness } from '../../../api-types/cluster-strength.ts'
 import { getUnreadable } from '../../../api-types/verify.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { callApi } from '../../../client/api.ts'
@@ -18,22 +19,26 @@ import { formatStatus } from './status.ts'
 /** The status stays on one screen. */
 const UNREADABLE_LINES = 20
 
+export type StatusFlags = { readonly check?: boolean }
+
 export type RemoveFlags = { readonly force?: boolean }
 
 /** `aether cluster status`: the members, as the asked node sees them. */
-export async function clusterStatus(session: Session): Outcome {
+export async function clusterStatus({ check }: StatusFlags, session: Session): Outcome {
   const status = await askStatus(session)
   if (!status.ok) return status
   const text = formatStatus(status.value)
+  const exitCode = check && weakness(status.value) !== undefined ? 1 : 0
   // Only administrators get the names; others see the numbers.
   const named = hasUnreadable(status.value)
     ? await callApi(session.server, getUnreadable)
     : undefined
-  if (!named?.ok) return ok({ data: status.value, text })
+  if (!named?.ok) return ok({ data: status.value, text, exitCode })
   const lines = describeUnreadable(named.value, UNREADABLE_LINES)
   return ok({
     data: { ...status.value, unreadable: named.value },
     text: [text, ...(lines.length > 0 ? ['', ...lines] : [])].join('\n'),
+    exitCode,
   })
 }
 

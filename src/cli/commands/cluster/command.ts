@@ -3,7 +3,7 @@ import { collect } from '../../input/collect.ts'
 import { withoutServer } from '../../input/global-options.ts'
 import { numberFlag } from '../../input/number-flag.ts'
 import type { Outcome, Session } from '../../session/session.ts'
-import type { RemoveFlags } from './admin.ts'
+import type { RemoveFlags, StatusFlags } from './admin.ts'
 import type { DrainFlags } from './drain.ts'
 import type { FormFlags } from './form.ts'
 import type { SetUpFlags } from './join.ts'
@@ -33,7 +33,10 @@ export function defineCluster(
   cluster
     .command('status')
     .description('show the members, waiting nodes and moves')
-    .action(() => run(async (session) => (await admin()).clusterStatus(session)))
+    .option('--check', 'exit with 1 below full strength')
+    .action((flags: StatusFlags) =>
+      run(async (session) => (await admin()).clusterStatus(flags, session)),
+    )
   cluster
     .command('rolling-restart')
     .description('restart one node after the other without an interruption')
@@ -97,9 +100,11 @@ function defineJoining(
   run: (work: (session: Session) => Outcome) => Promise<void>,
 ): void {
   const init = withoutServer(cluster.command('init'))
-    .description('write the settings and keys of the first node; a single node keeps its data')
-    .requiredOption('--advertise <host[:port]>', 'where the other nodes reach this one')
-    .action((flags: SetUpFlags & { advertise: string }) =>
+    .description(
+      'found a cluster on this machine, and write its settings; a single node keeps its data',
+    )
+    .option('--advertise <host[:port]>', 'where the other nodes reach this one (as before)')
+    .action((flags: SetUpFlags) =>
       run(async (session) => (await import('./join.ts')).clusterInit(flags, session)),
     )
   cluster
@@ -107,7 +112,9 @@ function defineJoining(
     .description('print the command with which one further node joins within an hour')
     .action(() => run(async (session) => (await import('./join.ts')).clusterInvite(session)))
   const join = withoutServer(cluster.command('join <invitation>'))
-    .description('check ports and clocks, get the keys, and write the settings of a further node')
+    .description(
+      'check ports and clocks, and write the keys and settings of a new or replaced node',
+    )
     .option('--advertise <host[:port]>', 'where the other nodes reach this one (found by trying)')
     .action((invitation: string, flags: SetUpFlags) =>
       run(async (session) => (await import('./join.ts')).clusterJoin(invitation, flags, session)),

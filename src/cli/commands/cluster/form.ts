@@ -1,5 +1,6 @@
 import type { NodeId } from '../../../base/ids.ts'
 import { err, ok } from '../../../base/result.ts'
+import { adoptUnit } from '../../../node/config/systemd-unit.ts'
 import { formWithout } from '../../../node/form.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { localFailure } from './local-failure.ts'
@@ -13,7 +14,9 @@ export type FormFlags = {
 /** `aether cluster form`: lets the founders that wait begin a new cluster without the named ones. */
 export async function clusterForm({ without, ...flags }: FormFlags, session: Session): Outcome {
   try {
-    const self = await formWithout(without as NodeId[], flags, session.environment.env)
+    const { env, cwd } = session.environment
+    const node = adoptUnit({ flags, env, cwd })
+    const self = await formWithout(without as NodeId[], node.flags, node.env)
     const absent = without.join(' and ')
     const text = `${self} and the other founders no longer wait for ${absent}, which can start later with an empty data directory.`
     return ok({ data: { self, without }, text })

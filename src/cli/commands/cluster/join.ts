@@ -6,6 +6,7 @@ import { callApi } from '../../../client/api.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { CONFIG_FILE } from '../../../node/config/given.ts'
+import { adoptUnit } from '../../../node/config/systemd-unit.ts'
 import { initCluster, type SetUp, type SetUpOptions } from '../../../node/joining/init.ts'
 import { joinCluster } from '../../../node/joining/join.ts'
 import { VERSION } from '../../../node/program-version.ts'
@@ -22,11 +23,12 @@ export type SetUpFlags = SetUpOptions['flags'] & {
 }
 
 /** `aether cluster init`: writes the settings and keys of the first node. */
-export function clusterInit(flags: SetUpFlags & { advertise: string }, session: Session): Outcome {
+export function clusterInit(flags: SetUpFlags, session: Session): Outcome {
   return setUp(flags, session, async (options) => {
-    const done = await initCluster({ ...options, advertise: flags.advertise })
+    const done = await initCluster(options)
     const lines = [
       `This node is ${done.id} at ${done.address}${done.hasData ? ', and keeps its data' : ''}.`,
+      ...(done.hadCluster ? [NEW_CLUSTER] : []),
       ...describeFiles(done),
       'Keep a copy of the keys on another machine.',
       '',
@@ -52,30 +54,36 @@ export function clusterJoin(invitation: string, flags: SetUpFlags, session: Sess
     const done = await joinCluster({
       ...options,
       invitation,
-      advertise: flags.advertise,
       version: VERSION,
       servicePorts: (config) => peerPortsOf(config, BUNDLED_SLICES),
     })
-    const { id, address, inviter, isSecond, missingSettings } = done
+    const { id, address, inviter, copiedSettings, missingSettings } = done
     const missing = `${inviter} also has these settings, which are not copied: ${missingSettings.join(', ')}.`
-    const peer = `Then add it to [cluster.peers] of ${inviter}, which would otherwise begin a new cluster after losing its disk: ${id} = "${address}"`
     const lines = [
       `This node is ${id} at ${address}. It and ${inviter} reach each other, and their clocks agree.`,
+      ...(done.isReplacement
+        ? [`It replaces the member ${id}, whose old disk cannot return.`]
+        : []),
       ...describeFiles(done),
+      ...(copiedSettings.length > 0
+        ? [`Copied from ${inviter}: ${copiedSettings.join(', ')}`]
+        : []),
       ...(missingSettings.length > 0 ? [plain(missing)] : []),
       '',
       `Start it as usual, and it is a member: ${startOf(done, session)}`,
-      ...(isSecond ? [plain(peer)] : []),
     ]
     return { data: done, text: lines.join('\n') }
   })
 }
 
+const NEW_CLUSTER =
+  'It founds a new, empty cluster with a new secret. Nodes of the earlier cluster have to join again.'
+
 const INVITED =
   'Run this on the new machine. It is good once and for an hour, and gives the keys of the cluster:'
 
 async function setUp(
-  { id, advertise: _advertise, ...flags }: SetUpFlags,
+  { id, advertise, ...flags }: SetUpFlags,
   session: Session,
   work: (options: SetUpOptions) => Promise<{ data: object; text: string }>,
 ): Outcome {
@@ -85,18 +93,25 @@ async function setUp(
   }
   const { env, cwd } = session.environment
   try {
-    return ok(await work({ flags, env, cwd, id, warn: (text) => warn(session, text) }))
+    const node = adoptUnit({ flags, env, cwd })
+    return ok(await work({ ...node, id, advertise, warn: (text) => warn(session, text) }))
   } catch (error) {
     return err(localFailure(error))
   }
 }
 
-function describeFiles({ config, keyFiles, isOpened }: SetUp): string[] {
+function describeFiles({ config, data, keyFiles, isOpened }: SetUp): string[] {
   const opened = 'It listens for other machines too, so every request needs a token.'
-  return [`Settings: ${config}`, `Keys: ${keyFiles.join(', ')}`, ...(isOpened ? [opened] : [])]
+  return [
+    `Settings: ${config}`,
+    `Data: ${data}`,
+    `Keys: ${keyFiles.join(', ')}`,
+    ...(isOpened ? [opened] : []),
+  ]
 }
 
-function startOf({ config }: SetUp, { environment }: Session): string {
+function startOf({ config, isUnit }: SetUp, { environment }: Session): string {
+  if (isUnit) return 'systemctl start aether'
   if (config === join(environment.cwd, CONFIG_FILE)) return 'aether start'
   return `aether start --config ${shellWord(config)}`
 }

@@ -1,5 +1,6 @@
 import { err, ok } from '../../../base/result.ts'
 import { refused } from '../../../client/failure.ts'
+import { adoptUnit } from '../../../node/config/systemd-unit.ts'
 import type { RecoveryPlan } from '../../../node/index.ts'
 import { recoverNode } from '../../../node/recover.ts'
 import type { Outcome, Session } from '../../session/session.ts'
@@ -14,14 +15,18 @@ export type RecoverFlags = {
 /** `aether cluster recover`: says what may be missing, and changes nothing unless confirmed. */
 export async function clusterRecover(given: RecoverFlags, session: Session): Outcome {
   const { othersAreOff: areOthersOff = false, ...flags } = given
-  const { env, stdout } = session.environment
+  const { env, cwd, stdout } = session.environment
   let plan: RecoveryPlan | undefined
   const onPlan = (found: RecoveryPlan) => {
     plan = found
     if (!session.json) stdout.write(`${describe(found).join('\n')}\n\n`)
   }
   try {
-    const isRecovered = await recoverNode({ flags, env, areOthersOff, onPlan })
+    const isRecovered = await recoverNode({
+      ...adoptUnit({ flags, env, cwd }),
+      areOthersOff,
+      onPlan,
+    })
     const data = { ...plan, isRecovered }
     if (isRecovered) return ok({ data, text: RECOVERED })
     const next = 'If the other members are off and will stay off, add --others-are-off.'
@@ -50,4 +55,4 @@ function describe(plan: RecoveryPlan): string[] {
 }
 
 const RECOVERED =
-  'Recovered. Start the node as before. Then add nodes with empty data directories: aether cluster add <node>'
+  'Recovered. Start the node as before. Then add nodes with empty data directories: aether cluster invite'

@@ -68,6 +68,20 @@ const STATUS = {
   },
 }
 
+test.each([
+  [{ withoutMajority: 9 }, '9 of 1024 WITHOUT A MAJORITY, table version 7; requests for them get'],
+  [{ withoutMajority: 9, stranded: 9 }, 'since a removal, but with a copy on a member'],
+])('status --check fails for the partitions %j, and calls none lost', async (counts, words) => {
+  const { run } = await answering(200, {
+    ...STATUS,
+    partitions: { ...STATUS.partitions, ...counts },
+  })
+  const { exitCode, stdout } = await run(['status', '--check'])
+  expect(exitCode).toBe(1)
+  expect(stdout).toContain(words)
+  expect(stdout).not.toContain('LOST')
+})
+
 test('status shows the members in a table', async () => {
   vi.useFakeTimers({ toFake: ['Date'], now: NOW_MS })
   onTestFinished(() => void vi.useRealTimers())

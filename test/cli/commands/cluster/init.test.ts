@@ -13,10 +13,10 @@ async function machine(settings?: string | Buffer) {
   if (settings !== undefined) writeFileSync(path, settings)
   const port = await freePort()
   // The default is below the directory of this process, where npm start may have left data.
-  const env = settings === undefined ? { AETHER_DATA: join(cwd, 'data') } : {}
+  const env = { AETHER_DATA: join(cwd, 'data') }
   const init = (...flags: string[]) =>
     aether(['cluster', 'init', '--advertise', `127.0.0.1:${port}`, ...flags], { cwd, env })
-  return { cwd, path, port, init, config: () => readConfig({ config: path }, {}).value }
+  return { cwd, env, path, port, init, config: () => readConfig({ config: path }, {}).value }
 }
 
 test('init writes settings with which a node starts, and keys that others cannot read', async () => {
@@ -26,7 +26,7 @@ test('init writes settings with which a node starts, and keys that others cannot
   expect(ran.stdout).toContain('Start it as usual: aether start\n')
   expect(config()).toMatchObject({
     host: '127.0.0.1',
-    cluster: { id: 'node-1', address: `127.0.0.1:${port}`, join: false },
+    cluster: { id: 'node-1', address: `127.0.0.1:${port}`, needsEnrollment: true },
   })
   expect(config().encryptionKeys.current).toHaveLength(64)
   for (const key of ['cluster.secret', 'encryption.key']) {
@@ -50,6 +50,22 @@ test('a second init changes nothing', async () => {
   const before = readFileSync(path, 'utf8')
   expect((await init()).stderr).toContain('has [cluster] already, for the node node-1')
   expect(readFileSync(path, 'utf8')).toBe(before)
+})
+
+test('init over the settings of a lost cluster keeps them, with a new secret and no peers', async () => {
+  const { cwd, env, path, port, config } = await machine()
+  const secret = 's'.repeat(32)
+  writeFileSync(join(cwd, 'cluster.secret'), secret)
+  const section = 'id = "n2"\nzone = "east"\njoin = true\nsecret_file = "cluster.secret"'
+  const peers = `[cluster.peers]\nn1 = "127.0.0.1:1"\nn2 = "127.0.0.1:${port}"`
+  writeFileSync(path, `offline = true\n[cluster]\n${section}\n[routing]\nport = 9001\n${peers}`)
+  const ran = await aether(['cluster', 'init'], { cwd, env })
+  expect(ran.stdout, ran.stderr).toContain('a new, empty cluster')
+  const { cluster, given } = config()
+  expect(cluster).toMatchObject({ id: 'n2', zone: 'east', needsEnrollment: true })
+  expect([...cluster.peers]).toEqual([['n2', `127.0.0.1:${port}`]])
+  expect(`${cluster.secret}`).not.toBe(secret)
+  expect(given.all()).toMatchObject({ offline: true, routing: { port: 9001 } })
 })
 
 test.each([

@@ -24,7 +24,7 @@ async function machine(id: string) {
   return { directory, node, cluster, ask, start }
 }
 
-test('a single node with data grows to three by invitations', { tags: ['ci'] }, async () => {
+test('a single node with data grows to three, and is replaced', { tags: ['ci'] }, async () => {
   const [a, b, c] = [await machine('a'), await machine('b'), await machine('c')]
   a.node.runAlone()
   await a.start()
@@ -33,7 +33,11 @@ test('a single node with data grows to three by invitations', { tags: ['ci'] }, 
   expect((await sendRequest(a.node.origin + FILE, { method: 'PUT', body: 'hi' })).status).toBe(201)
   expect((await a.ask('invite')).stderr).toContain('aether cluster init')
   const proxy = 'public_url = "https://repo.test"\ntrusted_proxies = ["10.0.0.0/8"]\n'
-  appendFileSync(a.node.config, proxy)
+  const rules = 'private_groups = ["com.secret"]\nrealm = "ours"\n'
+  appendFileSync(
+    a.node.config,
+    `${proxy + rules}[repositories.extra]\ntype = "hosted"\nversions = "any"\n`,
+  )
   expect((await a.cluster('init', '--advertise', '127.0.0.1')).stdout).toContain('keeps its data')
   await a.node.stop()
   await a.start()
@@ -57,11 +61,15 @@ test('a single node with data grows to three by invitations', { tags: ['ci'] }, 
 
   const joined = await b.cluster('join', first)
   expect(joined).toMatchObject({ exitCode: 0, stderr: '' })
-  expect(joined.stdout).toContain('add it to [cluster.peers] of node-1')
+  expect(joined.stdout).toContain('Copied from node-1: private_groups, repositories, realm')
   expect(readFileSync(b.node.config, 'utf8')).toContain(proxy)
   expect((await c.cluster('join', first)).stderr).toContain('it was used')
   await b.start()
-  expect(await c.cluster('join', await invite(b), '--id', 'c')).toMatchObject({ exitCode: 0 })
+  appendFileSync(c.node.config, 'realm = "other"\n')
+  expect(await c.cluster('join', await invite(b), '--id', 'c')).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('realm differs from node-2, and was kept'),
+  })
   await c.start()
 
   const voters = async () =>
@@ -72,11 +80,21 @@ test('a single node with data grows to three by invitations', { tags: ['ci'] }, 
   const headers = { Authorization: `Bearer ${env['AETHER_TOKEN']}` }
   expect((await sendRequest(c.node.origin + FILE, { headers })).body).toBe('hi')
   expect((await c.ask('status')).stdout).toContain('encryption: on')
+  expect((await c.ask('status')).stdout.match(/^settings: .*/gm)).toEqual([
+    'settings: realm differs: one value on c, another on node-1 and node-2',
+  ])
+  const check = async () => (await b.ask('status', '--check')).exitCode
+  await expect.poll(check, { timeout: 120_000, interval: 500 }).toBe(0)
 
-  // Its settings name no other node, so with an empty disk it begins a cluster of its own.
   await a.node.kill()
   rmSync(a.node.data, { recursive: true })
   a.node.launch()
-  expect((await a.node.ends()).code).toBe(1)
-  expect(a.node.logTail()).toContain('aether cluster remove node-1')
+  await expect.poll(() => a.node.logTail(), { timeout: 60_000 }).toContain('belongs to no cluster')
+  expect(await check()).toBe(1)
+  // The others have to take over its partitions first.
+  const invitation = await invite(b)
+  const replace = async () => (await a.cluster('join', invitation)).stdout
+  await expect.poll(replace, { interval: 1_000 }).toContain('It replaces the member node-1')
+  await expect.poll(check, { timeout: 120_000, interval: 500 }).toBe(0)
+  expect((await sendRequest(a.node.origin + FILE, { headers })).body).toBe('hi')
 })

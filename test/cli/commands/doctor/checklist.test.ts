@@ -122,3 +122,16 @@ test('a clock that differs is a problem, and one that is unknown is not checked'
     'not-checked: n3: down, slow or of an older version',
   ])
 })
+
+test('names a node that would found a second cluster, and a setting that differs', () => {
+  const members = ['n1', 'n2'].map((id) => ({ id, address: `${id}:8090` }))
+  const settingDifferences = [{ setting: 'offline', groups: [['n1'], ['n2']] }]
+  const cluster = ok({ members, settingDifferences })
+  const answers = { ...nodes({ foundsAlone: true }, { foundsAlone: false }), cluster }
+  expect(findings('founding', answers)).toEqual([
+    'problem: n1: with an empty data directory, its settings would found a second cluster',
+  ])
+  expect(findings('shared-settings', answers)).toEqual([
+    'problem: offline differs: one value on n1, another on n2',
+  ])
+})

@@ -1,0 +1,87 @@
+/** The settings that are rules of the whole cluster, and so must agree on all nodes. */
+import { hex, utf8 } from '../../base/bytes.ts'
+import { sha256 } from '../../base/hash.ts'
+import { parseBytes } from '../../base/quantity.ts'
+import { compareText, snakeCase, splitList } from '../../base/text.ts'
+import type { SettingDigest } from '../../cluster/wire/index.ts'
+import { isSameName } from '../../slice/index.ts'
+import type { Config } from './config.ts'
+
+export type SettingValues = Readonly<Record<string, unknown>>
+
+/**
+ * For each setting, the part that must agree, in a form that does not depend on its spelling. The
+ * repository parses its own settings, so those are taken as they were given.
+ */
+const SHARED: Readonly<Record<string, (config: Config, given: unknown) => unknown>> = {
+  private_groups: (_, given) => splitList(`${given ?? ''}`).sort(),
+  offline: (_, given) => `${given}`.toLowerCase() === 'true',
+  upload_bytes_max: (_, given) => given && parseBytes(`${given}`),
+  repositories: (_, given) => given,
+  anonymous_read: ({ anonymousRead }) => anonymousRead,
+  realm: ({ realm }) => realm,
+  public_url: ({ publicUrl }) => publicUrl,
+  path_prefix: ({ pathPrefix }) => pathPrefix,
+  trusted_proxies: ({ trustedProxies }) => trustedProxies.toSorted(),
+  sign_in: (_, given) => given,
+  storage: ({ storage }) => storage && [storage.s3, storage.moveBack],
+  mirror: (_, given) => given,
+}
+
+/** Keys within those settings that name a file, whose path may differ between nodes. */
+const FILE_KEYS = [
+  'password_file',
+  'certificate_authority',
+  'client_secret_file',
+  'bind_password_file',
+  'signing_key',
+]
+
+/** Enough to tell values apart, and short enough for every heartbeat. */
+const DIGEST_BYTES = 4
+
+export function isShared(name: string): boolean {
+  return Object.keys(SHARED).some((shared) => isSameName(shared, name))
+}
+
+/** Returns the shared settings that this node was given. */
+export function sharedSettingsOf(config: Config): SettingValues {
+  const entries = Object.keys(SHARED).map((name) => [name, givenValue(config, name)] as const)
+  return Object.fromEntries(entries.filter(([, value]) => value !== undefined))
+}
+
+/** Returns a digest of every shared setting. Nodes of different versions compare them. */
+export function settingDigestsOf(config: Config): SettingDigest[] {
+  return Object.entries(SHARED).map(([name, valueIn]) => {
+    const value = JSON.stringify(canonical(valueIn(config, givenValue(config, name)) ?? {}))
+    return { name, digest: hex(sha256(utf8(value)).subarray(0, DIGEST_BYTES)) }
+  })
+}
+
+/** Lists the files that the settings name, each with its key, such as `mirror.signing_key`. */
+export function filesNamedIn(settings: SettingValues): { key: string; path: string }[] {
+  return Object.entries(settings).flatMap(([key, value]) => {
+    if (typeof value === 'string' && isFileKey(key)) return { key, path: value }
+    const inner = isTable(value) ? filesNamedIn(value) : []
+    return inner.map((file) => ({ key: `${key}.${file.key}`, path: file.path }))
+  })
+}
+
+export function isTable(value: unknown): value is SettingValues {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+function givenValue({ given }: Config, name: string): unknown {
+  return Object.values(given.pick([name]))[0]
+}
+
+function isFileKey(key: string): boolean {
+  return FILE_KEYS.some((name) => isSameName(name, key))
+}
+
+function canonical(value: unknown): unknown {
+  if (!isTable(value)) return Array.isArray(value) ? value.map(canonical) : `${value}`
+  return Object.entries(value)
+    .map(([key, inner]) => [snakeCase(key), isFileKey(key) ? '' : canonical(inner)] as const)
+    .sort(([a], [b]) => compareText(a, b))
+}

@@ -1,0 +1,25 @@
+/** Whether the settings of the nodes make one cluster, also after the loss of a disk. */
+import { describeSettingDifferences } from '../../api-types/member-causes.ts'
+import type { Facts } from './facts.ts'
+import { type Finding, OLD_SERVER, onEachNode, orGood, problem, THEN_RESTART } from './finding.ts'
+
+export function checkFounding(facts: Facts): Finding[] {
+  const members = facts.cluster.ok ? facts.cluster.value.members : []
+  if (members.length < 2) return []
+  const findings = onEachNode(facts, ({ node, foundsAlone }) => {
+    if (foundsAlone === undefined) return OLD_SERVER
+    if (!foundsAlone) return []
+    const address = members.find(({ id }) => id === node)?.address
+    return problem(
+      'with an empty data directory, its settings would found a second cluster',
+      `add advertise = "${address}" to its [cluster], without auto_join, ${THEN_RESTART}`,
+    )
+  })
+  return orGood(findings, 'no node would found a second cluster after losing its disk')
+}
+
+export function checkSharedSettings({ cluster }: Facts): Finding[] {
+  const next = `make it the same on all nodes, ${THEN_RESTART}`
+  const differences = cluster.ok ? describeSettingDifferences(cluster.value) : []
+  return differences.map((difference) => problem(difference, next))
+}
