@@ -58,8 +58,8 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
   mutant(
     'leave a broken version running',
     ROLLBACK,
-    'return { desired: restored, good, state, failure: found, failed: known, scaled }',
-    "return { desired, good, state: 'failed', failure: found, failed: known, scaled }",
+    'desired: restored, failure: found',
+    "state: 'failed', failure: found",
   ),
   mutant(
     'fall silent too late for singletons',

@@ -12,6 +12,7 @@ import {
   sliceOf,
   versionsIn,
 } from '../state/records.ts'
+import { revisionsInUse } from '../state/revisions.ts'
 
 /** One instance that this node is to run. */
 export type Task = {
@@ -58,8 +59,9 @@ export function tasksOf(node: NodeId, records: Records): Plan {
 }
 
 /** The services that blueprints need, or that have yet to delete the data of one. */
-export function requiredBy({ blueprints, cleanups }: Records): ReadonlySet<string> {
-  const versions = [...blueprints.values()].flatMap(({ record }) => versionsIn(record))
+export function requiredBy(records: Records): ReadonlySet<string> {
+  const { blueprints, cleanups } = records
+  const versions = [...blueprints.keys()].flatMap((name) => revisionsInUse(name, records))
   return new Set([
     ...versions.flatMap(({ requires }) => requires.map(({ service }) => service)),
     ...[...cleanups.values()].flatMap(({ record }) => record.services),

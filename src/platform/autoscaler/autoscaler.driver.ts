@@ -8,6 +8,7 @@ import type { Report } from '../../cluster/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
 import type { Autoscaling } from '../blueprint/index.ts'
+import { canarySlices } from '../deployments/canary.ts'
 import { isLeader } from '../scheduler/leader.ts'
 import type { Placer } from '../scheduler/placer.ts'
 import { placerOf, wantedOf } from '../scheduler/scheduler.ts'
@@ -23,7 +24,7 @@ import {
 import type { NodeLoad } from '../state/report.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { type Loads, type Sample, sampleOf } from './sample.ts'
-import { scaledSlices, withDecision } from './scaled.ts'
+import { namesOf, scaledSlices, withDecision } from './scaled.ts'
 import { coolDownMsOf, decideScale, isLackOfMemory, withSample } from './scaling-policy.ts'
 
 export type AutoscalerOptions = {
@@ -123,12 +124,17 @@ export class Autoscaler {
   #samplesOf(candidate: Candidate, loads: Loads): readonly Sample[] {
     const { state, statusReports } = this.#options
     const { slice, autoscaling } = candidate
-    const blueprint = candidate.blueprint.record.desired.name
+    const { record } = candidate.blueprint
+    const blueprint = record.desired.name
+    // The count has to carry the whole load, whether the canary is promoted or ended.
+    const names = namesOf(slice.name, record.desired, record.canary?.version)
+    const serving = [slice, ...canarySlices(record).filter(({ name }) => names.includes(name))]
     const nodes = statusReports.nodes()
     const instances = (state.records.assignments.get(blueprint)?.record.instances ?? [])
-      .filter((it) => it.slice === slice.name && it.build === slice.build && !it.isLeaving)
+      .filter((it) => serving.some(({ build }) => build === it.build) && !it.isLeaving)
       .map(({ id, node }) => ({ id, node, health: nodes.get(node)?.statuses.get(id) }))
-    const observed = { blueprint, autoscaling, desired: slice.instances, instances }
+    const desired = serving.reduce((sum, it) => sum + it.instances, 0)
+    const observed = { blueprint, autoscaling, desired, instances }
     const sample = sampleOf(observed, loads, this.#clock.nowMs())
     if (sample === undefined) return []
     return withSample(this.#samples.get(samplesKey(candidate)) ?? [], sample, autoscaling)

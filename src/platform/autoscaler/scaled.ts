@@ -1,6 +1,7 @@
 /** How the autoscaler's numbers in a blueprint's record apply to the slices of its versions. */
 
 import type { BlueprintRecord, DeployedSlice, Deployment, Scaled } from '../state/records.ts'
+import { successorOf } from '../state/revisions.ts'
 
 /** The slices with the desired number of instances: the autoscaler's, within each one's range. */
 export function scaledSlices(
@@ -24,7 +25,15 @@ export function carriedOver(
   const versions = [record.desired, next]
   if (!versions.some(({ slices }) => slices.some((it) => it.autoscaling))) return undefined
   const current = scaledSlices(record.desired.slices, record.scaled)
-  const slices = current.map(({ name, instances }) => ({ name, instances }))
+  const counts = current.flatMap(({ name, instances }) =>
+    namesOf(name, record.desired, next).map((it) => ({ name: it, instances })),
+  )
+  // The rollout may yet fail, and return to a slice that the desired version no longer has.
+  const ofGood = (record.scaled?.slices ?? []).filter(
+    ({ name }) =>
+      record.good?.slices.some((it) => it.name === name) && counts.every((it) => it.name !== name),
+  )
+  const slices = [...counts, ...ofGood]
   return { slices, decisions: record.scaled?.decisions ?? [] }
 }
 
@@ -34,12 +43,23 @@ export function withDecision(
   decision: Scaled['decisions'][number],
 ): BlueprintRecord {
   const { slices = [], decisions = [] } = record.scaled ?? {}
-  const others = slices.filter(({ name }) => name !== decision.slice)
+  const names = namesOf(decision.slice, record.desired, record.canary?.version)
+  const others = slices.filter(({ name }) => !names.includes(name))
   const scaled = {
-    slices: [...others, { name: decision.slice, instances: decision.to }],
+    slices: [...others, ...names.map((name) => ({ name, instances: decision.to }))],
     decisions: [...decisions, decision].slice(-DECISIONS_KEPT),
   }
   return { ...record, scaled }
+}
+
+/** Returns the name of a slice, and its name in the next version if that renames it. */
+export function namesOf(
+  slice: string,
+  current: Deployment,
+  next: Deployment | undefined,
+): readonly string[] {
+  const successor = next && successorOf(slice, current, next)
+  return successor === undefined || successor === slice ? [slice] : [slice, successor]
 }
 
 /** Some 250 bytes each, in a value of the control state that also has two versions. */

@@ -201,7 +201,7 @@ export class PlatformCalls {
     const found = this.#names.findService(name, caller)
     const targetOf = found && this.#options.perBlueprint(found.service)
     if (found === undefined || targetOf === undefined) return undefined
-    const blueprint = blueprintOfCall({ ...found, caller }, this.#view.records.blueprints)
+    const blueprint = blueprintOfCall({ ...found, caller }, this.#view.records)
     if (!blueprint.ok) return { ...blueprint, mayRepeat: true }
     return { method, groups: [[targetOf(blueprint.value)]] }
   }

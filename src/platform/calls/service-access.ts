@@ -1,7 +1,8 @@
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { CallFailure } from '../../slice/calls/index.ts'
-import { type Records, versionsIn } from '../state/records.ts'
+import type { Records } from '../state/records.ts'
+import { revisionsInUse } from '../state/revisions.ts'
 
 export type ServiceCall = {
   readonly service: string
@@ -14,14 +15,14 @@ export type ServiceCall = {
 /** Decides whose data a call works on. Invariant: an instance reaches only its own blueprint's. */
 export function blueprintOfCall(
   { service, named, caller }: ServiceCall,
-  blueprints: Records['blueprints'],
+  records: Pick<Records, 'blueprints' | 'assignments'>,
 ): Result<string, CallFailure> {
   if (caller !== undefined && (named ?? caller) !== caller) {
     const detail = `${caller} can use only its own data in ${service}: call '${service}'`
     return err({ kind: 'forbidden', detail })
   }
-  const clients = [...blueprints].flatMap(([name, { record }]) => {
-    const required = versionsIn(record).flatMap(({ requires }) => requires)
+  const clients = [...records.blueprints.keys()].flatMap((name) => {
+    const required = revisionsInUse(name, records).flatMap(({ requires }) => requires)
     return required.some((it) => it.service === service) ? name : []
   })
   const blueprint = caller ?? named
@@ -31,7 +32,7 @@ export function blueprintOfCall(
     const detail = `name the blueprint whose data to use: ${usage}. ${service} is required by ${clients.join(', ') || 'no blueprint'}`
     return err({ kind: 'refused-input', detail })
   }
-  if (!blueprints.has(blueprint)) {
+  if (!records.blueprints.has(blueprint)) {
     return err({ kind: 'unknown', detail: `there is no blueprint '${blueprint}'` })
   }
   const detail = `${blueprint} does not require ${service}: add "${service}" to requires in its [blueprint]`

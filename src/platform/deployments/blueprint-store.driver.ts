@@ -71,7 +71,7 @@ export class BlueprintStore {
         preconditions.push({ key: INSTANCE_KEY, revision: 'absent' })
       }
       if (after !== undefined && claimsIn(after) !== claimsIn(found?.record)) {
-        const [taken] = takenRoutes(after.desired, read.value)
+        const [taken] = takenRoutes(after.canary?.version ?? after.desired, read.value)
         if (taken !== undefined) return err({ kind: 'conflict', detail: taken.detail })
         operations.push({ kind: 'put', key: ROUTE_OWNERS, value: encodeRecord({}) })
         preconditions.push({ key: ROUTE_OWNERS, revision: read.value.routeOwners ?? 'absent' })
@@ -102,7 +102,7 @@ function stillCleaning(name: string, { services }: CleanupRecord): PlatformRefus
 function claimsIn(record: BlueprintRecord | undefined): string {
   const { desired, canary } = record ?? {}
   const names = [desired, canary?.version].map((it) => it?.slices.map(({ name }) => name))
-  return JSON.stringify([desired?.routes, desired?.environment, names])
+  return JSON.stringify([desired?.routes, canary?.version.routes, desired?.environment, names])
 }
 
 const CONTENDED: PlatformRefusal = {

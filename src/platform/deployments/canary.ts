@@ -2,6 +2,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { carriedOver, scaledSlices } from '../autoscaler/scaled.ts'
 import type { PlatformRefusal } from '../refusal.ts'
 import type { BlueprintRecord, DeployedSlice, Deployment } from '../state/records.ts'
+import { successorOf, withOutgoing } from '../state/revisions.ts'
 
 /**
  * The slices of a canary that differ from those beside it, each with so many instances as its share
@@ -28,7 +29,7 @@ export function withVersion(
   const scaled = carriedOver(record, version)
   if (percent === undefined) {
     const good = record?.state === 'healthy' ? record.desired : record?.good
-    return ok({ desired: version, good, state: 'changing', failed, scaled })
+    return ok(withOutgoing(record, { desired: version, good, state: 'changing', failed, scaled }))
   }
   if (record?.state !== 'healthy') {
     const why = record === undefined ? 'does not run yet' : 'is not healthy'
@@ -40,22 +41,25 @@ export function withVersion(
   }
   const changed = changedSlices(desired, version)
   if (changed.length === 0) return err(refusal(`all slices of ${version.name} run as they are`))
-  for (const { name } of changed) {
-    const both = [...changed, ...desired.slices].filter((slice) => slice.name === name)
-    const isSingleton = both.some((slice) => slice.isSingleton)
+  for (const slice of changed) {
+    const { name } = slice
+    const replaced = desired.slices.filter((it) => successorOf(it.name, desired, version) === name)
+    const both = [slice, ...replaced]
+    const isSingleton = both.some((it) => it.isSingleton)
     if (!isSingleton && !both.some(({ hasData }) => hasData)) continue
     const why = isSingleton ? 'is a singleton' : 'has data'
     return err(refusal(`${name} ${why}, so two versions of it cannot run side by side`))
   }
   // Only its share changes.
   const kept = canary !== undefined && isSame(canary.version, version) ? canary.version : version
-  return ok({
+  const next: BlueprintRecord = {
     desired,
     state: 'healthy',
     canary: { version: kept, percent, hasStarted: false },
     failed,
     scaled,
-  })
+  }
+  return ok(withOutgoing(record, next))
 }
 
 /**
@@ -66,7 +70,7 @@ export function withoutCanary(record: BlueprintRecord, next?: Deployment): Bluep
   const { canary, ...rest } = record
   if (canary === undefined || (next !== undefined && isSame(canary.version, next))) return rest
   const failed = [...(record.failed ?? []), canary.version.revision].slice(-FAILED_MAX)
-  return { ...rest, failed }
+  return withOutgoing(record, { ...rest, failed })
 }
 
 /** Whether one could replace the other without anybody noticing. */

@@ -130,7 +130,8 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
     const latest = canary?.version ?? desired
     const isWhole = slices.every((slice) => slice.healthy + addedTo(slice, own) >= slice.wanted)
     const { revision, appliedMs, by, requires, routes } = desired
-    const waitingFor = requires.flatMap(({ service }) => (view.isActive(service) ? [] : service))
+    const services = new Set([...requires, ...latest.requires].map(({ service }) => service))
+    const waitingFor = [...services].filter((service) => !view.isActive(service))
     return {
       urls: view.router === undefined ? [] : urlsOf(name, owned, view.router),
       superfluous: superfluousRoutes(desired, owned),

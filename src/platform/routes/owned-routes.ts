@@ -1,20 +1,26 @@
+import { RouteFinder } from '../../slice/route-table/index.ts'
 import {
   type Blueprint,
   type Fault,
+  type Instance,
   type RegisteredRoute,
+  type Route,
   type RoutedCall,
   type RoutePattern,
   routeKey,
   routeText,
 } from '../blueprint/index.ts'
+import { canarySlices } from '../deployments/canary.ts'
 import type { Read } from '../state/records.ts'
 import {
   type Assignment,
   type BlueprintRecord,
   type Deployment,
+  type RevisionOutline,
   type RoutesRecord,
   sliceOf,
 } from '../state/records.ts'
+import { outgoingInUse, stableRevisionOf } from '../state/revisions.ts'
 
 /** A route and the slice that has it: as a line of `[routing]`, or registered by its instances. */
 export type OwnedRoute = RegisteredRoute & {
@@ -24,10 +30,15 @@ export type OwnedRoute = RegisteredRoute & {
   readonly call?: RoutedCall | undefined
   readonly keepsPrefix?: true | undefined
   readonly skipsRewrite?: true | undefined
-  /** The builds whose instances have registered the route, if any have. */
-  readonly builds?: readonly string[]
+  /** The builds that have registered the route, or whose revisions have it in `[routing]`. */
+  readonly builds: readonly string[]
   /** Whether the version that is to run has it; an earlier one may still need it. */
   readonly isWanted: boolean
+  /**
+   * A rollout or a canary is adding or removing the route. It exists only while an instance serves
+   * it, since it would otherwise take requests from a less specific route that works.
+   */
+  readonly isProvisional: boolean
 }
 
 export type RouteRecords = {
@@ -40,14 +51,63 @@ export type RouteRecords = {
 /** All routes, those of `[routing]` first. */
 export function ownedRoutes(records: RouteRecords): readonly OwnedRoute[] {
   const written = [...records.blueprints].flatMap(([blueprint, { record }]) =>
-    record.desired.routes.map((route) => ({
-      ...route,
-      blueprint,
-      source: 'blueprint' as const,
-      isWanted: true,
-    })),
+    writtenRoutes(blueprint, record, records.assignments.get(blueprint)?.record.instances ?? []),
   )
   return [...written, ...registered(records)]
+}
+
+/** Returns the union of `[routing]` over the revisions in use. Equal lines become one route. */
+function writtenRoutes(
+  blueprint: string,
+  record: BlueprintRecord,
+  instances: readonly Instance[],
+): readonly OwnedRoute[] {
+  const { desired } = record
+  const stable = stableRevisionOf(record)
+  const revisions = [desired, stable, ...canaryOutline(record), ...outgoingInUse(record, instances)]
+  const known = new Set(revisions.flatMap(({ slices }) => slices.map(({ build }) => build)))
+  // Nodes before 0.6.0 keep no outlines of outgoing revisions.
+  const unknown = instances.filter(({ build }) => !known.has(build))
+  const stableKeys = new Set(stable.routes.map(routeKey))
+  const found = new Map<string, OwnedRoute>()
+  for (const revision of new Set(revisions)) {
+    for (const route of revision.routes) {
+      const isWanted = revision === desired
+      const isProvisional = !isWanted || !stableKeys.has(routeKey(route))
+      const line = JSON.stringify(route)
+      const first: OwnedRoute = found.get(line) ?? {
+        ...route,
+        blueprint,
+        source: 'blueprint',
+        builds: unknown.flatMap(({ slice, build }) => (slice === route.slice ? build : [])),
+        isWanted,
+        isProvisional,
+      }
+      const own = revision.slices.flatMap(({ name, build }) => (name === route.slice ? build : []))
+      found.set(line, { ...first, builds: [...first.builds, ...own] })
+    }
+  }
+  return [...found.values()]
+}
+
+/**
+ * Returns the canary's own slices and routes. A new route within a stable route waits for the
+ * promotion: the canary would get all of its requests instead of a share.
+ */
+function canaryOutline(record: BlueprintRecord): readonly RevisionOutline[] {
+  if (record.canary === undefined) return []
+  const { version } = record.canary
+  const stable = record.desired.routes
+  const stableKeys = new Set(stable.map(routeKey))
+  const finder = new RouteFinder(
+    stable.map((it) => ({ ...it, blueprint: version.name, targets: [] })),
+  )
+  const isWithinStable = ({ method, path, host }: Route) =>
+    method === undefined
+      ? finder.methodsOf(path, host).length > 0
+      : finder.find(method, path, host) !== undefined
+  const routes = version.routes.filter((it) => stableKeys.has(routeKey(it)) || !isWithinStable(it))
+  return [{ ...version, routes, slices: canarySlices(record) }]
 }
 
 /**
@@ -58,7 +118,10 @@ function registered(records: RouteRecords): Iterable<OwnedRoute> {
   for (const [name, { record }] of records.routes) {
     const [blueprint = '', slice = '', build = ''] = name.split('/')
     if (!mayRun(records, blueprint, build)) continue
-    const { desired, canary } = records.blueprints.get(blueprint)?.record ?? {}
+    const owner = records.blueprints.get(blueprint)?.record
+    const { desired, canary } = owner ?? {}
+    const stable = owner && stableRevisionOf(owner)
+    const isUnstable = stable?.slices.every((it) => it.build !== build) ?? false
     const wanted = [...(desired?.slices ?? []), ...(canary?.version.slices ?? [])]
     const isWanted = wanted.some((it) => it.build === build)
     for (const route of record.routes) {
@@ -66,7 +129,8 @@ function registered(records: RouteRecords): Iterable<OwnedRoute> {
       const known = found.get(key)
       const builds = [...(known?.builds ?? []), build]
       const settings = known?.isWanted === true ? known : { ...route, isWanted }
-      found.set(key, { ...settings, source: 'registered', blueprint, slice, builds })
+      const isProvisional = isUnstable && (known?.isProvisional ?? true)
+      found.set(key, { ...settings, source: 'registered', blueprint, slice, builds, isProvisional })
     }
   }
   return found.values()
@@ -81,6 +145,19 @@ export function mayRun(
   const instances = assignments.get(blueprint)?.record.instances ?? []
   const isThere = instances.some((it) => it.build === build)
   return isThere || sliceOf(blueprints.get(blueprint)?.record, build) !== undefined
+}
+
+/** Returns the routes that a build must not register: a canary shares those of a renamed slice. */
+export function routesBeside(
+  blueprint: string,
+  build: string,
+  records: RouteRecords,
+): readonly OwnedRoute[] {
+  const owned = ownedRoutes(records)
+  const record = records.blueprints.get(blueprint)?.record
+  if (!canarySlices(record).some((slice) => slice.build === build)) return owned
+  const names = record?.canary?.version.slices.map(({ name }) => name) ?? []
+  return owned.filter((route) => route.blueprint !== blueprint || names.includes(route.slice))
 }
 
 /**

@@ -16,7 +16,7 @@ import {
 } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
-import { mayRun, ownedRoutes, rivalOf, rivalText } from './owned-routes.ts'
+import { mayRun, rivalOf, rivalText, routesBeside } from './owned-routes.ts'
 
 export type RouteRegistryOptions = {
   readonly control: ControlStore
@@ -95,7 +95,7 @@ export class RouteRegistry {
       const routes = parsed.value
       const value = encodeRecord({ routes })
       if (encodeRecord(known?.record ?? { routes: [] }) === value) return ok(undefined)
-      const owned = ownedRoutes(records)
+      const owned = routesBeside(blueprint, build, records)
       for (const route of routes) {
         const rival = rivalOf(route, { blueprint, slice }, owned)
         if (rival === undefined) continue

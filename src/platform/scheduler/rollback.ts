@@ -1,6 +1,7 @@
 /** When a version counts as good or failed, and when it or its canary is rolled back. */
 import { FAILED_MAX, withoutCanary } from '../deployments/canary.ts'
 import type { BlueprintRecord, Canary, Deployment, Failure } from '../state/records.ts'
+import { withOutgoing } from '../state/revisions.ts'
 import type { Decision } from './scheduler.ts'
 
 /** The record after a decision; undefined when it does not change. */
@@ -25,10 +26,10 @@ export function nextRecord(
   const found = failureOf(desired, progress, log)
   const known = [...failed, desired.revision].slice(-FAILED_MAX)
   if (good === undefined || failure?.revision === desired.revision - 1) {
-    return { desired, good, state: 'failed', failure: failure ?? found, failed: known, scaled }
+    return { ...record, state: 'failed', failure: failure ?? found, failed: known }
   }
   const restored = { ...good, revision: desired.revision + 1 }
-  return { desired: restored, good, state, failure: found, failed: known, scaled }
+  return withOutgoing(record, { ...record, desired: restored, failure: found, failed: known })
 }
 
 /** A canary is taken back whenever it crashes, and for want of room only before it has started. */

@@ -17,7 +17,9 @@ export type Situation = {
    * instances were.
    */
   readonly hasVersion: (instance: Instance) => boolean
-  readonly newId: () => string
+  /** Whether it is a singleton or has data, so that its replacement must not run beside it. */
+  readonly mustStopFirst: (instance: Instance) => boolean
+  readonly newId: (slice: string) => string
 }
 
 /**
@@ -110,7 +112,7 @@ function start(wanted: Wanted, count: number, { placer, newId }: Situation): Ins
     const node = placer.take(wanted)
     if (node === undefined) break
     const { slice, build } = wanted
-    started.push({ id: newId(), slice, build, node, isLeaving: false })
+    started.push({ id: newId(slice), slice, build, node, isLeaving: false })
   }
   return started
 }
@@ -119,7 +121,7 @@ function start(wanted: Wanted, count: number, { placer, newId }: Situation): Ins
  * The `count` least useful instances: first those that do not serve, then those that could not
  * start again, those on draining nodes, and those that share their node with most others.
  */
-function leavers(
+export function leavers(
   among: readonly Instance[],
   count: number,
   situation: Situation,
@@ -133,7 +135,7 @@ function leavers(
   return new Set([...among].sort((a, b) => worth(a) - worth(b)).slice(0, Math.max(0, count)))
 }
 
-function leaving(instance: Instance, isLeaving: boolean): Instance {
+export function leaving(instance: Instance, isLeaving: boolean): Instance {
   return isLeaving && !instance.isLeaving ? { ...instance, isLeaving } : instance
 }
 
@@ -146,7 +148,11 @@ export function isHealthy(
   return health?.state === 'healthy' && health.build === build
 }
 
-function isStable(instance: Instance, { minHealthyMs = 0 }: Wanted, situation: Situation): boolean {
+export function isStable(
+  instance: Instance,
+  { minHealthyMs = 0 }: Wanted,
+  situation: Situation,
+): boolean {
   const health = situation.healthOf(instance.id)
   return health?.build === instance.build && hasStayedHealthy(health, minHealthyMs)
 }

@@ -18,7 +18,9 @@ import {
   sliceOf,
   versionsIn,
 } from '../state/records.ts'
+import { revisionsInUse } from '../state/revisions.ts'
 import { Placer } from './placer.ts'
+import { needsRoom, nextRemoved, type Replacement } from './removed-slices.ts'
 import { isHealthy, nextInstances, type Progress, progressOf, type Situation } from './rollout.ts'
 
 /** The instances of one node, and the assignments that it knows. */
@@ -76,44 +78,39 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
   const read = world.assignments.get(name)
   const assigned = read?.record ?? { next: 1, instances: [] }
   let nextNumber = assigned.next
-  const situationOf = (slice: string): Situation => ({
+  const slices = revisionsInUse(name, world).flatMap((revision) => revision.slices)
+  const situation: Situation = {
     healthOf: (id) => healthOf(world, assigned.instances, id),
     hasEnded: (instance) => hasEnded(instance, world, name),
     isLost: ({ node }) => isLost(node, world),
     isDraining: ({ node }) => world.hosts.some((it) => it.id === node && it.isDraining),
     placer,
     hasVersion: ({ build }) => sliceOf(record, build) !== undefined,
-    newId: () => `${name}.${slice}.${nextNumber++}`,
-  })
-  const wanted = record === undefined ? [] : desiredSlices(record)
+    mustStopFirst: ({ build }) => {
+      const slice = slices.find((it) => it.build === build)
+      return slice === undefined || slice.isSingleton || slice.hasData
+    },
+    newId: (slice) => `${name}.${slice}.${nextNumber++}`,
+  }
   const tried = desiredCanarySlices(record)
-  const isTried = ({ build }: Instance) => tried.some((it) => it.build === build)
-  const dropped = [...new Set(assigned.instances.map(({ slice }) => slice))]
-    .filter((slice) => !wanted.some((it) => it.slice === slice))
-    .map((slice): Wanted => ({ ...NOTHING, slice }))
+  const others = assigned.instances.filter(({ build }) => tried.every((it) => it.build !== build))
   // A missing service delays the start of slices that require it, but never stops any.
   const isHeldBack = (version: Deployment | undefined) =>
     version?.requires.some(({ service }) => !world.isActive(service)) ?? false
-  const step = (it: Wanted, current: readonly Instance[], isWaiting: boolean): Step => {
-    if (isWaiting) return { instances: current, progress: { kind: 'under-way' } }
-    const situation = situationOf(it.slice)
-    const instances = nextInstances(it, current, situation)
-    return { instances, progress: { ...progressOf(it, instances, situation), slice: it.slice } }
-  }
-  const steps = [...wanted, ...dropped].map((it) => {
-    const current = assigned.instances.filter((one) => one.slice === it.slice && !isTried(one))
-    return step(it, current, isHeldBack(record?.desired))
-  })
+  const hasWork = others.length > 0 || record?.desired.slices.length !== 0
+  const steps =
+    hasWork && isHeldBack(record?.desired)
+      ? [waiting(others)]
+      : desiredSteps(record, others, situation)
   const staying = steps.flatMap((one) => one.instances).filter(({ isLeaving }) => !isLeaving)
   const trials = tried.map((it) => {
     const current = assigned.instances.filter(({ build }) => build === it.build)
-    const trial = step(it, current, isHeldBack(record?.canary?.version))
+    if (isHeldBack(record?.canary?.version)) return waiting(current)
+    const trial = stepOf(it, current, situation)
     const stable = staying.filter(({ slice }) => slice === it.slice)
-    const isStableUnhealthy =
-      stable.length > 0 && !stable.some((one) => isHealthy(one, situationOf(it.slice)))
+    const isStableUnhealthy = stable.length > 0 && !stable.some((one) => isHealthy(one, situation))
     // Do not fail the canary while the stable version is unhealthy: both may lack a database.
-    if (trial.progress.kind !== 'failed' || !isStableUnhealthy) return trial
-    return { instances: trial.instances, progress: { kind: 'under-way' as const } }
+    return trial.progress.kind === 'failed' && isStableUnhealthy ? waiting(trial.instances) : trial
   })
   const instances = [...steps, ...trials].flatMap((one) => one.instances)
   const isOver = record === undefined && instances.length === 0
@@ -122,6 +119,41 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
     assignment: isOver ? undefined : { next: nextNumber, instances },
     progress: progressOfAll(tried.length > 0 ? trials : steps),
   }
+}
+
+/** Takes one step for each desired slice, and one for all removed slices. */
+function desiredSteps(
+  record: BlueprintRecord | undefined,
+  assigned: readonly Instance[],
+  situation: Situation,
+): readonly Step[] {
+  const wanted = record === undefined ? [] : desiredSlices(record)
+  const removed = assigned
+    .filter(({ slice }) => wanted.every((it) => it.slice !== slice))
+    .filter((it) => !situation.isLost(it) && !(it.isLeaving && situation.hasEnded(it)))
+  let replacement: Replacement = 'starting'
+  const steps = wanted.map((it) => {
+    const current = assigned.filter(({ slice }) => slice === it.slice)
+    const isAdded = current.every(({ isLeaving }) => isLeaving)
+    if (isAdded && removed.some(situation.mustStopFirst)) return waiting(current)
+    const step = stepOf(it, current, situation)
+    if (removed.length === 0 || !needsRoom(it, step.instances, situation)) return step
+    replacement = 'needs-room'
+    return waiting(step.instances)
+  })
+  if (removed.length === 0) return steps
+  if (record?.state === 'healthy' || progressOfAll(steps).kind === 'done') replacement = 'healthy'
+  return [...steps, waiting(nextRemoved(removed, replacement, situation))]
+}
+
+function stepOf(wanted: Wanted, current: readonly Instance[], situation: Situation): Step {
+  const instances = nextInstances(wanted, current, situation)
+  const progress = { ...progressOf(wanted, instances, situation), slice: wanted.slice }
+  return { instances, progress }
+}
+
+function waiting(instances: readonly Instance[]): Step {
+  return { instances, progress: { kind: 'under-way' } }
 }
 
 /** Until a version is healthy, its instances have to stay healthy for a while to count. */
@@ -154,16 +186,6 @@ function progressOfAll(steps: readonly Step[]): Decision['progress'] {
     steps.find(({ progress: { kind } }) => kind === 'failed')?.progress ??
     steps.find(({ progress: { kind } }) => kind === 'under-way')?.progress ?? { kind: 'done' }
   )
-}
-
-/** The target state of a removed slice. */
-const NOTHING = {
-  build: '',
-  instances: 0,
-  memoryBytes: 0,
-  java: undefined,
-  isSingleton: false,
-  hasData: false,
 }
 
 export function wantedOf(slice: DeployedSlice): Wanted {

@@ -9,23 +9,31 @@ import {
 } from '../../slice/service/index.ts'
 import { deriveSecret, makeInstanceToken, serviceOwner } from '../agent/instance-token.ts'
 import { builtInSettingsFor } from '../blueprint/index.ts'
-import type { ClientKeyRecord, Records } from '../state/records.ts'
+import {
+  type ClientKeyRecord,
+  type Records,
+  type RevisionOutline,
+  versionsIn,
+} from '../state/records.ts'
+import { revisionsInUse } from '../state/revisions.ts'
 
-/** The blueprints that require the service, with their credentials and settings. */
+/** The blueprints with a revision that requires the service, with credentials and settings. */
 export function clientsOf(
   service: string,
   { blueprintSettings }: ServiceDescriptor,
-  { blueprints, key = '', clientKeys }: Pick<Records, 'blueprints' | 'key' | 'clientKeys'>,
+  records: Pick<Records, 'blueprints' | 'assignments' | 'key' | 'clientKeys'>,
 ): ServiceView['blueprints'] {
+  const { blueprints, key = '', clientKeys } = records
+  const isClient = ({ requires }: RevisionOutline) => requires.some((it) => it.service === service)
   const clients = [...blueprints].flatMap(([name, { record }]) => {
-    const { desired } = record
-    if (desired.requires.every((it) => it.service !== service)) return []
+    if (!revisionsInUse(name, records).some(isClient)) return []
+    const version = versionsIn(record).find(isClient) ?? record.desired
     const { salt, previous } = clientKeyOf(clientKeys, service, name)
     const { token, secret } = credentialsOf(key, service, name, salt)
     const previousSecret = previous && serviceSecretOf(key, service, name, previous.salt)
     const settings = {
-      ...validSettings(blueprintSettings, desired.services?.[service] ?? {}),
-      ...builtInSettingsFor(desired, service),
+      ...validSettings(blueprintSettings, version.services?.[service] ?? {}),
+      ...builtInSettingsFor(version, service),
     }
     return [[name, { tokenSha256: sha256Hex(token), secret, previousSecret, settings }] as const]
   })

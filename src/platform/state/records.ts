@@ -73,12 +73,19 @@ export type Canary = {
   readonly hasStarted: boolean
 }
 
+/** What the running instances of a revision need. It is not enough to start an instance. */
+export type RevisionOutline = Pick<Deployment, 'requires' | 'routes'> & {
+  readonly slices: readonly Pick<DeployedSlice, 'name' | 'build' | 'isSingleton' | 'hasData'>[]
+}
+
 export type BlueprintRecord = {
   readonly desired: Deployment
   /** Only while the desired version is healthy. */
   readonly canary?: Canary | undefined
   /** The last healthy version, which is restored when the desired one does not become healthy. */
   readonly good?: Deployment | undefined
+  /** Revisions that failed or were replaced during their rollout, newest first. */
+  readonly outgoing?: readonly RevisionOutline[] | undefined
   readonly state: 'changing' | 'healthy' | 'failed'
   /** Why the latest change has failed. */
   readonly failure?: Failure | undefined

@@ -124,7 +124,7 @@ test('a route that moves to another slice is answered all the time', () => {
   const own = { 'shop/web/v1': [web], 'shop/next/n1': [web] }
   expect(answers(view(blueprints, own, ['web/v1']))['/web']).toBe('registered web web/v1 0')
   expect(answers(view(blueprints, own, ['web/v1', 'next/n1']))['/web']).toBe(
-    'registered next next/n1 1',
+    'registered next web/v1 0 next/n1 1',
   )
 })
 

@@ -1,0 +1,87 @@
+/** Which revisions of a blueprint are in use. Each keeps its routes and services while it is. */
+import { utf8 } from '../../base/bytes.ts'
+import { type Instance, routeKey } from '../blueprint/index.ts'
+import {
+  type BlueprintRecord,
+  type Deployment,
+  type Records,
+  type RevisionOutline,
+  sliceOf,
+  versionsIn,
+} from './records.ts'
+
+/** The room in a blueprint's record beside two full revisions. An outline has about 300 bytes. */
+const OUTGOING_BYTES_MAX = 6 * 1_024
+
+/** Returns the revision that remains if the current rollout or canary fails. */
+export function stableRevisionOf({ desired, good, state }: BlueprintRecord): Deployment {
+  return state === 'changing' ? (good ?? desired) : desired
+}
+
+/** Returns the revisions that have instances or can get some, the desired revision first. */
+export function revisionsInUse(
+  blueprint: string,
+  { blueprints, assignments }: Pick<Records, 'blueprints' | 'assignments'>,
+): readonly RevisionOutline[] {
+  const record = blueprints.get(blueprint)?.record
+  if (record === undefined) return []
+  const instances = assignments.get(blueprint)?.record.instances ?? []
+  return [...versionsIn(record), ...outgoingInUse(record, instances)]
+}
+
+/** Returns the outgoing revisions, each with the slices that only it has and that still run. */
+export function outgoingInUse(
+  record: BlueprintRecord,
+  instances: readonly Instance[],
+): readonly RevisionOutline[] {
+  return (record.outgoing ?? []).flatMap((outline) => {
+    const slices = outline.slices.filter(
+      ({ build }) => !sliceOf(record, build) && instances.some((it) => it.build === build),
+    )
+    return slices.length === 0 ? [] : { ...outline, slices }
+  })
+}
+
+/** Adds to `after` the outlines of the revisions whose builds it no longer describes. */
+export function withOutgoing(
+  before: BlueprintRecord | undefined,
+  after: BlueprintRecord,
+): BlueprintRecord {
+  if (before === undefined) return after
+  const dropped = versionsIn(before).filter(({ slices }) =>
+    slices.some(({ build }) => !sliceOf(after, build)),
+  )
+  const outgoing = [...dropped.map(outlineOf), ...(before.outgoing ?? [])]
+  while (utf8(JSON.stringify(outgoing)).length > OUTGOING_BYTES_MAX) outgoing.pop()
+  return outgoing.length === 0 ? after : { ...after, outgoing }
+}
+
+function outlineOf({ requires, routes, slices }: Deployment): RevisionOutline {
+  const outlines = slices.map(({ name, build, isSingleton, hasData }) => {
+    return { name, build, isSingleton, hasData }
+  })
+  return { requires, routes, slices: outlines }
+}
+
+/**
+ * Returns the name that a slice of `from` has in `to`. A slice counts as renamed when a new slice
+ * takes over one of its routes, or when exactly one slice is removed and one is added.
+ */
+export function successorOf(
+  slice: string,
+  from: RevisionOutline,
+  to: RevisionOutline,
+): string | undefined {
+  const removed = namesOnlyIn(from, to)
+  if (!removed.includes(slice)) return slice
+  const added = namesOnlyIn(to, from)
+  if (removed.length === 1 && added.length === 1) return added[0]
+  const keys = from.routes.filter((route) => route.slice === slice).map(routeKey)
+  return to.routes.find((route) => added.includes(route.slice) && keys.includes(routeKey(route)))
+    ?.slice
+}
+
+function namesOnlyIn(revision: RevisionOutline, other: RevisionOutline): readonly string[] {
+  const names = revision.slices.map(({ name }) => name)
+  return names.filter((name) => other.slices.every((it) => it.name !== name))
+}
