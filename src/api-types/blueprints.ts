@@ -288,7 +288,10 @@ export const rollBackBlueprint = endpoint({
   body: z.strictObject({ revision: z.optional(z.int().check(z.gte(1))) }),
   usage: 'The body names the revision or is {}.',
   status: 202,
-  response: Revision,
+  response: z.extend(Revision, {
+    /** Warnings, such as changed secrets and blocked versions. */
+    notes: z.optional(Texts),
+  }),
 })
 
 export const getBlueprintLog = endpoint({

@@ -1,8 +1,16 @@
 import * as z from 'zod/mini'
-import { BYTES, endpoint } from './endpoint.ts'
+import { BYTES, endpoint, type Infer } from './endpoint.ts'
 
 /** No route gives out a value. */
-const Secret = z.object({ name: z.string(), changedMs: z.number() })
+const Secret = z.object({
+  name: z.string(),
+  changedMs: z.number(),
+  /** The revisions that still use an earlier value, each with the time when that was set. */
+  oldValues: z.optional(
+    z.array(z.object({ blueprint: z.string(), revision: z.number(), changedMs: z.number() })),
+  ),
+})
+export type Secret = Infer<typeof Secret>
 
 export const listSecrets = endpoint({
   method: 'GET',

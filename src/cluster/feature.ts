@@ -42,6 +42,8 @@ export const FEATURES = {
   environments: 8,
   /** Slices with a name of their own or a `stop_timeout`. */
   'slice-options': 8,
+  /** Control keys below `platform/old-secret/`. Written at once: older nodes never read them. */
+  'secret-versions': 8,
   /** `min_healthy_time`, and `healthyMs` in reports. Sent at once: older nodes just do not wait. */
   'healthy-time': 5,
   /** Settings of remote repositories: tokens, statuses for missing files, checksum overrides. */

@@ -4,6 +4,7 @@ export type { Author } from './deployments/checks.ts'
 export { configOf } from './deployments/instance-settings.ts'
 export { runningBuilds } from './deployments/running-builds.ts'
 export { runningJars } from './deployments/running-jars.ts'
+export { pinsIn, secretsFor, versionKey } from './deployments/secret-versions.ts'
 export type { PlatformRefusal } from './refusal.ts'
 export {
   listedRoutes,
@@ -19,6 +20,7 @@ export {
   BLUEPRINTS,
   CLIENT_KEYS,
   type ClientKeyRecord,
+  decodeBlueprintRecord,
   decodeRecord,
   INSTANCE_KEY,
   SERVICES,

@@ -218,7 +218,7 @@ export class Platform {
       state: this.state,
       statusReports: this.statusReports,
       isActive: (name) => this.services.lifecycleOf(name) === 'ACTIVE',
-      tidy: () => this.registered.tidy(),
+      tidy: () => this.registered.tidy().then(() => this.secrets.tidy()),
       lastLines: (id, reason) => this.logs.excerpt(id, LINES_OF_FAILURE, reason),
     })
   }

@@ -1,3 +1,6 @@
+import type { OutcomeUnknown, Unavailable } from '../base/port.ts'
+import { err, type Result } from '../base/result.ts'
+
 export type PlatformRefusal = {
   readonly kind:
     | 'invalid'
@@ -15,6 +18,18 @@ export type PlatformRefusal = {
 
 export function unavailable(detail: string): PlatformRefusal {
   return { kind: 'unavailable', detail }
+}
+
+export const CONTENDED: PlatformRefusal = {
+  kind: 'conflict',
+  detail: 'somebody else has changed it at the same time: check its state and try again',
+}
+
+/** Turns a failed write to the control state into the result of an attempt of `retryOnConflict`. */
+export function writeFailure(
+  error: { readonly kind: 'conflict' } | Unavailable | OutcomeUnknown,
+): Result<never, PlatformRefusal> | 'conflict' {
+  return error.kind === 'conflict' ? 'conflict' : err({ kind: error.kind, detail: error.reason })
 }
 
 /** What nodes of an older release lack. They would misread the records, and might be the leader. */

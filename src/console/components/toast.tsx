@@ -1,6 +1,8 @@
 import { useEffect, useState } from 'preact/hooks'
 
 const SHOWN_MS = 5_000
+/** A long message stays for as long as it takes to read. */
+const CHARACTER_MS = 80
 
 let show = (_message: { readonly text: string }) => {}
 
@@ -14,7 +16,8 @@ export function Toasts() {
   const [message, setMessage] = useState<{ readonly text: string }>()
   useEffect(() => {
     show = setMessage
-    const timer = setTimeout(() => setMessage(undefined), SHOWN_MS)
+    const shownMs = Math.max(SHOWN_MS, (message?.text.length ?? 0) * CHARACTER_MS)
+    const timer = setTimeout(() => setMessage(undefined), shownMs)
     return () => clearTimeout(timer)
   }, [message])
   return (

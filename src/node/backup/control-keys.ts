@@ -2,6 +2,7 @@
 import type { ControlRecord, RestoreEnd } from '../../backup/index.ts'
 import { parseJsonObject } from '../../base/json.ts'
 import type { ControlOperation } from '../../base/port.ts'
+import { decodeBlueprintRecord, pinsIn, versionKey } from '../../platform/index.ts'
 import { TOKENS_REQUIRED } from '../access/token-requirement.ts'
 
 /** A random name of this installation, made for its first backup. A restore passes it on. */
@@ -19,6 +20,7 @@ const REPOSITORIES = 'repository/'
 const PUBLIC = 'repository/public'
 const SERVICES = 'platform/service/'
 const BLUEPRINTS = 'platform/blueprint/'
+const OLD_SECRETS = 'platform/old-secret/'
 
 /** Members and partitions, and what runs where. A cluster of another size derives them anew. */
 const BOUND_TO_NODES = /^(cluster\/|platform\/(assignment\/|placement\/|route\/|routes$|caches$))/
@@ -55,12 +57,13 @@ export function planControl(
   for (const record of saved.filter(({ key }) => isBackedUp(key)).sort(inWriteOrder)) {
     const { key } = record
     const value = restoredValue(record)
-    if (value === undefined) continue
+    if (value === undefined || key.startsWith(OLD_SECRETS)) continue
     const write: ControlOperation[] = [{ kind: 'put', key, value }]
     // A repository that is newer than `public` is a member, were it only until the next write.
     if (group !== undefined && isDecidedBy(group, record)) {
       write.push({ kind: 'put', key: PUBLIC, value: restoredRepository(group.value) })
     }
+    if (key.startsWith(BLUEPRINTS)) write.push(...oldSecretsOf(value, saved))
     const replaced = values.get(key)
     // The administrator who restores must not be locked out.
     if (key.startsWith(TOKENS) && replaced !== undefined && replaced !== value) {
@@ -72,6 +75,15 @@ export function planControl(
     writes.push(write)
   }
   return { writes, renamedTokens }
+}
+
+/** Restores old secret values with the blueprint that uses them: alone they would be deleted. */
+function oldSecretsOf(blueprint: string, saved: readonly ControlRecord[]): ControlOperation[] {
+  const old = saved.filter(({ key }) => key.startsWith(OLD_SECRETS))
+  if (old.length === 0) return []
+  const pins = pinsIn(decodeBlueprintRecord(blueprint))
+  const used = new Set(pins.map(({ secret, version }) => OLD_SECRETS + versionKey(secret, version)))
+  return old.flatMap(({ key, value }) => (used.has(key) ? { kind: 'put', key, value } : []))
 }
 
 /** Blueprints come last, so that their instances find secrets and services when they start. */

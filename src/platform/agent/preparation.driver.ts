@@ -5,6 +5,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { releasedConfiguration } from '../../compat/index.ts'
 import { usesProgramSettings } from '../deployments/checks.ts'
 import { configOf, settingsOf } from '../deployments/instance-settings.ts'
+import { secretsFor } from '../deployments/secret-versions.ts'
 import { prepareLaunch } from '../launch/launch.driver.ts'
 import { descriptorOf } from '../services/descriptors.ts'
 import type { ServiceHost } from '../services/service-host.ts'
@@ -69,7 +70,8 @@ export class Preparation {
   async prepare(task: Task, isRunnerOutdated: boolean): Promise<Result<Launch, Refusal>> {
     const { directory, url } = this.#options
     const { slice, blueprint, id, service } = task
-    const { secrets, key = '' } = this.#options.state.records
+    const { records } = this.#options.state
+    const { key = '' } = records
     if (usesProgramSettings(slice) && isRunnerOutdated) return err(OUTDATED_RUNNER)
     this.#openDirectories()
     const jar = await this.#options.jars.path(slice.jar.digest)
@@ -77,7 +79,7 @@ export class Preparation {
     const { dependencies } = slice
     const libraries = dependencies && (await this.#options.jars.classPath(dependencies.list.digest))
     if (libraries?.ok === false) return libraries
-    const given = settingsOf(slice, secrets)
+    const given = settingsOf(slice, secretsFor(slice, records))
     if (!given.ok) return given
     const setup = service ? await this.#setUpService(slice.name, service) : this.#setUp(task)
     if (!setup.ok) return setup
@@ -123,7 +125,7 @@ export class Preparation {
   /** An application gets the variables of the services that its blueprint requires. */
   #setUp({ blueprint, slice }: Task): Result<Setup, Refusal> {
     const { host, state } = this.#options
-    const { blueprints, services, secrets, clientKeys, key = '' } = state.records
+    const { blueprints, services, clientKeys, key = '' } = state.records
     const record = blueprints.get(blueprint)?.record
     const versions = record === undefined ? [] : versionsIn(record)
     const version = versions.find(({ slices }) => slices.some((it) => it.build === slice.build))
@@ -136,7 +138,7 @@ export class Preparation {
       const own = { key, salt, ports: ports.value }
       Object.assign(env, variablesFor(blueprint, service, descriptor, own))
     }
-    return ok({ env, config: configOf(slice, secrets) })
+    return ok({ env, config: configOf(slice, secretsFor(slice, state.records)) })
   }
 
   async #setUpService(

@@ -4,7 +4,7 @@ import type { ControlOperation, ControlPrecondition, ControlStore } from '../../
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { withNameRanks } from '../calls/name-ranks.ts'
-import { type PlatformRefusal, unavailable } from '../refusal.ts'
+import { CONTENDED, type PlatformRefusal, unavailable, writeFailure } from '../refusal.ts'
 import { takenRoutes } from '../routes/owned-routes.ts'
 import {
   BLUEPRINTS,
@@ -17,6 +17,7 @@ import {
   ROUTE_OWNERS,
 } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
+import { pinConditions } from './secret-versions.ts'
 
 export type BlueprintStoreOptions = {
   readonly control: ControlStore
@@ -63,6 +64,9 @@ export class BlueprintStore {
           : { kind: 'put', key, value: encodeBlueprintRecord(after) },
       ]
       const preconditions: ControlPrecondition[] = [{ key, revision: found?.revision ?? 'absent' }]
+      const pins = pinConditions(found?.record, after, read.value.secrets)
+      if (!pins.ok) return pins
+      preconditions.push(...pins.value)
       if (cleanup !== undefined) {
         operations.push({ kind: 'put', key: CLEANUPS + name, value: encodeRecord(cleanup) })
       }
@@ -78,11 +82,7 @@ export class BlueprintStore {
       }
       const written = await control.write(operations, { preconditions, requestId: newRequestId() })
       await state.read()
-      if (written.ok) return ok({ before: found?.record, after })
-      const { error } = written
-      return error.kind === 'conflict'
-        ? 'conflict'
-        : err({ kind: error.kind, detail: error.reason })
+      return written.ok ? ok({ before: found?.record, after }) : writeFailure(written.error)
     })
   }
 }
@@ -103,9 +103,4 @@ function claimsIn(record: BlueprintRecord | undefined): string {
   const { desired, canary } = record ?? {}
   const names = [desired, canary?.version].map((it) => it?.slices.map(({ name }) => name))
   return JSON.stringify([desired?.routes, canary?.version.routes, desired?.environment, names])
-}
-
-const CONTENDED: PlatformRefusal = {
-  kind: 'conflict',
-  detail: 'somebody else has changed it at the same time: check its state and try again',
 }

@@ -21,6 +21,7 @@ import type { Past, PlatformHistory } from './history.driver.ts'
 import { KeptJars } from './kept-jars.driver.ts'
 import { type DeploymentPlan, planDeployment } from './plan.driver.ts'
 import { CANNOT_BE_APPLIED, Preflight, type PreflightOptions } from './preflight.driver.ts'
+import { withCurrentSecrets } from './secret-versions.ts'
 
 export type DeploymentsOptions = PreflightOptions & {
   readonly control: ControlStore
@@ -36,6 +37,8 @@ export type DeploymentsOptions = PreflightOptions & {
 }
 
 export type Applied = Deployment & DeploymentPlan
+
+export type RolledBack = Deployment & { readonly notes?: readonly string[] }
 
 /**
  * Applies, rolls back and deletes blueprints. Everything is checked before anything is written, and
@@ -134,7 +137,7 @@ export class Deployments {
     name: string,
     revision: number | undefined,
     author: Author,
-  ): Promise<Result<Deployment, PlatformRefusal>> {
+  ): Promise<Result<RolledBack, PlatformRefusal>> {
     const { history, state } = this.#options
     const read = await state.read()
     if (!read.ok) return err(unavailable(read.error.reason))
@@ -163,7 +166,14 @@ export class Deployments {
       const detail = `revision ${past.revision} of ${name} cannot run any more`
       return err({ kind: 'invalid', detail, faults: faults.map((it) => ({ detail: it.detail })) })
     }
+    return this.#applyAgain(past, author)
+  }
+
+  /** Applies a past revision with the current secrets, since an old value may have been revoked. */
+  async #applyAgain(past: Past, author: Author): Promise<Result<RolledBack, PlatformRefusal>> {
+    const { records } = this.#options.state
     const { text, ...deployment } = past
+    const notes = new Set<string>()
     const slices: DeployedSlice[] = []
     const release = () => this.#kept.release(slices)
     for (const slice of deployment.slices) {
@@ -172,14 +182,23 @@ export class Deployments {
         await release()
         return err(unavailable(jars.error))
       }
-      slices.push({ ...slice, ...jars.value })
+      const renewed = withCurrentSecrets(slice, past.appliedMs, records.secrets)
+      slices.push({ ...renewed.slice, ...jars.value })
+      for (const secret of renewed.changed) {
+        notes.add(
+          `the secret "${secret}" has changed since revision ${past.revision}, and the rollback uses its current value`,
+        )
+      }
+      for (const reason of await this.#kept.blocksOn(slice)) {
+        notes.add(`${slice.name} runs a blocked version again. ${reason}`)
+      }
     }
     const again = { ...deployment, slices, appliedMs: Date.now(), by: author.by }
     const written = await this.#commit(again, text, author)
     if (written.ok)
       await this.#audit('rollback', written.value, author, `to revision ${past.revision}`)
     else if (written.error.kind !== 'outcome-unknown') await release()
-    return written
+    return written.ok ? ok({ ...written.value, notes: [...notes] }) : written
   }
 
   /**

@@ -54,6 +54,18 @@ export class KeptJars {
     return { coordinates: first, found }
   }
 
+  /** Returns the repository's reason for each kept jar of a slice that it now blocks. */
+  async blocksOn({ jar, dependencies }: Kept): Promise<readonly string[]> {
+    const listed = dependencies && (await readClassPathList(this.#blobs, dependencies.list.digest))
+    const libraries = listed?.ok ? listed.value.map(({ artifact }) => artifact) : []
+    const reasons: string[] = []
+    await concurrently([jar.artifact, ...libraries], JARS_AT_ONCE, async (artifact) => {
+      const { found } = await this.#open(artifact)
+      if (!found.ok && found.error.kind === 'blocked') reasons.push(found.error.detail)
+    })
+    return reasons.sort()
+  }
+
   /** Keeps all dependencies of a thin jar, or none. */
   keepClassPath(jars: ResolvedClassPath['jars']): Promise<Result<KeptClassPath, string>> {
     return this.#keepAll(jars, async ({ artifact, open }) => {

@@ -1,14 +1,27 @@
 import { isUtf8 } from 'node:buffer'
+import type { Secret } from '../../api-types/secrets.ts'
 import type { RequestId } from '../../base/ids.ts'
-import type { ControlStore } from '../../base/port.ts'
+import type { ControlOperation, ControlPrecondition, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { PlatformRefusal } from '../refusal.ts'
-import { encodeRecord, SECRETS, versionsIn } from '../state/records.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
+import { CONTENDED, type PlatformRefusal, unavailable, writeFailure } from '../refusal.ts'
+import {
+  BLUEPRINTS,
+  encodeBlueprintRecord,
+  encodeRecord,
+  OLD_SECRETS,
+  type Records,
+  SECRETS,
+  versionsIn,
+} from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { secretsIn } from './checks.ts'
+import { pinsIn, usesUnpinned, versionKey, withPins } from './secret-versions.ts'
 
-/** The public part of a secret; only instances get its value. */
-export type Secret = { readonly name: string; readonly changedMs: number }
+type SecretChange = {
+  readonly changedMs: number
+  readonly operations: readonly ControlOperation[]
+}
 
 export type SecretsOptions = {
   readonly control: ControlStore
@@ -26,46 +39,79 @@ export class Secrets {
 
   list(): readonly Secret[] {
     return [...this.#options.state.records.secrets]
-      .map(([name, { record }]) => ({ name, changedMs: record.changedMs }))
+      .map(([name, { record }]) => this.#describe(name, record.changedMs))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  /** Instances get the new value when they start the next time. */
+  /** Stores a new value. Running revisions keep the value that they were applied with. */
   async set(name: string, bytes: Buffer): Promise<Result<Secret, PlatformRefusal>> {
     if (!NAME.test(name)) {
       const detail = `"${name}" is not a valid name for a secret: use letters, digits, ., _ and -, at most 63`
       return err({ kind: 'invalid', detail })
     }
-    const changedMs = Date.now()
     const isText = isUtf8(bytes) && !bytes.includes(0)
-    const user = isText ? undefined : this.#userOf(name, ['env', 'config'])
-    if (user !== undefined) {
-      const detail = `${user} has the secret "${name}" in a variable or in config, so it has to be UTF-8 text`
-      return err({ kind: 'conflict', detail })
-    }
     const content = isText
       ? { value: bytes.toString() }
       : { value: '', base64: bytes.toString('base64') }
-    const record = encodeRecord({ ...content, changedMs })
-    const written = await this.#write({ kind: 'put', key: SECRETS + name, value: record })
-    return written.ok ? ok({ name, changedMs }) : written
+    return this.#change(name, (records) => {
+      const user = isText ? undefined : this.#userOf(name, ['env', 'config'])
+      if (user !== undefined) {
+        const detail = `${user} has the secret "${name}" in a variable or in config, so it has to be UTF-8 text`
+        return err({ kind: 'conflict', detail })
+      }
+      const previous = records.secrets.get(name)?.record
+      const changedMs = Math.max(Date.now(), (previous?.changedMs ?? 0) + 1)
+      const value = encodeRecord({ ...content, changedMs })
+      const operations: ControlOperation[] = [{ kind: 'put', key: SECRETS + name, value }]
+      // Kept even if it is unused, since an apply may pin it before this write.
+      if (previous !== undefined) {
+        const key = OLD_SECRETS + versionKey(name, previous.changedMs)
+        operations.push({ kind: 'put', key, value: encodeRecord(previous) })
+      }
+      return ok({ changedMs, operations })
+    })
   }
 
-  async remove(name: string): Promise<Result<Secret, PlatformRefusal>> {
-    const { secrets } = this.#options.state.records
-    const found = secrets.get(name)
-    if (found === undefined) {
-      const names = [...secrets.keys()].join(', ')
-      const there = names === '' ? 'there is none yet' : `there are ${names}`
-      return err({ kind: 'not-found', detail: `there is no secret "${name}"; ${there}` })
-    }
-    const user = this.#userOf(name)
-    if (user !== undefined) {
-      const detail = `${user} uses the secret "${name}", and could not start without it`
-      return err({ kind: 'conflict', detail })
-    }
-    const written = await this.#write({ kind: 'delete', key: SECRETS + name })
-    return written.ok ? ok({ name, changedMs: found.record.changedMs }) : written
+  remove(name: string): Promise<Result<Secret, PlatformRefusal>> {
+    return this.#change(name, ({ secrets }) => {
+      const found = secrets.get(name)
+      if (found === undefined) {
+        const names = [...secrets.keys()].join(', ')
+        const there = names === '' ? 'there is none yet' : `there are ${names}`
+        return err({ kind: 'not-found', detail: `there is no secret "${name}"; ${there}` })
+      }
+      const user = this.#userOf(name)
+      if (user !== undefined) {
+        const detail = `${user} uses the secret "${name}", and could not start without it`
+        return err({ kind: 'conflict', detail })
+      }
+      const { changedMs } = found.record
+      return ok({ changedMs, operations: [{ kind: 'delete', key: SECRETS + name }] })
+    })
+  }
+
+  /** Deletes the old values that no revision uses. The next call repeats a failed deletion. */
+  async tidy(): Promise<void> {
+    const { control, state, newRequestId } = this.#options
+    const { oldSecrets } = state.records
+    if (oldSecrets.size === 0) return
+    const used = new Set(this.#pins().map(({ secret, version }) => versionKey(secret, version)))
+    const operations = [...oldSecrets.keys()]
+      .filter((key) => !used.has(key))
+      .map((key): ControlOperation => ({ kind: 'delete', key: OLD_SECRETS + key }))
+    if (operations.length > 0) await control.write(operations, { requestId: newRequestId() })
+  }
+
+  #pins() {
+    const { blueprints } = this.#options.state.records
+    return [...blueprints.values()].flatMap(({ record }) => pinsIn(record))
+  }
+
+  #describe(name: string, changedMs: number): Secret {
+    const oldValues = this.#pins()
+      .filter(({ secret, version }) => secret === name && version !== changedMs)
+      .map(({ blueprint, revision, version }) => ({ blueprint, revision, changedMs: version }))
+    return oldValues.length === 0 ? { name, changedMs } : { name, changedMs, oldValues }
   }
 
   /** The name of a blueprint that uses the secret, anywhere or in one of these settings. */
@@ -79,18 +125,34 @@ export class Secrets {
     return user?.record.desired.name
   }
 
-  async #write(
-    operation: Parameters<ControlStore['write']>[0][number],
-  ): Promise<Result<void, PlatformRefusal>> {
+  #change(
+    name: string,
+    plan: (records: Records) => Result<SecretChange, PlatformRefusal>,
+  ): Promise<Result<Secret, PlatformRefusal>> {
     const { control, newRequestId, state } = this.#options
-    // A write takes much longer to find out that nobody answers.
-    const read = await state.read()
-    if (!read.ok) return err({ kind: 'unavailable', detail: read.error.reason })
-    const written = await control.write([operation], { requestId: newRequestId() })
-    await state.read()
-    if (written.ok) return ok(undefined)
-    const { kind } = written.error
-    return err({ kind, detail: kind === 'conflict' ? 'it was changed' : written.error.reason })
+    return retryOnConflict(err(CONTENDED), async () => {
+      const read = await state.read()
+      if (!read.ok) return err(unavailable(read.error.reason))
+      const { secrets, blueprints } = read.value
+      const planned = plan(read.value)
+      if (!planned.ok) return planned
+      const operations = [...planned.value.operations]
+      const preconditions: ControlPrecondition[] = [
+        { key: SECRETS + name, revision: secrets.get(name)?.revision ?? 'absent' },
+      ]
+      for (const [blueprint, { record, revision }] of blueprints) {
+        if (!usesUnpinned(record, name)) continue
+        const key = BLUEPRINTS + blueprint
+        const value = encodeBlueprintRecord(withPins(record, secrets))
+        operations.push({ kind: 'put', key, value })
+        preconditions.push({ key, revision })
+      }
+      const written = await control.write(operations, { preconditions, requestId: newRequestId() })
+      if (!written.ok) return writeFailure(written.error)
+      await state.read()
+      await this.tidy()
+      return ok(this.#describe(name, planned.value.changedMs))
+    })
   }
 }
 

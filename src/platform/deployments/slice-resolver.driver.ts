@@ -15,6 +15,7 @@ import { clientKeyOf } from '../services/service-view.ts'
 import type { DeployedSlice, Jar, Records } from '../state/records.ts'
 import type { InstanceReport } from '../state/report.ts'
 import { type ClassPathParts, type PinnedClassPath, pinClassPath } from './class-path.driver.ts'
+import { currentVersions } from './secret-versions.ts'
 
 /** What the slices of a blueprint are resolved against. */
 export type Resolution = ClassPathParts & {
@@ -56,8 +57,12 @@ export async function resolveSlice(
       : [],
   )
   const build = buildOf(slice, jar.digest + (dependencies?.fingerprint ?? ''), secrets, providers)
+  const secretVersions = currentVersions(slice, secrets)
   const mayBeWorker = (isPortless && !examined.value.hasSliceClass) || undefined
-  return ok({ slice: { ...slice, jar, dependencies, javaLeast, build, mayBeWorker }, classPath })
+  return ok({
+    slice: { ...slice, jar, dependencies, javaLeast, build, mayBeWorker, secretVersions },
+    classPath,
+  })
 }
 
 type Examined = {

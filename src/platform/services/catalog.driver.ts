@@ -14,7 +14,7 @@ import type { JarFiles } from '../agent/jars.disk.ts'
 import { type PlatformRefusal, unavailable } from '../refusal.ts'
 import type { Jar, ServiceVersion } from '../state/records.ts'
 
-type Refusal = { readonly detail: string }
+type Refusal = { readonly kind?: string; readonly detail: string }
 
 /** The artifacts of the repository, as the platform reads and writes them. */
 export type Artifacts = {

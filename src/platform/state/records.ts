@@ -6,6 +6,7 @@
  *     platform/assignment/<name>    its instances and their nodes
  *     platform/service/<name>       an infrastructure service: which version runs, and which is to run
  *     platform/secret/<name>        a value for the variables or files of instances
+ *     platform/old-secret/<name>/<version>   an earlier value that a revision still uses
  *     platform/client-key/<service>/<blueprint>   the blueprint's secret there, once it was changed
  *     platform/placement/<name>     which processes of a service hold which of its rows
  *     platform/cleanup/<name>       the services that have yet to delete a deleted blueprint's data
@@ -47,6 +48,8 @@ export type DeployedSlice = SliceSpec & {
   readonly build: string
   /** The values that the blueprint's file gives, if `restart` or `scale` has changed them. */
   readonly applied?: { readonly build: string; readonly instances: number } | undefined
+  /** The version of each secret that it uses. Absent if it was applied before 0.6.0. */
+  readonly secretVersions?: Readonly<Record<string, number>> | undefined
   /** The least version of Java for its classes; undefined when it needs none. */
   readonly javaLeast?: number | undefined
   /** Nothing is known to need its port, so it counts as a worker if it opens none. */
@@ -189,6 +192,7 @@ export type SecretRecord = {
   readonly value: string
   /** The exact bytes, if they are no text that a variable can hold; then it can only be a file. */
   readonly base64?: string | undefined
+  /** Also the version of the value: unlike a key's revision, it survives a restore. */
   readonly changedMs: number
 }
 
@@ -216,6 +220,8 @@ export type Records = {
   readonly placements: ReadonlyMap<string, Read<Placement>>
   readonly cleanups: ReadonlyMap<string, Read<CleanupRecord>>
   readonly secrets: ReadonlyMap<string, Read<SecretRecord>>
+  /** By `<name>/<version>`. */
+  readonly oldSecrets: ReadonlyMap<string, Read<SecretRecord>>
   /** By `<service>/<blueprint>`. */
   readonly clientKeys: ReadonlyMap<string, Read<ClientKeyRecord>>
   /** By `<blueprint>/<slice>/<build>`. */
@@ -232,6 +238,7 @@ export const BLUEPRINTS = `${PLATFORM}blueprint/`
 export const ASSIGNMENTS = `${PLATFORM}assignment/`
 export const SERVICES = `${PLATFORM}service/`
 export const SECRETS = `${PLATFORM}secret/`
+export const OLD_SECRETS = `${PLATFORM}old-secret/`
 export const CLIENT_KEYS = `${PLATFORM}client-key/`
 export const CLEANUPS = `${PLATFORM}cleanup/`
 export const ROUTES = `${PLATFORM}route/`

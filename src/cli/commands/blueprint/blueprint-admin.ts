@@ -71,9 +71,7 @@ export async function applyText(
   clearTimeout(notice)
   if (!applied.ok) return applied
   const { name, revision, slices, notes = [], changes = [], superfluous } = applied.value
-  if (!session.json) {
-    for (const note of notes) session.environment.stderr.write(`note: ${plain(note)}\n`)
-  }
+  printNotes(notes, session)
   const what = plain(
     slices.map(({ artifact, instances }) => `${instances} × ${artifact}`).join(', '),
   )
@@ -96,6 +94,11 @@ export async function applyText(
   }
   const status = await untilHealthy(name, revision, session)
   return status.ok ? ok({ data: status.value, text: describe(status.value) }) : status
+}
+
+function printNotes(notes: readonly string[], { json, environment }: Session): void {
+  if (json) return
+  for (const note of notes) environment.stderr.write(`note: ${plain(note)}\n`)
 }
 
 function classPathText({ classPaths = {} }: Applied): readonly string[] {
@@ -174,7 +177,13 @@ export async function rollback(
   session: Session,
 ): Outcome {
   const args = { params: { name }, body: { revision } }
-  return untilRunning(await callApi(session.server, rollBackBlueprint, args), session)
+  const applied = await callApi(session.server, rollBackBlueprint, args)
+  if (!applied.ok) return applied
+  const { notes = [] } = applied.value
+  printNotes(notes, session)
+  const reached = await untilHealthy(name, applied.value.revision, session)
+  if (!reached.ok) return reached
+  return ok({ data: { ...reached.value, notes }, text: describe(reached.value) })
 }
 
 async function untilRunning(applied: Result<Revision, Failure>, session: Session): Outcome {

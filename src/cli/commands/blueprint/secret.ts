@@ -30,10 +30,17 @@ export async function setSecret(name: string, { server, environment }: Session):
   }
   const set = await callApi(server, api.setSecret, { params: { name }, body: value })
   if (!set.ok) return set
-  return ok({
-    data: set.value,
-    text: `${name} is stored. Blueprints use it as env = { PASSWORD = "secret:${name}" }, and get a new value when they are applied.`,
-  })
+  const users = oldValueUsers(set.value)
+  const next =
+    users === ''
+      ? `Blueprints use it as env = { PASSWORD = "secret:${name}" }, and get a new value when they are applied.`
+      : `An old value stays in use until the next aether blueprint apply: ${users}.`
+  return ok({ data: set.value, text: `${name} is stored. ${next}` })
+}
+
+/** Names the revisions that still use an earlier value; empty if there is none. */
+function oldValueUsers({ oldValues = [] }: api.Secret): string {
+  return oldValues.map(({ blueprint, revision }) => `${blueprint} revision ${revision}`).join(', ')
 }
 
 /** A single line loses the line break that `echo` and editors add. A file stays as it is. */
@@ -49,9 +56,11 @@ export async function listSecrets({ server }: Session): Outcome {
   const rows = listed.value.secrets.map((secret) => [
     secret.name,
     new Date(secret.changedMs).toISOString().slice(0, 10),
+    oldValueUsers(secret),
   ])
   const none = 'There is no secret yet: aether secret set <name>.'
-  const text = rows.length === 0 ? none : plainTable(['secret', 'changed'], rows)
+  const columns = ['secret', 'changed', 'old value used by']
+  const text = rows.length === 0 ? none : plainTable(columns, rows)
   return ok({ data: listed.value, text })
 }
 

@@ -20,8 +20,9 @@ export function RollBackButton({
   onChange,
 }: RolloutProps & { readonly revision?: number }) {
   const confirm = async () => {
-    const { slices } = await rollBack(name, revision)
-    toast(`Rolling back to ${slices.map(({ artifact }) => artifact).join(', ')}.`)
+    const { slices, notes = [] } = await rollBack(name, revision)
+    const artifacts = slices.map(({ artifact }) => artifact).join(', ')
+    toast([`Rolling back to ${artifacts}.`, ...notes].join(' Note: '))
     onChange()
   }
   return (

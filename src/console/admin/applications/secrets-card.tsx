@@ -25,6 +25,11 @@ export function SecretsCard() {
     { title: 'Name', cell: ({ name }) => <code>{name}</code> },
     { title: 'Changed', cell: ({ changedMs }) => <Time ms={changedMs} /> },
     {
+      title: 'Old value used by',
+      cell: ({ oldValues = [] }) =>
+        oldValues.map(({ blueprint, revision }) => `${blueprint} revision ${revision}`).join(', '),
+    },
+    {
       title: 'Actions',
       kind: 'actions',
       cell: ({ name }) => (

@@ -105,9 +105,11 @@ function changeRoutes(platform: Platform): Route[] {
       summarized(await deployments.promote(params.name, authorOf(exchange))),
     ),
 
-    route(rollBackBlueprint, async ({ params, body, exchange }) =>
-      summarized(await deployments.rollback(params.name, body.revision, authorOf(exchange))),
-    ),
+    route(rollBackBlueprint, async ({ params, body, exchange }) => {
+      const result = await deployments.rollback(params.name, body.revision, authorOf(exchange))
+      if (!result.ok) return fromPlatform(result)
+      return ok({ ...summaryOf(result.value), notes: result.value.notes })
+    }),
   ]
 }
 

@@ -2,7 +2,13 @@ import type * as z from 'zod'
 import type { Endpoint } from '../../../api-types/endpoint.ts'
 import { getSelf, putMetrics, putRoutes, putTraffic } from '../../../api-types/self.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { configOf, type InstanceReport, serviceOwner, sliceOf } from '../../../platform/index.ts'
+import {
+  configOf,
+  type InstanceReport,
+  secretsFor,
+  serviceOwner,
+  sliceOf,
+} from '../../../platform/index.ts'
 import type { Platform } from '../../../platform/platform.driver.ts'
 import { challengeOf } from '../../../slice/challenge.http.ts'
 import { describeIssues, type Exchange, type Principal } from '../../../slice/index.ts'
@@ -26,10 +32,10 @@ export function selfRoutes({ platform, sliceMetrics, routeMetrics }: SelfParts):
       const instance = instanceAt(platform, params.port, principal)
       if (instance === undefined) return UNKNOWN_PORT
       const { id, blueprint, slice: name, build } = instance
-      const { blueprints, secrets } = platform.state.records
-      const slice = sliceOf(blueprints.get(blueprint)?.record, build)
+      const { records } = platform.state
+      const slice = sliceOf(records.blueprints.get(blueprint)?.record, build)
       const { artifact, digest } = slice?.jar ?? {}
-      const configuration = slice === undefined ? {} : configOf(slice, secrets)
+      const configuration = slice === undefined ? {} : configOf(slice, secretsFor(slice, records))
       return ok({ id, blueprint, name, artifact, digest, configuration })
     }),
 
