@@ -1,4 +1,5 @@
 import * as z from 'zod/mini'
+import { ListedDirectory } from './data-directories.ts'
 import { endpoint, type Infer, JSON_LINES } from './endpoint.ts'
 
 /** The states that slices and services share. */
@@ -139,6 +140,8 @@ export const BlueprintStatus = z.extend(BlueprintSummary, {
   failedServices: z.optional(Texts),
   /** Why no node can take an instance that a degraded blueprint lacks. */
   unplaced: z.optional(z.string()),
+  /** Data directories that no instance uses. */
+  detachedDirectories: z.optional(z.array(ListedDirectory)),
 })
 export type BlueprintStatus = Infer<typeof BlueprintStatus>
 

@@ -44,6 +44,10 @@ export const FEATURES = {
   'slice-options': 8,
   /** Control keys below `platform/old-secret/`. Written at once: older nodes never read them. */
   'secret-versions': 8,
+  /** Control keys below `platform/directories/`, which an older leader would not keep current. */
+  'data-directories': 8,
+  /** Control keys below `platform/retained/`. Written at once: older nodes never read them. */
+  'retained-data': 8,
   /** `min_healthy_time`, and `healthyMs` in reports. Sent at once: older nodes just do not wait. */
   'healthy-time': 5,
   /** Settings of remote repositories: tokens, statuses for missing files, checksum overrides. */

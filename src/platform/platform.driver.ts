@@ -22,6 +22,8 @@ import { classPathListsIn, digestsIn, LEASE_MS, leaseMsOf } from './agent/tasks.
 import { Autoscaler } from './autoscaler/autoscaler.driver.ts'
 import { type AgedFigure, LoadMeter } from './autoscaler/load-meter.ts'
 import { SliceMaps } from './calls/slice-maps.driver.ts'
+import { DataDirectories } from './data/data-directories.driver.ts'
+import { directoryDisk } from './data/directories.disk.ts'
 import { ClientKeys } from './deployments/client-keys.driver.ts'
 import { Deployments, type DeploymentsOptions } from './deployments/deployments.driver.ts'
 import { PlatformHistory } from './deployments/history.driver.ts'
@@ -76,6 +78,7 @@ export class Platform {
   readonly services: Services
   readonly jars: JarFiles
   readonly secrets: Secrets
+  readonly directories: DataDirectories
   readonly clientKeys: ClientKeys
   readonly history: PlatformHistory
   readonly logs: InstanceLogs
@@ -138,6 +141,12 @@ export class Platform {
       hasSliceUsers: () => this.#connection.mayHaveInstances && this.#withoutUsers === undefined,
     })
     this.#agent = this.#createAgent(this.jars)
+    this.directories = new DataDirectories({
+      ...options,
+      state,
+      disk: directoryDisk(directory),
+      isRunning: (id) => this.own().some((it) => it.id === id),
+    })
     const services = createServices(options, {
       state,
       statusReports,
@@ -218,6 +227,7 @@ export class Platform {
       state: this.state,
       statusReports: this.statusReports,
       isActive: (name) => this.services.lifecycleOf(name) === 'ACTIVE',
+      isKnownByAll: this.#options.isKnownByAll,
       tidy: () => this.registered.tidy().then(() => this.secrets.tidy()),
       lastLines: (id, reason) => this.logs.excerpt(id, LINES_OF_FAILURE, reason),
     })
@@ -255,6 +265,7 @@ export class Platform {
       statusReports: this.statusReports,
       services: services.registry,
       artifacts: sources.artifacts,
+      directories: this.directories,
       deleteData: (blueprint) => services.dataDeletion.start(blueprint),
       isKnownByAll,
       newRequestId,
@@ -275,6 +286,7 @@ export class Platform {
     if (this.state.records.blueprints.size > 0) await this.statusReports.ask()
     this.#isKnown = true
     this.changes.notify()
+    this.directories.start()
     this.#tidying = this.#options.jobs.start({
       name: 'unused-jars',
       intervalMs: TIDY_MS,
@@ -350,7 +362,7 @@ export class Platform {
   /** Leaves the instances to their runner, or stops them with this node. */
   async close(endsInstances: boolean): Promise<void> {
     const parts = [this.#tidying, this.#reconciler, this.#autoscaler, this.#serviceParts]
-    const closing = parts.map((part) => part?.close())
+    const closing = [...parts, this.directories].map((part) => part?.close())
     this.#agent.close()
     this.state.close()
     this.#peers.close()
@@ -358,12 +370,9 @@ export class Platform {
   }
 
   #view(): View {
-    const { blueprints, assignments, routes } = this.state.records
     const isActive = (name: string) => this.services.lifecycleOf(name) === 'ACTIVE'
     return {
-      blueprints,
-      assignments,
-      routes,
+      ...this.state.records,
       isActive,
       hasFailed: (name) => this.services.lifecycleOf(name) === 'FAILED',
       isLost: (node) => !this.statusReports.isReached(node),

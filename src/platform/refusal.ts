@@ -45,6 +45,7 @@ const LACKS = {
   'program-settings': 'knows neither files nor ports nor port = false yet',
   'class-paths': 'runs no thin jars yet',
   'config-secrets': 'knows no secrets in config yet',
+  'data-directories': 'does not track data directories yet',
   'client-keys': 'cannot change the key of a blueprint yet',
   'service-descriptors': 'knows no descriptors of services yet',
 }

@@ -61,6 +61,7 @@ export class PlatformWorld {
   readonly machines: readonly Machine[]
   blueprint: Read<BlueprintRecord> | undefined
   assignment: Read<Assignment> | undefined
+  directories = []
   #revision = 0
   readonly #mended = new Set<string>()
   readonly #spoilt = new Set<string>()
@@ -198,6 +199,7 @@ export class PlatformWorld {
     const decisions = decide(this.#view())
     for (const decision of decisions) {
       const { assignment } = decision
+      this.directories = decision.directories
       if (assignment === undefined) this.assignment = undefined
       else if (JSON.stringify(assignment) !== JSON.stringify(this.assignment?.record)) {
         this.assignment = { record: assignment, revision: ++this.#revision }
@@ -212,6 +214,7 @@ export class PlatformWorld {
     return {
       blueprints: new Map(this.blueprint ? [['shop', this.blueprint]] : []),
       assignments: new Map(this.assignment ? [['shop', this.assignment]] : []),
+      directories: new Map([['shop', { record: { directories: this.directories }, revision: 1 }]]),
       hosts: this.machines.map(({ id, downMs, memoryBytes }) => ({
         ...{ id, downMs, memoryBytes, isReserved: false, javas: [17] },
       })),

@@ -18,6 +18,7 @@ import { blueprintRoutes } from './routes/blueprints.ts'
 import { callRoutes } from './routes/calls.ts'
 import { clusterRoutes } from './routes/cluster.ts'
 import { controlRoutes } from './routes/control.ts'
+import { dataDirectoryRoutes } from './routes/data-directories.ts'
 import { type Inviter, invitationRoutes } from './routes/invitations.ts'
 import { logRoutes } from './routes/logs.ts'
 import { mapRoutes } from './routes/map.ts'
@@ -71,6 +72,7 @@ export function routeTable(parts: ApiParts): Route[] {
     ...serviceRoutes(parts.platform),
     ...onceCurrent(routeRoutes(parts.platform), parts),
     ...secretRoutes(parts.platform),
+    ...dataDirectoryRoutes(parts.platform),
     ...s3KeyRoutes(parts.platform),
     ...selfRoutes(parts),
     ...callRoutes(parts.calls, parts.isInline),

@@ -23,7 +23,8 @@ const BLUEPRINTS = 'platform/blueprint/'
 const OLD_SECRETS = 'platform/old-secret/'
 
 /** Members and partitions, and what runs where. A cluster of another size derives them anew. */
-const BOUND_TO_NODES = /^(cluster\/|platform\/(assignment\/|placement\/|route\/|routes$|caches$))/
+const BOUND_TO_NODES =
+  /^(cluster\/|platform\/(assignment\/|directories\/|placement\/|route\/|routes$|caches$))/
 
 /** A service keeps what names nodes, such as owners and leases, below its own `nodes/`. */
 const SERVICE_NODES = /^service\/[^/]+\/nodes\//

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path'
 import type { NodeId } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { releasedConfiguration } from '../../compat/index.ts'
+import { dataPath } from '../data/directories.disk.ts'
 import { usesProgramSettings } from '../deployments/checks.ts'
 import { configOf, settingsOf } from '../deployments/instance-settings.ts'
 import { secretsFor } from '../deployments/secret-versions.ts'
@@ -86,7 +87,7 @@ export class Preparation {
     const { env, config, listen, extraBytes = 0 } = setup.value
     const owner = service ? serviceOwner(slice.name) : blueprint
     const user = this.#options.hasUsers ? this.#users.of(`${owner}.${slice.name}`) : undefined
-    const data = slice.hasData ? join(directory, 'instances', id, 'data') : undefined
+    const data = slice.hasData ? dataPath(directory, id) : undefined
     if (data !== undefined) makeDataDirectory(data, user)
     const launch = await prepareLaunch({
       jar: jar.value,

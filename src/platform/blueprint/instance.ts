@@ -4,7 +4,7 @@ import type { NodeId } from '../../base/ids.ts'
 export type Instance = {
   /**
    * `<blueprint>.<slice>.<number>`; never reused, except for a replacement that takes over its
-   * place and data.
+   * place or its data directory.
    */
   readonly id: string
   readonly slice: string

@@ -4,16 +4,17 @@ import type { ControlOperation, ControlPrecondition, ControlStore } from '../../
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
 import { withNameRanks } from '../calls/name-ranks.ts'
+import type { ControlChange } from '../data/directories.ts'
 import { CONTENDED, type PlatformRefusal, unavailable, writeFailure } from '../refusal.ts'
 import { takenRoutes } from '../routes/owned-routes.ts'
 import {
   BLUEPRINTS,
   type BlueprintRecord,
-  CLEANUPS,
   type CleanupRecord,
   encodeBlueprintRecord,
   encodeRecord,
   INSTANCE_KEY,
+  type Records,
   ROUTE_OWNERS,
 } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
@@ -38,14 +39,14 @@ export class BlueprintStore {
   /**
    * Writes what `change` makes of the record as it is, or deletes it where that is nothing. Asked
    * again when the record has changed meanwhile. Refused when others have one of its routes.
-   * `cleanup` is written with a deletion.
+   * What `related` returns is part of the same write.
    */
   async change(
     name: string,
     change: (
       found: BlueprintRecord | undefined,
     ) => Result<BlueprintRecord | undefined, PlatformRefusal>,
-    cleanup?: CleanupRecord,
+    related?: (records: Records) => ControlChange,
   ): Promise<Result<Changed, PlatformRefusal>> {
     const { control, state, newRequestId } = this.#options
     const key = BLUEPRINTS + name
@@ -67,9 +68,9 @@ export class BlueprintStore {
       const pins = pinConditions(found?.record, after, read.value.secrets)
       if (!pins.ok) return pins
       preconditions.push(...pins.value)
-      if (cleanup !== undefined) {
-        operations.push({ kind: 'put', key: CLEANUPS + name, value: encodeRecord(cleanup) })
-      }
+      const more = related?.(read.value)
+      operations.push(...(more?.operations ?? []))
+      preconditions.push(...(more?.preconditions ?? []))
       if (read.value.key === undefined) {
         operations.push({ kind: 'put', key: INSTANCE_KEY, value: randomBytes(32).toString('hex') })
         preconditions.push({ key: INSTANCE_KEY, revision: 'absent' })

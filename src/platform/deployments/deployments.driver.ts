@@ -1,16 +1,23 @@
 import type { RequestId } from '../../base/ids.ts'
-import type { BlobStore, ControlStore } from '../../base/port.ts'
+import type { BlobStore, ControlOperation, ControlStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { AuditRecorder } from '../../slice/index.ts'
 import { examineBlueprint } from '../blueprint/index.ts'
+import type { DataDirectories } from '../data/data-directories.driver.ts'
+import { type ControlChange, directoriesOf } from '../data/directories.ts'
+import { directoryNotes } from '../data/directory-list.ts'
 import { mixedCluster, type PlatformRefusal, unavailable } from '../refusal.ts'
 import { takenRoutes } from '../routes/owned-routes.ts'
 import {
   type BlueprintRecord,
+  CLEANUPS,
   type DeployedSlice,
   type Deployment,
+  encodeRecord,
+  RETAINED,
+  type Records,
   versionsIn,
 } from '../state/records.ts'
 import { waitForFeature } from '../state/wait-for-feature.driver.ts'
@@ -27,6 +34,7 @@ export type DeploymentsOptions = PreflightOptions & {
   readonly control: ControlStore
   readonly blobs: BlobStore
   readonly history: PlatformHistory
+  readonly directories: DataDirectories
   readonly audit: AuditRecorder
   readonly newRequestId: () => RequestId
   /**
@@ -90,6 +98,7 @@ export class Deployments {
       jars,
       blobs,
       artifacts,
+      hosts: this.#options.statusReports.hosts(),
       reader: author.reader,
     })
     if (isDryRun) {
@@ -173,7 +182,7 @@ export class Deployments {
   async #applyAgain(past: Past, author: Author): Promise<Result<RolledBack, PlatformRefusal>> {
     const { records } = this.#options.state
     const { text, ...deployment } = past
-    const notes = new Set<string>()
+    const notes = new Set(directoryNotes(past, records))
     const slices: DeployedSlice[] = []
     const release = () => this.#kept.release(slices)
     for (const slice of deployment.slices) {
@@ -202,35 +211,60 @@ export class Deployments {
   }
 
   /**
-   * Stops all instances of a blueprint and deletes it; their data directories only with `withData`.
+   * Stops all instances of a blueprint and deletes it; its data only with `withData`, which also
+   * works after an earlier deletion. The result then has revision 0.
    */
   async delete(
     name: string,
     author: Author,
     withData: boolean,
   ): Promise<Result<Deployment, PlatformRefusal>> {
-    const { history, services, deleteData, report } = this.#options
+    const { history, state, deleteData, report } = this.#options
     // Read before the deletion: a blueprint that is applied again right after it has versions of
     // its own.
     const kept = await history.versions(name)
-    const cleanup = withData ? services.cleanupFor(name, kept.ok ? kept.value : []) : undefined
     const remove = (found: BlueprintRecord | undefined): Result<undefined, PlatformRefusal> => {
-      if (found === undefined) return err(this.unknown(name))
+      if (found === undefined) {
+        return withData && hasDataLeft(name, state.records)
+          ? ok(undefined)
+          : err(this.unknown(name))
+      }
       const stateful = found.desired.slices.find(({ hasData }) => hasData)
       if (stateful === undefined || withData) return ok(undefined)
       const detail = `${stateful.name} has data, which would be deleted with ${name}`
       const next = `aether blueprint delete ${shellWord(name)} --data, or apply it with fewer slices`
       return err({ kind: 'conflict', detail, next })
     }
-    const written = await this.#store.change(name, remove, cleanup)
+    const written = await this.#store.change(name, remove, (records) =>
+      this.#dataChange(name, records, kept.ok ? kept.value : [], withData),
+    )
     if (!written.ok) return written
-    const { desired } = written.value.before as BlueprintRecord
-    await this.#audit('delete', desired, author)
+    const { before } = written.value
+    const desired = before?.desired ?? { ...NO_REVISION, name }
+    await this.#audit('delete', desired, author, before ? undefined : 'its data')
     // A blueprint that overloads the nodes must be deletable even if they cannot list its versions.
     if (kept.ok) this.#later(this.#forget(kept.value))
     else report('warn', NOT_FORGOTTEN, { blueprint: name, reason: kept.error.reason })
     if (withData) deleteData(name)
     return ok(desired)
+  }
+
+  /** Returns the write that deletes a blueprint's data, or that remembers where it is kept. */
+  #dataChange(
+    name: string,
+    records: Records,
+    past: readonly Past[],
+    withData: boolean,
+  ): ControlChange {
+    const { services, directories } = this.#options
+    const cleanup = services.cleanupFor(name, past)
+    const value = encodeRecord(cleanup ?? { services: [] })
+    const key = RETAINED + name
+    if (!withData) return { operations: [{ kind: 'put', key, value }], preconditions: [] }
+    const deletion = directories.deletion(name, records)
+    const operations: ControlOperation[] = [...deletion.operations, { kind: 'delete', key }]
+    if (cleanup !== undefined) operations.push({ kind: 'put', key: CLEANUPS + name, value })
+    return { ...deletion, operations }
   }
 
   /** For a name that no blueprint has. */
@@ -317,6 +351,12 @@ export class Deployments {
     })
   }
 }
+
+function hasDataLeft(name: string, records: Records): boolean {
+  return records.retained.has(name) || directoriesOf(name, records).some((it) => !it.isDeleted)
+}
+
+const NO_REVISION = { revision: 0, appliedMs: 0, by: '', slices: [], requires: [], routes: [] }
 
 const NOT_KEPT = 'a version of a blueprint is missing in its history, and nobody can go back to it'
 const NOT_FORGOTTEN = 'old versions of a blueprint could not be removed'

@@ -3,13 +3,14 @@ import type { NodeId } from '../../base/ids.ts'
 import type { SliceState } from '../../slice/index.ts'
 import { scaledSlices } from '../autoscaler/scaled.ts'
 import { DEFAULT_STOP_TIMEOUT_MS, minHealthyMsOf } from '../blueprint/index.ts'
+import { listDirectories } from '../data/directory-list.ts'
 import {
   ownedRoutes,
   type RouteRecords,
   superfluousRoutes,
   urlsOf,
 } from '../routes/owned-routes.ts'
-import type { Read } from '../state/records.ts'
+import type { Read, Records } from '../state/records.ts'
 import {
   type Assignment,
   type BlueprintRecord,
@@ -23,6 +24,7 @@ import { canarySlices } from './canary.ts'
 export type View = {
   readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
   readonly assignments: ReadonlyMap<string, Read<Assignment>>
+  readonly directories: Records['directories']
   readonly routes: RouteRecords['routes']
   readonly reports: readonly (InstanceReport & {
     readonly node: NodeId
@@ -148,6 +150,7 @@ export function statusesOf(view: View): readonly BlueprintStatus[] {
       waitingFor,
       failedServices: waitingFor.filter(view.hasFailed),
       instances: own,
+      detachedDirectories: listDirectories(name, view).filter((it) => it.state === 'detached'),
       minHealthyMs: minHealthyMsOf(latest),
       startTimeoutMs: Math.max(0, ...latest.slices.map(({ startTimeoutMs }) => startTimeoutMs)),
       stopTimeoutMs: longestStopTimeoutMs(record),

@@ -2,14 +2,15 @@ import type { SliceChange } from '../../api-types/blueprints.ts'
 import type { BlobStore } from '../../base/port.ts'
 import type { Principal } from '../../slice/index.ts'
 import type { JarFiles } from '../agent/jars.disk.ts'
-import { normalizeBlueprint } from '../blueprint/index.ts'
+import { type Host, normalizeBlueprint } from '../blueprint/index.ts'
+import { directoryNotes } from '../data/directory-list.ts'
 import { lackedMethods } from '../launch/module-methods.disk.ts'
-import { ownedRoutes, type RouteRecords, superfluousRoutes } from '../routes/owned-routes.ts'
+import { ownedRoutes, superfluousRoutes } from '../routes/owned-routes.ts'
 import type { Artifacts } from '../services/catalog.driver.ts'
 import { readClassPathList } from '../state/class-path-list.ts'
-import type { Deployment } from '../state/records.ts'
+import type { Deployment, Records } from '../state/records.ts'
 import { changesOf } from './changes.ts'
-import { unreplacedSecrets } from './checks.ts'
+import { misfits, unreplacedSecrets } from './checks.ts'
 import { environmentWarnings } from './environment-warnings.ts'
 import type { ResolvedSlice } from './slice-resolver.driver.ts'
 
@@ -27,7 +28,8 @@ export type DeploymentPlan = {
 }
 
 type PlanParts = {
-  readonly records: RouteRecords
+  readonly records: Records
+  readonly hosts: readonly Host[]
   readonly resolved: readonly ResolvedSlice[]
   readonly jars: JarFiles
   readonly blobs: BlobStore
@@ -53,6 +55,8 @@ export async function planDeployment(
     settings: normalizeBlueprint(next),
     classPaths: thin.length > 0 ? classPaths : undefined,
     notes: [
+      ...directoryNotes(next, records),
+      ...earlyStops(current, next, parts),
       ...warnings,
       ...environmentWarnings(next, records),
       ...unreplacedSecrets(next),
@@ -60,6 +64,23 @@ export async function planDeployment(
       ...(await advisoryWarnings(next, parts)),
     ],
   }
+}
+
+/** Warns when removed slices cannot serve until the new revision is healthy. */
+function earlyStops(
+  current: Deployment | undefined,
+  { name, slices }: Deployment,
+  { records, hosts }: PlanParts,
+): readonly string[] {
+  const removed = (current?.slices ?? []).filter(
+    (old) => !old.isSingleton && !old.hasData && slices.every((it) => it.name !== old.name),
+  )
+  if (removed.length === 0) return []
+  if (misfits(name, [...removed, ...slices], records, hosts).length === 0) return []
+  const names = removed.map((it) => it.name).join(', ')
+  return [
+    `the nodes have too little memory for both revisions, so instances of ${names} stop early`,
+  ]
 }
 
 async function advisoryWarnings(

@@ -1,5 +1,7 @@
 import type { NodeId } from '../../base/ids.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { requiredBy } from '../agent/tasks.ts'
+import { listDirectories } from '../data/directory-list.ts'
 import { holdsRows } from '../services/placement.ts'
 import { type Records, sliceOf } from '../state/records.ts'
 
@@ -13,9 +15,13 @@ export function remainingOn(node: NodeId, records: Records): string | undefined 
         return hasData ? `${id} (it has data, and does not move)` : id
       }),
   )
+  const detached = [...records.directories.keys()]
+    .flatMap((blueprint) => listDirectories(blueprint, records))
+    .filter((directory) => directory.node === node && directory.state === 'detached')
+    .map(({ id }) => `a detached data directory (aether blueprint delete-data ${shellWord(id)})`)
   const required = requiredBy(records)
   const services = [...records.placements].flatMap(([service, { record }]) =>
     required.has(service) && holdsRows(record, node) ? `the data of ${service}` : [],
   )
-  return [...instances, ...services].join(', ') || undefined
+  return [...instances, ...detached, ...services].join(', ') || undefined
 }

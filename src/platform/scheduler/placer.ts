@@ -31,6 +31,24 @@ export class Placer {
     return node
   }
 
+  /** Reserves a place on one node, even while that is drained or restarts. False without room. */
+  takeOn(node: NodeId, wanted: Wanted): boolean {
+    if (this.obstacleOn(node, wanted) !== undefined) return false
+    const { slice, build, memoryBytes } = wanted
+    this.#occupants.push({ slice, build, node, memoryBytes })
+    return true
+  }
+
+  /** Says why `takeOn` would fail, as the predicate of a sentence about the node. */
+  obstacleOn(node: NodeId, wanted: Wanted): string | undefined {
+    const host = this.#hosts.find(({ id }) => id === node)
+    if (host === undefined) return 'is not a member'
+    if (!hasJava(host, wanted)) return `has no Java ${wanted.java}`
+    const freeBytes = this.#freeBytesOf(host)
+    if (freeBytes >= wanted.memoryBytes) return undefined
+    return `has ${inMegabytes(freeBytes)} of memory left, and it needs ${inMegabytes(wanted.memoryBytes)}`
+  }
+
   /** Whether `take` would find a node. */
   hasRoom(wanted: Wanted): boolean {
     return this.#hosts.some((host) => this.#fits(host, wanted))

@@ -8,6 +8,7 @@ import { errorMessage } from '../../base/text.ts'
 import type { Report } from '../../cluster/index.ts'
 import type { ClusterAdmin } from '../../cluster/membership/index.ts'
 import type { StatusReports } from '../agent/status-reports.driver.ts'
+import { directoriesChange } from '../data/directories.ts'
 import { ASSIGNMENTS, BLUEPRINTS, encodeBlueprintRecord, encodeRecord } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import { isLeader } from './leader.ts'
@@ -20,6 +21,7 @@ export type ReconcilerOptions = {
   readonly state: PlatformState
   readonly statusReports: StatusReports
   readonly isActive: World['isActive']
+  readonly isKnownByAll: (feature: 'data-directories') => boolean
   /** Removes what earlier versions of blueprints have left in the control state. */
   readonly tidy: () => Promise<void>
   readonly lastLines: (instance: string, reason: string) => Promise<readonly string[]>
@@ -147,13 +149,14 @@ export class Reconciler {
 
   #world(): World {
     const { statusReports, state, isActive } = this.#options
-    const { blueprints, assignments } = state.records
+    const { blueprints, assignments, directories } = state.records
     for (const { record } of assignments.values()) {
       for (const { node } of record.instances) statusReports.noteAssigned(node)
     }
     return {
       blueprints,
       assignments,
+      directories,
       hosts: statusReports.hosts(),
       nodes: statusReports.nodes(),
       isActive,
@@ -171,6 +174,11 @@ export class Reconciler {
       { key: BLUEPRINTS + name, revision: read?.revision ?? 'absent' },
       { key: ASSIGNMENTS + name, revision: assigned?.revision ?? 'absent' },
     ]
+    if (this.#options.isKnownByAll('data-directories')) {
+      const change = directoriesChange(name, world, decision.directories)
+      operations.push(...change.operations)
+      preconditions.push(...change.preconditions)
+    }
     const key = ASSIGNMENTS + name
     if (assignment === undefined) operations.push({ kind: 'delete', key })
     else if (JSON.stringify(assignment) !== JSON.stringify(assigned?.record)) {

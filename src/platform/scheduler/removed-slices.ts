@@ -3,7 +3,14 @@
  * replacement under another name, so they serve until all desired slices are healthy.
  */
 import type { Instance, Wanted } from '../blueprint/index.ts'
-import { isHealthy, isStable, leavers, leaving, type Situation } from './rollout.ts'
+import {
+  awaitedDirectories,
+  isHealthy,
+  isStable,
+  leavers,
+  leaving,
+  type Situation,
+} from './rollout.ts'
 
 /** The state of the desired slices. `needs-room`: an instance can start only if another stops. */
 export type Replacement = 'healthy' | 'starting' | 'needs-room'
@@ -37,10 +44,12 @@ export function needsRoom(
 ): boolean {
   const renewed = current.filter(({ build }) => build === wanted.build)
   const placed = wanted.isSingleton || wanted.hasData ? current : renewed
+  const awaited = awaitedDirectories(wanted, current, situation)
+  if (awaited.some(situation.isLost)) return false
   return (
     placed.length < wanted.instances &&
     current.every(({ isLeaving }) => !isLeaving) &&
     renewed.every((instance) => isStable(instance, wanted, situation)) &&
-    !situation.placer.hasRoom(wanted)
+    (awaited.length > 0 || !situation.placer.hasRoom(wanted))
   )
 }

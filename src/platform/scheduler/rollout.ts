@@ -1,4 +1,7 @@
+import { shellWord } from '../../base/shell-word.ts'
 import type { Instance, InstanceHealth, Wanted } from '../blueprint/index.ts'
+import { directoriesFor, isSamePlace } from '../data/directories.ts'
+import type { DataDirectory } from '../state/records.ts'
 import type { Placer } from './placer.ts'
 
 /** The state on which the next step of a slice is decided. */
@@ -8,10 +11,11 @@ export type Situation = {
   /** Whether the node of a leaving instance has confirmed that it has stopped. */
   readonly hasEnded: (instance: Instance) => boolean
   /** Whether its node has been down for so long that others take over. */
-  readonly isLost: (instance: Instance) => boolean
+  readonly isLost: (place: Pick<Instance, 'node'>) => boolean
   /** Whether its node is about to leave the cluster. */
   readonly isDraining: (instance: Instance) => boolean
   readonly placer: Placer
+  readonly directories: readonly DataDirectory[]
   /**
    * Whether it could start again. Nothing is left of versions that were replaced before all their
    * instances were.
@@ -36,7 +40,8 @@ export function nextInstances(
   situation: Situation,
 ): readonly Instance[] {
   const kept = current.filter((instance) => !isGone(instance, wanted, situation))
-  if (wanted.isSingleton || wanted.hasData) return replaceInPlace(wanted, kept, situation)
+  if (wanted.hasData) return nextWithData(wanted, kept, situation)
+  if (wanted.isSingleton) return nextSingleton(wanted, kept, situation)
   return replaceBeside(wanted, kept, situation)
 }
 
@@ -46,32 +51,85 @@ function isGone(instance: Instance, { hasData }: Wanted, situation: Situation): 
   return situation.isLost(instance) && !hasData
 }
 
-function replaceInPlace(
+function nextSingleton(
   wanted: Wanted,
   kept: readonly Instance[],
   situation: Situation,
 ): readonly Instance[] {
-  const staying = kept.filter(({ isLeaving }) => !isLeaving)
+  // An instance that had data leaves, so that its id stays with the directory.
+  const staying = kept.filter((it) => !it.isLeaving && !hasDirectory(it, situation))
   const surplus = leavers(staying, staying.length - wanted.instances, situation)
-  const remaining = kept.map((instance) => leaving(instance, surplus.has(instance)))
+  const remaining = kept.map((it) => leaving(it, surplus.has(it) || !staying.includes(it)))
   if (staying.length < wanted.instances) {
-    // A leaving instance may still run, and there must not be two singletons.
-    if (wanted.isSingleton && kept.length > 0) return remaining
+    if (mustWait(wanted, kept)) return remaining
     return [...remaining, ...start(wanted, wanted.instances - staying.length, situation)]
   }
-  const isMovable = !wanted.hasData && situation.placer.hasRoom(wanted)
-  if (isMovable && staying.some(situation.isDraining)) {
+  if (situation.placer.hasRoom(wanted) && staying.some(situation.isDraining)) {
     return remaining.map((instance) => leaving(instance, situation.isDraining(instance)))
   }
+  return replaceInPlace(wanted, remaining, situation)
+}
+
+/** Runs an instance for each ordinal: on its existing directory, or else on a new directory. */
+function nextWithData(
+  wanted: Wanted,
+  kept: readonly Instance[],
+  situation: Situation,
+): readonly Instance[] {
+  const { slice, build } = wanted
+  const existing = directoriesFor(slice, wanted.instances, situation.directories)
+  // Instances of a revision without data get the new directories in their place.
+  const stateless = kept.filter((it) => !it.isLeaving && !hasDirectory(it, situation))
+  const missing = wanted.instances - existing.length - stateless.length
+  const surplus = leavers(stateless, -missing, situation)
+  const remaining = kept.map((instance) => {
+    const isNeeded = stateless.includes(instance)
+      ? !surplus.has(instance)
+      : existing.some((it) => isSamePlace(it, instance))
+    return leaving(instance, !isNeeded)
+  })
+  if (mustWait(wanted, kept)) return replaceInPlace(wanted, remaining, situation)
+  const reattached = awaitedDirectories(wanted, kept, situation)
+    .filter((it) => !situation.isLost(it) && situation.placer.takeOn(it.node, wanted))
+    .map(({ id, node }) => ({ id, slice, build, node, isLeaving: false }))
+  const all = [...remaining, ...reattached, ...start(wanted, missing, situation)]
+  const isIncomplete = all.filter(({ isLeaving }) => !isLeaving).length < wanted.instances
+  return isIncomplete && wanted.isNew ? all : replaceInPlace(wanted, all, situation)
+}
+
+/** A leaving instance may still run, and there must not be two singletons. */
+function mustWait(wanted: Wanted, kept: readonly Instance[]): boolean {
+  return wanted.isSingleton && kept.length > 0
+}
+
+function hasDirectory(instance: Instance, { directories }: Situation): boolean {
+  return directories.some((directory) => isSamePlace(directory, instance))
+}
+
+/** Returns the existing directories of a slice that need an instance and have none. */
+export function awaitedDirectories(
+  { slice, instances, hasData }: Wanted,
+  current: readonly Instance[],
+  { directories }: Situation,
+): readonly DataDirectory[] {
+  const existing = hasData ? directoriesFor(slice, instances, directories) : []
+  return existing.filter(({ id }) => current.every((instance) => instance.id !== id))
+}
+
+/** Gives one more instance the wanted build, once those that have it are stable. */
+function replaceInPlace(
+  wanted: Wanted,
+  current: readonly Instance[],
+  situation: Situation,
+): readonly Instance[] {
+  const staying = current.filter(({ isLeaving }) => !isLeaving)
   const isServing = (instance: Instance) => isHealthy(instance, situation)
   const old = staying.filter(({ build }) => build !== wanted.build)
   const renewed = staying.filter(({ build }) => build === wanted.build)
   const next = old.find((instance) => !isServing(instance)) ?? old[0]
   const isDone = (instance: Instance) => isStable(instance, wanted, situation)
-  if (next === undefined || !renewed.every(isDone)) return remaining
-  return remaining.map((instance) =>
-    instance.id === next.id ? { ...instance, build: wanted.build } : instance,
-  )
+  if (next === undefined || !renewed.every(isDone)) return current
+  return current.map((it) => (it === next ? { ...it, build: wanted.build } : it))
 }
 
 function replaceBeside(
@@ -192,9 +250,22 @@ export function progressOf(
   }
   const healthy = renewed.filter((instance) => isStable(instance, wanted, situation)).length
   if (healthy === wanted.instances && current.length === healthy) return { kind: 'done' }
+  const [awaited] = awaitedDirectories(wanted, current, situation)
+  if (awaited !== undefined && current.every(({ isLeaving }) => !isLeaving)) {
+    const reason = whyUnattached(awaited, wanted, situation)
+    return { kind: 'failed', instance: undefined, reason }
+  }
   const isWaiting = current.length > renewed.length || healthy < renewed.length
   if (renewed.length >= wanted.instances || isWaiting) return { kind: 'under-way' }
   return { kind: 'failed', instance: undefined, reason: situation.placer.explain(wanted) }
+}
+
+function whyUnattached(directory: DataDirectory, wanted: Wanted, situation: Situation): string {
+  const { id, node } = directory
+  const obstacle = situation.isLost(directory)
+    ? `is down or was removed. To start with an empty directory: aether blueprint delete-data ${shellWord(id)}`
+    : situation.placer.obstacleOn(node, wanted)
+  return `its data directory ${id} is on ${node}, which ${obstacle}`
 }
 
 /** A single crash may have a passing cause, such as a database that is starting too. */

@@ -8,8 +8,9 @@ import {
   minHealthyMsOf,
   type Wanted,
 } from '../blueprint/index.ts'
+import { directoriesOf, firstUnusedNumber, withAttached } from '../data/directories.ts'
 import { canarySlices } from '../deployments/canary.ts'
-import type { Read } from '../state/records.ts'
+import type { DataDirectory, Read, Records } from '../state/records.ts'
 import {
   type Assignment,
   type BlueprintRecord,
@@ -34,6 +35,7 @@ export type NodeStatuses = {
 export type World = {
   readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
   readonly assignments: ReadonlyMap<string, Read<Assignment>>
+  readonly directories: Records['directories']
   readonly hosts: readonly Host[]
   readonly nodes: ReadonlyMap<NodeId, NodeStatuses>
   /** Whether the infrastructure service runs. */
@@ -45,6 +47,7 @@ export type Decision = {
   readonly name: string
   /** Undefined when nothing is left of it. */
   readonly assignment: Assignment | undefined
+  readonly directories: readonly DataDirectory[]
   /** The progress of the canary if there is one. */
   readonly progress: Progress & { readonly slice?: string }
 }
@@ -66,7 +69,7 @@ export function decide(world: World): readonly Decision[] {
 }
 
 /** What tells where instances are. */
-type Layout = Omit<World, 'isActive'>
+type Layout = Omit<World, 'isActive' | 'directories'>
 
 /** Knows the memory that is free beside the assigned instances. */
 export function placerOf(world: Layout): Placer {
@@ -77,9 +80,12 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
   const record = world.blueprints.get(name)?.record
   const read = world.assignments.get(name)
   const assigned = read?.record ?? { next: 1, instances: [] }
-  let nextNumber = assigned.next
   const slices = revisionsInUse(name, world).flatMap((revision) => revision.slices)
+  const hasData = ({ build }: Instance) => slices.some((it) => it.build === build && it.hasData)
+  const directories = withAttached(directoriesOf(name, world), assigned.instances.filter(hasData))
+  let nextNumber = Math.max(assigned.next, firstUnusedNumber(directories))
   const situation: Situation = {
+    directories,
     healthOf: (id) => healthOf(world, assigned.instances, id),
     hasEnded: (instance) => hasEnded(instance, world, name),
     isLost: ({ node }) => isLost(node, world),
@@ -117,6 +123,7 @@ function decideOn(name: string, world: World, placer: Placer): Decision {
   return {
     name,
     assignment: isOver ? undefined : { next: nextNumber, instances },
+    directories: withAttached(directories, instances.filter(hasData)),
     progress: progressOfAll(tried.length > 0 ? trials : steps),
   }
 }

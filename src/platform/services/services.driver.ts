@@ -157,10 +157,11 @@ export class Services {
 
   /** The services that have to be called when the blueprint's data is deleted, if there are any. */
   cleanupFor(blueprint: string, history: readonly Deployment[]): CleanupRecord | undefined {
-    const { blueprints, services: records } = this.#options.state.records
+    const { blueprints, retained, services: records } = this.#options.state.records
     const record = blueprints.get(blueprint)?.record
     const versions = [...history, ...(record === undefined ? [] : versionsIn(record))]
     const required = new Set(versions.flatMap(({ requires }) => requires.map((it) => it.service)))
+    for (const name of retained.get(blueprint)?.record.services ?? []) required.add(name)
     const services = [...records].flatMap(([name, { record }]) =>
       required.has(name) && descriptorOf(name, record.current).onDelete.method ? name : [],
     )

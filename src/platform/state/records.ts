@@ -4,6 +4,8 @@
  *
  *     platform/blueprint/<name>     the applied blueprint, with resolved artifacts
  *     platform/assignment/<name>    its instances and their nodes
+ *     platform/directories/<name>   its data directories, attached or not
+ *     platform/retained/<name>      the services that keep data of a blueprint deleted without --data
  *     platform/service/<name>       an infrastructure service: which version runs, and which is to run
  *     platform/secret/<name>        a value for the variables or files of instances
  *     platform/old-secret/<name>/<version>   an earlier value that a revision still uses
@@ -147,6 +149,20 @@ export type Assignment = {
   readonly instances: readonly Instance[]
 }
 
+/** The directory `instances/<id>/data` on a node. An instance with the same id and node uses it. */
+export type DataDirectory = {
+  readonly id: string
+  readonly slice: string
+  readonly node: NodeId
+  /** A slice with n instances uses 0 to n - 1. A directory found on a disk gets it with its use. */
+  readonly ordinal?: number | undefined
+  /** Its node has yet to remove it. It is never attached again. */
+  readonly isDeleted?: true | undefined
+}
+
+/** It outlasts instances, revisions and the blueprint. */
+export type DirectoriesRecord = { readonly directories: readonly DataDirectory[] }
+
 /** One version of an infrastructure service. */
 export type ServiceVersion = {
   readonly version: string
@@ -216,6 +232,8 @@ export type Read<T> = { readonly record: T; readonly revision: Revision }
 export type Records = {
   readonly blueprints: ReadonlyMap<string, Read<BlueprintRecord>>
   readonly assignments: ReadonlyMap<string, Read<Assignment>>
+  readonly directories: ReadonlyMap<string, Read<DirectoriesRecord>>
+  readonly retained: ReadonlyMap<string, Read<CleanupRecord>>
   readonly services: ReadonlyMap<string, Read<ServiceRecord>>
   readonly placements: ReadonlyMap<string, Read<Placement>>
   readonly cleanups: ReadonlyMap<string, Read<CleanupRecord>>
@@ -236,6 +254,8 @@ export type Records = {
 export const PLATFORM = 'platform/'
 export const BLUEPRINTS = `${PLATFORM}blueprint/`
 export const ASSIGNMENTS = `${PLATFORM}assignment/`
+export const DIRECTORIES = `${PLATFORM}directories/`
+export const RETAINED = `${PLATFORM}retained/`
 export const SERVICES = `${PLATFORM}service/`
 export const SECRETS = `${PLATFORM}secret/`
 export const OLD_SECRETS = `${PLATFORM}old-secret/`

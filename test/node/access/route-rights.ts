@@ -53,6 +53,8 @@ export const ROUTES = {
   'PUT /backup/restore/control': ADMIN,
   'PUT /backup/restore/entries': ADMIN,
   'PUT /backup/restore/references': ADMIN,
+  'GET /data-directories': ADMIN,
+  'DELETE /data-directories/{id}': ADMIN,
   'GET /blueprints': ADMIN,
   'POST /blueprints': RELEASE,
   'DELETE /blueprints/{name}': ADMIN,

@@ -79,6 +79,7 @@ async function coordinate(
     ...{ control, members, state, statusReports, newRequestId },
     jobs: systemJobs(() => {}),
     isActive: () => true,
+    isKnownByAll: () => true,
     tidy: async () => {},
     lastLines: async () => [],
     report: (_level, _message, detail) => told.push(detail),

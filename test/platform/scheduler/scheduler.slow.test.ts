@@ -103,6 +103,7 @@ function decideOnce(assignment: Assignment, published: NodeStatuses): readonly I
   const [decision] = decide({
     blueprints: new Map(),
     assignments: new Map([['shop', { record: assignment, revision: 5 }]]),
+    directories: new Map(),
     hosts: [host],
     nodes: new Map([[host.id, published]]),
     isActive: () => true,

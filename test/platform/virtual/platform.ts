@@ -88,6 +88,7 @@ export class VirtualPlatform {
       members: member,
       statusReports: this.#statusReports,
       isActive: () => true,
+      isKnownByAll: () => true,
       tidy: async () => {},
       lastLines: async () => [],
       report: () => {},

@@ -196,7 +196,10 @@ export async function remove(name: string, withData: boolean, { server }: Sessio
   const query = { data: withData || undefined }
   const removed = await callApi(server, deleteBlueprint, { params: { name }, query })
   if (!removed.ok) return removed
-  const text = `${name} is deleted; its instances finish their requests and stop.`
+  const wasDeleted = removed.value.revision === 0
+  const text = wasDeleted
+    ? `The data of ${name} is being deleted.`
+    : `${name} is deleted; its instances finish their requests and stop.`
   return ok({ data: removed.value, text })
 }
 
@@ -251,7 +254,7 @@ function describe(status: BlueprintStatus): string {
   for (const { id, log = [] } of instances) {
     if (log.length > 0) lines.push('', `${id}:`, ...log.map(quoted))
   }
-  lines.push(...scalingText(status))
+  lines.push(...detachedText(status), ...scalingText(status))
   if (urls.length > 0) lines.push('', ...urls.map(plain))
   lines.push(...superfluousText(status.superfluous))
   if (canary !== undefined) {
@@ -268,6 +271,11 @@ function crashText({ instances }: BlueprintStatus): readonly string[] {
     if (lastCrash === undefined) return []
     return plain(`last crash of ${id}, ${showTime(lastCrash.atMs)} UTC: ${lastCrash.reason}`)
   })
+}
+
+function detachedText({ detachedDirectories = [] }: BlueprintStatus): readonly string[] {
+  const places = detachedDirectories.map(({ id, node }) => `${id} on ${node}`)
+  return places.length === 0 ? [] : ['', plain(`detached data directories: ${places.join(', ')}`)]
 }
 
 /** The latest decisions of the autoscaler; `--json` has more of them. */

@@ -118,10 +118,23 @@ function defineBlueprint(program: Command, run: Run): void {
     .command('delete <name>')
     .alias('remove')
     .description('stop its instances and remove it')
-    .option('--data', 'delete their maps and data directories too')
+    .option('--data', 'delete their maps and data directories too; also after a plain delete')
     .action((name: string, { data = false }: { data?: boolean }) =>
       run(async (session) => (await admin()).remove(name, data, session)),
     )
+  defineData(blueprint, run)
+}
+
+function defineData(blueprint: Command, run: Run): void {
+  const admin = () => import('./data-directories.ts')
+  blueprint
+    .command('data [name]')
+    .description('list data directories, detached ones too')
+    .action((name?: string) => run(async (session) => (await admin()).listData(name, session)))
+  blueprint
+    .command('delete-data <directory>')
+    .description('delete a detached data directory with its files')
+    .action((id: string) => run(async (session) => (await admin()).deleteData(id, session)))
 }
 
 function defineOperations(blueprint: Command, run: Run): void {

@@ -1,0 +1,34 @@
+import { deleteDataDirectory, listDataDirectories } from '../../../api-types/data-directories.ts'
+import { ok } from '../../../base/result.ts'
+import { callApi } from '../../../client/api.ts'
+import { plain } from '../../../client/plain.ts'
+import { plainTable } from '../../output/table.ts'
+import type { Outcome, Session } from '../../session/session.ts'
+
+const HOW_TO_DELETE = 'Delete a detached directory with: aether blueprint delete-data <directory>'
+
+/** `aether blueprint data [shop]` */
+export async function listData(blueprint: string | undefined, { server }: Session): Outcome {
+  const listed = await callApi(server, listDataDirectories)
+  if (!listed.ok) return listed
+  const directories = listed.value.directories.filter(
+    (it) => blueprint === undefined || it.blueprint === blueprint,
+  )
+  const data = { directories }
+  if (directories.length === 0) {
+    const owner = blueprint === undefined ? '' : ` of ${plain(blueprint)}`
+    return ok({ data, text: `There is no data directory${owner}.` })
+  }
+  const rows = directories.map((it) => [it.id, it.slice, `${it.ordinal ?? ''}`, it.node, it.state])
+  const table = plainTable(['directory', 'slice', 'ordinal', 'node', 'state'], rows)
+  const hasDetached = directories.some(({ state }) => state === 'detached')
+  return ok({ data, text: hasDetached ? `${table}\n\n${HOW_TO_DELETE}` : table })
+}
+
+/** `aether blueprint delete-data shop.store.2` */
+export async function deleteData(id: string, { server }: Session): Outcome {
+  const deleted = await callApi(server, deleteDataDirectory, { params: { id } })
+  if (!deleted.ok) return deleted
+  const text = `${id} is deleted. ${deleted.value.node} removes the files, or does so when it is back.`
+  return ok({ data: deleted.value, text: plain(text) })
+}

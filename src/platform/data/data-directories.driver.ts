@@ -1,0 +1,220 @@
+import type { ListedDirectory } from '../../api-types/data-directories.ts'
+import type { RequestId } from '../../base/ids.ts'
+import type { Job, JobResult, Jobs } from '../../base/jobs.ts'
+import type { ControlPrecondition, ControlStore } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { retryOnConflict } from '../../base/retry-on-conflict.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import type { ClusterAdmin } from '../../cluster/membership/index.ts'
+import {
+  CONTENDED,
+  mixedCluster,
+  type PlatformRefusal,
+  unavailable,
+  writeFailure,
+} from '../refusal.ts'
+import { ASSIGNMENTS, BLUEPRINTS, type DataDirectory, type Records } from '../state/records.ts'
+import type { PlatformState } from '../state/state.driver.ts'
+import { waitForFeature } from '../state/wait-for-feature.driver.ts'
+import type { DirectoryDisk } from './directories.disk.ts'
+import {
+  type ControlChange,
+  directoriesChange,
+  directoriesFor,
+  directoriesOf,
+  isSamePlace,
+  parseInstanceId,
+  withDeleted,
+  withDiskContents,
+} from './directories.ts'
+import { listDirectories } from './directory-list.ts'
+
+export type DataDirectoriesOptions = {
+  readonly control: ControlStore
+  readonly state: PlatformState
+  readonly members: Pick<ClusterAdmin, 'status'>
+  readonly disk: DirectoryDisk
+  /** Whether the instance has a process on this node. */
+  readonly isRunning: (id: string) => boolean
+  readonly isKnownByAll: (feature: 'data-directories') => boolean
+  readonly newRequestId: () => RequestId
+  readonly jobs: Jobs
+}
+
+/** Only directories that an administrator adds or removes by hand wait for this. */
+const SCAN_INTERVAL_MS = 5 * 60_000
+
+/** While a deleted directory is still in use, or the cluster is being upgraded. */
+const RETRY_MS = 1_000
+
+/**
+ * Lists and deletes data directories, and keeps the records in step with this node's disk. The
+ * reconciler attaches and detaches them.
+ */
+export class DataDirectories {
+  readonly #options: DataDirectoriesOptions
+  #job: Job | undefined
+
+  constructor(options: DataDirectoriesOptions) {
+    this.#options = options
+  }
+
+  /** Starts the scans. Call it when the records and this node's processes are known. */
+  start(): void {
+    const { jobs, state } = this.#options
+    const job = jobs.start({
+      name: 'data-directories',
+      intervalMs: SCAN_INTERVAL_MS,
+      run: () => this.#scan(),
+      failure: 'the data directories of applications could not be checked',
+    })
+    this.#job = job
+    job.wake()
+    state.onChange(() => {
+      if (this.#deletedHere(state.records).length > 0) job.wake(RETRY_MS)
+    })
+  }
+
+  async close(): Promise<void> {
+    await this.#job?.close()
+  }
+
+  async list(): Promise<Result<readonly ListedDirectory[], PlatformRefusal>> {
+    const read = await this.#read()
+    if (!read.ok) return read
+    const blueprints = [...read.value.directories.keys()].sort()
+    return ok(blueprints.flatMap((blueprint) => listDirectories(blueprint, read.value)))
+  }
+
+  /** Deletes a detached directory, named `<id>` or `<id>@<node>`. Its node removes the files. */
+  delete(name: string): Promise<Result<ListedDirectory, PlatformRefusal>> {
+    return retryOnConflict(err(CONTENDED), async () => {
+      const read = await this.#read()
+      if (!read.ok) return read
+      const found = findDeletable(name, read.value)
+      if (!found.ok) return found
+      const { blueprint } = found.value
+      const all = directoriesOf(blueprint, read.value)
+      const chosen = all.filter((it) => isSamePlace(it, found.value))
+      const change = this.deletion(blueprint, read.value, chosen)
+      const written = await this.#write(blueprint, read.value, change)
+      return written.ok
+        ? ok({ ...found.value, state: 'deleting' as const })
+        : writeFailure(written.error)
+    })
+  }
+
+  /** Returns the write that deletes directories of a blueprint, by default all of them. */
+  deletion(blueprint: string, records: Records, chosen?: readonly DataDirectory[]): ControlChange {
+    const members = this.#options.members.status().members.map(({ id }) => id)
+    const all = directoriesOf(blueprint, records)
+    return directoriesChange(blueprint, records, withDeleted(all, chosen ?? all, members))
+  }
+
+  async #read(): Promise<Result<Records, PlatformRefusal>> {
+    const { state, isKnownByAll } = this.#options
+    const isSupported = await waitForFeature(() => isKnownByAll('data-directories'))
+    if (!isSupported) return err(mixedCluster('data-directories'))
+    const read = await state.read()
+    return read.ok ? read : err(unavailable(read.error.reason))
+  }
+
+  /** Removes deleted directories, and adopts those that no record names. */
+  async #scan(): Promise<JobResult> {
+    const { state, disk, members, isKnownByAll } = this.#options
+    // The first blueprint brings the key.
+    if (state.records.key === undefined) return undefined
+    if (!isKnownByAll('data-directories')) {
+      this.#job?.wake(RETRY_MS)
+      return undefined
+    }
+    const read = await state.read()
+    if (!read.ok) return read
+    const records = read.value
+    await this.#removeDeleted(records)
+    const { self } = members.status()
+    const onDisk = Map.groupBy(await disk.list(), blueprintOf)
+    for (const blueprint of new Set([...onDisk.keys(), ...records.directories.keys()])) {
+      const known = directoriesOf(blueprint, records)
+      const instances = records.assignments.get(blueprint)?.record.instances ?? []
+      const next = withDiskContents(known, instances, self, onDisk.get(blueprint) ?? [])
+      const change = directoriesChange(blueprint, records, next)
+      const written = await this.#write(blueprint, records, change)
+      if (written.ok) continue
+      if (written.error.kind !== 'conflict') return err(written.error)
+      this.#job?.wake()
+    }
+    return undefined
+  }
+
+  async #removeDeleted(records: Records): Promise<void> {
+    const { disk, isRunning } = this.#options
+    for (const { id } of this.#deletedHere(records)) {
+      if (!isRunning(id)) await disk.remove(id)
+    }
+  }
+
+  #deletedHere({ directories }: Records): readonly DataDirectory[] {
+    return [...directories.values()]
+      .flatMap(({ record }) => record.directories)
+      .filter(({ node, isDeleted }) => isDeleted && node === this.#options.members.status().self)
+  }
+
+  /** Writes a change unless the blueprint or its instances have changed since `records`. */
+  async #write(blueprint: string, { blueprints, assignments }: Records, change: ControlChange) {
+    if (change.operations.length === 0) return ok(undefined)
+    const { control, newRequestId } = this.#options
+    const preconditions: ControlPrecondition[] = [
+      ...change.preconditions,
+      { key: BLUEPRINTS + blueprint, revision: blueprints.get(blueprint)?.revision ?? 'absent' },
+      { key: ASSIGNMENTS + blueprint, revision: assignments.get(blueprint)?.revision ?? 'absent' },
+    ]
+    return control.write(change.operations, { preconditions, requestId: newRequestId() })
+  }
+}
+
+function blueprintOf(id: string): string {
+  return parseInstanceId(id)?.blueprint ?? ''
+}
+
+function findDeletable(name: string, records: Records): Result<ListedDirectory, PlatformRefusal> {
+  const [id = '', node] = name.split('@')
+  const blueprint = blueprintOf(id)
+  const [found, other] = listDirectories(blueprint, records).filter(
+    (it) => it.id === id && (node ?? it.node) === it.node,
+  )
+  if (found === undefined) {
+    const detail = `there is no data directory "${name}"`
+    return err({ kind: 'not-found', detail, next: 'aether blueprint data' })
+  }
+  if (other !== undefined) {
+    const next = `Add the node: aether blueprint delete-data ${shellWord(`${id}@${found.node}`)}`
+    return err({
+      kind: 'conflict',
+      detail: `${found.node} and ${other.node} both have ${id}`,
+      next,
+    })
+  }
+  if (found.state === 'attached') {
+    const next = `Detach it first: apply ${blueprint} with fewer instances of ${found.slice}.`
+    return err({ kind: 'conflict', detail: `an instance uses the data directory ${id}`, next })
+  }
+  if (isNeededForRollback(found, records)) {
+    const detail = `${blueprint} is being rolled out, and needs ${id} if that fails`
+    return err({
+      kind: 'conflict',
+      detail,
+      next: `aether blueprint status ${shellWord(blueprint)}`,
+    })
+  }
+  return ok(found)
+}
+
+function isNeededForRollback(directory: ListedDirectory, records: Records): boolean {
+  const { blueprint, slice } = directory
+  const { state, good } = records.blueprints.get(blueprint)?.record ?? {}
+  const previous = good?.slices.find(({ name, hasData }) => name === slice && hasData)
+  if (state !== 'changing' || previous === undefined) return false
+  const needed = directoriesFor(slice, previous.instances, directoriesOf(blueprint, records))
+  return needed.some((it) => isSamePlace(it, directory))
+}

@@ -1,0 +1,41 @@
+/** Data directories as users see them: in lists, and in the notes on a change. */
+import type { ListedDirectory } from '../../api-types/data-directories.ts'
+import { type Deployment, type Records, sliceOf } from '../state/records.ts'
+import { directoriesFor, directoriesOf, isSamePlace, withAttached } from './directories.ts'
+
+type DataRecords = Pick<Records, 'blueprints' | 'assignments' | 'directories'>
+
+/** Lists the directories of a blueprint, which may have been deleted. */
+export function listDirectories(
+  blueprint: string,
+  records: Omit<DataRecords, 'blueprints'>,
+): readonly ListedDirectory[] {
+  const instances = records.assignments.get(blueprint)?.record.instances ?? []
+  return directoriesOf(blueprint, records).map(({ isDeleted, ...directory }) => {
+    const use = instances.some((it) => isSamePlace(it, directory)) ? 'attached' : 'detached'
+    return { ...directory, blueprint, state: isDeleted ? 'deleting' : use }
+  })
+}
+
+/** Says which directories a revision detaches, and which it attaches again. */
+export function directoryNotes(
+  { name, slices }: Pick<Deployment, 'name' | 'slices'>,
+  records: DataRecords,
+): readonly string[] {
+  const record = records.blueprints.get(name)?.record
+  const instances = (records.assignments.get(name)?.record.instances ?? []).filter(
+    ({ build, isLeaving }) => !isLeaving && sliceOf(record, build)?.hasData,
+  )
+  const directories = withAttached(directoriesOf(name, records), instances)
+  const next = slices.flatMap((it) =>
+    it.hasData ? directoriesFor(it.name, it.instances, directories) : [],
+  )
+  return directories.flatMap((directory) => {
+    const subject = `the data directory ${directory.id} on ${directory.node}`
+    const isAttached = instances.some((it) => isSamePlace(it, directory))
+    if (isAttached === next.includes(directory)) return []
+    return isAttached
+      ? `this change detaches ${subject}; its files are kept, see aether blueprint data`
+      : `this change attaches ${subject} again, with its files`
+  })
+}
