@@ -97,9 +97,19 @@ export class Caches {
     this.configure(cache, settings)
   }
 
+  /** Takes the blueprints from the node. The options of a newly stable revision take effect. */
+  declare(...blueprints: Parameters<SettingsRegistry['declare']>): void {
+    for (const name of this.registry.declare(...blueprints)) this.#saveSettings(name)
+  }
+
   /** Remembers what a cache was opened with, unless something later is known. */
   learn(name: string, opened: Opened): void {
-    if (this.registry.learn(name, opened)) this.#journals?.saveSettings(name, opened)
+    if (this.registry.learn(name, opened)) this.#saveSettings(name)
+  }
+
+  #saveSettings(name: string): void {
+    const opened = this.registry.opened.get(name)
+    if (opened !== undefined) this.#journals?.saveSettings(name, opened)
   }
 
   /** The same from the copy or file of a cache, which is all that older programs have. */

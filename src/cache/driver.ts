@@ -82,11 +82,11 @@ export const slice: Slice = {
     peerLinks = links
     const changed = () => reportStatus(context)
     await feed.watch((view) => {
-      const { declared, cluster } = configOf(view)
+      const { declared, revisions, cluster } = configOf(view)
       users.use(view)
       listener.use(view)
       links.use(view)
-      caches.registry.declare({ ...declared, [NOBODY]: {} })
+      caches.declare({ ...declared, [NOBODY]: {} }, revisions)
       if (cluster === undefined) {
         for (const cache of caches.list()) caches.applySettings(cache)
         return

@@ -2,11 +2,13 @@
 import type { ServiceStatus, ServiceView } from 'aether/slice'
 import type { CachePlacement, CachesReport } from '../cache-placement.ts'
 import { PARTITIONS_FEATURE } from '../partitions.ts'
-import type { DeclaredCaches } from '../settings-registry.ts'
+import type { CacheRevisions, DeclaredCaches } from '../settings-registry.ts'
 
 type CacheServiceConfig = {
   /** By the blueprints that require caching. */
   readonly declared: Readonly<Record<string, DeclaredCaches>>
+  /** By blueprint. Nodes before 0.6.0 send none. */
+  readonly revisions: Readonly<Record<string, CacheRevisions | undefined>>
   /** Undefined on a single node. */
   readonly cluster?: ClusterView | undefined
 }
@@ -31,8 +33,10 @@ const TLS_FEATURE = 'tls'
 export function configOf(view: ServiceView): CacheServiceConfig {
   const blueprints = Object.entries(view.blueprints)
   const declared = blueprints.map(([name, { settings }]) => [name, settings['caches'] ?? {}])
+  const revisions = blueprints.map(([name, { settings }]) => [name, settings['revisions']])
   return {
     declared: Object.fromEntries(declared),
+    revisions: Object.fromEntries(revisions),
     cluster: view.isAlone ? undefined : clusterOf(view),
   }
 }

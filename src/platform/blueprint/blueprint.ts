@@ -28,8 +28,12 @@ export type Blueprint = {
 }
 
 /** What a service gets from the sections that blueprints have for it by name: `[caches]`. */
-export function builtInSettingsFor({ caches }: Pick<Blueprint, 'caches'>, service: string): object {
-  return service === 'caching' ? { caches } : {}
+export function builtInSettingsFor(
+  { caches }: Pick<Blueprint, 'caches'>,
+  service: string,
+  revisions: object,
+): object {
+  return service === 'caching' ? { caches, revisions } : {}
 }
 
 /** The blueprint's `min_healthy_time`, or the default. */

@@ -10,12 +10,14 @@ import {
 import { deriveSecret, makeInstanceToken, serviceOwner } from '../agent/instance-token.ts'
 import { builtInSettingsFor } from '../blueprint/index.ts'
 import {
+  type BlueprintRecord,
   type ClientKeyRecord,
+  type Deployment,
   type Records,
   type RevisionOutline,
   versionsIn,
 } from '../state/records.ts'
-import { revisionsInUse } from '../state/revisions.ts'
+import { revisionsInUse, stableRevisionOf } from '../state/revisions.ts'
 
 /** The blueprints with a revision that requires the service, with credentials and settings. */
 export function clientsOf(
@@ -33,11 +35,30 @@ export function clientsOf(
     const previousSecret = previous && serviceSecretOf(key, service, name, previous.salt)
     const settings = {
       ...validSettings(blueprintSettings, version.services?.[service] ?? {}),
-      ...builtInSettingsFor(version, service),
+      ...builtInSettingsFor(version, service, revisionsOf(record, isClient)),
     }
     return [[name, { tokenSha256: sha256Hex(token), secret, previousSecret, settings }] as const]
   })
   return Object.fromEntries(clients)
+}
+
+/**
+ * Returns the revision whose cache options are in effect, and the revision that is on trial. A
+ * change without a new build takes effect at once, since it may be what makes instances healthy.
+ */
+function revisionsOf(record: BlueprintRecord, isClient: (version: Deployment) => boolean) {
+  const previous = stableRevisionOf(record)
+  const latest = record.canary?.version ?? record.desired
+  const hasNewBuild = latest.slices.some(({ build }) =>
+    previous.slices.every((it) => it.build !== build),
+  )
+  const summaryOf = ({ caches = {}, slices }: Deployment) => {
+    return { caches, digests: slices.map(({ jar }) => jar.digest) }
+  }
+  const isOnTrial = isClient(previous) && (hasNewBuild || !isClient(latest))
+  return isOnTrial
+    ? { stable: summaryOf(previous), trial: summaryOf(latest) }
+    : { stable: summaryOf(latest) }
 }
 
 /** The variables that a service gives to the instances of a blueprint on this node. */

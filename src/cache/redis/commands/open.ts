@@ -1,7 +1,6 @@
 import { parseJsonObject } from '../../../base/json.ts'
 import { parseBytes, parseDuration } from '../../../base/quantity.ts'
 import {
-  areSameSettings,
   CACHE_NAME,
   type CacheSettings,
   type CacheUse,
@@ -34,7 +33,8 @@ export const OPEN_COMMANDS: Commands = {
         return client.reply.error('ERR a database cannot be partitioned, only a cache with a name')
       }
       const use = { slice: slice ?? '', digest: digest ?? '', settings: { ...PLAIN, ...wanted } }
-      const refusal = contradiction(client, cache, wanted) ?? useCache(client, cache, use)
+      const refusal =
+        contradiction(client, cache, use.digest, wanted) ?? useCache(client, cache, use)
       if (refusal !== undefined) return client.reply.error(`ERR ${refusal}`)
       const { caches, places } = client.service
       caches.applySettings(caches.open(cache))
@@ -66,44 +66,27 @@ export const OPEN_COMMANDS: Commands = {
 function contradiction(
   { service }: Client,
   cache: string,
+  digest: string,
   wanted: Partial<CacheSettings>,
 ): string | undefined {
-  const declared = service.caches.registry.declaredFor(cache)
+  const tables = service.caches.registry.declaredForJar(cache, digest)
   const names = Object.keys(wanted) as (keyof CacheSettings)[]
-  if (names.every((name) => (declared[name] ?? wanted[name]) === wanted[name])) return undefined
-  const [own, theirs] = [wanted, declared].map(describeSettings)
+  const allows = (table: Partial<CacheSettings>) =>
+    names.every((name) => (table[name] ?? wanted[name]) === wanted[name])
+  if (tables.some(allows)) return undefined
+  const [own, theirs] = [wanted, ...tables].map(describeSettings)
   return `the cache '${cache}' is opened with ${own}, but [caches] of its blueprint sets ${theirs}`
 }
 
-/**
- * Returns why the cache cannot be used like that: something else uses it with other settings. Only
- * a newer version of the one slice that uses it may change them; the older one may go on for a
- * while.
- */
+/** Records a use in all processes, or returns why it is rejected. */
 function useCache({ service, nowMs }: Client, cache: string, use: CacheUse): string | undefined {
   const { caches, places } = service
-  const { settings = PLAIN, uses = [], version = 0 } = caches.registry.opened.get(cache) ?? {}
-  const before = uses.find(({ digest }) => digest === use.digest)
-  if (before !== undefined && areSameSettings(before.settings, use.settings)) return undefined
-  const effective = (opened: CacheSettings) => caches.registry.settingsOf(cache, opened)
-  const other = before ?? uses.find(({ slice }) => slice !== use.slice)
-  if (other !== undefined && !areSameSettings(effective(settings), effective(use.settings))) {
-    const [own, theirs] = [use, other].map((it) => describeSettings(it.settings))
-    const next = '[caches] in the blueprint sets them for all'
-    return `${use.slice} wants the cache '${cache}' with ${own}, but ${other.slice} uses it with ${theirs}; ${next}`
-  }
-  const opened = {
-    settings: use.settings,
-    uses: [...uses.slice(-USES_KEPT), use],
-    // By the clock too, in case this process has missed a change.
-    version: Math.max(version + 1, nowMs),
-  }
+  const opened = caches.registry.withUse(cache, use, nowMs)
+  if (typeof opened !== 'object') return opened
   caches.learn(cache, opened)
   places?.broadcast('aether.opened', cache, JSON.stringify(opened))
   return undefined
 }
-
-const USES_KEPT = 20
 
 /** A text says what is wrong with them. */
 function settingsIn(text: string): Partial<CacheSettings> | string {
