@@ -71,7 +71,7 @@ export function routeTable(parts: ApiParts): Route[] {
     ...onceCurrent(logRoutes(parts.platform, parts.authenticator), parts),
     ...serviceRoutes(parts.platform),
     ...onceCurrent(routeRoutes(parts.platform), parts),
-    ...secretRoutes(parts.platform),
+    ...onceCurrent(secretRoutes(parts.platform), parts),
     ...dataDirectoryRoutes(parts.platform),
     ...s3KeyRoutes(parts.platform),
     ...selfRoutes(parts),
@@ -82,12 +82,26 @@ export function routeTable(parts: ApiParts): Route[] {
   ]
 }
 
+/** Usually enough for the rest of a start. A client waits five seconds for a response. */
+const START_WAIT_MS = 2_000
+
+const STARTING = unanswered(
+  { kind: 'unavailable', reason: 'This node is starting, and does not know the blueprints yet' },
+  'Try again in a moment.',
+)
+
 /** For routes that answer from the blueprints in memory: before those are read, none would exist. */
-function onceCurrent(routes: readonly Route[], { isOutdated }: ApiParts): Route[] {
+function onceCurrent(routes: readonly Route[], { isOutdated, platform }: ApiParts): Route[] {
   const reason = 'This node has started without a quorum, and does not know the blueprints yet'
   const refusal = unanswered({ kind: 'unavailable', reason }, 'aether cluster status says more.')
   return routes.map(({ endpoint, serve }) => ({
     endpoint,
-    serve: (request) => (isOutdated() ? refusal : serve(request)),
+    async serve(request) {
+      if (isOutdated()) return refusal
+      // A change reads the control state itself.
+      if (endpoint.method !== 'GET') return serve(request)
+      const isKnown = await platform.changes.until(() => platform.isKnown, START_WAIT_MS)
+      return isKnown ? serve(request) : STARTING
+    },
   }))
 }

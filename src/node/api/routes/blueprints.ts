@@ -51,6 +51,12 @@ function readRoutes(platform: Platform): Route[] {
     }),
 
     route(getBlueprint, async ({ params: { name } }) => {
+      if (!platform.state.records.blueprints.has(name)) {
+        // Another node may just have applied it.
+        const read = await platform.state.read()
+        if (!read.ok)
+          return err(platformRefusal({ kind: 'unavailable', detail: read.error.reason }))
+      }
       const found = platform.statuses().find((it) => it.name === name)
       if (found === undefined) return unknown(name)
       // A client that reads "healthy" sends requests at once.
