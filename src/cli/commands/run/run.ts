@@ -12,6 +12,7 @@ import type { Outcome, Session } from '../../session/session.ts'
 import { applyText } from '../blueprint/blueprint-admin.ts'
 import { askBlueprint } from '../blueprint/blueprint-watch.ts'
 import { deploy } from '../deploy/deploy.ts'
+import { warnOfReplacement } from './replacement-warning.ts'
 import { applyWithWorkingRoute } from './run-route.ts'
 
 export type RunFlags = {
@@ -50,6 +51,7 @@ export async function run(
     return err({ ...refused(`${given} cannot run with these options`), lines })
   }
   const { name, isFile } = program.value
+  await warnOfReplacement(name, session)
   if (isFile) {
     const coordinates = { group: GROUP, artifact: name, version: VERSION, classifier: '' }
     const stored = await deploy(given, coordinates, { ...session, repository: 'snapshots' })

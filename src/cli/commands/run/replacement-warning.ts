@@ -1,0 +1,38 @@
+import { parse, stringify } from 'smol-toml'
+import { type BlueprintStatus, getBlueprintHistory } from '../../../api-types/blueprints.ts'
+import { shellWord } from '../../../base/shell-word.ts'
+import { callApi } from '../../../client/api.ts'
+import { plain } from '../../../client/plain.ts'
+import type { Session } from '../../session/session.ts'
+import { askBlueprint } from '../blueprint/blueprint-watch.ts'
+
+/** Warns if `aether run` is about to replace a blueprint that somebody has written. */
+export async function warnOfReplacement(name: string, session: Session): Promise<void> {
+  const status = await askBlueprint(name, session)
+  if (!status.ok || status.value.state === 'deleting') return
+  if (!(await isHandWritten(status.value, session))) return
+  const slices = status.value.slices.map((slice) => slice.name).join(', ')
+  const lines = [
+    `warning: ${name} was applied from a blueprint file. This replaces all its settings, routes and slices (${slices}).`,
+    `  To run beside it, use --name. To go back: aether blueprint rollback ${shellWord(name)}`,
+  ]
+  session.environment.stderr.write(`${lines.map(plain).join('\n')}\n`)
+}
+
+async function isHandWritten(status: BlueprintStatus, { server }: Session): Promise<boolean> {
+  const { name, slices, requires } = status
+  if (slices.length !== 1 || requires.some(({ service }) => service !== 'http-routing')) return true
+  const history = await callApi(server, getBlueprintHistory, { params: { name } })
+  // A `release` token may not read the history.
+  if (!history.ok) return slices.some(({ wanted }) => wanted !== 1)
+  const { versions } = history.value
+  const current = versions.findLast(({ hasFailed }) => !hasFailed) ?? versions.at(-1)
+  return current !== undefined && !isGenerated(current.text)
+}
+
+/** Every release of `aether run` has written the serializer's exact layout, with an `env` table. */
+function isGenerated(text: string): boolean {
+  return (
+    text.startsWith('[blueprint]\n') && text.includes('.env]') && stringify(parse(text)) === text
+  )
+}
