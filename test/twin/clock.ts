@@ -6,6 +6,7 @@ export class VirtualClock implements MonotonicClock {
   #nowMs = 0
   /** The next one last. Of those that are due together, the older one runs first. */
   readonly #calls: { readonly dueMs: number; callback: (() => void) | undefined }[] = []
+  readonly #realWork: Promise<unknown>[] = []
 
   nowMs(): number {
     return this.#nowMs
@@ -30,6 +31,11 @@ export class VirtualClock implements MonotonicClock {
     return new Promise((resolve) => this.after(ms, resolve))
   }
 
+  /** Lets no time pass until real work, such as a read from the disk, has ended. */
+  waitFor(work: Promise<unknown>): void {
+    this.#realWork.push(work)
+  }
+
   async advance(ms: number): Promise<void> {
     await this.#run(ms, () => false)
   }
@@ -46,6 +52,11 @@ export class VirtualClock implements MonotonicClock {
     const endMs = this.#nowMs + ms
     await turn()
     while (!isOver()) {
+      if (this.#realWork.length > 0) {
+        await Promise.allSettled(this.#realWork.splice(0))
+        await turn()
+        continue
+      }
       const next = this.#calls.at(-1)
       if (next === undefined || next.dueMs > endMs) {
         this.#nowMs = endMs

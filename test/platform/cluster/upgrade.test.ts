@@ -1,10 +1,11 @@
-/** A cluster of 0.2.0 with a routed application and a cache becomes one of this version. */
+/** A released cluster with a routed application and a cache becomes one of this version. */
 import { chmodSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Redis } from 'ioredis'
 import { expect, onTestFinished, test } from 'vitest'
 import { unpackReleased020Program } from '../../fixture/released.ts'
 import { temporaryDirectory } from '../../fixture/server.ts'
+import { expectSeamlessUpgrade } from '../model-based/real-sequences.ts'
 import { applyHello, hello, underLoad } from './hello.ts'
 import { NODES, Site } from './site.ts'
 
@@ -73,6 +74,9 @@ test('nodes and services of 0.2.0 are upgraded under load', { tags: ['ci'] }, as
   expect(await applyHello(site, 'shop', '2')).toMatchObject({ exitCode: 0 })
   expect(await underLoad(site, 'shop', () => {})).toEqual(['two'])
 })
+
+test('applications of 0.5.0 run through the upgrade of a cluster', () =>
+  expectSeamlessUpgrade(NODES))
 
 function cacheOf(site: Site, id: string): Redis {
   const password = site.arena.cluster.credentials['Authorization'].replace('Bearer ', '')

@@ -31,6 +31,19 @@ export class VirtualCluster {
   readonly #logs = new Map(NODES.map((id) => [id, []]))
   readonly #links = new Map<string, { latency: Latency; lastArrivalMs: number }>()
   #boots = 0
+  readonly #programs
+
+  /**
+   * `programs` gives instances a behavior: `prepare(node, state, task)` returns a launch,
+   * `start(run, spec)` says whether the process crashes, and `onRecords(records)` follows the nodes.
+   */
+  constructor(programs = {}) {
+    this.#programs = programs
+  }
+
+  platform(at: string): VirtualPlatform {
+    return this.#nodes.get(at).platform
+  }
 
   /** Resolves when the slices of the blueprint `shop` are healthy. */
   static async running(...slices: SliceOptions[]): Promise<VirtualCluster> {
@@ -109,7 +122,8 @@ export class VirtualCluster {
   /** Switches the machine on and starts the node, unless they run. */
   start(id: string): void {
     if (this.#nodes.has(id)) return
-    const runner = this.#runners.get(id) ?? new VirtualRunner(id, this.clock, this.runs)
+    const runner =
+      this.#runners.get(id) ?? new VirtualRunner(id, this.clock, this.runs, this.#programs.start)
     this.#runners.set(id, runner)
     const clock = new ProcessClock(this.clock)
     const peers = {
@@ -120,7 +134,10 @@ export class VirtualCluster {
     }
     const boot = `boot ${++this.#boots}`
     const member = new VirtualMember(id, boot, clock, peers, this.#logs.get(id))
-    this.#nodes.set(id, { member, platform: new VirtualPlatform(member, runner, this.busy) })
+    this.#nodes.set(id, {
+      member,
+      platform: new VirtualPlatform(member, runner, this.busy, this.#programs),
+    })
     for (const other of othersThan(id)) this.#connect(id, other)
   }
 

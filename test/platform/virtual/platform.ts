@@ -7,6 +7,7 @@ import { StatusReports } from '../../../src/platform/agent/status-reports.driver
 import { LEASE_MS, leaseMsOf, mayOverlap } from '../../../src/platform/agent/tasks.ts'
 import { Autoscaler } from '../../../src/platform/autoscaler/autoscaler.driver.ts'
 import { LoadMeter } from '../../../src/platform/autoscaler/load-meter.ts'
+import { Secrets } from '../../../src/platform/deployments/secrets.driver.ts'
 import { LeaseRenewal } from '../../../src/platform/runner/lease-renewal.ts'
 import { Reconciler } from '../../../src/platform/scheduler/reconciler.driver.ts'
 import { type PeerRequest, PlatformPeers } from '../../../src/platform/state/peers.driver.ts'
@@ -21,26 +22,31 @@ export const newRequestId = () => `virtual ${++requests}`
 
 /** The parts of `Platform` that place and run instances, wired as there, without jars and sockets. */
 export class VirtualPlatform {
+  readonly control
   readonly state: PlatformState
+  readonly statusReports: StatusReports
+  readonly secrets: Secrets
   /** What a service on this node reports. */
   figures = []
   readonly #load: LoadMeter
   readonly #member: VirtualMember
   readonly #peers: PlatformPeers
-  readonly #statusReports: StatusReports
   readonly #agent: Agent
   readonly #nodeLease: NodeLease
   readonly #reconciler: Reconciler
   readonly #renewal: LeaseRenewal
 
   /** `busy` has the instances that are answering requests. */
-  constructor(member: VirtualMember, runner: VirtualRunner, busy: ReadonlySet<string>) {
+  constructor(member: VirtualMember, runner: VirtualRunner, busy: ReadonlySet<string>, programs) {
     const { id: self, clock, control, network } = member
     const state = new PlatformState(control, clock)
+    this.control = control
     this.state = state
+    this.secrets = new Secrets({ control, state, newRequestId })
+    state.onChange(() => programs.onRecords?.(state.records))
     this.#member = member
     this.#peers = new PlatformPeers(network, (from, asked) => this.#answer(from, asked), clock)
-    this.#statusReports = new StatusReports({
+    this.statusReports = new StatusReports({
       clock,
       members: member,
       peers: this.#peers,
@@ -53,11 +59,16 @@ export class VirtualPlatform {
       clock,
       self,
       state,
-      prepare: async () => ok(LAUNCH),
+      prepare: async (task) => {
+        if (programs.prepare === undefined) return ok(LAUNCH)
+        const launch = await programs.prepare(self, state, task)
+        // A node that was killed meanwhile never gets the result.
+        return new Promise((resolve) => clock.after(0, () => resolve(launch)))
+      },
       run: (specs) => this.#renewal.setInstances(specs),
       isBusy: (id) => busy.has(id),
       outlivesNodeMs: leaseMsOf,
-      changed: () => this.#statusReports.publish(),
+      changed: () => this.statusReports.publish(),
     })
     this.#nodeLease = new NodeLease({
       clock,
@@ -86,10 +97,10 @@ export class VirtualPlatform {
       state,
       newRequestId,
       members: member,
-      statusReports: this.#statusReports,
+      statusReports: this.statusReports,
       isActive: () => true,
       isKnownByAll: () => true,
-      tidy: async () => {},
+      tidy: () => this.secrets.tidy(),
       lastLines: async () => [],
       report: () => {},
     })
@@ -101,7 +112,7 @@ export class VirtualPlatform {
       state,
       newRequestId,
       members: member,
-      statusReports: this.#statusReports,
+      statusReports: this.statusReports,
       peers: this.#peers,
       ownLoad: () => this.#load.read(this.figures),
       wallClock: clock,
@@ -126,14 +137,14 @@ export class VirtualPlatform {
     this.#agent.noteStatuses(runner.statuses)
     this.#renewal.connected((message) => runner.step(message))
     this.#agent.update()
-    await this.#statusReports.ask()
+    await this.statusReports.ask()
   }
 
   async #answer(from: string, request: PeerRequest): Promise<unknown> {
     if (request.kind === 'tell') return this.#report()
     if (request.kind === 'load') return this.#load.read(this.figures)
-    if (request.kind === 'report') return this.#statusReports.heard(request.report)
-    this.#statusReports.noteHeartbeat(from)
+    if (request.kind === 'report') return this.statusReports.heard(request.report)
+    this.statusReports.noteHeartbeat(from)
     return request.isBack ? this.#reconciler.settled() : undefined
   }
 

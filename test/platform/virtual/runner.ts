@@ -23,7 +23,7 @@ export const KILL_MS = 200
 
 /**
  * The real supervisor, with processes that are entries of `runs`. As the worst programs do, they
- * ignore SIGTERM.
+ * ignore SIGTERM, unless `startProgram` gives them a behavior.
  */
 export class VirtualRunner {
   /** Set by the node that is connected. */
@@ -32,10 +32,12 @@ export class VirtualRunner {
   readonly #runs: Run[]
   readonly #clock: ProcessClock
   readonly #running = new Map<string, Run>()
+  readonly #startProgram
   #supervisor: Supervisor
   #tick: { cancel(): void } | undefined
 
-  constructor(node: string, time: VirtualClock, runs: Run[]) {
+  constructor(node: string, time: VirtualClock, runs: Run[], startProgram?) {
+    this.#startProgram = startProgram
     this.#node = node
     this.#runs = runs
     this.#clock = new ProcessClock(time)
@@ -65,7 +67,7 @@ export class VirtualRunner {
   #perform(effect: RunnerEffect): void {
     const nowMs = this.#clock.nowMs()
     if (effect.kind === 'start') this.#start(effect.spec)
-    else if (effect.kind === 'terminate') this.#running.get(effect.id).terminatedMs ??= nowMs
+    else if (effect.kind === 'terminate') this.#terminate(effect.id)
     else if (effect.kind === 'kill') this.#kill(effect.id)
     else if (effect.kind === 'probe') {
       const { id } = effect.spec
@@ -78,10 +80,17 @@ export class VirtualRunner {
     }
   }
 
-  #start({ id, revision }: InstanceSpec): void {
+  #start(spec: InstanceSpec): void {
+    const { id, revision } = spec
     const run = { id, node: this.#node, revision, startedMs: this.#clock.nowMs() }
     this.#running.set(id, run)
+    if (this.#startProgram?.(run, spec)) this.#kill(id)
     this.#stepLater(1, { kind: 'started', id, pid: this.#runs.push(run), port: 1 })
+  }
+
+  #terminate(id: string): void {
+    this.#running.get(id).terminatedMs ??= this.#clock.nowMs()
+    if (this.#startProgram !== undefined) this.#kill(id)
   }
 
   #kill(id: string): void {

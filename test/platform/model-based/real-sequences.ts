@@ -1,0 +1,51 @@
+import { chmodSync, rmSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished } from 'vitest'
+import { unpackReleased050Program } from '../../fixture/released.ts'
+import { temporaryDirectory } from '../../fixture/server.ts'
+import { Site } from '../cluster/site.ts'
+import { RealPlatform } from './real-platform.ts'
+import { Sequence } from './sequence.ts'
+
+const THIS_VERSION = join(import.meta.dirname, '../../..')
+
+/** Starts real nodes, and applies the first release. */
+export async function begin(nodes, launcher) {
+  const site = new Site()
+  await site.start(nodes, launcher)
+  onTestFinished(() => site.close())
+  const platform = new RealPlatform(site)
+  await platform.open()
+  const sequence = new Sequence(platform)
+  await sequence.begin()
+  return { site, platform, sequence }
+}
+
+/** Upgrades these nodes from 0.5.0 under load. Processes, secrets and data have to stay. */
+export async function expectSeamlessUpgrade(nodes) {
+  const programs = temporaryDirectory()
+  chmodSync(programs, 0o755)
+  const installed = join(programs, 'installed')
+  symlinkSync(unpackReleased050Program(programs), installed)
+  const { site, platform, sequence } = await begin(nodes, () => join(installed, 'bin/aether.mjs'))
+  // 0.5.0 leaves the second directory on the disk, and forgets it.
+  await sequence.take(['apply', { back: { instances: 1 } }])
+  const processes = await site.processes('shop')
+
+  const traffic = platform.sendRequests(['/', '/back/'])
+  onTestFinished(() => traffic.end())
+  rmSync(installed)
+  symlinkSync(THIS_VERSION, installed)
+  await platform.command(['cluster', 'rolling-restart'])
+  await expect.poll(() => site.processes('shop')).toEqual(processes)
+  await sequence.check()
+  expect(await traffic.end()).toEqual([])
+
+  const states = async () =>
+    (await platform.command(['blueprint', 'data'])).directories.map(({ state }) => state).sort()
+  await expect.poll(states).toEqual(['attached', 'detached'])
+  await sequence.take(['setSecret', 'wrong-2'])
+  await sequence.take(['scale', 'front', 2])
+  await sequence.take(['scale', 'back', 2])
+  expect(await site.processes('shop')).toMatchObject(processes)
+}

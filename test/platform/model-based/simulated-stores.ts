@@ -1,0 +1,39 @@
+/** What lies below the platform in the simulation: a repository of probes, blobs and the map. */
+import { existsSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { sha256Hex } from '../../../src/base/hash.ts'
+import { ok } from '../../../src/base/result.ts'
+import { jarOf } from '../../fixture/jar.ts'
+
+/** Has a jar for any coordinates, in `directory`. */
+export function simulatedStores(directory) {
+  let references = 0
+  const retain = async (digest) => ok({ digest, sizeBytes: 1, reference: `${++references}` })
+  const pathOf = (digest) => join(directory, `${digest}.jar`)
+  const entries = new Map()
+  const space = {
+    async write(_partition, operations) {
+      for (const { kind, sortKey, value } of operations) {
+        if (kind === 'put') entries.set(sortKey, { sortKey, value })
+        else entries.delete(sortKey)
+      }
+      return ok({})
+    },
+    scan: async () => ok({ entries: [...entries.values()] }),
+  }
+  return {
+    async publish(artifact) {
+      const path = pathOf(sha256Hex(artifact))
+      if (existsSync(path)) return
+      const manifest = [`Slice-Artifact: ${artifact}`, 'Slice-Main: main.mjs']
+      writeFileSync(path, await jarOf(manifest, [['main.mjs', '']]))
+    },
+    artifacts: {
+      open: async (artifact) => ok({ sha256: sha256Hex(artifact) }),
+      advisoryWarnings: async () => [],
+    },
+    blobs: { retain, put: (_bytes, { digest }) => retain(digest), release: async () => ok() },
+    jars: { path: async (digest) => ok(pathOf(digest)) },
+    map: { space: () => space },
+  }
+}

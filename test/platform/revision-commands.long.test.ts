@@ -1,0 +1,86 @@
+/** @module-tag ci */
+/** Data directories, and the warnings of `rollback` and `run`, as a team meets them. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeAll, expect, test } from 'vitest'
+import { moduleJarOf } from '../fixture/jar.ts'
+import { TeamNode } from './team-node.ts'
+
+const COUNTER = `
+  let counts
+  export const slice = { start(context) { counts = context.map('counts') } }
+  export default async () => {
+    const count = ((await counts.get('visits'))?.value ?? 0) + 1
+    await counts.set('visits', count)
+    return Response.json(count)
+  }`
+
+const node = new TeamNode()
+beforeAll(async () => {
+  await node.start()
+  for (const version of [1, 2]) await node.deploy(`com.acme:store:${version}`, COUNTER)
+})
+
+const store = (settings = '', version = 1) =>
+  `[slices."com.acme:store:${version}"]\nmemory = "128MB"\n${settings}`
+const exists = (id) => existsSync(join(node.server.data, 'instances', id, 'data'))
+const errorOf = async (words) => (await node.run(words)).stderr
+const listed = async (name) =>
+  (await node.json(`blueprint data ${name}`)).directories.map(({ id, state }) => `${id} ${state}`)
+
+test('a detached directory is announced, listed, and removed only by its command', async () => {
+  const apply = (count, ...flags) =>
+    node.apply('shop', store(`data = true\ninstances = ${count}`), ...flags)
+  await apply(2)
+  const { stderr } = await apply(1, '--dry-run')
+  expect(stderr.match(/detaches the data directory \S+/g)).toEqual([
+    'detaches the data directory shop.store.2',
+  ])
+  expect((await apply(1)).stdout).toContain('detached data directories: shop.store.2 on ')
+  expect(await listed('shop')).toEqual(['shop.store.1 attached', 'shop.store.2 detached'])
+  expect((await apply(2, '--dry-run')).stderr).toContain('attaches the data directory shop.store.2')
+
+  expect(await errorOf('blueprint delete-data shop.store.1')).toContain('an instance uses')
+  expect(await errorOf('blueprint delete-data shop.store.9')).toContain('no data directory')
+  expect(exists('shop.store.2')).toBe(true)
+  await node.ok('blueprint delete-data shop.store.2')
+  await expect.poll(() => listed('shop')).toEqual(['shop.store.1 attached'])
+  expect(['shop.store.1', 'shop.store.2'].map(exists)).toEqual([true, false])
+
+  await node.ok('blueprint delete shop --data')
+  await expect.poll(() => listed('shop')).toEqual([])
+  expect(exists('shop.store.1')).toBe(false)
+})
+
+test('data outlasts a plain delete, and delete --data removes it afterwards', async () => {
+  const text = `requires = ["http-routing"]\n${store('data = true')}\n[routing]\n"/*" = "store"`
+  await node.apply('ledger', text)
+  expect(await node.get('/')).toBe('1')
+  await node.apply('ledger', '[slices]')
+  await node.ok('blueprint delete ledger')
+  expect(await listed('ledger')).toEqual(['ledger.store.1 detached'])
+
+  expect((await node.ok('blueprint delete ledger --data')).stdout).toContain('The data of ledger')
+  await expect.poll(() => listed('ledger')).toEqual([])
+  expect(exists('ledger.store.1')).toBe(false)
+  expect(await errorOf('blueprint delete ledger --data')).toContain('there is no blueprint')
+  await node.apply('ledger', text)
+  expect(await node.get('/')).toBe('1')
+})
+
+test('a rollback to a blocked version warns, and runs it', async () => {
+  await node.apply('risky', store('', 2))
+  await node.apply('risky', '[slices]')
+  await node.ok('block add com.acme:store:2 --reason', 'leaks passwords')
+  const { stdout, stderr } = await node.ok('blueprint rollback risky')
+  expect(stderr).toMatch(/note: store runs a blocked version again.*leaks passwords/)
+  expect(stdout).toContain('is healthy')
+})
+
+test('run warns before it replaces a hand-written blueprint, and not its own', async () => {
+  await node.apply('notes', store())
+  node.write('notes.jar', await moduleJarOf('export default () => new Response()'))
+  const run = async () => (await node.ok('run notes.jar --min-healthy-time 0')).stderr
+  expect(await run()).toMatch(/^warning: notes was applied from a blueprint file.*\(store\)/m)
+  expect(await run()).not.toContain('warning')
+})
