@@ -51,3 +51,12 @@ export const clearCache = adminSpec({
   output: z.object({ name: z.string(), cleared: z.int() }),
   aliases: [{ method: 'DELETE', path: '/caches/{name+}' }],
 })
+
+export const purgeCaches = adminSpec({
+  name: 'purge',
+  description: 'Delete the entries and options of all caches of a deleted blueprint',
+  right: 'administer',
+  audit: { action: 'purge', subject: 'caches of {blueprint}' },
+  input: z.strictObject({ blueprint: z.string() }),
+  output: z.object({}),
+})

@@ -2,7 +2,14 @@ import { Memory, type MemoryOptions } from './memory/index.ts'
 import { type KeyEvents, NamedCache } from './named-cache.ts'
 import { boundsOf, wholeCacheOf } from './partitions.ts'
 import { type Journal, JournaledCache } from './persistent/index.ts'
-import { areSameSettings, type CacheSettings, type CacheUse, isDatabase } from './settings.ts'
+import {
+  areSameSettings,
+  type CacheSettings,
+  type CacheUse,
+  isDatabase,
+  PLAIN,
+  spaceOf,
+} from './settings.ts'
 import { type Opened, SettingsRegistry } from './settings-registry.ts'
 import { UndoLog } from './undo-log.ts'
 
@@ -95,6 +102,17 @@ export class Caches {
     // back.
     if (settings.partitioned !== cache.settings.partitioned) cache.clear()
     this.configure(cache, settings)
+  }
+
+  /** Empties the caches of a blueprint, deletes their journals, and forgets their settings. */
+  purge(blueprint: string): void {
+    const { opened } = this.registry
+    for (const name of opened.keys()) if (spaceOf(name) === blueprint) opened.delete(name)
+    for (const cache of this.list().filter(({ name }) => spaceOf(name) === blueprint)) {
+      cache.uses = []
+      this.configure(cache, PLAIN)
+      cache.clear()
+    }
   }
 
   /** Takes the blueprints from the node. The options of a newly stable revision take effect. */

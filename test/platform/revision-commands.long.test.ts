@@ -1,7 +1,9 @@
 /** @module-tag ci */
 /** Data directories, and the warnings of `rollback` and `run`, as a team meets them. */
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Redis } from 'ioredis'
+import { parse } from 'smol-toml'
 import { beforeAll, expect, test } from 'vitest'
 import { moduleJarOf } from '../fixture/jar.ts'
 import { TeamNode } from './team-node.ts'
@@ -66,6 +68,23 @@ test('data outlasts a plain delete, and delete --data removes it afterwards', as
   expect(await errorOf('blueprint delete ledger --data')).toContain('there is no blueprint')
   await node.apply('ledger', text)
   expect(await node.get('/')).toBe('1')
+})
+
+test('delete --data empties caches that keep running for another blueprint', async () => {
+  await node.ok('infra install caching')
+  const names = ['kept', 'gone']
+  for (const name of names) await node.apply(name, 'requires = ["caching"]\n[slices]')
+  const { port } = parse(readFileSync(join(node.directory, 'aether.toml'), 'utf8')).caching
+  for (const username of names) {
+    const client = new Redis({ host: '127.0.0.1', port, username, password: node.server.token })
+    await client.set('book', 1).finally(() => client.disconnect())
+  }
+  const filled = async () =>
+    (await node.json('cache list')).caches.flatMap(({ name, entries }) => (entries ? name : []))
+  await node.ok('blueprint delete gone')
+  expect(await filled()).toEqual(['gone/0', 'kept/0'])
+  await node.ok('blueprint delete gone --data')
+  await expect.poll(filled).toEqual(['kept/0'])
 })
 
 test('a rollback to a blocked version warns, and runs it', async () => {

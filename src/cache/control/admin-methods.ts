@@ -1,6 +1,6 @@
-import { clearCache, getCache, listCaches } from '../../api-types/caches.ts'
-import { err, ok } from '../../base/result.ts'
-import { type AdminMethod, defineAdminMethod } from '../../slice/index.ts'
+import { clearCache, getCache, listCaches, purgeCaches } from '../../api-types/caches.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { type AdminMethod, type AdminRefusal, defineAdminMethod } from '../../slice/index.ts'
 import type { CacheList, Found } from './administration.ts'
 
 export type CacheAdministration = {
@@ -8,6 +8,7 @@ export type CacheAdministration = {
   list(): Promise<CacheList>
   stats(name: string): Promise<Found>
   clear(name: string): Promise<Found>
+  purge(blueprint: string): Promise<Result<Record<string, never>, AdminRefusal>>
 }
 
 /** What `aether cache` calls. `current` is undefined until the service has started. */
@@ -25,6 +26,11 @@ export function adminMethods(current: () => CacheAdministration | undefined): Ad
       const before = (await current()?.clear(name)) ?? STARTING
       return before.ok ? ok({ name: before.value.name, cleared: before.value.entries }) : before
     }),
+
+    defineAdminMethod(
+      purgeCaches,
+      async ({ blueprint }) => (await current()?.purge(blueprint)) ?? STARTING,
+    ),
   ]
 }
 

@@ -1,4 +1,5 @@
-import { err } from '../../base/result.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import type { AdminRefusal } from '../../slice/index.ts'
 import type { Caches } from '../caches.ts'
 import type { Group } from '../replication/group.driver.ts'
 import {
@@ -36,6 +37,18 @@ export class Administration {
 
   async stats(name: string): Promise<Found> {
     return named(await this.list(), name)
+  }
+
+  /** Deletes the caches of a deleted blueprint in all processes. */
+  async purge(blueprint: string): Promise<Result<Record<string, never>, AdminRefusal>> {
+    if (!this.#caches.registry.isOrphaned(`${blueprint}/`)) {
+      const detail = `${blueprint} still requires caching`
+      return err({ kind: 'conflict', detail, next: 'aether cache clear <cache>' })
+    }
+    this.#caches.purge(blueprint)
+    const { silent = [] } = (await this.#group()?.askAll('aether.purge', blueprint)) ?? {}
+    if (silent.length === 0) return ok({})
+    return err(unanswered(silent, `the caches of ${blueprint} may still have entries`))
   }
 
   /** Resolves with the cache as it was before. */

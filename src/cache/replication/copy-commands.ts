@@ -173,6 +173,10 @@ function memberCommands({ caches, table, led, mayAnswer, heardFrom, copyTo }: Co
         ? client.reply.text(JSON.stringify(led().map(reportOf)))
         : client.reply.error('TRYAGAIN this node does not reach a majority'),
     ),
+    'aether.purge': peerOnly(2, (client) => {
+      caches.purge(textIn(client.arg(1)))
+      return client.reply.ready(OK)
+    }),
     'aether.empty': peerOnly(2, (client) => {
       const name = textIn(client.arg(1))
       for (const cache of led()) if (wholeCacheOf(cache.name) === name) cache.clear()

@@ -265,6 +265,7 @@ export const ADMIN_METHODS = {
   'artifact-repo/usage': READ_PART,
   'artifact-repo/vex': READ_PART,
   'caching/clear': ADMIN,
+  'caching/purge': ADMIN,
   'caching/list': ADMIN,
   'caching/stats': ADMIN,
   'files/browse': ADMIN,
