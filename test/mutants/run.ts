@@ -25,6 +25,7 @@ import type { Mutant } from './mutant.ts'
 import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
 import { REPOSITORY_MUTANTS } from './repository-list.ts'
+import { REVISION_MUTANTS } from './revision-list.ts'
 import { STAGE_MUTANTS } from './stage-list.ts'
 import { judge, SURVIVED, type Verdict, verdictOfProperties, verdictOfTests } from './verdict.ts'
 
@@ -125,6 +126,11 @@ const OTHERS = [
     mutants: PLACEMENT_MUTANTS,
     program: undefined,
     tests: ['scheduler/scheduler', 'platform/lease'],
+  },
+  {
+    mutants: REVISION_MUTANTS,
+    program: undefined,
+    tests: ['platform/model-based/simulation'],
   },
 ] as const
 

@@ -172,3 +172,21 @@ test('following a log ends when the token expires', async () => {
   expect(log.status).toBe(200)
   await expect(log.text()).rejects.toThrow('terminated')
 })
+
+test('a starting node never says that a blueprint or a secret is missing', async () => {
+  await apply('lasting')
+  await ask('PUT', '/api/v1/secrets/lasting', 'value')
+  await node.close(true)
+  const config = readConfig({ data: directory, port: 0, host: '127.0.0.1' }, {})
+  node = await openNode({ config: config.value, logger: pino({ level: 'silent' }) })
+  const firstResponses = ['blueprints', 'blueprints/lasting', 'secrets'].map(async (path) => {
+    for (;;) {
+      const { status, body } = await ask('GET', `/api/v1/${path}`)
+      if (status !== 503) return JSON.stringify(body)
+    }
+  })
+  for (const body of await Promise.all(firstResponses)) expect(body).toContain('"name":"lasting"')
+  await node.ready
+  await ask('DELETE', '/api/v1/blueprints/lasting')
+  await ask('DELETE', '/api/v1/secrets/lasting')
+})

@@ -20,6 +20,7 @@ test('leaves out what names the nodes of the old cluster', () => {
   const saved = {
     'cluster/partitions/3': '',
     'platform/assignment/shop': '',
+    'platform/directories/shop': '',
     'platform/caches': '',
     'platform/route/shop/web/1': '',
     'backup/restore': '',
@@ -45,4 +46,15 @@ test('renames a token in the write that replaces it, and only once', () => {
     ['tokens/admin-before-restore=older'],
   ])
   expect(written(saved, { ...saved, 'tokens/admin-before-restore-2': 'new' })[0]).toHaveLength(1)
+})
+
+test('writes an old secret value together with the blueprint that uses it', () => {
+  const saved = {
+    'platform/old-secret/db/1': 'unused',
+    'platform/old-secret/db/2': 'used',
+    'platform/blueprint/a': { format: 1, wish: { slices: [{ secretVersions: { db: 2 } }] } },
+  }
+  expect(written(saved)).toEqual([
+    [expect.stringContaining('platform/blueprint/a='), 'platform/old-secret/db/2=used'],
+  ])
 })

@@ -100,3 +100,16 @@ test('a new version and a new leader keep the number of instances', async () => 
   expect(cluster.running('web').map(({ revision }) => revision)).toEqual(['v2', 'v2', 'v2'])
   expect(stepsOf(cluster)).toEqual(['2→3'])
 })
+
+test.each(['web', 'renamed'])('the load of the canary %s counts', async (name) => {
+  const cluster = await VirtualCluster.running({ name: 'web', instances: 4 })
+  cluster.apply(web())
+  await offer(cluster, 2.6, 3)
+  cluster.tryCanary(90, web({}, { name, build: 'next' }))
+  for (let second = 0; second < 70; second++) {
+    cluster.measure(({ revision }) => 650 * (revision === 'next' ? 0.9 : 0.1))
+    await cluster.clock.advance(1_000)
+  }
+  expect(stepsOf(cluster)).toEqual([])
+  expect(cluster.runs.filter(({ endedMs }) => endedMs === undefined)).toHaveLength(8)
+})

@@ -169,3 +169,13 @@ test('a canary gets its share while both versions have instances', () => {
   expect(sharesWith('web/v1')).toEqual([[['web/v1 0'], undefined]])
   expect(sharesWith('web/v2')).toEqual([[['web/v2 0'], undefined]])
 })
+
+test('a canary serves a route that it adds, unless that lies within a stable route', () => {
+  const [shop, ...added] = ['/shop/*', '/shop/cart', '/new'].map((path) => ({ path, slice: 'web' }))
+  const canary = { version: version([shop, ...added], v2), percent: 10, hasStarted: true }
+  const given = view({ shop: { desired: version([shop], v1), canary } }, {}, ['web/v1', 'web/v2'])
+  expect(answers(given)).toEqual({
+    '/shop/*': 'blueprint web web/v1 0',
+    '/new': 'blueprint web web/v2 1',
+  })
+})

@@ -41,3 +41,10 @@ test.each([
   expect(cluster.runs).toHaveLength(options.instances)
   expect(cluster.remainingOn('n1')).toMatch(remaining)
 })
+
+test('a detached data directory holds the drain, and names its command', async () => {
+  const cluster = await VirtualCluster.running({ name: 'web', instances: 1, hasData: true })
+  cluster.apply({ name: 'web', instances: 0, hasData: true })
+  await cluster.clock.advance(15_000)
+  expect(cluster.remainingOn(cluster.runs[0].node)).toContain('blueprint delete-data shop.web.1')
+})

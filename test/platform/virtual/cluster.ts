@@ -57,11 +57,19 @@ export class VirtualCluster {
 
   /** Applies the next version of `shop`, as time goes on. */
   apply(...options: SliceOptions[]): void {
+    this.#put(options, undefined)
+  }
+
+  tryCanary(percent: number, ...options: SliceOptions[]): void {
+    this.#put(options, percent)
+  }
+
+  #put(options: readonly SliceOptions[], percent: number | undefined): void {
     const before = this.blueprint()
     const revision = (before?.desired.revision ?? 0) + 1
     const slices = options.map((it) => slice({ build: it.name, ...it }))
     const desired = { name: 'shop', requires: [], routes: [], minHealthyMs: 0, slices, revision }
-    const value = encodeBlueprintRecord(withVersion(before, desired, undefined).value)
+    const value = encodeBlueprintRecord(withVersion(before, desired, percent).value)
     this.#write('n1', { kind: 'put', key: `${BLUEPRINTS}shop`, value })
   }
 
