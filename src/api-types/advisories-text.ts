@@ -91,3 +91,16 @@ export function advisoryIdIn(query: string): string | undefined {
   if (/^(?:CVE|MAL)-\d{4}-\d+$/i.test(text)) return text.toUpperCase()
   return /^GHSA(?:-\w{4}){3}$/i.test(text) ? `GHSA${text.slice(4).toLowerCase()}` : undefined
 }
+
+/** OSV's export for Maven. A node asks for it only at an administrator's request. */
+export const OSV_EXPORT_URL = 'https://storage.googleapis.com/osv-vulnerabilities/Maven/all.zip'
+
+export function unreadableWarning(files: number): string | undefined {
+  return files === 0
+    ? undefined
+    : `left out, since not in the format of OSV: ${showCount(files, 'file')}`
+}
+
+export function describeRefusal(repository: string, versions: number, days: number): string {
+  return `${repository} would refuse ${showCount(versions, 'version')} that builds have downloaded in the last ${days} days`
+}

@@ -11,9 +11,6 @@ const Texts = z.array(z.string())
 /** Coordinates, or the name of an advisory. */
 const Name = z.string().check(z.trim(), z.minLength(1), z.maxLength(1_024))
 
-/** OSV's export for Maven. A node asks for it only at an administrator's request. */
-export const OSV_EXPORT_URL = 'https://storage.googleapis.com/osv-vulnerabilities/Maven/all.zip'
-
 export const Updated = z.object({
   advisories: SetStatus,
   isChanged: z.boolean(),

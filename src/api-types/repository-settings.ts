@@ -42,7 +42,14 @@ export type SettingDeclaration = {
   /** A wrong value may contain a secret, and is not repeated in the error. */
   readonly mayBeSecret?: true
   /** Its field in the console: in the form of a new repository, in that of all, or of clean-up. */
-  readonly field?: { readonly label: string; readonly form: 'add' | 'edit' | 'cleanup' }
+  readonly field?: {
+    readonly label: string
+    readonly form: 'add' | 'edit' | 'cleanup'
+    /** The folded part of the form that has it. */
+    readonly section?: 'login' | 'policy' | 'connection'
+    /** Replaces `help` where that is written for the command line. */
+    readonly hint?: string
+  }
   /** The first `artifact-repo` that enforces it. While it is set, no older one may run. */
   readonly enforcedSince?: '0.3.0' | '0.4.0'
   /** The feature that all nodes need before it can be set. */
@@ -72,7 +79,11 @@ export const REPOSITORY_SETTINGS = {
     of: ['proxy'],
     requiredOf: 'proxy',
     help: 'the address of the Maven repository on the upstream',
-    field: { label: 'URL', form: 'add' },
+    field: {
+      label: 'URL',
+      form: 'add',
+      hint: 'The Maven repository to fetch from, such as https://repo.example.com/maven2.',
+    },
   },
   versions: {
     type: 'choice',
@@ -81,7 +92,7 @@ export const REPOSITORY_SETTINGS = {
     choices: ['release', 'snapshot', 'any'],
     argument: 'kind',
     help: 'release, snapshot or any; a proxy fetches releases by default, a hosted one takes any',
-    field: { label: 'Versions', form: 'add' },
+    field: { label: 'Versions', form: 'add', hint: 'Which versions it holds.' },
   },
   members: {
     type: 'list',
@@ -104,7 +115,12 @@ export const REPOSITORY_SETTINGS = {
     format: GROUP_IDS,
     argument: 'groups',
     help: 'ask the upstream only for these groups, such as com.acme; empty means all',
-    field: { label: 'Allowed groups', form: 'edit' },
+    field: {
+      label: 'Allowed groups',
+      form: 'edit',
+      section: 'policy',
+      hint: 'Fetch only these Maven groups, such as com.acme. Empty means all.',
+    },
   },
   deny: {
     type: 'list',
@@ -112,7 +128,12 @@ export const REPOSITORY_SETTINGS = {
     format: GROUP_IDS,
     argument: 'groups',
     help: 'never ask the upstream for these groups',
-    field: { label: 'Denied groups', form: 'edit' },
+    field: {
+      label: 'Denied groups',
+      form: 'edit',
+      section: 'policy',
+      hint: 'Never fetch these Maven groups.',
+    },
   },
   storageBytesMax: {
     type: 'size',
@@ -125,20 +146,25 @@ export const REPOSITORY_SETTINGS = {
     of: ['proxy'],
     range: [0, MINUTES_OF_A_YEAR],
     help: 'how old a list of versions may be; 60 by default, 5 for SNAPSHOT versions',
-    field: { label: 'Metadata age in minutes', form: 'edit' },
+    field: { label: 'Metadata age in minutes', form: 'edit', section: 'connection' },
   },
   offline: {
     type: 'switch',
     of: ['proxy'],
     help: 'serve what was fetched before, and ask nobody',
-    field: { label: 'Offline', form: 'edit' },
+    field: { label: 'Offline', form: 'edit', section: 'connection' },
   },
   username: {
     type: 'text',
     of: ['proxy'],
     argument: 'name',
     help: 'the user, if the upstream asks for one',
-    field: { label: 'User name', form: 'add' },
+    field: {
+      label: 'User name',
+      form: 'add',
+      section: 'login',
+      hint: 'Only if the upstream requires one.',
+    },
   },
   bearer: {
     type: 'switch',
@@ -188,7 +214,12 @@ export const REPOSITORY_SETTINGS = {
     of: ['proxy'],
     range: [1, 600],
     help: "how long to wait for the head of the upstream's answer; 10 by default",
-    field: { label: 'Timeout in seconds', form: 'edit' },
+    field: {
+      label: 'Timeout in seconds',
+      form: 'edit',
+      section: 'connection',
+      hint: 'How long to wait for a response to begin; 10 by default.',
+    },
   },
   notFoundStatuses: {
     type: 'statuses',
@@ -212,7 +243,7 @@ export const REPOSITORY_SETTINGS = {
     type: 'duration',
     of: ['proxy'],
     help: 'serve only releases that were published this long ago, such as 7d',
-    field: { label: 'Minimum age', form: 'edit' },
+    field: { label: 'Minimum age', form: 'edit', section: 'policy' },
     enforcedSince: '0.3.0',
   },
   minAgeExempt: {
@@ -225,7 +256,12 @@ export const REPOSITORY_SETTINGS = {
     },
     argument: 'g:a:v',
     help: 'serve these urgent fixes at once, such as org.lib:*:1.0.1; the flag adds to them',
-    field: { label: 'Exempt from the minimum age', form: 'edit' },
+    field: {
+      label: 'Exempt from the minimum age',
+      form: 'edit',
+      section: 'policy',
+      hint: 'Urgent fixes to serve at once, such as org.lib:*:1.0.1.',
+    },
     enforcedSince: '0.4.0',
   },
   refuse: {
@@ -238,7 +274,12 @@ export const REPOSITORY_SETTINGS = {
     },
     argument: 'severities',
     help: 'refuse jars with advisories this severe or worse: malicious, critical, high, moderate, low',
-    field: { label: 'Refuse jars with advisories', form: 'edit' },
+    field: {
+      label: 'Refuse jars with advisories',
+      form: 'edit',
+      section: 'policy',
+      hint: 'Builds that need such a jar fail.',
+    },
     enforcedSince: '0.4.0',
   },
   adminOnly: {

@@ -2,6 +2,7 @@ import { boundedMap } from './bounded-map.ts'
 
 /**
  * Caches the `max` latest results of the pure function `compute`. Callers must not use long keys.
+ * A call that is annotated as pure lets the console's bundle drop an unused cache and its library.
  */
 export function memoize<T extends object>(
   max: number,

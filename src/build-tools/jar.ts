@@ -1,34 +1,13 @@
 import type { Entry, ZipFile } from 'yauzl'
-import { err, ok, type Result } from '../base/result.ts'
+import { err, type Result } from '../base/result.ts'
 import { errorMessage } from '../base/text.ts'
 import { type Failure, fileFailure, refused } from '../client/failure.ts'
-import { POM_BYTES_MAX, parsePom } from '../maven/index.ts'
+import { POM_BYTES_MAX } from '../maven/index.ts'
+import { type ArchivedFile, embeddedProjects } from '../safeguards/upload/embedded-projects.ts'
+import type { EmbeddedProject } from '../safeguards/upload/project-choice.ts'
 import { openZip } from '../slice/zip.disk.ts'
-import { parseProperties } from './properties.ts'
 
-/** A Maven project described in a jar; a jar that bundles others has several. */
-export type EmbeddedProject = {
-  readonly groupId: string
-  readonly artifactId: string
-  /** Undefined when the properties have none. */
-  readonly version: string | undefined
-  /** The bytes of its `pom.xml`, if that is there too. */
-  readonly pom: Uint8Array | undefined
-}
-
-/** `maven-archiver` writes three short lines. */
-const PROPERTIES_BYTES_MAX = 64 * 1_024
-
-/** A jar that bundles a whole application has a few hundred. */
-const DESCRIPTORS_MAX = 2_000
-
-const DESCRIPTOR = /^META-INF\/maven\/([^/]+)\/([^/]+)\/pom\.(properties|xml)$/
-
-/**
- * The projects under `META-INF/maven` of a jar, in the order of the archive. Reads nothing else.
- * Projects without properties count only if there are no others, since an archive that bundles
- * libraries may have lost some of theirs.
- */
+/** Reads the projects under `META-INF/maven` of a jar, and nothing else. */
 export async function readEmbeddedProjects(
   path: string,
 ): Promise<Result<readonly EmbeddedProject[], Failure>> {
@@ -40,7 +19,8 @@ export async function readEmbeddedProjects(
     return err(refused(`${path} is not a jar: ${errorMessage(error)}`))
   }
   try {
-    return await readProjects(zip, path)
+    const projects = await embeddedProjects(filesOf(zip))
+    return projects.ok ? projects : err(refused(`${path} ${projects.error}`))
   } catch (error) {
     return err(refused(`${path} is damaged: ${errorMessage(error)}`))
   } finally {
@@ -67,44 +47,10 @@ export async function readFromJar(path: string, name: RegExp): Promise<Uint8Arra
   }
 }
 
-type Descriptor = { groupId: string; artifactId: string; properties?: Entry; xml?: Entry }
-
-async function readProjects(
-  zip: ZipFile,
-  path: string,
-): Promise<Result<readonly EmbeddedProject[], Failure>> {
-  const descriptors = new Map<string, Descriptor>()
+async function* filesOf(zip: ZipFile): AsyncIterable<ArchivedFile> {
   for await (const entry of zip.eachEntry()) {
-    const [, groupId = '', artifactId = '', kind] = DESCRIPTOR.exec(entry.fileName) ?? []
-    if (kind === undefined) continue
-    const descriptor = descriptors.get(`${groupId}:${artifactId}`) ?? { groupId, artifactId }
-    descriptors.set(`${groupId}:${artifactId}`, {
-      ...descriptor,
-      [kind]: entry,
-    })
-    if (descriptors.size > DESCRIPTORS_MAX) {
-      return err(refused(`${path} holds more than ${DESCRIPTORS_MAX} Maven projects`))
-    }
+    yield { name: entry.fileName, read: (bytesMax) => readEntry(zip, entry, bytesMax) }
   }
-  const projects: EmbeddedProject[] = []
-  const withoutProperties: EmbeddedProject[] = []
-  for (const { properties, xml, ...named } of descriptors.values()) {
-    if (properties === undefined) {
-      const pom = xml && (await readEntry(zip, xml, POM_BYTES_MAX))
-      const facts = pom && parsePom(pom)
-      if (facts?.ok) withoutProperties.push({ ...named, version: facts.value.version, pom })
-      continue
-    }
-    const values = parseProperties(await readEntry(zip, properties, PROPERTIES_BYTES_MAX))
-    const coordinate = (key: string) => values.get(key)?.trim() || undefined
-    projects.push({
-      groupId: coordinate('groupId') ?? named.groupId,
-      artifactId: coordinate('artifactId') ?? named.artifactId,
-      version: coordinate('version'),
-      pom: xml === undefined ? undefined : await readEntry(zip, xml, POM_BYTES_MAX),
-    })
-  }
-  return ok(projects.length > 0 ? projects : withoutProperties)
 }
 
 /** The zip reader refuses entries that unpack to more than they announce. */

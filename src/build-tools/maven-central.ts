@@ -1,5 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { parseProperties } from '../base/properties.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { type Failure, refused } from '../client/failure.ts'
 import { childrenOf, parseXml, textOf, type XmlElement } from '../maven/index.ts'
@@ -7,7 +8,6 @@ import { GRADLE, homeOf, installationOf, MAVEN, type Variables } from './install
 import { readFromJar } from './jar.ts'
 import { SETTINGS_BYTES_MAX } from './maven-settings.ts'
 import { isMirrorOf, MAVEN_CENTRAL } from './mirror-of.ts'
-import { parseProperties } from './properties.ts'
 
 const CENTRAL = MAVEN_CENTRAL.id
 

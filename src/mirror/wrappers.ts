@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
+import { parseProperties } from '../base/properties.ts'
 import { shellWord } from '../base/shell-word.ts'
-import { parseProperties } from '../build-tools/properties.ts'
 import type { Server } from '../client/server.ts'
 import { upstreamsOf } from '../client/upstreams.ts'
 import { checkPath } from '../maven/index.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { parseProperties } from '../../src/base/properties.ts'
 import { readEmbeddedProjects } from '../../src/build-tools/jar.ts'
-import { parseProperties } from '../../src/build-tools/properties.ts'
 import { temporaryDirectory, writeJar } from '../cli/fixture.ts'
 
 test.each([

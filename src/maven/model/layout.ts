@@ -27,7 +27,7 @@ export function isRelease(layout: LayoutPath): layout is ArtifactPath & { snapsh
  * Reads a path that has passed `checkPath`. Every request asks several times for the same few
  * paths.
  */
-export const parseLayout = memoize(2_048, readLayout)
+export const parseLayout = /* @__PURE__ */ memoize(2_048, readLayout)
 
 function readLayout(path: string): LayoutPath {
   const checksum = checksumExtension(path)

@@ -16,7 +16,7 @@ export function parseRequestUrl(rawUrl: string): Result<RequestPath, PathRefusal
 }
 
 /** Builds ask for the same files again and again. */
-const parseShortUrl = memoize(2_048, (rawUrl): Result<RequestPath, PathRefusal> => {
+const parseShortUrl = /* @__PURE__ */ memoize(2_048, (rawUrl): Result<RequestPath, PathRefusal> => {
   const plain = PLAIN_TARGET.exec(rawUrl)
   if (plain === null) return parseUncommonUrl(rawUrl)
   const [, repository, slashAndPath, slash] = plain as unknown as [string, string, string, string]

@@ -1,4 +1,4 @@
-import { parseProperties } from '../../build-tools/properties.ts'
+import { parseProperties } from '../../base/properties.ts'
 import type { Child, FileTree } from './file-tree.ts'
 import type { Origin } from './source.ts'
 

@@ -1,4 +1,4 @@
-import { parseProperties } from '../../build-tools/properties.ts'
+import { parseProperties } from '../../base/properties.ts'
 import { checksumExtension, METADATA_FILE } from '../../maven/index.ts'
 import type { Child, FileTree } from './file-tree.ts'
 import { millisecondsIn } from './history.ts'

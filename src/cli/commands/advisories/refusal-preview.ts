@@ -1,10 +1,9 @@
-import { commonName, firstOf } from '../../../api-types/advisories-text.ts'
+import { commonName, describeRefusal, firstOf } from '../../../api-types/advisories-text.ts'
 import { previewRefusal } from '../../../api-types/advisory-methods.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { flagOf, REFUSABLE } from '../../../api-types/repository-settings.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
-import { showCount } from '../../../base/text.ts'
 import { badUsage } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
@@ -44,9 +43,7 @@ export async function refusalPreview(
     ]
   })
   const table = plainTable(['refused', 'for', 'fixed in', 'last used (UTC)', 'by'], rows)
-  const refused =
-    `${repository} would refuse ${showCount(totalVersions, 'version')} ` +
-    `that builds have downloaded in the last ${days} days`
+  const refused = describeRefusal(repository, totalVersions, days)
   const canExempt = versions.some(({ advisory }) => advisory.severity !== 'malicious')
   const offer = [
     'To go on serving these, without hiding their findings:',

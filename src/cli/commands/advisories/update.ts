@@ -1,15 +1,14 @@
 import { basename, resolve } from 'node:path'
+import { OSV_EXPORT_URL, unreadableWarning } from '../../../api-types/advisories-text.ts'
 import {
   downloadAdvisories,
   getAdvisoryStatus,
-  OSV_EXPORT_URL,
   stopDailyAdvisories,
   Updated,
   uploadAdvisories,
 } from '../../../api-types/advisory-methods.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { showCount } from '../../../base/text.ts'
 import { callRepository, repositoryUrl } from '../../../client/api.ts'
 import { badUsage, type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
@@ -46,9 +45,8 @@ export async function update(
   const updated = await (isFile ? upload(source, flags, session) : download(source, flags, session))
   if (!updated.ok) return updated
   const { advisories, isChanged, previousRecords, unreadable } = updated.value
-  if (unreadable > 0) {
-    warn(session, `left out, since not in the format of OSV: ${showCount(unreadable, 'file')}`)
-  }
+  const warning = unreadableWarning(unreadable)
+  if (warning !== undefined) warn(session, warning)
   const before = previousRecords === undefined ? '' : `; there were ${previousRecords}`
   const hint = isFile ? [] : 'To download them every day: aether advisories update --daily'
   const lines = [

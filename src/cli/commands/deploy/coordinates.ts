@@ -1,8 +1,12 @@
 import { err, ok, type Result } from '../../../base/result.ts'
-import { shellWord } from '../../../base/shell-word.ts'
-import type { EmbeddedProject } from '../../../build-tools/jar.ts'
 import { badUsage, type Failure, refused } from '../../../client/failure.ts'
 import { type Coordinates, formatCoordinates, parseCoordinates } from '../../../maven/index.ts'
+import {
+  chooseProject,
+  type EmbeddedProject,
+  splitFileName,
+} from '../../../safeguards/upload/project-choice.ts'
+import { versionMismatch } from '../../../safeguards/upload/version-checks.ts'
 
 /** Coordinates from the command line, which override those in the jar. */
 export type CoordinateFlags = {
@@ -20,9 +24,6 @@ export type Target = {
   readonly project: EmbeddedProject | undefined
 }
 
-/** More candidates do not help on a terminal. */
-const NAMED_MAX = 10
-
 /**
  * Decides the coordinates of the file `fileName` from the flags and the projects found in it. Of
  * several projects it takes the one that the flags name, otherwise the one that the file is named
@@ -38,7 +39,7 @@ export function chooseCoordinates(
     return err(badUsage(`${fileName} has no extension, so it has no place in a Maven repository`))
   }
   const project = chooseProject(stem, projects, flags)
-  if (!project.ok) return project
+  if (!project.ok) return err(badUsage(project.error.message, project.error.next))
   const groupId = flags.group ?? project.value?.groupId
   const artifactId = flags.artifact ?? project.value?.artifactId
   const version = flags.version ?? project.value?.version
@@ -74,64 +75,15 @@ export function checkProject(
     if (pom === undefined) return ok(undefined)
     return err(refused(`${pom} describes another artifact than --group and --artifact name`))
   }
-  if ((project.version ?? coordinates.version) === coordinates.version) return ok(undefined)
+  const mismatch = versionMismatch(
+    project,
+    coordinates.version,
+    pom === undefined ? 'the jar' : 'the POM',
+  )
+  if (mismatch === undefined) return ok(undefined)
   return err(
-    refused(
-      `${pom === undefined ? 'the jar' : 'the POM'} has version ${project.version}, not ${coordinates.version}`,
-      'Build with that version, or name a matching POM with --pom <file>.',
-    ),
+    refused(mismatch, 'Build with that version, or name a matching POM with --pom <file>.'),
   )
-}
-
-function chooseProject(
-  stem: string,
-  projects: readonly EmbeddedProject[],
-  flags: CoordinateFlags,
-): Result<EmbeddedProject | undefined, Failure> {
-  const named = projects.filter(
-    (project) =>
-      (flags.group === undefined || flags.group === project.groupId) &&
-      (flags.artifact === undefined || flags.artifact === project.artifactId),
-  )
-  // With complete flags an artifact may bundle others and have no project of its own.
-  const isComplete = flags.group !== undefined && flags.artifact !== undefined
-  if (named.length === 0) return ok(undefined)
-  if (named.length === 1) {
-    const [only] = named as [EmbeddedProject]
-    const isMeant = flags.artifact !== undefined || flags.pom !== undefined
-    const isNamedSo = stem === only.artifactId || stem.startsWith(`${only.artifactId}-`)
-    if (isMeant || isNamedSo || !/-[0-9]/.test(stem)) return ok(only)
-    return err(
-      badUsage(
-        `the jar holds the Maven project ${only.groupId}:${only.artifactId} and is named after another`,
-        `Add --artifact ${shellWord(only.artifactId)} if it is that; otherwise --group, --artifact and --version.`,
-      ),
-    )
-  }
-  const matching = named.filter(({ artifactId, version }) => {
-    const full = `${artifactId}-${version}`
-    return stem === artifactId || stem === full || stem.startsWith(`${full}-`)
-  })
-  if (matching.length === 1 || isComplete) return ok(matching[0])
-  const list = named.slice(0, NAMED_MAX).map((one) => `${one.groupId}:${one.artifactId}`)
-  if (named.length > NAMED_MAX) list.push(`${named.length - NAMED_MAX} more`)
-  return err(
-    badUsage(
-      `the jar holds ${named.length} Maven projects and is named after none: ${list.join(', ')}`,
-      'Say which one it is: --group, --artifact and --version.',
-    ),
-  )
-}
-
-/**
- * Splits at the extension, which may have more than one part (`tar.gz`, `jar.asc`). A `pom.xml` is
- * what repositories call `.pom`.
- */
-function splitFileName(fileName: string): { stem: string; extension: string } {
-  if (fileName === 'pom.xml') return { stem: 'pom', extension: 'pom' }
-  const [, stem = fileName, extension = ''] =
-    /^(.+?)\.((?:tar\.)?[A-Za-z][A-Za-z0-9]*(?:\.asc)?)$/.exec(fileName) ?? []
-  return { stem, extension }
 }
 
 /** Suffixes that build tools give to additional files, whose names may lack the version. */

@@ -4,8 +4,8 @@ import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { badUsage, type Failure, refused } from '../../../client/failure.ts'
 import type { Outcome, Report, Session } from '../../session/session.ts'
+import { confirmUpload, type NewUpload } from './confirmation.ts'
 import { type DeployFlags, deploy, POM } from './deploy.ts'
-import { confirmPom, type NewPom } from './pom-check.ts'
 
 /** `aether deploy *.jar`: stores one file after the other, until one is refused. */
 export async function deployAll(
@@ -17,15 +17,15 @@ export async function deployAll(
   if (mistake !== undefined) return err(mistake)
   const [first = ''] = files
   const poms = files.filter((file) => POM.test(file))
-  const checkPom = (pom: NewPom) => confirmPom(pom, poms, session)
-  if (files.length === 1) return deploy(first, flags, session, checkPom)
+  const confirm = (upload: NewUpload) => confirmUpload(upload, poms, session)
+  if (files.length === 1) return deploy(first, flags, session, confirm)
   const single = (['artifact', 'classifier', 'pom'] as const).find((name) => flags[name])
   if (single !== undefined) {
     return err(badUsage(`--${single} is for one file, and there are ${files.length}`))
   }
   const reports: Report[] = []
   for (const file of files) {
-    const deployed = await deploy(file, flags, session, checkPom)
+    const deployed = await deploy(file, flags, session, confirm)
     if (!deployed.ok) {
       const reason = deployed.error.message
       const message = reason.startsWith(file) ? reason : `${file}: ${reason}`

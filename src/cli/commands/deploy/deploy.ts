@@ -4,7 +4,7 @@ import { utf8 } from '../../../base/bytes.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { stageView } from '../../../base/stage-marker.ts'
-import { type EmbeddedProject, readEmbeddedProjects } from '../../../build-tools/jar.ts'
+import { readEmbeddedProjects } from '../../../build-tools/jar.ts'
 import { isSameServer } from '../../../build-tools/maven-central.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import {
@@ -17,12 +17,21 @@ import {
   renderMetadata,
   synthesizePom,
 } from '../../../maven/index.ts'
+import type { EmbeddedProject } from '../../../safeguards/upload/project-choice.ts'
+import {
+  ARCHIVE,
+  missingMainFile,
+  missingPomWarning,
+  misspeltSnapshotWarning,
+  requiredExtension,
+} from '../../../safeguards/upload/version-checks.ts'
 import { SERVICE_GROUP, type SliceManifest } from '../../../slice/index.ts'
 import { Progress } from '../../output/progress.ts'
 import { warn } from '../../output/warn.ts'
 import { type Part, partOfBytes, partOfFile } from '../../session/part.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { readSliceManifest } from '../slice/manifest.ts'
+import type { NewUpload } from './confirmation.ts'
 import {
   type CoordinateFlags,
   checkProject,
@@ -30,7 +39,6 @@ import {
   type Target,
 } from './coordinates.ts'
 import { gradleSnippet, mavenSnippet } from './pom.ts'
-import type { NewPom } from './pom-check.ts'
 
 export type DeployFlags = CoordinateFlags & {
   /**
@@ -42,8 +50,8 @@ export type DeployFlags = CoordinateFlags & {
   readonly pom?: string
 }
 
-/** Called before anything is stored, if the POM is new and was not generated here. */
-type PomCheck = (pom: NewPom) => Promise<Result<void, Failure>>
+/** Called before anything is stored. */
+type ConfirmUpload = (upload: NewUpload) => Promise<Result<void, Failure>>
 
 /**
  * `aether deploy <jar>`: stores a file with its POM and checksums, and prints how to depend on it.
@@ -53,12 +61,12 @@ export async function deploy(
   file: string,
   given: DeployFlags,
   session: Session,
-  checkPom?: PomCheck,
+  confirm?: ConfirmUpload,
 ): Outcome {
   const isNamed = Object.values(given).some((flag) => flag !== undefined)
   const path = resolvePath(session.environment.cwd, file)
   const slice = isNamed || !file.endsWith('.jar') ? undefined : await readSliceManifest(path)
-  if (slice === undefined) return store(file, given, session, checkPom)
+  if (slice === undefined) return store(file, given, session, confirm)
   if (slice.groupId === SERVICE_GROUP) return deployService(file, slice, session)
   const { groupId: group, artifactId: artifact, version } = slice
   return store(file, { group, artifact, version }, session)
@@ -85,7 +93,7 @@ async function store(
   file: string,
   given: DeployFlags,
   session: Session,
-  checkPom?: PomCheck,
+  confirm?: ConfirmUpload,
 ): Outcome {
   // A POM contains its own coordinates.
   const flags = POM.test(file) && given.pom === undefined ? { ...given, pom: file } : given
@@ -100,17 +108,19 @@ async function store(
   const parts = await collectParts(path, target.value, flags)
   if (!parts.ok) return parts
   const repository = destinationOf(coordinates, session)
-  if (!isSnapshot(coordinates.version) && /snapshot$/i.test(coordinates.version)) {
-    warn(session, `${coordinates.version} is a release. A snapshot's version ends in -SNAPSHOT.`)
-  }
+  const misspelt = misspeltSnapshotWarning(coordinates.version)
+  if (misspelt !== undefined) warn(session, misspelt)
+
   const usable = await checkMainFile(file, target.value, repository, session)
   if (!usable.ok) return err(withDeployRight(usable.error))
   const ownPom = target.value.project?.pom
   const origin = { coordinates, hasOwnPom: ownPom !== undefined }
   const missing = await findMissing(parts.value, origin, repository, session)
   if (!missing.ok) return err(withDeployRight(missing.error))
-  if (ownPom && checkPom && missing.value.some(({ path }) => path === pomPathOf(coordinates))) {
-    const confirmed = await checkPom({ file, gav: coordinates, bytes: ownPom, repository })
+  if (confirm && missing.value.length > 0) {
+    const isPomNew = missing.value.some(({ path }) => path === pomPathOf(coordinates))
+    const bytes = isPomNew ? ownPom : undefined
+    const confirmed = await confirm({ file, gav: coordinates, bytes, repository })
     if (!confirmed.ok) return confirmed
   }
   const stored = await storeParts(parts.value, missing.value, repository, session)
@@ -146,9 +156,6 @@ function withDeployRight(failure: Failure): Failure {
 type Stored = Part & { readonly uploaded: boolean }
 
 export const POM = /(?:^|[/\\])pom\.xml$|\.pom$/
-
-/** The archives in which a build tool leaves a project descriptor. */
-const ARCHIVE = /\.(jar|war|ear|rar|zip|aar|nar|hpi)$/
 
 async function findProjects(
   path: string,
@@ -204,18 +211,15 @@ async function checkMainFile(
   const { classifier, extension } = coordinates
   const isPom = extension === 'pom' && classifier === undefined
   if (!isPom || project?.pom === undefined) return ok(undefined)
-  const facts = parsePom(project.pom)
-  if (!facts.ok || facts.value.relocation !== undefined) return ok(undefined)
-  // The files of other packagings depend on their plugins.
-  const { packaging } = facts.value
-  if (!ARCHIVE.test(`.${packaging}`)) return ok(undefined)
+  const packaging = requiredExtension(project.pom)
+  if (packaging === undefined) return ok(undefined)
   const path = artifactPath({ ...coordinates, extension: packaging })
   const stat = await server.stat(server.urlOf(repository, path))
   if (!stat.ok) return stat
   if (stat.value !== undefined) return ok(undefined)
   return err(
     refused(
-      `${file} describes a ${packaging}, and ${repository} has none for it`,
+      missingMainFile(file, packaging, repository),
       `Deploy both: aether deploy ${shellWord(basename(path))} --pom ${shellWord(file)}. If there is no ${packaging}, the packaging has to be pom.`,
     ),
   )
@@ -345,10 +349,9 @@ function report(
   return { data, text: text.join('\n') }
 }
 
-/** Without a POM, Maven warns and takes the file; Gradle does not look for it. */
-function pomMissing({ groupId, artifactId, version }: Coordinates): string {
+function pomMissing(coordinates: Coordinates): string {
   return [
-    `${groupId}:${artifactId}:${version} is not complete: it has no POM yet, and Gradle needs one.`,
+    missingPomWarning(coordinates),
     'Deploy its main file, or, if there is none, this one again with --packaging jar.',
   ].join('\n')
 }

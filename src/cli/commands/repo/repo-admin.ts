@@ -21,6 +21,11 @@ import { callRepository } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import { publicUrlOf } from '../../../client/public-url.ts'
+import {
+  CACHE_WRITERS_NOTE,
+  JOINS_PUBLIC_NOTE,
+  textOfDeployed,
+} from '../../../safeguards/new-repository.ts'
 import { plainTable } from '../../output/table.ts'
 import { warn } from '../../output/warn.ts'
 import { callAdmin } from '../../session/call-admin.ts'
@@ -211,37 +216,21 @@ function textOfAdded(
     return [
       text,
       ...(name === 'central' ? [setup] : []),
-      ...(deployed === undefined ? [] : textOfDeployed(name, deployed)),
+      ...(deployed === undefined ? [] : textOfDeployed(name, deployed).map(plain)),
     ].join('\n')
   }
-  return `Added ${name}. Deploy to ${builds}/${name}; builds find it in ${builds}/public too.`
+  return `Added ${name}. Deploy to ${builds}/${name}; builds find it in ${builds}/public too.\n${JOINS_PUBLIC_NOTE}`
 }
 
 function textOfCache(name: string, url: string): string {
   const snippets = buildCacheSnippets(url).map((snippet) => showSnippet(snippet))
   const rights = [
-    'Whoever may write to it can put code into the builds of others. Let CI write, and others read:',
+    `${CACHE_WRITERS_NOTE}:`,
     `  aether token create cache-ci --role deploy --repository ${shellWord(name)}`,
     `  aether grant authenticated read --repository ${shellWord(name)}`,
-    'On loopback, requests without a token may write too, unless the setting hosts is set.',
+    'On loopback, requests without a token may write too, until: aether access require-tokens',
   ]
   return [`Added the build cache ${name}.`, ...snippets, rights.join('\n')].join('\n\n')
-}
-
-/** More groups than these would not be read by anybody. */
-const GROUPS_MAX = 10
-
-function textOfDeployed(name: string, { artifacts, isComplete }: Deployed): readonly string[] {
-  const groups = Map.groupBy(artifacts, (artifact) => artifact.replace(/:.*/, ''))
-  if (groups.size === 0) return []
-  const lines = [...groups].map(([group, own]) =>
-    own.length === 1 ? `  ${own[0]}` : `  ${group} (${own.length} artifacts)`,
-  )
-  const hidden = groups.size - GROUPS_MAX
-  if (hidden > 0) lines.splice(GROUPS_MAX, hidden, `  and ${hidden} more groups`)
-  if (!isComplete) lines.push('  and others')
-  const head = `${name} is not asked for what was deployed here, nor for newer versions of it:`
-  return [head, ...lines.map(plain)]
 }
 
 function tableOf(repositories: readonly Repository[]): string {

@@ -1,4 +1,4 @@
-import { logicalLines, parseProperties } from '../../../build-tools/properties.ts'
+import { logicalLines, parseProperties } from '../../../base/properties.ts'
 
 export function propertiesIn(text: string): ReadonlyMap<string, string> {
   return parseProperties(Buffer.from(text, 'latin1'))

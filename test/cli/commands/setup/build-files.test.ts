@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { parseProperties } from '../../../../src/build-tools/properties.ts'
+import { parseProperties } from '../../../../src/base/properties.ts'
 import { withProperties } from '../../../../src/cli/commands/setup/gradle-properties.ts'
 import { withMirror } from '../../../../src/cli/commands/setup/maven-mirrors.ts'
 import { withProfile, withToken } from '../../../../src/cli/commands/setup/maven-settings.ts'

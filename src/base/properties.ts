@@ -1,6 +1,8 @@
 /** The entries of a Java properties file (java.util.Properties), which is in Latin-1. */
 export function parseProperties(bytes: Uint8Array): ReadonlyMap<string, string> {
-  const text = Buffer.from(bytes).toString('latin1').replace(BYTE_ORDER_MARK, '')
+  const text = Array.from(bytes, (byte) => String.fromCharCode(byte))
+    .join('')
+    .replace(BYTE_ORDER_MARK, '')
   const entries = new Map<string, string>()
   for (const line of logicalLines(text)) {
     const joined = line.replace(LINE_END, '$1')

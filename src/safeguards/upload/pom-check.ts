@@ -1,26 +1,17 @@
-import { readFile } from 'node:fs/promises'
-import { resolve } from 'node:path'
-import { err, ok, type Result } from '../../../base/result.ts'
-import { shellWord } from '../../../base/shell-word.ts'
-import { type Failure, refused } from '../../../client/failure.ts'
+import type { Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import { EffectivePoms, isUnknown } from '../../maven/dependencies/index.ts'
 import {
   artifactPath,
   childrenOf,
-  EffectivePoms,
   formatGav,
   type Gav,
-  isSnapshot,
-  isUnknown,
   METADATA_FILE,
   POM_BYTES_MAX,
   parseMetadataHint,
-  parsePom,
   parseXml,
   textOf,
-} from '../../../maven/index.ts'
-import { askYesNo } from '../../input/prompt.ts'
-import { warn } from '../../output/warn.ts'
-import type { Session } from '../../session/session.ts'
+} from '../../maven/model/index.ts'
 
 /** A POM that is about to be stored. */
 export type NewPom = {
@@ -33,24 +24,22 @@ export type NewPom = {
 /** Why builds cannot use a POM, as a clause, and the way out. */
 type PomWarning = { readonly reason: string; readonly next: string }
 
-/**
- * Warns of a POM that builds could not use. On a terminal it asks before a release, which cannot
- * be mended later. `companions` are the POM files that the same command deploys.
- */
-export async function confirmPom(
+/** Reads a file from the server. Undefined if it is missing. */
+export type ReadFile = (
+  repository: string,
+  path: string,
+) => Promise<Result<Uint8Array | undefined, { readonly message: string }>>
+
+/** Checks whether builds can use a POM. `companions` are uploaded with it, by coordinates. */
+export async function pomWarning(
   pom: NewPom,
-  companions: readonly string[],
-  session: Session,
-): Promise<Result<void, Failure>> {
-  const warning = checkMaven4(pom) ?? (await checkReferences(pom, companions, session))
-  if (warning === undefined) return ok(undefined)
-  const { environment } = session
-  warn(session, `builds may fail on the POM of ${formatGav(pom.gav)}: ${warning.reason}.`)
-  environment.stderr.write(`  ${warning.next}\n`)
-  if (environment.stdin.isTTY !== true || isSnapshot(pom.gav.version)) return ok(undefined)
-  const question = 'A release cannot be changed later. Deploy it with this POM?'
-  const isWanted = await askYesNo(question, environment)
-  return isWanted ? ok(undefined) : err(refused(`${pom.file} was not deployed`))
+  readFile: ReadFile,
+  companions: ReadonlyMap<string, Uint8Array> = new Map(),
+) {
+  const warning = checkMaven4(pom) ?? (await checkReferences(pom, companions, readFile))
+  if (warning === undefined) return undefined
+  const message = `builds may fail on the POM of ${formatGav(pom.gav)}: ${warning.reason}.`
+  return { message, next: warning.next }
 }
 
 /** Maven 4 packs the POM of the build into the jar, and deploys another. */
@@ -71,17 +60,15 @@ function checkMaven4({ bytes }: NewPom): PomWarning | undefined {
 /** Builds the effective POM from what the server has, as a consumer would. */
 async function checkReferences(
   pom: NewPom,
-  companions: readonly string[],
-  session: Session,
+  companions: ReadonlyMap<string, Uint8Array>,
+  readFile: ReadFile,
 ): Promise<PomWarning | undefined> {
-  const { server, environment } = session
-  const local = await readPoms(companions, environment.cwd)
-  local.set(formatGav(pom.gav), pom.bytes)
-  let failure: Failure | undefined
+  const local = new Map(companions).set(formatGav(pom.gav), pom.bytes)
+  let failure: { readonly message: string } | undefined
   let isAnyMissing = false
   const read = async (path: string) => {
     for (const repository of new Set([pom.repository, 'public'])) {
-      const found = await server.read(server.urlOf(repository, path))
+      const found = await readFile(repository, path)
       if (!found.ok) failure ??= found.error
       else if (found.value !== undefined) return found.value
     }
@@ -109,20 +96,7 @@ async function checkReferences(
   )
   const reason =
     fault ?? (open && `nothing gives its dependency ${open.groupId}:${open.artifactId} a version`)
-  return reason === undefined ? undefined : { reason, next: `Mend the POM, or ${other}` }
-}
-
-/** By coordinates. A file that cannot be read fails when its own turn comes. */
-async function readPoms(files: readonly string[], cwd: string): Promise<Map<string, Uint8Array>> {
-  const poms = new Map<string, Uint8Array>()
-  for (const file of files) {
-    const bytes = await readFile(resolve(cwd, file)).catch(() => undefined)
-    const facts = bytes && parsePom(bytes)
-    if (!bytes || !facts?.ok) continue
-    const { groupId = '', artifactId = '', version = '' } = facts.value
-    poms.set(formatGav({ groupId, artifactId, version }), bytes)
-  }
-  return poms
+  return reason === undefined ? undefined : { reason, next: `Fix the POM, or ${other}` }
 }
 
 function versionsIn(metadata: Uint8Array | undefined): readonly string[] {

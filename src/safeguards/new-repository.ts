@@ -1,0 +1,28 @@
+/** What both clients say about a repository that was just added. */
+import type { Deployed } from '../api-types/repositories.ts'
+
+export const CACHE_WRITERS_NOTE =
+  'Whoever may write to it can put code into the builds of others. Let CI write, and others read'
+
+export const JOINS_PUBLIC_NOTE =
+  'It is a member of public, so every build that uses public can get its files.'
+
+/** More groups than these would not be read by anybody. */
+const GROUPS_MAX = 10
+
+/** Lists the deployed artifacts that a new proxy does not fetch: a heading, then indented lines. */
+export function textOfDeployed(
+  name: string,
+  { artifacts, isComplete }: Deployed,
+): readonly string[] {
+  const groups = Map.groupBy(artifacts, (artifact) => artifact.replace(/:.*/, ''))
+  if (groups.size === 0) return []
+  const lines = [...groups].map(([group, own]) =>
+    own.length === 1 ? `  ${own[0]}` : `  ${group} (${own.length} artifacts)`,
+  )
+  const hidden = groups.size - GROUPS_MAX
+  if (hidden > 0) lines.splice(GROUPS_MAX, hidden, `  and ${hidden} more groups`)
+  if (!isComplete) lines.push('  and others')
+  const head = `${name} is not asked for what was deployed here, nor for newer versions of it:`
+  return [head, ...lines]
+}

@@ -1,0 +1,64 @@
+import { parseProperties } from '../../base/properties.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { POM_BYTES_MAX, parsePom } from '../../maven/model/index.ts'
+import type { EmbeddedProject } from './project-choice.ts'
+
+/** A file of an archive. `read` rejects if it is damaged or too large. */
+export type ArchivedFile = {
+  readonly name: string
+  readonly read: (bytesMax: number) => Promise<Uint8Array>
+}
+
+export const DESCRIPTOR = /^META-INF\/maven\/([^/]+)\/([^/]+)\/pom\.(properties|xml)$/
+
+/** `maven-archiver` writes three short lines. */
+const PROPERTIES_BYTES_MAX = 64 * 1_024
+
+/** A jar that bundles a whole application has a few hundred. */
+const DESCRIPTORS_MAX = 2_000
+
+type Descriptor = {
+  groupId: string
+  artifactId: string
+  properties?: ArchivedFile
+  xml?: ArchivedFile
+}
+
+/**
+ * Reads the projects under `META-INF/maven`, in the order of the archive. Projects without
+ * properties count only if there are no others, since an archive that bundles libraries may have
+ * lost some of theirs. The error is a phrase that follows the archive's name.
+ */
+export async function embeddedProjects(
+  files: AsyncIterable<ArchivedFile> | Iterable<ArchivedFile>,
+): Promise<Result<readonly EmbeddedProject[], string>> {
+  const descriptors = new Map<string, Descriptor>()
+  for await (const file of files) {
+    const [, groupId = '', artifactId = '', kind] = DESCRIPTOR.exec(file.name) ?? []
+    if (kind === undefined) continue
+    const key = `${groupId}:${artifactId}`
+    descriptors.set(key, { groupId, artifactId, ...descriptors.get(key), [kind]: file })
+    if (descriptors.size > DESCRIPTORS_MAX) {
+      return err(`holds more than ${DESCRIPTORS_MAX} Maven projects`)
+    }
+  }
+  const projects: EmbeddedProject[] = []
+  const withoutProperties: EmbeddedProject[] = []
+  for (const { properties, xml, ...named } of descriptors.values()) {
+    const pom = await xml?.read(POM_BYTES_MAX)
+    if (properties === undefined) {
+      const facts = pom && parsePom(pom)
+      if (facts?.ok) withoutProperties.push({ ...named, version: facts.value.version, pom })
+      continue
+    }
+    const values = parseProperties(await properties.read(PROPERTIES_BYTES_MAX))
+    const coordinate = (key: string) => values.get(key)?.trim() || undefined
+    projects.push({
+      groupId: coordinate('groupId') ?? named.groupId,
+      artifactId: coordinate('artifactId') ?? named.artifactId,
+      version: coordinate('version'),
+      pom,
+    })
+  }
+  return ok(projects.length > 0 ? projects : withoutProperties)
+}
