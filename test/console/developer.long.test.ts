@@ -249,7 +249,7 @@ test('says why an upload is refused, and keeps the form', async () => {
   await page.getByRole('button', { name: 'Remove pom.xml' }).click()
   await see(page, 'Drop a jar here')
 
-  await drop(page, { 'tool-1.0.jar': 'no zip' })
+  await drop(page, { 'tool-1.0.jar': await jarOf([], []) })
   await expect.poll(() => page.getByLabel('Repository').inputValue()).toBe('releases')
   await page.getByLabel('Group').fill('org.other')
   await page.keyboard.press('Enter')

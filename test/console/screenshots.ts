@@ -14,7 +14,11 @@ import { deploySample, LEDGER, LEDGER_VERSIONS, stemOf } from './sample.ts'
 /** Long enough for the plots to have a shape. */
 const LOAD_SECONDS = 180
 
-const PAGES = { artifact: '/artifacts/com.acme.payments/ledger-client', cluster: '/cluster' }
+const PAGES = {
+  home: '/',
+  artifact: '/artifacts/com.acme.payments/ledger-client',
+  cluster: '/cluster',
+}
 
 const directory = mkdtempSync(join(tmpdir(), 'aether-screenshots-'))
 const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], { directory, name: 'acme' })
@@ -56,7 +60,10 @@ async function photograph(url: string, token: string): Promise<void> {
   await page.getByRole('button', { name: 'Sign out' }).waitFor()
   for (const [name, path] of Object.entries(PAGES)) {
     await page.goto(`${url}/console${path}`, { waitUntil: 'networkidle' })
-    await page.locator('.plot canvas').first().waitFor()
+    await page
+      .locator(name === 'home' ? 'ol.tasks' : '.plot canvas')
+      .first()
+      .waitFor()
     const file = join(import.meta.dirname, `../../docs/console-${name}.png`)
     await page.screenshot({ path: file })
     console.log(file)

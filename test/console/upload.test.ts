@@ -28,7 +28,7 @@ function zipOf(files: Record<string, string>, compress = true, comment = ''): Pr
 }
 
 async function contentsOf(archive: Uint8Array) {
-  const entries = await zipEntries(new Blob([archive]), /^/)
+  const entries = (await zipEntries(new Blob([archive]), /^/)) ?? []
   const texts = entries.map(async ({ name, read }) => [name, await (await read())?.text()])
   return Object.fromEntries(await Promise.all(texts))
 }

@@ -1,20 +1,24 @@
-import type { BackupStatus, getBackupStatus } from '../../api-types/backup-status.ts'
+import { useEffect, useState } from 'preact/hooks'
+import type { BackupStatus, getBackupStatus, startBackup } from '../../api-types/backup-status.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import { call } from '../api/client.ts'
+import { useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
 import { CodeBlock } from '../components/code.tsx'
+import { DialogButton } from '../components/dialog.tsx'
 import { Badge, Empty, Loaded, Notice } from '../components/feedback.tsx'
 import { Card, Facts, Page } from '../components/page.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { Time } from '../components/time.tsx'
 import { showBytes, showCount, showDateTime, showDuration } from '../format.ts'
-import { NODE_URL } from '../location.ts'
 import { SilentNodes } from './components/silent-nodes.tsx'
 
 type Schedule = BackupStatus['schedules'][number]
 
 /** Each refresh has the nodes read their backup directories. */
 const REFRESH_MS = 30_000
+
+const RUNNING_REFRESH_MS = 2_000
 
 const SCHEDULE_EXAMPLE = `[backup]
 directory = "/mnt/backup"
@@ -23,12 +27,15 @@ every = "1d"
 keep = 7`
 
 export function BackupsPage() {
+  const { publicUrl } = useSession()
+  const [isRunning, setRunning] = useState(false)
   const status = useLoad(
     (signal) => call<typeof getBackupStatus>('GET', '/backup', { signal }),
     [],
-    { refreshMs: REFRESH_MS },
+    { refreshMs: isRunning ? RUNNING_REFRESH_MS : REFRESH_MS },
   )
   const { value } = status
+  useEffect(() => setRunning(value?.schedules.some((it) => it.isRequested) === true), [value])
   return (
     <Page
       title="Backups"
@@ -46,7 +53,7 @@ export function BackupsPage() {
           <>
             <SilentNodes nodes={silent} />
             {schedules.map((schedule) => (
-              <ScheduleCard key={schedule.node} schedule={schedule} />
+              <ScheduleCard key={schedule.node} schedule={schedule} onStarted={status.reload} />
             ))}
             {schedules.length === 0 && (
               <Card title="No node takes backups by itself">
@@ -64,7 +71,7 @@ export function BackupsPage() {
               <CodeBlock
                 label="the commands"
                 text={[
-                  `aether backup create /mnt/backup --server ${shellWord(NODE_URL)}`,
+                  `aether backup create /mnt/backup --server ${shellWord(publicUrl)}`,
                   'aether backup verify /mnt/backup',
                   'aether backup restore /mnt/backup --server <empty node>',
                 ].join('\n')}
@@ -86,10 +93,31 @@ function Health({ status: { lastMs, schedules } }: { readonly status: BackupStat
   return isLate ? <Badge tone="warning">overdue</Badge> : <Badge tone="good">on schedule</Badge>
 }
 
-function ScheduleCard({ schedule }: { readonly schedule: Schedule }) {
-  const { node, directory, everyMs, keep, backups, failure } = schedule
+type ScheduleProps = { readonly schedule: Schedule; readonly onStarted: () => void }
+
+function ScheduleCard({ schedule, onStarted }: ScheduleProps) {
+  const { node, directory, everyMs, keep, backups, failure, isRequested } = schedule
+  const start = () =>
+    call<typeof startBackup>('POST', '/backup', { body: { node } }).then(onStarted)
+  const startButton = (
+    <DialogButton
+      text="Back up now"
+      kind="primary"
+      title={`Back up to ${directory}?`}
+      submit="Start"
+      onSubmit={start}
+    >
+      <p>
+        Builds keep working meanwhile. It counts towards the {showCount(keep, 'backup')} to keep, so
+        it may replace the oldest.
+      </p>
+    </DialogButton>
+  )
   return (
-    <Card title={`Schedule of ${node}`}>
+    <Card
+      title={`Schedule of ${node}`}
+      actions={isRequested ? <Badge tone="info">backing up</Badge> : startButton}
+    >
       {failure !== undefined && (
         <Notice tone="bad">
           <strong>The latest backup has failed:</strong> {failure}

@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
 import type { Infer } from '../../api-types/endpoint.ts'
 import type { addBlock, listBlocks, removeBlock } from '../../api-types/lifecycle.ts'
@@ -5,11 +6,12 @@ import { callRepository } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
 import { DialogButton } from '../components/dialog.tsx'
-import { Empty, Loaded } from '../components/feedback.tsx'
+import { Empty, Loaded, Notice } from '../components/feedback.tsx'
 import { Field, type FormValues } from '../components/form.tsx'
 import { Card, Page } from '../components/page.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { Time } from '../components/time.tsx'
+import { Affected } from '../developer/affected.tsx'
 import { blockedHref } from '../developer/links.ts'
 import { ConfirmButton } from './components/confirm-button.tsx'
 
@@ -18,11 +20,15 @@ type Block = Infer<typeof addBlock.output>
 export function BlocksPage() {
   const mayChange = useSession().may('administer')
   const listed = useLoad((signal) => callRepository<typeof listBlocks>('blocks', {}, signal), [])
+  const [added, setAdded] = useState<string>()
   const add = ({ text }: FormValues) =>
     callRepository<typeof addBlock>('block', {
       target: text('target'),
       reason: text('reason'),
-    }).then(listed.reload)
+    }).then(({ target }) => {
+      setAdded(target)
+      listed.reload()
+    })
   const lift = (target: string) =>
     callRepository<typeof removeBlock>('unblock', { target }).then(listed.reload)
   const actions: Column<Block> = {
@@ -84,6 +90,15 @@ export function BlocksPage() {
           </Card>
         )}
       </Loaded>
+      {added !== undefined && listed.value?.blocks.some(({ target }) => target === added) && (
+        <>
+          <Notice>
+            What has it already keeps it. These contain or use{' '}
+            <code class="breakable">{added}</code>:
+          </Notice>
+          <Affected target={added} />
+        </>
+      )}
     </Page>
   )
 }

@@ -1,5 +1,7 @@
 import type { Infer, ProblemBody } from '../../api-types/endpoint.ts'
+import { err, ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
+import type { RequestFailure } from '../../safeguards/doctor/facts.ts'
 
 export type Problem = Omit<Infer<typeof ProblemBody>, 'type'>
 
@@ -19,13 +21,19 @@ export const NO_ANSWER: Problem = {
   detail: 'The node cannot be reached. Check the network, and that Aether is running.',
 }
 
+const PROXY_ERRORS: Readonly<Record<number, string>> = {
+  413: 'The file is too large for the proxy in front of Aether. For nginx, set client_max_body_size 0.',
+  502: 'The proxy in front of Aether cannot reach it. Check that Aether is running.',
+  504: 'The proxy in front of Aether has stopped waiting. The request may still have had its effect.',
+}
+
 /** A proxy in between may answer with a page of its own instead of a problem. */
 export function refusalOf(status: number, body: string): ApiError {
   try {
     const problem = JSON.parse(body)
     if (typeof problem.detail === 'string') return new ApiError({ ...problem, status })
   } catch {}
-  const detail = 'The answer is not one of Aether. A proxy in front of it may have refused this.'
+  const detail = PROXY_ERRORS[status] ?? 'This response comes from a proxy in front of Aether.'
   return new ApiError({ status, title: `HTTP ${status}`, detail })
 }
 
@@ -33,4 +41,12 @@ export function refusalOf(status: number, body: string): ApiError {
 export function problemOf(cause: unknown): Problem {
   if (cause instanceof ApiError) return cause.problem
   return { status: 0, title: '', detail: errorMessage(cause) }
+}
+
+/** Turns the outcome of a request into the value that the shared safeguards take. */
+export function attempt<T>(response: Promise<T>): Promise<Result<T, RequestFailure>> {
+  return response.then(ok, (cause: unknown) => {
+    const { detail, next, status } = problemOf(cause)
+    return err({ message: detail, next, statusCode: status })
+  })
 }

@@ -6,7 +6,8 @@ import type { Endpoint, Infer, PathParams, Schema, Sent } from '../../api-types/
 import type { AdminSpec } from '../../slice/index.ts'
 import { encodePath, NODE_URL } from '../location.ts'
 import { ApiError, NO_ANSWER, type Problem, problemOf, refusalOf } from './api-error.ts'
-import { storedToken, storeToken } from './stored-token.ts'
+import { JSON_LINES, readResult } from './progress.ts'
+import { expireToken, storedToken } from './stored-token.ts'
 
 export type RequestOptions = {
   readonly method?: string
@@ -28,7 +29,7 @@ export async function request(path: string, options: RequestOptions = {}): Promi
   })
   if (response.ok) return response
   const hasEnded = response.status === 401 && options.token === undefined && token !== undefined
-  if (hasEnded && token === storedToken()) storeToken(undefined)
+  if (hasEnded && token === storedToken()) expireToken()
   throw refusalOf(response.status, await response.text())
 }
 
@@ -63,7 +64,9 @@ export async function callService<Spec extends AdminSpec>(
   signal?: AbortSignal,
 ): Promise<Infer<Spec['output']>> {
   const path = `/services/${encodeURIComponent(service)}/${encodeURIComponent(name)}`
-  return (await sendJson(path, input, { method: 'POST', signal })) as Infer<Spec['output']>
+  // A call without a signal is a user's action. Its progress also keeps a proxy from timing out.
+  const headers = signal === undefined ? { Accept: JSON_LINES } : {}
+  return (await sendJson(path, input, { method: 'POST', headers, signal })) as Infer<Spec['output']>
 }
 
 /** `callRepository<typeof listUpstreams>('list-upstreams', {})` */
@@ -90,11 +93,11 @@ async function sendJson(path: string, value: unknown, options: RequestOptions): 
   const body = value === undefined ? undefined : JSON.stringify(value)
   const headers = {
     Accept: 'application/json',
+    ...options.headers,
     ...(body && { 'Content-Type': 'application/json' }),
   }
   const response = await request(`/api/v1${path}`, { ...options, headers, body })
-  const text = await response.text()
-  return text === '' ? undefined : JSON.parse(text)
+  return readResult(response)
 }
 
 /** With its question mark, or empty. A list repeats its name. */

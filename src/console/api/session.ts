@@ -3,12 +3,15 @@ import { useContext } from 'preact/hooks'
 import type { revokeOwnToken } from '../../api-types/tokens.ts'
 import type { whoAmI } from '../../api-types/users.ts'
 import { createPrincipal, maySomewhere, type Principal } from '../../slice/principal.ts'
+import { NODE_URL } from '../location.ts'
 import { type Answer, call } from './client.ts'
 import { storeToken } from './stored-token.ts'
 
 /** Who uses the console. It only decides what is offered: the node checks every request. */
 export type Session = Pick<Principal, 'name' | 'isAnonymous' | 'may'> & {
   readonly maySomewhere: Principal['may']
+  /** The server's URL for links and build files. */
+  readonly publicUrl: string
   /** The answer of `/me`, with those on artifacts among its `permissions`. */
   readonly me: Answer<typeof whoAmI>
 }
@@ -42,6 +45,7 @@ function sessionOf(me: Session['me']): Session {
   return {
     name,
     isAnonymous,
+    publicUrl: me.publicUrl ?? NODE_URL,
     may: principal.may,
     maySomewhere: (action, target) => maySomewhere(principal, action, target),
     me: { ...me, permissions },

@@ -13,8 +13,21 @@ export function storedToken(): string | undefined {
   return localStorage.getItem(KEY) ?? undefined
 }
 
+let isExpired = false
+
+/** Forgets a token that the node has rejected. */
+export function expireToken(): void {
+  storeToken(undefined)
+  isExpired = true
+}
+
+export function hasSessionExpired(): boolean {
+  return isExpired
+}
+
 /** Undefined forgets it. */
 export function storeToken(token: string | undefined): void {
+  isExpired = false
   if (token === undefined) localStorage.removeItem(KEY)
   else localStorage.setItem(KEY, token)
   changes.dispatchEvent(new Event('change'))

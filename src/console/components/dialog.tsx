@@ -32,7 +32,7 @@ export function Dialog({ title, isWide, onClose, children }: DialogProps) {
   )
 }
 
-type DialogButtonProps = Omit<FormProps, 'onCancel'> &
+type DialogButtonProps = Omit<FormProps, 'onCancel' | 'isDisabled'> &
   Pick<DialogProps, 'title' | 'isWide'> &
   Pick<ButtonProps, 'kind' | 'icon' | 'label' | 'disabled'> & {
     /** The text of the button that opens the dialog. */
@@ -64,6 +64,7 @@ export function DialogButton(props: DialogButtonProps) {
           <Form
             submit={submit}
             isDangerous={isDangerous}
+            review={props.review}
             onSubmit={submitAndClose}
             onCancel={close}
           >

@@ -1,5 +1,5 @@
 import type { ComponentChildren, InputHTMLAttributes } from 'preact'
-import { useId } from 'preact/hooks'
+import { useEffect, useId, useRef, useState } from 'preact/hooks'
 import { useAction } from '../api/use-action.ts'
 import { Button } from './button.tsx'
 import { ProblemNotice } from './feedback.tsx'
@@ -15,7 +15,12 @@ export type FormValues = {
   /** Split at commas and spaces; undefined when empty. */
   list(name: string): string[] | undefined
   isChecked(name: string): boolean
+  /** The values of the checked boxes that share this name. */
+  all(name: string): string[]
 }
+
+/** A check that has found nothing gives undefined. */
+export type Warnings = readonly (string | undefined)[]
 
 export type FormProps = {
   /** The text of the button. */
@@ -23,29 +28,61 @@ export type FormProps = {
   readonly isDangerous?: boolean | undefined
   /** What it throws is shown in the form. */
   readonly onSubmit: (values: FormValues) => unknown
+  /** Runs first. If it returns warnings, the form is submitted only after a confirmation. */
+  readonly review?: ((values: FormValues) => Promise<Warnings>) | undefined
+  readonly isDisabled?: boolean
   readonly onCancel?: () => void
   readonly children?: ComponentChildren
 }
 
-export function Form({ submit, isDangerous, onSubmit, onCancel, children }: FormProps) {
-  const { run, isBusy, problem } = useAction(onSubmit)
+export function Form(props: FormProps) {
+  const { submit, isDangerous, isDisabled, review, onSubmit, onCancel, children } = props
+  const [warnings, setWarnings] = useState<readonly string[]>([])
+  const { run, isBusy, problem } = useAction(async (values: FormValues) => {
+    const found = (await review?.(values))?.filter((warning) => warning !== undefined) ?? []
+    const isConfirmed = values.isChecked('is-confirmed') && found.join() === warnings.join()
+    setWarnings(found)
+    if (found.length === 0 || isConfirmed) await onSubmit(values)
+  })
   return (
     <form
       class="form"
       onSubmit={(event) => {
         event.preventDefault()
+        event.stopPropagation()
         void run(valuesOf(new FormData(event.currentTarget)))
       }}
     >
       {children}
+      {warnings.length > 0 && <Confirmation key={warnings.join()} warnings={warnings} />}
       <ProblemNotice problem={problem} />
       <div class="form-actions">
         {onCancel && <Button onClick={onCancel}>Cancel</Button>}
-        <Button type="submit" kind={isDangerous ? 'danger' : 'primary'} isBusy={isBusy}>
+        <Button
+          type="submit"
+          kind={isDangerous ? 'danger' : 'primary'}
+          isBusy={isBusy}
+          disabled={isDisabled}
+        >
           {submit}
         </Button>
       </div>
     </form>
+  )
+}
+
+function Confirmation({ warnings }: { readonly warnings: readonly string[] }) {
+  const element = useRef<HTMLDivElement>(null)
+  useEffect(() => element.current?.scrollIntoView({ block: 'center' }), [])
+  return (
+    <div ref={element} class="notice warning stack tight" role="alert">
+      {warnings.map((text) => (
+        <p key={text} class="breakable">
+          <strong>Warning:</strong> {text}
+        </p>
+      ))}
+      <Checkbox name="is-confirmed" label="Continue anyway" />
+    </div>
   )
 }
 
@@ -57,6 +94,7 @@ function valuesOf(data: FormData): FormValues {
     optional: (name) => exact(name).trim() || undefined,
     list: (name) => exact(name).match(/[^\s,]+/g) ?? undefined,
     isChecked: (name) => data.has(name),
+    all: (name) => data.getAll(name).map(String),
   }
 }
 

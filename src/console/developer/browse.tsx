@@ -1,6 +1,7 @@
-import { Link } from 'wouter-preact'
+import { Link, useLocation } from 'wouter-preact'
 import type { BrowseEntry, browse } from '../../api-types/catalog.ts'
 import { callRepository } from '../api/client.ts'
+import { useSession } from '../api/session.ts'
 import { usePages } from '../api/use-pages.ts'
 import { DownloadLink } from '../components/download-link.tsx'
 import { Badge, Empty, Loaded } from '../components/feedback.tsx'
@@ -12,6 +13,7 @@ import { Time } from '../components/time.tsx'
 import { showBytes, showCount, showNumber } from '../format.ts'
 import { useQueryParameter } from '../location.ts'
 import type { PageProps } from '../page-route.ts'
+import { DeleteButton } from './delete-button.tsx'
 import { browseCrumbs, browseHref, coordinatesHref, filePath } from './links.ts'
 import { BlockedBadge, IndexingNotice } from './marks.tsx'
 import { RepositoryFilter } from './repositories.tsx'
@@ -25,6 +27,14 @@ export function Browse({ params }: PageProps<'rest'>) {
     [input],
   )
   const first = listing.value?.[0]
+  const [, navigate] = useLocation()
+  const { may } = useSession()
+  const holders = new Set(
+    listing.value?.flatMap(({ entries }) => entries.flatMap((it) => it.repositories)),
+  )
+  const deletable = [...holders].filter((name) =>
+    may('delete', { repository: name, groupId: segments.join('.') }),
+  )
   const none = (
     <Empty title="Nothing is here">
       Artifacts appear once they are deployed, or fetched for a build.{' '}
@@ -38,7 +48,19 @@ export function Browse({ params }: PageProps<'rest'>) {
         first?.next && <span class="faint">{showCount(first.total, 'entry', 'entries')}</span>
       }
       crumbs={browseCrumbs(segments, repository).slice(0, -1)}
-      actions={<RepositoryFilter />}
+      actions={
+        <>
+          <RepositoryFilter />
+          {segments.length > 0 && (
+            <DeleteButton
+              title={`the folder ${input.path}`}
+              scopes={[{ label: 'Everything in it', target: `${input.path}/` }]}
+              repositories={deletable}
+              onDeleted={() => navigate(browseHref('', repository))}
+            />
+          )}
+        </>
+      }
     >
       <IndexingNotice isIndexing={first?.isIndexing === true} />
       {listing.problem?.status === 404 ? (
@@ -105,5 +127,5 @@ function Name({ entry, repository }: { readonly entry: BrowseEntry; readonly rep
 
 function hrefOf({ kind, name, path, artifact }: BrowseEntry, repository: string): string {
   if (artifact === undefined) return browseHref(path, repository)
-  return coordinatesHref(kind === 'version' ? `${artifact}:${name}` : artifact)
+  return coordinatesHref(kind === 'version' ? `${artifact}:${name}` : artifact, repository)
 }

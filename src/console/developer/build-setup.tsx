@@ -17,14 +17,13 @@ import { useLoad } from '../api/use-load.ts'
 import { Loaded } from '../components/feedback.tsx'
 import { SetupFiles } from '../components/setup-files.tsx'
 import { Tabs } from '../components/tabs.tsx'
-import { NODE_URL } from '../location.ts'
 
 /**
  * What to paste into the files of a build. It has credentials where builds need them, and `token`
  * in the user's own files.
  */
 export function BuildSetup({ token }: { readonly token?: string }) {
-  const { name, maySomewhere } = useSession()
+  const { name, maySomewhere, publicUrl } = useSession()
   const load = async (signal: AbortSignal): Promise<BuildAccess> => {
     const [{ may }, { realm }, proxies] = await Promise.all([
       loadSession(null),
@@ -33,7 +32,7 @@ export function BuildSetup({ token }: { readonly token?: string }) {
     ])
     const isOpen = (action: 'read' | 'deploy') => token === undefined && may(action)
     const rights = { mayRead: isOpen('read'), mayDeploy: isOpen('deploy') }
-    return { id: DEFAULT_ID, baseUrl: NODE_URL, ...rights, token, realm, proxies }
+    return { id: DEFAULT_ID, baseUrl: publicUrl, ...rights, token, realm, proxies }
   }
   return <Loaded from={useLoad(load, [name, token])}>{(it) => <BuildFiles access={it} />}</Loaded>
 }
@@ -75,7 +74,7 @@ function BuildFiles({ access }: { readonly access: BuildAccess }) {
         )}
         To have your own files written:{' '}
         <code>
-          aether setup {shellWord(tool)} --write --server {shellWord(NODE_URL)}
+          aether setup {shellWord(tool)} --write --server {shellWord(access.baseUrl)}
         </code>
       </p>
     </Tabs>

@@ -4,10 +4,9 @@ import { callRepository } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
 import { CopyButton } from '../components/code.tsx'
-import { Empty, Loaded } from '../components/feedback.tsx'
+import { Empty, Loaded, Notice } from '../components/feedback.tsx'
 import { Card, Page } from '../components/page.tsx'
 import { type Column, Table } from '../components/table.tsx'
-import { NODE_URL } from '../location.ts'
 import { BuildSetup } from './build-setup.tsx'
 import { HitList } from './hit-list.tsx'
 import { browseHref } from './links.ts'
@@ -17,8 +16,16 @@ const RECENT_COUNT = 5
 const REFRESH_MS = 10_000
 
 export function Home() {
+  const { may, isAnonymous } = useSession()
   return (
     <Page title="Home">
+      {may('administer') && <AdministratorCards />}
+      {isAnonymous && may('delete') && (
+        <Notice>
+          This server is open to everyone who can reach it. To set it up for a team,{' '}
+          <Link href="/sign-in">use the administrator's token</Link> that its first start printed.
+        </Notice>
+      )}
       <div class="split">
         <div class="stack">
           <Recent />
@@ -29,6 +36,20 @@ export function Home() {
         <Repositories />
       </div>
     </Page>
+  )
+}
+
+function AdministratorCards() {
+  const pages = useLoad(() => import('../admin/pages.ts'), [])
+  return <Loaded from={pages}>{({ NextSteps }) => <NextSteps />}</Loaded>
+}
+
+function CopyUrl({ name }: { readonly name: string }) {
+  return (
+    <CopyButton
+      text={`${useSession().publicUrl}/repository/${name}`}
+      label={`the URL of ${name}`}
+    />
   )
 }
 
@@ -66,9 +87,7 @@ const COLUMNS: readonly Column<VisibleRepository>[] = [
   {
     title: 'URL',
     kind: 'actions',
-    cell: ({ name }) => (
-      <CopyButton text={`${NODE_URL}/repository/${name}`} label={`the URL of ${name}`} />
-    ),
+    cell: ({ name }) => <CopyUrl name={name} />,
   },
 ]
 

@@ -4,14 +4,19 @@ import { encodePath, href } from '../location.ts'
 
 export type ArtifactId = { readonly groupId: string; readonly artifactId: string }
 
-export function artifactHref({ groupId, artifactId }: ArtifactId, version?: string): string {
-  return href`/artifacts/${groupId}/${artifactId}` + (version ? href`/${version}` : '')
+export function artifactHref(
+  { groupId, artifactId }: ArtifactId,
+  version?: string,
+  repository = '',
+): string {
+  const query = repository === '' ? '' : href`?repository=${repository}`
+  return href`/artifacts/${groupId}/${artifactId}` + (version ? href`/${version}` : '') + query
 }
 
 /** The link to `group:artifact` or `group:artifact:version`. */
-export function coordinatesHref(coordinates: string): string {
+export function coordinatesHref(coordinates: string, repository = ''): string {
   const [groupId = '', artifactId = '', version] = coordinates.split(':')
-  return artifactHref({ groupId, artifactId }, version)
+  return artifactHref({ groupId, artifactId }, version, repository)
 }
 
 /** The page of what a block names: a version, the versions of an artifact, or a search. */
@@ -40,4 +45,9 @@ export function browseCrumbs(segments: readonly string[], repository = ''): Crum
 /** Where the node serves a file. */
 export function filePath(repository: string, path: string): string {
   return `/repository/${encodeURIComponent(repository)}/${encodePath(path)}`
+}
+
+/** The page that shows a file. */
+export function fileHref(repository: string, path: string): string {
+  return `/files/${encodeURIComponent(repository)}/${encodePath(path)}`
 }

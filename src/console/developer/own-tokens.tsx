@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { Link } from 'wouter-preact'
 import type {
   createOwnToken,
   listOwnTokens,
@@ -7,8 +8,9 @@ import type {
   Token,
 } from '../../api-types/tokens.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { ADMIN_TOKEN_IN_BUILDS } from '../../safeguards/credentials.ts'
 import { describePermission } from '../../slice/principal.ts'
-import { call } from '../api/client.ts'
+import { type Answer, call } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
 import { CodeBlock } from '../components/code.tsx'
@@ -19,19 +21,25 @@ import { Card, Page } from '../components/page.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { Time } from '../components/time.tsx'
 import { toast } from '../components/toast.tsx'
-import { NODE_URL } from '../location.ts'
+import { WarningList } from '../components/warning-list.tsx'
 import { BuildSetup } from './build-setup.tsx'
 import { ChangePassword } from './change-password.tsx'
 
+type Created = Answer<typeof createOwnToken>
+
 export function OwnTokens() {
-  const { name, me } = useSession()
+  const { name, me, may } = useSession()
   if (me.loginToken !== undefined) return <PersonalTokens current={me.loginToken} />
   return (
     <Page title="My tokens">
       <Card>
         <Empty title={`You are signed in with a token of ${name.replace(/^user:/, '')}`}>
-          Builds can use it too. Personal tokens need a sign-in as a user; other tokens come from an
-          administrator: <code>aether token create</code>.
+          Personal tokens need a sign-in as a user.{' '}
+          {may('administer') ? (
+            <Link href="/access/tokens">Create a token for builds.</Link>
+          ) : (
+            'Builds can use this token too.'
+          )}
         </Empty>
       </Card>
       <Card title="Use it in your builds">
@@ -48,8 +56,8 @@ function PersonalTokens({ current }: { readonly current: string }) {
     (signal) => call<typeof listOwnTokens>('GET', '/me/tokens', { signal }),
     [],
   )
-  const [created, setCreated] = useState<string>()
-  const showCreated = (token: string) => {
+  const [created, setCreated] = useState<Created>()
+  const showCreated = (token: Created) => {
     setCreated(token)
     listed.reload()
   }
@@ -77,7 +85,7 @@ function PersonalTokens({ current }: { readonly current: string }) {
         )}
       </Loaded>
       <Rights />
-      {created && <CreatedToken token={created} onClose={() => setCreated(undefined)} />}
+      {created && <CreatedToken created={created} onClose={() => setCreated(undefined)} />}
     </Page>
   )
 }
@@ -129,7 +137,7 @@ function rightsOf({ isLogin, role, groupIds, repositories }: Token): string {
 
 const DAY_MS = 86_400_000
 
-function NewToken({ onCreated }: { readonly onCreated: (token: string) => void }) {
+function NewToken({ onCreated }: { readonly onCreated: (token: Created) => void }) {
   const { maySomewhere } = useSession()
   const roles = [
     { value: 'read', label: 'Read: resolve artifacts', isHeld: true },
@@ -144,7 +152,7 @@ function NewToken({ onCreated }: { readonly onCreated: (token: string) => void }
       groupIds: values.list('groupIds'),
       lifetimeMs: days === undefined ? undefined : Number(days) * DAY_MS,
     }
-    onCreated((await call<typeof createOwnToken>('POST', '/me/tokens', { body })).token)
+    onCreated(await call<typeof createOwnToken>('POST', '/me/tokens', { body }))
   }
   return (
     <DialogButton
@@ -166,10 +174,10 @@ function NewToken({ onCreated }: { readonly onCreated: (token: string) => void }
       />
       <Select label="Role" name="role" options={roles.filter(({ isHeld }) => isHeld)} />
       <Field
-        label="Only for these groups"
+        label="Only for these Maven groups"
         name="groupIds"
         placeholder="com.acme.shop"
-        hint="Leave it empty for all of yours"
+        hint="Leave it empty for all. The limit holds for reading too."
       />
       <Field
         label="Days until it expires"
@@ -183,18 +191,21 @@ function NewToken({ onCreated }: { readonly onCreated: (token: string) => void }
 }
 
 function CreatedToken({
-  token,
+  created: { token, role, warning },
   onClose,
 }: {
-  readonly token: string
+  readonly created: Created
   readonly onClose: () => void
 }) {
-  const variables = `export AETHER_SERVER=${shellWord(NODE_URL)}\nexport AETHER_TOKEN=${shellWord(token)}`
+  const { publicUrl, may } = useSession()
+  const isAdministrator = role === 'admin' && may('administer')
+  const variables = `export AETHER_SERVER=${shellWord(publicUrl)}\nexport AETHER_TOKEN=${shellWord(token)}`
   return (
     <Dialog title="Your new token" isWide onClose={onClose}>
       <p>Copy it now: it is shown only once.</p>
       <CodeBlock text={token} label="the token" />
       <CodeBlock text={variables} label="the variables for a shell" />
+      <WarningList warnings={[warning, isAdministrator ? ADMIN_TOKEN_IN_BUILDS : undefined]} />
       <BuildSetup token={token} />
     </Dialog>
   )

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
+import { advisoryIdIn } from '../../api-types/advisories-text.ts'
 import type { findArtifacts, SearchAnswer } from '../../api-types/catalog.ts'
 import { callRepository } from '../api/client.ts'
 import { useLoad } from '../api/use-load.ts'
@@ -8,6 +9,7 @@ import { Empty, Loaded } from '../components/feedback.tsx'
 import { Card, Page } from '../components/page.tsx'
 import { showCount } from '../format.ts'
 import { useQueryParameter } from '../location.ts'
+import { AdvisoryPage } from './advisories/advisory-page.tsx'
 import { HitList } from './hit-list.tsx'
 import { IndexingNotice } from './marks.tsx'
 import { RepositoryFilter } from './repositories.tsx'
@@ -21,6 +23,15 @@ const HITS_MAX = 200
 
 export function Search() {
   const q = useQueryParameter('q')[0].trim()
+  const advisory = advisoryIdIn(q)
+  return advisory === undefined ? (
+    <ArtifactSearch q={q} />
+  ) : (
+    <AdvisoryPage params={{ name: advisory }} />
+  )
+}
+
+function ArtifactSearch({ q }: { readonly q: string }) {
   const repository = useQueryParameter('repository')[0] || undefined
   const [widened, widen] = useState<string>()
   const limit = widened === q ? HITS_MAX : HITS_FIRST

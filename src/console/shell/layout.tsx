@@ -6,6 +6,7 @@ import { useAction } from '../api/use-action.ts'
 import { Button } from '../components/button.tsx'
 import { Icon } from '../components/icon.tsx'
 import { Toasts } from '../components/toast.tsx'
+import { AnnouncedWarnings } from '../components/warning-list.tsx'
 import { CONSOLE_PATH } from '../location.ts'
 import type { PageRoute } from '../page-route.ts'
 import { SearchBox } from './search-box.tsx'
@@ -55,6 +56,7 @@ export function Layout({ routes, children }: LayoutProps) {
       </header>
       {links.length > 0 && <Navigation links={links} path={path} isOpen={isMenuOpen} />}
       <main ref={main} tabIndex={-1}>
+        <AnnouncedWarnings />
         {children}
       </main>
       <Toasts />

@@ -1,6 +1,7 @@
 /** Sign-in with OpenID Connect: the authorization code flow with PKCE, as in `aether login`. */
 import type { finishSignIn, startSignIn } from '../../api-types/users.ts'
 import { call } from '../api/client.ts'
+import { announceWarnings } from '../components/warning-list.tsx'
 import { NODE_URL } from '../location.ts'
 
 const REDIRECT_URI = `${NODE_URL}/api/v1/sign-in/callback`
@@ -44,7 +45,11 @@ export async function finishWithProvider(): Promise<{ token: string; returnTo: s
   if (stored === null) throw new Error('This sign-in was not begun in this tab. Sign in again.')
   const { state, codeVerifier, returnTo }: Pending = JSON.parse(stored)
   const body = { callbackUrl, state, codeVerifier }
-  const { token } = await call<typeof finishSignIn>('POST', '/sign-in/code', { body, token: null })
+  const { token, warning } = await call<typeof finishSignIn>('POST', '/sign-in/code', {
+    body,
+    token: null,
+  })
+  announceWarnings([warning])
   return { token, returnTo }
 }
 

@@ -42,7 +42,7 @@ export function SearchBox() {
         ref={input}
         type="search"
         aria-label="Search artifacts"
-        placeholder="Search by name, coordinates, class or checksum"
+        placeholder="Search by name, coordinates, class, checksum or CVE"
         autocomplete="off"
         autocapitalize="off"
         spellcheck={false}

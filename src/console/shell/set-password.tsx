@@ -1,12 +1,15 @@
 import { useLocation } from 'wouter-preact'
 import type { setPassword } from '../../api-types/local-users.ts'
 import { parsePasswordLink } from '../../base/password-link.ts'
+import { clearTextWarning } from '../../safeguards/credentials.ts'
 import { call } from '../api/client.ts'
 import { storeToken } from '../api/stored-token.ts'
 import { Empty } from '../components/feedback.tsx'
 import { Field, Form, type FormValues } from '../components/form.tsx'
 import { NewPasswordFields, newPasswordOf } from '../components/new-password.tsx'
 import { Card, Page } from '../components/page.tsx'
+import { WarningList } from '../components/warning-list.tsx'
+import { NODE_URL } from '../location.ts'
 
 /** The page of a local user's link. Opening it uses nothing up, since mail scanners open links. */
 export function SetPassword() {
@@ -42,6 +45,7 @@ export function SetPassword() {
               readOnly
             />
             <NewPasswordFields />
+            <WarningList warnings={[clearTextWarning(NODE_URL)]} />
           </Form>
         </Card>
       </Page>

@@ -1,17 +1,19 @@
 import { useEffect, useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
 import type { signInMethod, signInWithPassword } from '../../api-types/users.ts'
+import { clearTextWarning } from '../../safeguards/credentials.ts'
 import { problemOf } from '../api/api-error.ts'
 import { type Answer, call } from '../api/client.ts'
 import { loadSession } from '../api/session.ts'
-import { storeToken } from '../api/stored-token.ts'
+import { hasSessionExpired, storeToken } from '../api/stored-token.ts'
 import { useAction } from '../api/use-action.ts'
 import { useLoad } from '../api/use-load.ts'
 import { Button } from '../components/button.tsx'
-import { Loaded, ProblemNotice, Spinner } from '../components/feedback.tsx'
+import { Loaded, Notice, ProblemNotice, Spinner } from '../components/feedback.tsx'
 import { Field, Form, type FormValues } from '../components/form.tsx'
 import { Card, Page } from '../components/page.tsx'
-import { CONSOLE_PATH } from '../location.ts'
+import { announceWarnings, WarningList } from '../components/warning-list.tsx'
+import { CONSOLE_PATH, NODE_URL } from '../location.ts'
 import { finishWithProvider, isBackFromProvider, leaveForProvider } from './openid.ts'
 
 const WAYS = { provider: 'single sign-on', password: 'a password', token: 'a token' }
@@ -57,6 +59,7 @@ export function SignIn() {
             const way = chosen ?? ways[0]
             return (
               <Card>
+                {hasSessionExpired() && <Notice>Your sign-in has expired or was revoked.</Notice>}
                 <ProblemNotice problem={returning.problem} />
                 {way === 'token' && <TokenForm onToken={enter} />}
                 {way === 'password' && <PasswordForm onToken={enter} />}
@@ -110,8 +113,8 @@ function TokenForm({ onToken }: FormProps) {
         />
       </Form>
       <p class="faint small">
-        An administrator makes one with <code>aether token create</code>. The administrator's own
-        was printed by the first start; <code>aether start --new-admin-token</code> replaces it.
+        An administrator creates tokens under Access. The administrator's own was printed by the
+        first start; <code>aether start --new-admin-token</code> replaces it.
       </p>
     </>
   )
@@ -121,13 +124,21 @@ function PasswordForm({ onToken }: FormProps) {
   const submit = async (values: FormValues) => {
     const body = { username: values.text('username'), password: values.exact('password') }
     const options = { body, token: null }
-    onToken((await call<typeof signInWithPassword>('POST', '/sign-in/password', options)).token)
+    const { token, warning } = await call<typeof signInWithPassword>(
+      'POST',
+      '/sign-in/password',
+      options,
+    )
+    onToken(token)
+    announceWarnings([warning])
   }
   return (
     <Form submit="Sign in" onSubmit={submit}>
+      <WarningList warnings={[clearTextWarning(NODE_URL)]} />
       <Field label="User name" name="username" autocomplete="username" required />
       <Field
         label="Password"
+        hint="Forgot it? Ask an administrator to reset it."
         name="password"
         type="password"
         autocomplete="current-password"

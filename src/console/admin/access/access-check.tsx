@@ -6,8 +6,8 @@ import { Notice } from '../../components/feedback.tsx'
 import { Form, type FormValues } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
+import { WarningList } from '../../components/warning-list.tsx'
 import { GrantFields, grantOf } from './rights-fields.tsx'
-import { Warning } from './warning.tsx'
 
 type Checked = Answer<typeof checkAccess> & { readonly question: Grant }
 
@@ -38,7 +38,7 @@ function Explanation({ checked }: { readonly checked: Checked }) {
   const { question, decisions, permissions, artifactPermissions = [], note, warning } = checked
   return (
     <>
-      <Warning text={warning} />
+      <WarningList warnings={[warning]} />
       {decisions.map(({ repository, by }) => {
         const what = describePermission({ ...question, repository })
         return (

@@ -9,13 +9,15 @@ import type { FormValues } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { toast } from '../../components/toast.tsx'
+import { WarningList } from '../../components/warning-list.tsx'
 import { ConfirmButton } from '../components/confirm-button.tsx'
+import { useLockoutReview } from './lockout.ts'
 import { GrantFields, grantOf } from './rights-fields.tsx'
-import { Warning } from './warning.tsx'
 
 export function Grants() {
   const listed = useLoad((signal) => call<typeof listGrants>('GET', '/grants', { signal }), [])
   const [warning, setWarning] = useState<string>()
+  const review = useLockoutReview()
   const add = async (values: FormValues) => {
     const { grant, isNew, warning } = await call<typeof addGrant>('POST', '/grants', {
       body: grantOf(values),
@@ -33,6 +35,7 @@ export function Grants() {
       <ConfirmButton
         verb="Revoke"
         subject={`the grant to ${grant.subject}`}
+        review={() => review({ kind: 'revoke-grants', grants: [grant] })}
         onConfirm={() => revoke(grant)}
       >
         {grant.subject} may no longer {describePermission(grant)}, unless something else allows it.
@@ -53,7 +56,7 @@ export function Grants() {
   )
   return (
     <Card title="Grants" actions={addButton}>
-      <Warning text={warning} />
+      <WarningList warnings={[warning]} />
       <Loaded from={listed}>
         {({ grants, artifactGrants = [] }) => (
           <Table

@@ -1,15 +1,23 @@
 /** What administrators do with local users. */
+import { useState } from 'preact/hooks'
+import { useLocation } from 'wouter-preact'
 import type { addUser, changeUser, Invitation, resetUser } from '../../../api-types/local-users.ts'
 import type { User } from '../../../api-types/users.ts'
 import { passwordLink } from '../../../base/password-link.ts'
 import { splitList } from '../../../base/text.ts'
+import { remarksOnAddress } from '../../../safeguards/user-text.ts'
 import { call } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
+import { storeToken } from '../../api/stored-token.ts'
+import { useLoad } from '../../api/use-load.ts'
 import { DialogButton } from '../../components/dialog.tsx'
-import { Field, type FormValues } from '../../components/form.tsx'
+import { Field, type FormValues, Select } from '../../components/form.tsx'
+import { WarningList } from '../../components/warning-list.tsx'
 import { showDateTime } from '../../format.ts'
 import { NODE_URL } from '../../location.ts'
-import { ConfirmButton } from '../components/confirm-button.tsx'
 import { SecretDialog } from '../components/secret-dialog.tsx'
+import { readAccessLists, useLockoutReview } from './lockout.ts'
+import { EndAccessButton } from './user-actions.tsx'
 
 export type Change = { readonly invitation?: Invitation; readonly warning?: string | undefined }
 
@@ -39,6 +47,9 @@ export function AddUser({ onChange }: Props) {
 export function LocalUserActions({ user, onChange }: Props & { readonly user: User }) {
   const { name, groups } = user
   const params = { name }
+  const isSelf = useSession().name === `user:${name}`
+  const [, navigate] = useLocation()
+  const review = useLockoutReview()
   const setGroups = async (values: FormValues) => {
     const body = { groups: splitList(values.text('groups')) }
     const { warning } = await call<typeof changeUser>('PATCH', '/users/{name}', { params, body })
@@ -46,7 +57,13 @@ export function LocalUserActions({ user, onChange }: Props & { readonly user: Us
   }
   const reset = async () => {
     const invitation = await call<typeof resetUser>('POST', '/users/{name}/reset', { params })
-    onChange({ invitation })
+    if (!isSelf) return onChange({ invitation })
+    // This sign-in has ended, so the user list can no longer show the link.
+    const link = new URL(
+      passwordLink({ serverUrl: NODE_URL, username: name, code: invitation.code }),
+    )
+    navigate(`~${link.pathname}${link.hash}`)
+    storeToken(undefined)
   }
   const title = `Groups of ${name}`
   return (
@@ -57,27 +74,54 @@ export function LocalUserActions({ user, onChange }: Props & { readonly user: Us
         label={title}
         title={title}
         submit="Save"
+        review={({ text }) =>
+          review({ kind: 'set-groups', name, groups: splitList(text('groups')) })
+        }
         onSubmit={setGroups}
       >
         <GroupsField groups={groups} />
       </DialogButton>
-      <ConfirmButton verb="Reset" subject={`user ${name}`} onConfirm={reset}>
-        Their password and all their tokens end, also those of their builds. You get a new link for
-        them. Their groups and grants stay.
-      </ConfirmButton>
+      <EndAccessButton
+        verb="Reset"
+        user={user}
+        change={{ kind: 'reset-user', name }}
+        perform={reset}
+      >
+        Their password and all their personal tokens end, also those of their builds. You get a new
+        link for them. Their groups and grants stay.
+      </EndAccessButton>
     </>
   )
 }
 
 function GroupsField({ groups }: Pick<User, 'groups'>) {
+  const [text, setText] = useState(groups.join(', '))
+  const { value: lists } = useLoad(readAccessLists, [])
+  const known = new Set([
+    ...(lists?.users ?? []).flatMap((user) => user.groups),
+    ...(lists?.grants ?? []).flatMap(({ subject }) => /^group:(.*)/.exec(subject)?.[1] ?? []),
+  ])
+  const others = [...known].filter((group) => !splitList(text).includes(group)).sort()
   return (
-    <Field
-      name="groups"
-      label="Member of"
-      defaultValue={groups.join(', ')}
-      placeholder="developers"
-      hint="Groups, with commas. A group has the rights that are granted to its name."
-    />
+    <>
+      <Field
+        name="groups"
+        label="Member of"
+        value={text}
+        onInput={({ currentTarget }) => setText(currentTarget.value)}
+        placeholder="developers"
+        hint="User groups, with commas. A new name creates a group. Give it permissions under Grants."
+      />
+      {others.length > 0 && (
+        <Select
+          name="known"
+          label="Existing groups"
+          options={[{ value: '', label: 'Add a group…' }, ...others]}
+          value=""
+          onChange={(group) => setText([...splitList(text), group].join(', '))}
+        />
+      )}
+    </>
   )
 }
 
@@ -91,6 +135,7 @@ export function LinkDialog({ invitation, onClose }: LinkProps) {
       <p>
         Give them this link to set their password. It is good once, until {showDateTime(expiresMs)}.
       </p>
+      <WarningList warnings={remarksOnAddress(publicUrl ?? NODE_URL)} />
     </SecretDialog>
   )
 }

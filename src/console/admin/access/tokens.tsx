@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { createToken, listTokens, revokeToken, Token } from '../../../api-types/tokens.ts'
+import { CLUSTER_TOKEN_NOTE, limitedReadingNote } from '../../../safeguards/credentials.ts'
 import { type Answer, call } from '../../api/client.ts'
-import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
@@ -9,8 +9,10 @@ import { Field, type FormValues, Select } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
+import { WarningList } from '../../components/warning-list.tsx'
 import { ConfirmButton } from '../components/confirm-button.tsx'
 import { SecretDialog } from '../components/secret-dialog.tsx'
+import { useLockoutReview } from './lockout.ts'
 import { RoleFields, RoleSummary, roleOf } from './rights-fields.tsx'
 
 const LIFETIMES = [
@@ -23,7 +25,7 @@ const LIFETIMES = [
 
 /** The tokens of the cluster. Personal ones belong to their users. */
 export function Tokens() {
-  const session = useSession()
+  const review = useLockoutReview()
   const listed = useLoad((signal) => call<typeof listTokens>('GET', '/tokens', { signal }), [])
   const [created, setCreated] = useState<Answer<typeof createToken>>()
   const create = async (values: FormValues) => {
@@ -38,9 +40,13 @@ export function Tokens() {
     title: 'Actions',
     kind: 'actions',
     cell: ({ name }) => (
-      <ConfirmButton verb="Revoke" subject={`token ${name}`} onConfirm={() => revoke(name)}>
-        Whatever uses it is refused from now on, and its grants are removed.{' '}
-        {name === session.name && <strong>You are signed in with this token.</strong>}
+      <ConfirmButton
+        verb="Revoke"
+        subject={`token ${name}`}
+        review={() => review({ kind: 'revoke-token', name })}
+        onConfirm={() => revoke(name)}
+      >
+        Whatever uses it is refused from now on, and its grants are removed.
       </ConfirmButton>
     ),
   }
@@ -65,7 +71,10 @@ export function Tokens() {
           title={`Token ${created.name}`}
           secret={created.token}
           onClose={() => setCreated(undefined)}
-        />
+        >
+          <p>{CLUSTER_TOKEN_NOTE}</p>
+          <WarningList warnings={[created.warning, limitedReadingNote(created)]} />
+        </SecretDialog>
       )}
       <Loaded from={listed}>
         {({ tokens }) => (
@@ -94,6 +103,12 @@ const COLUMNS: readonly Column<Token>[] = [
     isOptional: true,
     sortBy: (it) => it.createdMs ?? 0,
     cell: (it) => <Time ms={it.createdMs} />,
+  },
+  {
+    title: 'Created by',
+    isOptional: true,
+    sortBy: (it) => it.createdBy ?? '',
+    cell: ({ createdBy }) => createdBy ?? <span class="faint">unknown</span>,
   },
   {
     title: 'Last used',

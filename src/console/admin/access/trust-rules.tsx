@@ -11,10 +11,10 @@ import { Empty, Loaded } from '../../components/feedback.tsx'
 import { Field, type FormValues, TextArea } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
+import { WarningList } from '../../components/warning-list.tsx'
 import { NODE_URL } from '../../location.ts'
 import { ConfirmButton } from '../components/confirm-button.tsx'
 import { RoleFields, RoleSummary, roleOf } from './rights-fields.tsx'
-import { Warning } from './warning.tsx'
 
 export function TrustRules() {
   const listed = useLoad((signal) => call<typeof listTrustRules>('GET', '/trust', { signal }), [])
@@ -70,7 +70,7 @@ export function TrustRules() {
   return (
     <Card title="Trust rules" actions={addButton}>
       {listed.value?.warnings?.map(({ rule, text }) => (
-        <Warning key={rule} text={text} />
+        <WarningList key={rule} warnings={[text]} />
       ))}
       <Loaded from={listed}>
         {({ rules }) => (

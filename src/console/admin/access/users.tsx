@@ -1,55 +1,52 @@
 import { useState } from 'preact/hooks'
-import type { listUsers, removeUser, User } from '../../../api-types/users.ts'
+import type { listUsers, User } from '../../../api-types/users.ts'
 import { call } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
-import { showNumber } from '../../format.ts'
-import { ConfirmButton } from '../components/confirm-button.tsx'
+import { WarningList } from '../../components/warning-list.tsx'
+import { REGULARLY } from '../refresh.ts'
 import { AddUser, type Change, LinkDialog, LocalUserActions } from './local-users.tsx'
-import { Warning } from './warning.tsx'
+import { UserActions, UserTokens } from './user-actions.tsx'
 
 export function Users() {
-  const listed = useLoad((signal) => call<typeof listUsers>('GET', '/users', { signal }), [])
+  const listed = useLoad(
+    (signal) => call<typeof listUsers>('GET', '/users', { signal }),
+    [],
+    REGULARLY,
+  )
   const [{ invitation, warning }, setChange] = useState<Change>({})
   const onChange = (change: Change) => {
     setChange(change)
     listed.reload()
   }
-  const remove = (name: string) =>
-    call<typeof removeUser>('DELETE', '/users/{name}', { params: { name } }).then(() =>
-      onChange({}),
-    )
+  const tokens: Column<User> = {
+    title: 'Tokens',
+    cell: (user) => <UserTokens user={user} onChange={listed.reload} />,
+  }
   const actions: Column<User> = {
     title: 'Actions',
     kind: 'actions',
     cell: (user) => (
       <>
         {user.isLocal && <LocalUserActions user={user} onChange={onChange} />}
-        <ConfirmButton
-          verb="Remove"
-          subject={`user ${user.name}`}
-          onConfirm={() => remove(user.name)}
-        >
-          Their tokens end and their grants are removed.{' '}
-          {!user.isLocal &&
-            'They can sign in again for as long as the identity provider accepts them.'}
-        </ConfirmButton>
+        <UserActions user={user} onChange={() => onChange({})} />
       </>
     ),
   }
   return (
     <Card title="Users" actions={<AddUser onChange={onChange} />}>
-      <Warning text={listed.value?.warning} />
-      <Warning text={warning} />
+      <WarningList warnings={[listed.value?.warning]} />
+      <WarningList warnings={[warning]} />
       {invitation && <LinkDialog invitation={invitation} onClose={() => setChange({ warning })} />}
       <Loaded from={listed}>
         {({ users }) => (
           <Table
             label="Users"
-            columns={[...COLUMNS, actions]}
+            columns={[...COLUMNS, tokens, actions]}
+            isStacked
             rows={users}
             keyOf={({ name }) => name}
             empty={NO_USER}
@@ -71,9 +68,19 @@ const COLUMNS: readonly Column<User>[] = [
   {
     title: 'Name',
     sortBy: ({ name }) => name,
-    cell: ({ name, isLocal, linkExpiresMs, leftMs, suspendedBecause }) => (
+    cell: ({
+      name,
+      isLocal,
+      linkExpiresMs,
+      leftMs,
+      suspendedBecause,
+      disabledMs,
+      lockedUntilMs,
+    }) => (
       <div class="breakable">
         {name} {isLocal && <Badge>local</Badge>}
+        {disabledMs !== undefined && <Badge tone="bad">disabled</Badge>}
+        {lockedUntilMs !== undefined && <Badge tone="warning">locked</Badge>}
         {leftMs !== undefined && <Badge tone="warning">suspended</Badge>}
         {linkExpiresMs !== undefined && (
           <div class="faint small">
@@ -93,7 +100,7 @@ const COLUMNS: readonly Column<User>[] = [
       </div>
     ),
   },
-  { title: 'Tokens', kind: 'number', isOptional: true, cell: (it) => showNumber(it.tokens.length) },
+
   {
     title: 'Signed in',
     isOptional: true,

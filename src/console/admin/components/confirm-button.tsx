@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import type { ButtonProps } from '../../components/button.tsx'
 import { DialogButton } from '../../components/dialog.tsx'
+import type { FormProps } from '../../components/form.tsx'
 
 type ConfirmProps = {
   /** The verb on both buttons: `Revoke`. */
@@ -8,6 +9,7 @@ type ConfirmProps = {
   /** What it is done to: `token ci`. */
   readonly subject: string
   readonly kind?: ButtonProps['kind']
+  readonly review?: FormProps['review']
   readonly onConfirm: () => Promise<unknown>
   /** The consequences. */
   readonly children: ComponentChildren
@@ -18,6 +20,7 @@ export function ConfirmButton({
   verb,
   subject,
   kind = 'quiet',
+  review,
   onConfirm,
   children,
 }: ConfirmProps) {
@@ -29,6 +32,7 @@ export function ConfirmButton({
       title={`${verb} ${subject}?`}
       submit={verb}
       isDangerous
+      review={review}
       onSubmit={onConfirm}
     >
       <p>{children}</p>

@@ -1,9 +1,10 @@
 import type { Repository } from '../../../api-types/repositories.ts'
 import { buildCacheSnippets } from '../../../base/build-settings/build-cache.ts'
+import { useSession } from '../../api/session.ts'
 import { Card } from '../../components/page.tsx'
 import { SetupFiles } from '../../components/setup-files.tsx'
 import { showNumber } from '../../format.ts'
-import { href, NODE_URL } from '../../location.ts'
+import { href } from '../../location.ts'
 import { Figures } from '../components/figures.tsx'
 import { UsageBar } from '../components/usage-bar.tsx'
 
@@ -11,12 +12,12 @@ type CacheProps = { readonly cache: Repository }
 
 /** The figures of a build cache on all nodes, and what connects a build to it. */
 export function BuildCacheCards({ cache }: CacheProps) {
-  const url = NODE_URL + href`/repository/${cache.name}`
+  const url = useSession().publicUrl + href`/repository/${cache.name}`
   const figures = [
-    { label: 'Hits', value: showCount(cache.hits) },
-    { label: 'Misses', value: showCount(cache.misses) },
-    { label: 'Discarded uploads', value: showCount(cache.discarded) },
-    { label: 'Entries', value: showCount(cache.entries), note: <CacheSize cache={cache} /> },
+    { label: 'Hits', value: showFigure(cache.hits) },
+    { label: 'Misses', value: showFigure(cache.misses) },
+    { label: 'Discarded uploads', value: showFigure(cache.discarded) },
+    { label: 'Entries', value: showFigure(cache.entries), note: <CacheSize cache={cache} /> },
   ]
   return (
     <>
@@ -36,6 +37,6 @@ export function CacheSize({ cache: { usedBytes, size } }: CacheProps) {
 }
 
 /** A dash when the node could not read the figure. */
-export function showCount(count: number | undefined): string {
+export function showFigure(count: number | undefined): string {
   return count === undefined ? '–' : showNumber(count)
 }

@@ -11,12 +11,12 @@ import { Form, type FormValues } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { toast } from '../../components/toast.tsx'
+import { WarningList } from '../../components/warning-list.tsx'
 import { showBytes, showCount, showNumber } from '../../format.ts'
 import { href } from '../../location.ts'
 import { compareNames } from '../compare-names.ts'
 import { SettingFields } from './setting-fields.tsx'
 import { CLEANUP_RULES, changesOf } from './settings.ts'
-import { Warnings } from './warnings.tsx'
 
 type Report = Infer<typeof cleanUp.output>
 
@@ -98,7 +98,7 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
       </Card>
       {outcome?.report.dryRun && (
         <Card title="Preview" actions={nextStep(outcome)}>
-          <Warnings warnings={outcome.report.warnings} />
+          <WarningList warnings={outcome.report.warnings} />
           <p role="status">
             These rules would move <strong>{amountOf(outcome.report)}</strong> to the trash, and
             keep {showNumber(outcome.report.keptVersions)}.

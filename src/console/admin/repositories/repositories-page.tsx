@@ -6,17 +6,18 @@ import { DialogButton } from '../../components/dialog.tsx'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
 import { Card, Page } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
+import { WarningList } from '../../components/warning-list.tsx'
 import { showBytes, showNumber } from '../../format.ts'
 import { href } from '../../location.ts'
 import { SilentNodes } from '../components/silent-nodes.tsx'
 import { StateBadge } from '../components/state-badge.tsx'
-import { CacheSize, showCount } from './build-cache-card.tsx'
+import { CacheSize, showFigure } from './build-cache-card.tsx'
 import { HostedSize } from './hosted-size.tsx'
 import { AddRepositoryButton } from './repository-forms.tsx'
 import { CLEANUP_RULES, textOf } from './settings.ts'
 import { showHitRatio } from './upstream-card.tsx'
 import { useRepositories } from './use-repositories.ts'
-import { useWarningsOfChange, Warnings } from './warnings.tsx'
+import { useWarningsOfChange } from './use-warnings.ts'
 
 export function RepositoriesPage() {
   const warnings = useWarningsOfChange()
@@ -27,7 +28,7 @@ export function RepositoriesPage() {
       description="Builds deploy to hosted repositories, and resolve from a group of them and of upstreams."
       actions={<AddRepositoryButton />}
     >
-      <Warnings warnings={warnings} />
+      <WarningList warnings={warnings} />
       <Loaded from={listed}>
         {({ repositories, upstreams, silent }) => (
           <>
@@ -123,15 +124,14 @@ const isCache = ({ type }: Repository) => type === 'cache'
 
 const CACHES: readonly Column<Repository>[] = [
   NAME,
-  { title: 'Hits', kind: 'number', cell: ({ hits }) => showCount(hits) },
-  { title: 'Misses', kind: 'number', cell: ({ misses }) => showCount(misses) },
+  { title: 'Hits', kind: 'number', cell: ({ hits }) => showFigure(hits) },
+  { title: 'Misses', kind: 'number', cell: ({ misses }) => showFigure(misses) },
   { title: 'Size', kind: 'number', cell: (it) => <CacheSize cache={it} /> },
 ]
 
 const NO_UPSTREAM = (
-  <Empty title="No upstream yet">
-    Add a proxy repository, and builds need only this server. For Maven Central:{' '}
-    <code>aether repo add central</code>
+  <Empty title="No upstream yet" action={<AddRepositoryButton text="Add proxy" kind="plain" />}>
+    Add a proxy of Maven Central, and builds need only this server.
   </Empty>
 )
 

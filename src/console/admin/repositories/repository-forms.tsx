@@ -6,11 +6,18 @@ import type {
   Repository,
 } from '../../../api-types/repositories.ts'
 import { REPOSITORY_TYPES } from '../../../api-types/repository-settings.ts'
+import {
+  CACHE_WRITERS_NOTE,
+  JOINS_PUBLIC_NOTE,
+  textOfDeployed,
+} from '../../../safeguards/new-repository.ts'
 import { callRepository } from '../../api/client.ts'
+import type { ButtonProps } from '../../components/button.tsx'
 import { DialogButton } from '../../components/dialog.tsx'
-import { Field, type FormValues, Select } from '../../components/form.tsx'
+import { Checkbox, Field, type FormValues, Select } from '../../components/form.tsx'
 import { toast } from '../../components/toast.tsx'
 import { href } from '../../location.ts'
+import { refusalWarning, withMemberWarnings } from './change-warnings.ts'
 import { SettingFields } from './setting-fields.tsx'
 import { changesOf, formSettings } from './settings.ts'
 
@@ -19,22 +26,38 @@ const TYPES = Object.entries(REPOSITORY_TYPES).map(([value, purpose]) => ({
   label: `${value}: ${purpose}`,
 }))
 
-export function AddRepositoryButton() {
+type AddProps = Pick<ButtonProps, 'kind'> & { readonly text?: string }
+
+export function AddRepositoryButton({ text = 'Add repository', kind = 'primary' }: AddProps) {
   const [type, setType] = useState<Repository['type']>('proxy')
   const [, navigate] = useLocation()
   const settings = formSettings(type, 'add')
+  const canJoinPublic = type === 'hosted' || type === 'proxy'
   const add = async (values: FormValues) => {
     const name = values.text('name')
     const password = values.exact('password') || undefined
-    const input = { name, type, password, ...changesOf(settings, undefined, values.text) }
-    const { warnings } = await callRepository<typeof addRepository>('add-repository', input)
+    const joinsPublic = canJoinPublic && !values.isChecked('joinsPublic') ? false : undefined
+    const input = {
+      name,
+      type,
+      password,
+      joinsPublic,
+      ...changesOf(settings, undefined, values.text),
+    }
+    const { changed, warnings } = await withMemberWarnings('public', () =>
+      callRepository<typeof addRepository>('add-repository', input),
+    )
+    const [heading, ...claimed] = changed.deployed ? textOfDeployed(name, changed.deployed) : []
+    if (heading !== undefined) warnings.push(heading + claimed.join(','))
+    if (type === 'hosted' && joinsPublic !== false) warnings.push(JOINS_PUBLIC_NOTE)
+    if (type === 'cache') warnings.push(`${CACHE_WRITERS_NOTE}.`)
     toast(`Added ${name}.`)
-    navigate(href`/repositories/${name}`, { state: { warnings } })
+    navigate(href`/repositories/${name}`, { state: { warnings, isNew: true } })
   }
   return (
     <DialogButton
-      text="Add repository"
-      kind="primary"
+      text={text}
+      kind={kind}
       icon="plus"
       title="Add a repository"
       submit="Add"
@@ -48,7 +71,17 @@ export function AddRepositoryButton() {
         value={type}
         onChange={(chosen) => setType(chosen as Repository['type'])}
       />
-      <SettingFields key={type} settings={settings} />
+      <SettingFields key={type} settings={settings}>
+        {canJoinPublic && (
+          <div class="field">
+            <Checkbox name="joinsPublic" label="Add it to the group public" defaultChecked />
+            <small>
+              Every build that uses public then gets its files.
+              {type === 'hosted' && ' Turn this off for releases that need approval first.'}
+            </small>
+          </div>
+        )}
+      </SettingFields>
     </DialogButton>
   )
 }
@@ -59,14 +92,16 @@ export function EditRepositoryButton({ repository, onChange }: EditProps) {
   const { name, type } = repository
   const [, navigate] = useLocation()
   const shown = formSettings(type, 'add', 'edit')
+  const review = async ({ text }: FormValues) => [
+    await refusalWarning(name, changesOf(shown, repository, text)['refuse']),
+  ]
   const save = async (values: FormValues) => {
     const changes = changesOf(shown, repository, values.text)
     const settings = { ...changes, ...loginChanges(changes, values.exact('password')) }
     if (Object.keys(settings).length === 0) return
-    const { warnings } = await callRepository<typeof changeRepository>('change-repository', {
-      name,
-      settings,
-    })
+    const { warnings } = await withMemberWarnings(name, () =>
+      callRepository<typeof changeRepository>('change-repository', { name, settings }),
+    )
     toast(`Saved the settings of ${name}.`)
     navigate(href`/repositories/${name}`, { replace: true, state: { warnings } })
     onChange()
@@ -78,14 +113,10 @@ export function EditRepositoryButton({ repository, onChange }: EditProps) {
       title={`Settings of ${name}`}
       isWide={type === 'proxy'}
       submit="Save"
+      review={review}
       onSubmit={save}
     >
       <SettingFields settings={shown} repository={repository} />
-      {type === 'proxy' && (
-        <p class="faint small">
-          For tokens, certificates and HTTP proxies: <code>aether repo set --help</code>
-        </p>
-      )}
     </DialogButton>
   )
 }

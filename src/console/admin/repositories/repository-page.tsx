@@ -1,12 +1,21 @@
 import { Link, useLocation } from 'wouter-preact'
-import type { Repository, removeRepository } from '../../../api-types/repositories.ts'
+import type {
+  evictCopies,
+  Repository,
+  removeRepository,
+  UpstreamSummary,
+} from '../../../api-types/repositories.ts'
 import { shownState } from '../../../api-types/upstream-state.ts'
+import { showBytes } from '../../../base/quantity.ts'
+import { showCount } from '../../../base/text.ts'
 import { callRepository } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
 import { CopyButton } from '../../components/code.tsx'
 import { Badge, Empty, Loaded, Notice } from '../../components/feedback.tsx'
 import { Card, Facts, Page } from '../../components/page.tsx'
 import { toast } from '../../components/toast.tsx'
-import { href, NODE_URL } from '../../location.ts'
+import { WarningList } from '../../components/warning-list.tsx'
+import { href } from '../../location.ts'
 import type { PageProps } from '../../page-route.ts'
 import { ConfirmButton } from '../components/confirm-button.tsx'
 import { StateBadge } from '../components/state-badge.tsx'
@@ -18,9 +27,10 @@ import { formSettings, textOf } from './settings.ts'
 import { UpstreamCard } from './upstream-card.tsx'
 import { UpstreamTestCard } from './upstream-test.tsx'
 import { useRepositories } from './use-repositories.ts'
-import { useWarningsOfChange, Warnings } from './warnings.tsx'
+import { useWarningsOfChange } from './use-warnings.ts'
 
 export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
+  const { publicUrl } = useSession()
   const listed = useRepositories()
   const repository = listed.value?.repositories.find((it) => it.name === name)
   const upstream = listed.value?.upstreams.find((it) => it.name === name)
@@ -41,7 +51,12 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
           {upstream && <StateBadge state={shownState(upstream)} />}
         </>
       }
-      actions={actions}
+      actions={
+        <>
+          {upstream && <EvictButton upstream={upstream} onChange={listed.reload} />}
+          {actions}
+        </>
+      }
     >
       <Loaded from={listed}>
         {() =>
@@ -54,10 +69,11 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
               {repository.isDeclared && (
                 <Notice>It is declared in the nodes’ aether.toml, and is changed there.</Notice>
               )}
-              <Warnings warnings={[...warnings]} />
+              <WarningList warnings={[...warnings]} />
               {repository.type === 'proxy' && (
                 <UpstreamTestCard key={name} name={name} onReset={listed.reload} />
               )}
+
               {upstream && <UpstreamCard upstream={upstream} />}
               <Card
                 title="Settings"
@@ -67,7 +83,7 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
                   )
                 }
               >
-                <Facts facts={factsOf(repository)} />
+                <Facts facts={factsOf(repository, publicUrl, listed.value?.repositories ?? [])} />
               </Card>
               {repository.type === 'cache' && <BuildCacheCards cache={repository} />}
               {repository.type === 'hosted' && (
@@ -81,9 +97,10 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
   )
 }
 
-function factsOf(repository: Repository) {
+function factsOf(repository: Repository, publicUrl: string, all: readonly Repository[]) {
   const { name, type } = repository
-  const url = NODE_URL + href`/repository/${name}`
+  const groups = all.filter(({ members }) => members?.includes(name)).map((group) => group.name)
+  const url = publicUrl + href`/repository/${name}`
   // The size shows the quota.
   const shown = formSettings(type, 'add', 'edit').filter((setting) => setting.name !== 'quota')
   const settings = shown.map((setting) => {
@@ -97,6 +114,7 @@ function factsOf(repository: Repository) {
         <code class="breakable">{url}</code> <CopyButton text={url} label="the address" />
       </>
     ),
+    'Member of': type === 'cache' ? undefined : groups.join(', ') || 'no group',
     Size: type === 'hosted' ? <HostedSize repository={repository} /> : undefined,
     ...Object.fromEntries(settings),
   }
@@ -120,6 +138,26 @@ function RemoveButton({ repository: { name, type } }: { readonly repository: Rep
   return (
     <ConfirmButton verb="Remove" subject={`repository ${name}`} kind="plain" onConfirm={remove}>
       {CONSEQUENCES[type]}
+    </ConfirmButton>
+  )
+}
+
+type EvictProps = { readonly upstream: UpstreamSummary; readonly onChange: () => void }
+
+function EvictButton({ upstream: { name, url }, onChange }: EvictProps) {
+  const evict = async () => {
+    const { files, bytes } = await callRepository<typeof evictCopies>('evict-copies', {
+      name,
+      from: url,
+    })
+    toast(`Evicted ${showCount(files, 'file')} (${showBytes(bytes)}).`)
+    onChange()
+  }
+  return (
+    <ConfirmButton verb="Evict copies" subject={`of ${name}`} kind="plain" onConfirm={evict}>
+      All copies from {url} are deleted permanently. Builds fetch them again, and fail if the
+      upstream is unreachable or no longer has them. To remove a single copy, delete it on its
+      artifact's page.
     </ConfirmButton>
   )
 }

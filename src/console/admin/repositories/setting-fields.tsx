@@ -1,4 +1,6 @@
+import type { ComponentChildren } from 'preact'
 import type { Repository } from '../../../api-types/repositories.ts'
+import { customSettings, REFUSABLE } from '../../../api-types/repository-settings.ts'
 import { Checkbox, Field, Select } from '../../components/form.tsx'
 import { RepositoryPicker } from '../components/repository-picker.tsx'
 import { type FormSetting, textOf } from './settings.ts'
@@ -6,54 +8,50 @@ import { type FormSetting, textOf } from './settings.ts'
 type FieldsProps = {
   readonly settings: readonly FormSetting[]
   /** Absent for a new one. */
-  readonly repository?: Repository
+  readonly repository?: Repository | undefined
 }
 
-/** The fields of these settings, side by side where there is room, and the switches below. */
-export function SettingFields({ settings, repository }: FieldsProps) {
+const SECTIONS = {
+  login: 'Upstream credentials',
+  policy: 'What may be fetched',
+  connection: 'Connection and caching',
+}
+
+/** The common fields, and then the folded sections. A section that is in use starts open. */
+export function SettingFields({
+  settings,
+  repository,
+  children,
+}: FieldsProps & { readonly children?: ComponentChildren }) {
+  const inSection = (name?: string) => settings.filter(({ field }) => field.section === name)
+  const inUse = repository ? customSettings(repository).map(({ field }) => `${field?.section}`) : []
+  const sections = Object.entries(SECTIONS).filter(([name]) => inSection(name).length > 0)
+  return (
+    <>
+      <FieldGroup settings={inSection()} repository={repository} />
+      {children}
+      {sections.map(([name, title]) => (
+        <details key={name} class="fold" open={inUse.includes(name)}>
+          <summary>{title}</summary>
+          <div class="form">
+            <FieldGroup settings={inSection(name)} repository={repository} />
+          </div>
+        </details>
+      ))}
+    </>
+  )
+}
+
+/** Fields side by side where there is room, and the switches below. */
+function FieldGroup({ settings, repository }: FieldsProps) {
   const switches = settings.filter(({ type }) => type === 'switch')
   const fields = settings.filter(({ type }) => type !== 'switch')
   return (
     <>
       <div class="fields">
-        {fields.map((setting) => {
-          const { name, choices, requiredOf, help } = setting
-          const { label } = setting.field
-          const hint = `${help.charAt(0).toUpperCase()}${help.slice(1)}.`
-          const text = textOf(setting, repository)
-          if (name === 'members') {
-            const initial = repository?.members
-            return (
-              <RepositoryPicker
-                key={name}
-                name={name}
-                label={label}
-                hint={hint}
-                initial={initial}
-                group={{ name: repository?.name }}
-              />
-            )
-          }
-          return choices !== undefined ? (
-            <Select
-              key={name}
-              name={name}
-              label={label}
-              hint={hint}
-              options={requiredOf ? choices : [{ value: '', label: 'not set' }, ...choices]}
-              value={text}
-            />
-          ) : (
-            <Field
-              key={name}
-              name={name}
-              label={label}
-              hint={hint}
-              required={requiredOf !== undefined}
-              defaultValue={text}
-            />
-          )
-        })}
+        {fields.map((setting) => (
+          <SettingField key={setting.name} setting={setting} repository={repository} />
+        ))}
         {settings.some(({ name }) => name === 'username') && (
           <Field
             name="password"
@@ -74,4 +72,47 @@ export function SettingFields({ settings, repository }: FieldsProps) {
       ))}
     </>
   )
+}
+
+type FieldProps = Pick<FieldsProps, 'repository'> & { readonly setting: FormSetting }
+
+function SettingField({ setting, repository }: FieldProps) {
+  const { name, requiredOf, help, field } = setting
+  const { label, hint = `${help.charAt(0).toUpperCase()}${help.slice(1)}.` } = field
+  const labelled = { name, label, hint }
+  const text = textOf(setting, repository)
+  if (name === 'members') {
+    return (
+      <RepositoryPicker
+        {...labelled}
+        initial={repository?.members}
+        group={{ name: repository?.name }}
+      />
+    )
+  }
+  const options = optionsOf(setting, text)
+  if (options !== undefined) return <Select {...labelled} options={options} value={text} />
+  return <Field {...labelled} required={requiredOf !== undefined} defaultValue={text} />
+}
+
+const CHOICE_LABELS: Readonly<Record<string, string>> = {
+  release: 'Releases',
+  snapshot: 'SNAPSHOTs',
+  any: 'Releases and SNAPSHOTs',
+}
+
+function optionsOf({ name, choices, requiredOf }: FormSetting, current: string) {
+  if (name === 'refuse') {
+    // The setting is a list, of which the mildest severity decides.
+    const mildest = REFUSABLE.findLast((severity) => current.includes(severity))
+    const severities = REFUSABLE.map((severity) => ({
+      value: severity === mildest ? current : severity,
+      label: severity === 'malicious' ? 'Only malicious' : `Rated ${severity} or worse`,
+    }))
+    return [{ value: '', label: 'Never' }, ...severities]
+  }
+  const options = choices?.map((value) => ({ value, label: CHOICE_LABELS[value] ?? value }))
+  return options === undefined || requiredOf
+    ? options
+    : [{ value: '', label: 'Not set' }, ...options]
 }

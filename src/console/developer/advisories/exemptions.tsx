@@ -1,12 +1,19 @@
 import type { Exemption } from '../../../api-types/advisories.ts'
-import type { listExemptions, unexemptVersion } from '../../../api-types/advisory-methods.ts'
+import type {
+  exemptVersions,
+  listExemptions,
+  unexemptVersion,
+} from '../../../api-types/advisory-methods.ts'
 import { ConfirmButton } from '../../admin/components/confirm-button.tsx'
 import { callRepository } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
+import { DialogButton } from '../../components/dialog.tsx'
 import { Badge, Empty, Loaded } from '../../components/feedback.tsx'
+import { Field, type FormValues } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
+import { announceWarnings } from '../../components/warning-list.tsx'
 import { showDateTime } from '../../format.ts'
 
 type Listed = Exemption & { readonly hasEnded: boolean }
@@ -33,10 +40,28 @@ export function Exemptions() {
       </ConfirmButton>
     ),
   }
+  const exempt = async ({ text }: FormValues) => {
+    const input = { components: [text('component')], reason: text('reason'), until: text('until') }
+    announceWarnings((await callRepository<typeof exemptVersions>('exempt', input)).warnings)
+    listed.reload()
+  }
+  const addButton = (
+    <DialogButton
+      text="Add exemption"
+      icon="plus"
+      title="Serve a version despite its advisories"
+      submit="Exempt"
+      onSubmit={exempt}
+    >
+      <Field name="component" label="Version" required placeholder="org.lib:lib:1.0" />
+      <Field name="reason" label="Reason" required maxLength={500} />
+      <Field name="until" label="Until" required defaultValue="90d" hint="A time, or YYYY-MM-DD." />
+    </DialogButton>
+  )
   return (
     <Loaded from={listed}>
       {({ exemptions }) => (
-        <Card>
+        <Card title="Exemptions" actions={mayChange && addButton}>
           <Table
             label="Exemptions"
             columns={mayChange ? [...COLUMNS, actions] : COLUMNS}
@@ -44,7 +69,7 @@ export function Exemptions() {
             keyOf={({ component }) => component}
             empty={
               <Empty title="Nothing is exempt from refusal">
-                An administrator exempts a version with <code>aether advisories exempt</code>.
+                An administrator can let builds have a version that a proxy would refuse.
               </Empty>
             }
             isStacked

@@ -16,6 +16,7 @@ import { Empty, Notice } from '../../components/feedback.tsx'
 import { Field, type FormValues, Select } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
+import { announceWarnings } from '../../components/warning-list.tsx'
 import { showDateTime } from '../../format.ts'
 import { FINDING_COLUMNS, keyOfFinding } from './columns.tsx'
 import { Doubts } from './set-status.tsx'
@@ -141,7 +142,10 @@ function DismissButton({ finding, artifact, onChange }: DismissProps) {
       reason: text('reason'),
       until: text('until'),
       justification: JUSTIFICATIONS.find((it) => it === text('justification')),
-    }).then(onChange)
+    }).then(({ warnings }) => {
+      announceWarnings(warnings)
+      onChange()
+    })
   const allVersions = artifact.split(':', 2).join(':')
   const scopes = [artifact, { value: allVersions, label: `All versions of ${allVersions}` }]
   return (

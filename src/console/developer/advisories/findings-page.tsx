@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks'
 import type { Dismissal } from '../../../api-types/advisories.ts'
 import { describeHosted, firstOf } from '../../../api-types/advisories-text.ts'
 import type { listDismissals, undismissFinding } from '../../../api-types/advisory-methods.ts'
@@ -15,6 +16,7 @@ import type { PageProps } from '../../page-route.ts'
 import { AdvisoryLink, FINDING_COLUMNS, keyOfFinding } from './columns.tsx'
 import { Exemptions } from './exemptions.tsx'
 import { Gaps } from './gaps.tsx'
+import { LoadAdvisoriesButton } from './load-button.tsx'
 import { Doubts, NoAdvisories, SetAge } from './set-status.tsx'
 
 /** The worst of them. More would not be read. */
@@ -29,14 +31,21 @@ const TABS = [
 ]
 
 export function FindingsPage({ params: { tab } }: PageProps<'tab'>) {
+  const [loads, setLoads] = useState(0)
   const current = TABS.find(({ id }) => id === tab)?.id ?? ''
   const tabs = TABS.map(({ id, label }) => {
     return { label, href: id === '' ? '/findings' : `/findings/${id}`, isCurrent: id === current }
   })
   return (
-    <Page title="Findings" description="Known flaws in what runs and what is hosted, worst first.">
+    <Page
+      title="Findings"
+      description="Known flaws in what runs and what is hosted, worst first."
+      actions={<LoadAdvisoriesButton onLoaded={() => setLoads(loads + 1)} />}
+    >
       <TabLinks label="Findings" tabs={tabs} />
-      {(current === '' || current === 'running') && <Findings running={current === 'running'} />}
+      {(current === '' || current === 'running') && (
+        <Findings key={loads} running={current === 'running'} />
+      )}
       {current === 'gaps' && <Gaps />}
       {current === 'dismissed' && <Dismissals />}
       {current === 'exempt' && <Exemptions />}

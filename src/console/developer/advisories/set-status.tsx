@@ -1,7 +1,9 @@
 /** What every page with findings says of the advisories behind them. */
+import { Link, useLocation } from 'wouter-preact'
 import type { SetStatus } from '../../../api-types/advisories.ts'
 import { staleness } from '../../../api-types/advisories-text.ts'
 import { showCount } from '../../../base/text.ts'
+import { Advice } from '../../components/advice.tsx'
 import { Empty, Notice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { Time } from '../../components/time.tsx'
@@ -20,10 +22,17 @@ export function SetAge({ status }: { readonly status: SetStatus }) {
 }
 
 export function NoAdvisories() {
+  const [path] = useLocation()
   return (
     <Card>
       <Empty title="No advisories are loaded, so nothing is checked">
-        An administrator loads them with <code>aether advisories update</code>.
+        An administrator loads them{' '}
+        {path.startsWith('/findings') ? (
+          'on this page'
+        ) : (
+          <Link href="/findings">under Findings</Link>
+        )}
+        .
       </Empty>
     </Card>
   )
@@ -35,9 +44,7 @@ export function Doubts({ doubts }: { readonly doubts: readonly string[] }) {
   return (
     <Notice>
       {doubts.map((doubt) => (
-        <p key={doubt} class="anywhere">
-          {doubt}
-        </p>
+        <Advice key={doubt} text={doubt} />
       ))}
     </Notice>
   )

@@ -1,4 +1,5 @@
 import { Link } from 'wouter-preact'
+import { queryOf } from '../../api/client.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Badge, Empty, Loaded, Notice } from '../../components/feedback.tsx'
 import { Icon } from '../../components/icon.tsx'
@@ -24,9 +25,10 @@ const REFRESH_MS = 60_000
 export function Artifact({ params }: PageProps<'group' | 'artifact' | 'version'>) {
   const id = { groupId: params.group, artifactId: params.artifact }
   const name = `${id.groupId}:${id.artifactId}`
+  const [repository] = useQueryParameter('repository')
   const loading = useLoad(
-    (signal) => loadArtifact(name, params.version, signal),
-    [name, params.version],
+    (signal) => loadArtifact(name, params.version, repository, signal),
+    [name, params.version, repository],
     { refreshMs: REFRESH_MS },
   )
   if (loading.problem?.status === 404) return <NotHere id={id} version={params.version} />
@@ -40,6 +42,7 @@ type DetailsProps = { readonly shown: ShownArtifact; readonly onChange: () => vo
 function Details({ shown, onChange }: DetailsProps) {
   const { artifact, version, pom, isOneVersion } = shown
   const [chosen] = useQueryParameter('tab')
+  const [repository] = useQueryParameter('repository')
   const findings = useFindings(shown)
   const tabs = [
     { id: '', label: 'Overview', Content: Overview },
@@ -57,10 +60,12 @@ function Details({ shown, onChange }: DetailsProps) {
   const { id: current = '', Content = Overview } = tabs.find(({ id }) => id === chosen) ?? {}
   const own = artifactHref(artifact, isOneVersion ? version.version : undefined)
   const links = tabs.map(({ id, label, count }) => {
-    return { label, count, href: id === '' ? own : `${own}?tab=${id}`, isCurrent: id === current }
+    const query = queryOf({ tab: id || undefined, repository: repository || undefined })
+    return { label, count, href: own + query, isCurrent: id === current }
   })
-  const crumbs = browseCrumbs(artifact.groupId.split('.'))
-  if (isOneVersion) crumbs.push({ label: artifact.artifactId, href: artifactHref(artifact) })
+  const crumbs = browseCrumbs(artifact.groupId.split('.'), repository)
+  if (isOneVersion)
+    crumbs.push({ label: artifact.artifactId, href: artifactHref(artifact, undefined, repository) })
   return (
     <Page
       title={isOneVersion ? `${artifact.artifactId} ${version.version}` : artifact.artifactId}
@@ -89,7 +94,8 @@ function Details({ shown, onChange }: DetailsProps) {
 }
 
 function Latest({ shown: { artifact, version, isOneVersion } }: { readonly shown: ShownArtifact }) {
-  if (!isOneVersion) return <Badge tone="info">{artifact.latest}</Badge>
+  if (!isOneVersion) return <Badge tone="info">{version.version}</Badge>
+  if (version.upstream !== undefined) return <Badge>cached copy</Badge>
   if (version.version === artifact.latest) return <Badge tone="good">latest</Badge>
   return (
     <Link href={artifactHref(artifact, artifact.latest)}>

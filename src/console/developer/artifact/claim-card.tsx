@@ -1,13 +1,18 @@
-import type { listClaims } from '../../../api-types/claims.ts'
-import { shareCommand } from '../../../api-types/claims-text.ts'
+import type { listClaims, shareClaim, unshareClaim } from '../../../api-types/claims.ts'
+import { ConfirmButton } from '../../admin/components/confirm-button.tsx'
 import { callRepository } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
-import { CodeBlock } from '../../components/code.tsx'
+import { DialogButton } from '../../components/dialog.tsx'
+import { type FormValues, Select } from '../../components/form.tsx'
 import { Card } from '../../components/page.tsx'
+import { useRepositories } from '../repositories.tsx'
 
 /** Why `group:artifact` lacks the versions of upstreams; nothing unless it is claimed. */
 export function ClaimCard({ name }: { readonly name: string }) {
-  const { value } = useLoad(
+  const mayShare = useSession().may('administer')
+  const { value: repositories = [] } = useRepositories()
+  const { value, reload } = useLoad(
     (signal) => callRepository<typeof listClaims>('claims', { target: name }, signal),
     [name],
   )
@@ -15,17 +20,56 @@ export function ClaimCard({ name }: { readonly name: string }) {
   const claim = claims.find(({ isClaimed }) => isClaimed)
   if (claim === undefined) return null
   const shared = [...new Set(claims.flatMap(({ sharedWith }) => sharedWith))]
+  const proxies = repositories.filter((it) => it.type === 'proxy' && !shared.includes(it.name))
+  const share = ({ text }: FormValues) =>
+    callRepository<typeof shareClaim>('share-claim', {
+      target: name,
+      upstream: text('upstream'),
+    }).then(reload)
+  const unshare = (target: string, upstream: string) =>
+    callRepository<typeof unshareClaim>('unshare-claim', { target, upstream }).then(reload)
+  const shareButton = (
+    <DialogButton
+      text="Share"
+      title={`Share ${name} with an upstream`}
+      submit="Share"
+      onSubmit={share}
+    >
+      <p>
+        Whoever can publish this name there can then supply versions to your builds. Maven remembers
+        what was missing: run it with <code>-U</code>.
+      </p>
+      <Select
+        name="upstream"
+        label="Proxy repository"
+        options={proxies.map((it) => it.name)}
+        value={claim.hides[0]}
+      />
+    </DialogButton>
+  )
   return (
-    <Card title="Upstreams">
+    <Card title="Upstreams" actions={mayShare && proxies.length > 0 && shareButton}>
       <p>
         A deploy has claimed {claim.target}.{' '}
         {shared.length > 0
           ? `It is shared with ${shared.join(', ')}.`
-          : 'If it is a library of others, an administrator can let an upstream supply it too:'}
+          : 'If it is a library of others, an administrator can let an upstream supply it too.'}
       </p>
-      {shared.length === 0 && (
-        <CodeBlock label="command" text={shareCommand(name, claim.hides[0])} />
-      )}
+      {mayShare &&
+        claims.flatMap(({ target, sharedWith }) =>
+          sharedWith.map((upstream) => (
+            <div key={`${target} ${upstream}`} class="row anywhere">
+              {target} with {upstream}
+              <ConfirmButton
+                verb="Stop sharing"
+                subject={`${target} with ${upstream}`}
+                onConfirm={() => unshare(target, upstream)}
+              >
+                Builds that name a fetched version still get it, unless you block it.
+              </ConfirmButton>
+            </div>
+          )),
+        )}
     </Card>
   )
 }

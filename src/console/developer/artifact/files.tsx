@@ -1,10 +1,11 @@
+import { Link } from 'wouter-preact'
 import type { VersionDetails, VersionFile } from '../../../api-types/catalog.ts'
 import { CopyButton } from '../../components/code.tsx'
 import { DownloadLink } from '../../components/download-link.tsx'
 import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { showBytes, showNumber } from '../../format.ts'
-import { filePath } from '../links.ts'
+import { fileHref, filePath } from '../links.ts'
 
 /** A release with signatures fits; earlier builds of a SNAPSHOT come on request. */
 const FILES_FIRST = 12
@@ -36,6 +37,16 @@ export function Files({ version }: { readonly version: VersionDetails }) {
     {
       title: 'SHA-256',
       cell: ({ name, sha256 }) => <Checksum sum={sha256} label={`the SHA-256 of ${name}`} />,
+    },
+    {
+      title: 'Actions',
+      kind: 'actions',
+      cell: ({ name, repository, path, blocked }) =>
+        !blocked && (
+          <Link href={fileHref(repository, path)} title={`View ${name}`}>
+            View
+          </Link>
+        ),
     },
   ]
   // The main file comes first. Files of a SNAPSHOT stay in the order of their builds.

@@ -5,7 +5,7 @@ import { Snippets } from '../../components/code.tsx'
 import { Badge } from '../../components/feedback.tsx'
 import { Card, Facts } from '../../components/page.tsx'
 import { Time } from '../../components/time.tsx'
-import { href } from '../../location.ts'
+import { href, useQueryParameter } from '../../location.ts'
 import { artifactHref, coordinatesHref } from '../links.ts'
 import { BlockedBadge } from '../marks.tsx'
 import { dependencySnippets } from './dependency-snippets.ts'
@@ -96,6 +96,7 @@ function Deployments({ deployments }: { readonly deployments: readonly Deploymen
 }
 
 function NewestVersions({ shown: { artifact } }: Props) {
+  const [repository] = useQueryParameter('repository')
   const all = <Link href={`${artifactHref(artifact)}?tab=versions`}>All {artifact.total}</Link>
   return (
     <Card title="Versions" actions={artifact.total > artifact.versions.length && all}>
@@ -103,7 +104,7 @@ function NewestVersions({ shown: { artifact } }: Props) {
         {artifact.versions.map(({ version, timeMs, blocked }) => (
           <li key={version}>
             <span>
-              <Link href={artifactHref(artifact, version)}>{version}</Link>{' '}
+              <Link href={artifactHref(artifact, version, repository)}>{version}</Link>{' '}
               <BlockedBadge blocked={blocked} />
             </span>
             <span class="faint">

@@ -6,7 +6,7 @@ import type {
   PomDetails,
   VersionDetails,
 } from '../../../api-types/catalog.ts'
-import { problemOf } from '../../api/api-error.ts'
+import { attempt, problemOf } from '../../api/api-error.ts'
 import { callRepository } from '../../api/client.ts'
 
 /** An artifact with one of its versions: the one that the URL names, or else the latest. */
@@ -23,9 +23,11 @@ export type ShownArtifact = {
 /** The overview lists so many versions. */
 const NEWEST_VERSIONS = 5
 
+/** Loads the `named` version, or else the latest in `repository`, which is empty for all. */
 export async function loadArtifact(
   name: string,
   named: string,
+  repository: string,
   signal: AbortSignal,
 ): Promise<ShownArtifact> {
   const loading = callRepository<typeof getArtifact>(
@@ -33,7 +35,16 @@ export async function loadArtifact(
     { artifact: name, limit: NEWEST_VERSIONS },
     signal,
   )
-  const input = { artifact: name, version: named || (await loading).latest }
+  const latest = async () => {
+    if (repository === '') return (await loading).latest
+    const request = { artifact: name, repository, limit: 1 }
+    const [browsed, all] = await Promise.all([
+      attempt(callRepository<typeof getArtifact>('artifact', request, signal)),
+      loading,
+    ])
+    return (browsed.ok ? browsed.value : all).latest
+  }
+  const input = { artifact: name, version: named || (await latest()) }
   const [artifact, version, pom] = await Promise.all([
     loading,
     callRepository<typeof getVersion>('version', input, signal),

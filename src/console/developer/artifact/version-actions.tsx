@@ -1,18 +1,21 @@
-/** Delete and Promote on the page of an artifact, for those who have the rights. */
+/** Refresh, Promote and Delete on the page of an artifact, for those who have the rights. */
 import { useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
 import type { VersionDetails } from '../../../api-types/catalog.ts'
 import type { Infer } from '../../../api-types/endpoint.ts'
-import type { deleteArtifacts, promote } from '../../../api-types/lifecycle.ts'
+import type { promote } from '../../../api-types/lifecycle.ts'
+import type { refreshArtifact } from '../../../api-types/repositories.ts'
 import { callRepository } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { Button } from '../../components/button.tsx'
 import { Dialog, DialogButton } from '../../components/dialog.tsx'
 import { Loaded, Notice } from '../../components/feedback.tsx'
-import { Checkbox, Form, type FormValues, Select } from '../../components/form.tsx'
+import { Checkbox, Form, Select } from '../../components/form.tsx'
 import { toast } from '../../components/toast.tsx'
 import { showBytes, showCount } from '../../format.ts'
+import { useQueryParameter } from '../../location.ts'
+import { DeleteButton, type DeleteScope } from '../delete-button.tsx'
 import { artifactHref, browseHref } from '../links.ts'
 import { useRepositories } from '../repositories.tsx'
 import type { ShownArtifact } from './shown-artifact.ts'
@@ -20,7 +23,7 @@ import type { ShownArtifact } from './shown-artifact.ts'
 type ActionsProps = { readonly shown: ShownArtifact; readonly onChange: () => void }
 
 export function VersionActions({ shown, onChange }: ActionsProps) {
-  const { may } = useSession()
+  const { may, maySomewhere } = useSession()
   const { value: repositories = [] } = useRepositories()
   const [isPromoting, setPromoting] = useState(false)
   const { version } = shown
@@ -29,11 +32,15 @@ export function VersionActions({ shown, onChange }: ActionsProps) {
   const holders = hosted.filter((name) => version.repositories.includes(name))
   const allowed = (action: 'deploy' | 'delete') => (repository: string) =>
     may(action, { repository, groupId, artifactId })
-  const deletable = holders.filter(allowed('delete'))
+  const deletable = version.repositories.filter(allowed('delete'))
+  const isFetched = repositories.some(
+    ({ name, type }) => type === 'proxy' && shown.artifact.repositories.includes(name),
+  )
   const targets = hosted.filter((name) => !holders.includes(name)).filter(allowed('deploy'))
   const isRelease = !version.version.endsWith('-SNAPSHOT')
   return (
     <>
+      {isFetched && maySomewhere('deploy') && <RefreshButton artifact={shown.name} />}
       {isRelease && holders.length > 0 && targets.length > 0 && (
         <Button onClick={() => setPromoting(true)}>Promote</Button>
       )}
@@ -46,44 +53,52 @@ export function VersionActions({ shown, onChange }: ActionsProps) {
           onClose={() => setPromoting(false)}
         />
       )}
-      {deletable.length > 0 && (
-        <DeleteButton shown={shown} repositories={deletable} onChange={onChange} />
-      )}
+      <DeleteVersion shown={shown} repositories={deletable} onChange={onChange} />
     </>
   )
 }
 
 type DeleteProps = ActionsProps & { readonly repositories: readonly string[] }
 
-function DeleteButton({ shown, repositories, onChange }: DeleteProps) {
+function DeleteVersion({ shown, repositories, onChange }: DeleteProps) {
   const [, navigate] = useLocation()
-  const { artifact, version, isOneVersion } = shown
+  const { name, artifact, version, isOneVersion } = shown
   const target = coordinatesOf(version)
-  const remove = async ({ text }: FormValues) => {
-    const input = { target, repository: text('repository') }
-    const deleted = await callRepository<typeof deleteArtifacts>('delete', input)
-    const place = deleted.purgedFiles === 0 ? 'is in the trash' : 'is deleted for good'
-    toast(`${target} of ${deleted.repository} ${place}.`)
+  const leave = (scope: DeleteScope, repository: string) => {
     const isGone = version.repositories.length === 1
-    if (isGone && artifact.total === 1) navigate(browseHref(''))
+    if (scope.target === name || (isGone && artifact.total === 1))
+      navigate(browseHref('', repository))
     else if (isGone && isOneVersion) navigate(artifactHref(artifact))
     else onChange()
   }
+  const running = artifact.deployments.map((it) => `${it.name} (${it.version})`)
   return (
-    <DialogButton
-      text="Delete"
-      title={`Delete ${version.artifactId} ${version.version}?`}
-      submit="Delete"
-      isDangerous
-      onSubmit={remove}
+    <DeleteButton
+      title={version.artifactId}
+      repositories={repositories}
+      onDeleted={leave}
+      scopes={[
+        { label: `Version ${version.version}`, target },
+        { label: `Release ${version.version} with its modules`, target, modules: true },
+        { label: 'All versions', target: name },
+      ]}
     >
-      <p>Builds that need this version fail from then on. It can be restored from the trash.</p>
-      {version.deployments.length > 0 && (
-        <Notice tone="bad">
-          It runs in {version.deployments.map((it) => it.name).join(', ')}.
-        </Notice>
-      )}
-      <Select name="repository" label="From the repository" options={repositories} />
+      {running.length > 0 && <Notice tone="bad">It runs in {running.join(', ')}.</Notice>}
+    </DeleteButton>
+  )
+}
+
+function RefreshButton({ artifact }: { readonly artifact: string }) {
+  const refresh = async () => {
+    await callRepository<typeof refreshArtifact>('refresh', { artifact })
+    toast(`The next build checks the upstreams for ${artifact}.`)
+  }
+  return (
+    <DialogButton text="Refresh" title={`Refresh ${artifact}?`} submit="Refresh" onSubmit={refresh}>
+      <p>
+        The next build checks the upstreams for new versions and missing files. Run Maven with{' '}
+        <code>-U</code>. To fetch a stored file again, delete its copy.
+      </p>
     </DialogButton>
   )
 }
@@ -98,7 +113,8 @@ type PromoteProps = {
 
 /** Shows what a dry run answers for the choices that are made. */
 function PromoteDialog({ version, sources, targets, onChange, onClose }: PromoteProps) {
-  const [from, setFrom] = useState(sources[0] ?? '')
+  const [browsed] = useQueryParameter('repository')
+  const [from, setFrom] = useState(sources.find((name) => name === browsed) ?? sources[0] ?? '')
   const [to, setTo] = useState(targets.find((name) => name === 'releases') ?? targets[0] ?? '')
   const [modules, setModules] = useState(version.packaging === 'pom')
   const input = { artifact: coordinatesOf(version), from, to, modules }

@@ -1,16 +1,16 @@
 import type { ArtifactDetails } from '../../../api-types/catalog.ts'
 import { request } from '../../api/client.ts'
-import { loadSession } from '../../api/session.ts'
+import { loadSession, useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { CopyButton } from '../../components/code.tsx'
 import { Loaded } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
-import { NODE_URL } from '../../location.ts'
 import { artifactHref } from '../links.ts'
 
 /** The image with the latest version, and the Markdown that shows it. */
 export function VersionBadge({ artifact }: { readonly artifact: ArtifactDetails }) {
   const { badgePath, groupId, artifactId, latest } = artifact
+  const { publicUrl } = useSession()
   const badge = useLoad(
     async (signal) => {
       // An image cannot send the token itself.
@@ -25,7 +25,7 @@ export function VersionBadge({ artifact }: { readonly artifact: ArtifactDetails 
   )
   // An `artifact-repo` up to 0.3.0 does not say beforehand whether there is a badge.
   if (badge.isPending || badge.problem?.status === 404) return null
-  const markdown = `[![Latest version](<${NODE_URL}/${badgePath}>)](<${NODE_URL}/console${artifactHref(artifact)}>)`
+  const markdown = `[![Latest version](<${publicUrl}/${badgePath}>)](<${publicUrl}/console${artifactHref(artifact)}>)`
   return (
     <Card
       title="Badge for a README"

@@ -8,12 +8,14 @@ import { Card } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import { showBytes } from '../../format.ts'
+import { useQueryParameter } from '../../location.ts'
 import { artifactHref } from '../links.ts'
 import { BlockedBadge } from '../marks.tsx'
 import type { ShownArtifact } from './shown-artifact.ts'
 
 /** All versions in Maven's order, the highest first. */
 export function Versions({ shown: { name, artifact } }: { readonly shown: ShownArtifact }) {
+  const [repository] = useQueryParameter('repository')
   const listing = usePages(
     (after, signal) =>
       callRepository<typeof getArtifact>('artifact', { artifact: name, after }, signal),
@@ -26,7 +28,7 @@ export function Versions({ shown: { name, artifact } }: { readonly shown: ShownA
           <Card>
             <Table
               label="Versions"
-              columns={columnsOf(artifact)}
+              columns={columnsOf(artifact, repository)}
               rows={pages.flatMap(({ versions }) => versions)}
               keyOf={({ version }) => version}
               rowsMax={Infinity}
@@ -39,15 +41,20 @@ export function Versions({ shown: { name, artifact } }: { readonly shown: ShownA
   )
 }
 
-function columnsOf(artifact: ArtifactDetails): readonly Column<VersionSummary>[] {
+function columnsOf(
+  artifact: ArtifactDetails,
+  repository: string,
+): readonly Column<VersionSummary>[] {
   const running = new Set(artifact.deployments.map(({ version }) => version))
   return [
     {
       title: 'Version',
-      cell: ({ version, blocked }) => (
+      cell: ({ version, blocked, upstream }) => (
         <span class="row">
-          <Link href={artifactHref(artifact, version)}>{version}</Link>
-          {version === artifact.latest && <Badge tone="good">latest</Badge>}
+          <Link href={artifactHref(artifact, version, repository)}>{version}</Link>
+          {version === artifact.latest && upstream === undefined && (
+            <Badge tone="good">latest</Badge>
+          )}
           {running.has(version) && <Badge tone="info">running</Badge>}
           <BlockedBadge blocked={blocked} />
         </span>

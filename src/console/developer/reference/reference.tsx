@@ -1,12 +1,13 @@
 import { useState } from 'preact/hooks'
 import { request } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
 import { useLoad } from '../../api/use-load.ts'
 import { CodeBlock } from '../../components/code.tsx'
 import { DownloadLink } from '../../components/download-link.tsx'
 import { Badge, Empty, Loaded, type Tone } from '../../components/feedback.tsx'
 import { Icon } from '../../components/icon.tsx'
 import { Card, Facts, Page } from '../../components/page.tsx'
-import { NODE_URL, useQueryParameter } from '../../location.ts'
+import { useQueryParameter } from '../../location.ts'
 import {
   type Content,
   curlOf,
@@ -115,7 +116,7 @@ function Description({ operation, document }: EntryProps) {
           Parameters: listed.length === 0 ? undefined : listed,
         }}
       />
-      <CodeBlock text={curlOf(operation, NODE_URL)} label="the command" />
+      <CodeBlock text={curlOf(operation, useSession().publicUrl)} label="the command" />
       <div class="columns">
         {requestBody && <Body title="Request" content={requestBody.content} document={document} />}
         {answers.map(([status, { description, content }]) => (

@@ -3,6 +3,7 @@ import { REFUSABLE } from '../../../api-types/repository-settings.ts'
 import type { dropStage, publishStage, ShownStage, StageChecks } from '../../../api-types/stages.ts'
 import { ConfirmButton } from '../../admin/components/confirm-button.tsx'
 import { callRepository } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
 import { Button } from '../../components/button.tsx'
 import { CodeBlock } from '../../components/code.tsx'
 import { DialogButton } from '../../components/dialog.tsx'
@@ -12,8 +13,8 @@ import { Card, Facts, Page } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import { toast } from '../../components/toast.tsx'
+import { announceWarnings, WarningList } from '../../components/warning-list.tsx'
 import { showBytes, showCount } from '../../format.ts'
-import { NODE_URL } from '../../location.ts'
 import type { PageProps } from '../../page-route.ts'
 import { StageState, useStage } from './shown-stage.tsx'
 
@@ -65,6 +66,7 @@ function Actions({ stage, checks, isChecked, onDone }: ActionsProps) {
   const { id, repository, artifacts, faults } = stage
   const publish = async () => {
     const done = await callRepository<typeof publishStage>('publish-stage', { id, ...checks })
+    announceWarnings(done.warnings)
     toast(`Published ${showCount(done.artifacts.length, 'module')} in ${repository}.`)
     onDone()
   }
@@ -87,12 +89,14 @@ function Actions({ stage, checks, isChecked, onDone }: ActionsProps) {
         onSubmit={publish}
       >
         <p>Builds can use the release at once, and it never changes again.</p>
+        <WarningList warnings={stage.warnings} />
       </DialogButton>
     </>
   )
 }
 
 function Overview({ stage }: StageProps) {
+  const { publicUrl } = useSession()
   const isOpen = stage.state === 'open'
   const facts = {
     Repository: stage.repository,
@@ -109,7 +113,7 @@ function Overview({ stage }: StageProps) {
       {isOpen && (
         <>
           <p class="faint">Builds deploy to this URL, and tests resolve from it.</p>
-          <CodeBlock text={NODE_URL + stage.path} label="the URL of the stage" />
+          <CodeBlock text={publicUrl + stage.path} label="the URL of the stage" />
         </>
       )}
     </Card>
@@ -159,7 +163,11 @@ function Results({ stage: { faults, warnings } }: StageProps) {
   return (
     <>
       {faults.length === 0 ? (
-        <Notice tone="good">It has no faults.</Notice>
+        <Notice tone={warnings.length === 0 ? 'good' : 'neutral'}>
+          {warnings.length === 0
+            ? 'It has no faults.'
+            : 'It can be published, but read the warnings first.'}
+        </Notice>
       ) : (
         <Notice tone="bad">
           <strong>It has {showCount(faults.length, 'fault')}:</strong>

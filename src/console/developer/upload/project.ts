@@ -1,88 +1,90 @@
 /** Finds out which version of which artifact some files are, to fill in the form. */
+import { type Gav, POM_BYTES_MAX, parsePom } from '../../../maven/model/index.ts'
+import { DESCRIPTOR, embeddedProjects } from '../../../safeguards/upload/embedded-projects.ts'
+import {
+  chooseProject,
+  type EmbeddedProject,
+  splitFileName,
+} from '../../../safeguards/upload/project-choice.ts'
+import { ARCHIVE } from '../../../safeguards/upload/version-checks.ts'
 import { readFileName } from './file-name.ts'
 import { zipEntries } from './zip-entries.ts'
 
-export type Project = {
-  readonly groupId: string
-  readonly artifactId: string
-  readonly version: string
+/** A file with the Maven projects that it describes. */
+export type Described = {
+  readonly name: string
+  readonly isPom: boolean
+  readonly projects: readonly EmbeddedProject[]
 }
 
 export type Guess = {
-  readonly project: Project
-  /** The POM that Maven has packed into the jar, if it says the same. */
-  readonly embeddedPom?: Blob | undefined
+  readonly project: Gav
+  /** The POM among the files, or else the archive that has Maven descriptors. */
+  readonly source?: Described
+  /** Why the coordinates inside the archive are not proposed. */
+  readonly doubt?: string
 }
 
-/** From a POM among the files, else from the first jar that knows, else from a name. */
+/** Proposes the coordinates that `aether deploy` would use, or else those in a file's name. */
 export async function guessProject(files: readonly File[]): Promise<Guess> {
-  const pom = files.find(({ name }) => readFileName(name).extension === 'pom')
-  const project = pom && (await projectOfPom(pom))
-  if (project) return { project }
-  for (const file of files) {
-    const guess = await guessFromJar(file)
-    if (guess !== undefined) return guess
+  const described = await Promise.all(files.map(describeFile))
+  const source =
+    described.find(({ isPom }) => isPom) ?? described.find(({ projects }) => projects.length > 0)
+  const { artifactId, version } = readFileName(source?.name ?? files[0]?.name ?? '')
+  const named = { groupId: '', artifactId, version }
+  if (source === undefined) return { project: named }
+  const stated = { pom: source.isPom ? source.name : undefined }
+  const chosen = chooseProject(splitFileName(source.name).stem, source.projects, stated)
+  if (!chosen.ok) return { project: named, source, doubt: chosen.error.message }
+  const found = chosen.value ?? named
+  const project = {
+    groupId: found.groupId,
+    artifactId: found.artifactId,
+    version: found.version ?? version,
   }
-  const { artifactId, version } = readFileName(files[0]?.name ?? '')
-  return { project: { groupId: '', artifactId, version } }
+  return { project, source }
 }
 
-export function isSameProject(a: Project, b: Project | undefined): boolean {
-  return a.groupId === b?.groupId && a.artifactId === b.artifactId && a.version === b.version
-}
-
-async function guessFromJar(jar: File): Promise<Guess | undefined> {
-  const entries = await zipEntries(jar, /^META-INF\/maven\/[^/]+\/[^/]+\/pom\.(?:properties|xml)$/)
-  const candidates = entries.filter(({ name }) => name.endsWith('.properties'))
-  // A shaded jar has the files of its dependencies too.
-  const { artifactId: named } = readFileName(jar.name)
-  const own =
-    candidates.length === 1
-      ? candidates[0]
-      : candidates.find(({ name }) => name.split('/')[3] === named)
-  const text = await (await own?.read())?.text()
-  if (own === undefined || text === undefined) return undefined
-  const project = projectFrom((key) => new RegExp(`^${key}\\s*=(.*)`, 'm').exec(text)?.[1])
-  const pomName = own.name.replace(/properties$/, 'xml')
-  const pom = await entries.find(({ name }) => name === pomName)?.read()
-  const isUsable = pom !== undefined && isSameProject(project, await projectOfPom(pom))
-  return { project, embeddedPom: isUsable ? pom : undefined }
-}
-
-/** Far more than any POM has; a larger file is something else with a wrong name. */
-const POM_BYTES_MAX = 4 * 1_024 ** 2
-
-async function projectOfPom(pom: Blob): Promise<Project | undefined> {
-  if (pom.size > POM_BYTES_MAX) return undefined
-  const bytes = new Uint8Array(await pom.arrayBuffer())
-  // Coordinates are ASCII, which all other encodings of POMs agree on.
-  const encoding = bytes[0] === 0xff ? 'utf-16le' : bytes[0] === 0xfe ? 'utf-16be' : 'utf-8'
-  const xml = parseXml(new TextDecoder(encoding).decode(bytes).trim())
-  const textAt = (selector: string) => xml.querySelector(selector)?.textContent
-  const project = projectFrom(
-    (key) => textAt(`:root > ${key}`) ?? textAt(`:root > parent > ${key}`),
+/** Returns the described project that has the ids in the form. */
+export function ownProject(
+  source: Described | undefined,
+  { groupId, artifactId }: Gav,
+): EmbeddedProject | undefined {
+  // A POM's id is empty if it is made of properties.
+  return source?.projects.find(
+    (it) => (it.groupId || groupId) === groupId && (it.artifactId || artifactId) === artifactId,
   )
-  return project.artifactId === '' ? undefined : project
 }
 
-/** A value with a placeholder, such as a revision that the build sets, is left to the user. */
-function projectFrom(find: (key: keyof Project) => string | undefined): Project {
-  const known = (key: keyof Project) =>
-    find(key)
-      ?.trim()
-      .replace(/^.*\$\{.*$/s, '') ?? ''
-  return { groupId: known('groupId'), artifactId: known('artifactId'), version: known('version') }
+async function describeFile(file: File): Promise<Described> {
+  const { name } = file
+  if (readFileName(name).extension !== 'pom') {
+    return { name, isPom: false, projects: ARCHIVE.test(name) ? await projectsIn(file) : [] }
+  }
+  const pom = await bytesOf(file.slice(0, POM_BYTES_MAX + 1))
+  const facts = parsePom(pom)
+  if (!facts.ok) throw new Error(`${name} is not a POM: ${facts.error.detail}`)
+  const { groupId = '', artifactId = '', version } = facts.value
+  return { name, isPom: true, projects: [{ groupId, artifactId, version, pom }] }
 }
 
-type Policy = { createHTML(text: string): string }
-type TrustedTypes = { createPolicy(name: string, rules: Policy): Policy }
+async function projectsIn(jar: File): Promise<readonly EmbeddedProject[]> {
+  const entries = await zipEntries(jar, DESCRIPTOR)
+  if (entries === undefined)
+    throw new Error(`${jar.name} is not a jar: it cannot be read as a ZIP archive.`)
+  const files = entries.map(({ name, read }) => ({
+    name,
+    read: async () => {
+      const content = await read()
+      if (content === undefined) throw new Error(`${jar.name} is damaged: ${name} cannot be read.`)
+      return bytesOf(content)
+    },
+  }))
+  const projects = await embeddedProjects(files)
+  if (!projects.ok) throw new Error(`${jar.name} ${projects.error}`)
+  return projects.value
+}
 
-/** The security policy wants text vouched for, though a parsed document is never shown or run. */
-const AS_IT_IS: Policy = { createHTML: (text) => text }
-const XML_POLICY =
-  (window as { trustedTypes?: TrustedTypes }).trustedTypes?.createPolicy('xml', AS_IT_IS) ??
-  AS_IT_IS
-
-function parseXml(text: string): Document {
-  return new DOMParser().parseFromString(XML_POLICY.createHTML(text), 'application/xml')
+async function bytesOf(blob: Blob): Promise<Uint8Array> {
+  return new Uint8Array(await blob.arrayBuffer())
 }

@@ -1,4 +1,4 @@
-import type { Project } from './project.ts'
+import type { Gav } from '../../../maven/model/index.ts'
 
 /** A file, and what it is within its version. */
 export type Asset = {
@@ -16,7 +16,7 @@ export function isPom({ classifier, extension }: Omit<Asset, 'content'>): boolea
  * that a version which is not allowed is refused before the files are sent.
  */
 export function uploadForm(
-  project: Project,
+  project: Gav,
   assets: readonly Asset[],
   generatesPom: boolean,
 ): FormData {

@@ -1,12 +1,13 @@
 import { useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
+import { type Gav, isSnapshot } from '../../../maven/model/index.ts'
 import { ApiError } from '../../api/api-error.ts'
 import { sendForm } from '../../api/send-form.ts'
 import { useSession } from '../../api/session.ts'
 import { useAction } from '../../api/use-action.ts'
 import type { Loading } from '../../api/use-load.ts'
 import { Button } from '../../components/button.tsx'
-import { ProblemNotice } from '../../components/feedback.tsx'
+import { Notice, ProblemNotice } from '../../components/feedback.tsx'
 import { Checkbox, Field, Form, type FormValues, Select } from '../../components/form.tsx'
 import { Card, Page } from '../../components/page.tsx'
 import { type Column, Table } from '../../components/table.tsx'
@@ -17,7 +18,8 @@ import { artifactHref } from '../links.ts'
 import { useRepositories, type VisibleRepository } from '../repositories.tsx'
 import { DropZone } from './drop-zone.tsx'
 import { readFileName } from './file-name.ts'
-import { type Guess, guessProject, isSameProject, type Project } from './project.ts'
+import { type Described, type Guess, guessProject, ownProject } from './project.ts'
+import { reviewUpload } from './review.ts'
 import { type Asset, isPom, uploadForm } from './upload-form.ts'
 
 /** A file with what the user has corrected of it. */
@@ -29,7 +31,7 @@ export function Upload() {
   const [chosen, setChosen] = useState<readonly Chosen[]>([])
   const repositories = useRepositories()
   const [guess, setGuess] = useState<Guess>()
-  const [typed, setTyped] = useState<Partial<Project>>({})
+  const [typed, setTyped] = useState<Partial<Gav>>({})
   const choose = useAction(async (next: readonly Chosen[]) => {
     setGuess(await guessProject(next.map(({ file }) => file)))
     setChosen(next)
@@ -65,11 +67,17 @@ export function Upload() {
             />
           </Card>
           <Card>
+            {guess?.doubt && (
+              <Notice tone="warning">
+                <strong>Enter the coordinates yourself:</strong> {guess.doubt}. A fat jar must not
+                be stored as a library that it contains.
+              </Notice>
+            )}
             <Target
               project={project}
               repositories={repositories}
               rows={rows}
-              embeddedPom={isSameProject(project, guess?.project) ? guess?.embeddedPom : undefined}
+              source={guess?.source}
               onChange={(change) => setTyped({ ...typed, ...change })}
             />
           </Card>
@@ -120,15 +128,15 @@ function columnsOf(
 }
 
 type TargetProps = {
-  readonly project: Project
+  readonly project: Gav
   readonly repositories: Loading<readonly VisibleRepository[]>
   readonly rows: readonly Row[]
-  readonly embeddedPom: Blob | undefined
-  readonly onChange: (change: Partial<Project>) => void
+  readonly source: Described | undefined
+  readonly onChange: (change: Partial<Gav>) => void
 }
 
 /** Where the files go, and the button that sends them. */
-function Target({ project, repositories, rows, embeddedPom, onChange }: TargetProps) {
+function Target({ project, repositories, rows, source, onChange }: TargetProps) {
   const [, navigate] = useLocation()
   const { maySomewhere } = useSession()
   const [picked, pick] = useState<string>()
@@ -136,8 +144,18 @@ function Target({ project, repositories, rows, embeddedPom, onChange }: TargetPr
   const writable = (repositories.value ?? [])
     .filter(({ name, type }) => type === 'hosted' && maySomewhere('deploy', { repository: name }))
     .map(({ name }) => name)
-  const usual = project.version.endsWith('SNAPSHOT') ? 'snapshots' : 'releases'
+  const usual = isSnapshot(project.version) ? 'snapshots' : 'releases'
 
+  const pom = ownProject(source, project)?.pom
+  const embeddedPom = pom && new Blob([Uint8Array.from(pom)])
+  const review = ({ text, isChecked }: FormValues) =>
+    reviewUpload({
+      gav: project,
+      repository: text('repository'),
+      assets: rows,
+      source,
+      addsPom: isChecked('pom'),
+    })
   const send = async (values: FormValues) => {
     const addsPom = values.isChecked('pom')
     const added =
@@ -150,7 +168,7 @@ function Target({ project, repositories, rows, embeddedPom, onChange }: TargetPr
     toast(`Stored ${showCount(rows.length, 'file')} in ${repository}`)
     navigate(artifactHref(project, project.version))
   }
-  const field = (label: string, key: keyof Project, placeholder: string) => (
+  const field = (label: string, key: keyof Gav, placeholder: string) => (
     <Field
       label={label}
       name={key}
@@ -161,7 +179,7 @@ function Target({ project, repositories, rows, embeddedPom, onChange }: TargetPr
     />
   )
   return (
-    <Form submit="Upload" onSubmit={send}>
+    <Form submit="Upload" review={review} onSubmit={send}>
       <div class="fields">
         {field('Group', 'groupId', 'com.acme')}
         {field('Artifact', 'artifactId', 'my-app')}

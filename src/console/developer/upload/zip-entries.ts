@@ -8,14 +8,17 @@ type ZippedFile = {
   readonly read: () => Promise<Blob | undefined>
 }
 
-/** Enough for some 150,000 entries. */
-const DIRECTORY_BYTES_MAX = 16 * 1_024 ** 2
+/** Enough for some 600,000 entries, more than the largest fat jars have. */
+export const DIRECTORY_BYTES_MAX = 64 * 1_024 ** 2
 const CONTENT_BYTES_MAX = 4 * 1_024 ** 2
 
-/** The entries whose names match. None for anything that is no ZIP archive. */
-export async function zipEntries(archive: Blob, pattern: RegExp): Promise<ZippedFile[]> {
+/** The entries whose names match. Undefined for anything that is no ZIP archive. */
+export async function zipEntries(
+  archive: Blob,
+  pattern: RegExp,
+): Promise<ZippedFile[] | undefined> {
   const entries = await readDirectory(zipSourceOf(archive), { bytesMax: DIRECTORY_BYTES_MAX })
-  if (!entries.ok) return []
+  if (!entries.ok) return undefined
   return entries.value
     .filter(([name]) => pattern.test(name))
     .map(([name, entry]) => ({

@@ -1,0 +1,171 @@
+/** What administrators do with any user, local or of an identity provider. */
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import type { revokeToken, Token } from '../../../api-types/tokens.ts'
+import type {
+  disableUser,
+  enableUser,
+  removeUser,
+  revokeUserToken,
+  User,
+  unlockUser,
+} from '../../../api-types/users.ts'
+import { showCount } from '../../../base/text.ts'
+import { remainingTokensWarning } from '../../../safeguards/credentials.ts'
+import type { AccessChange } from '../../../safeguards/lockout.ts'
+import { attempt } from '../../api/api-error.ts'
+import { call } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
+import { useAction } from '../../api/use-action.ts'
+import { Button } from '../../components/button.tsx'
+import { Dialog, DialogButton } from '../../components/dialog.tsx'
+import { Empty, ProblemNotice } from '../../components/feedback.tsx'
+import { Checkbox, type FormValues } from '../../components/form.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { Time } from '../../components/time.tsx'
+import { announceWarnings, WarningList } from '../../components/warning-list.tsx'
+import { ConfirmButton } from '../components/confirm-button.tsx'
+import { useLockoutReview } from './lockout.ts'
+import { RoleSummary } from './rights-fields.tsx'
+
+type UserProps = { readonly user: User; readonly onChange: () => void }
+
+type EndAccessProps = {
+  readonly verb: string
+  readonly user: User
+  readonly change?: AccessChange
+  readonly perform: () => Promise<unknown>
+  /** The consequences. */
+  readonly children: ComponentChildren
+}
+
+/** Ends a user's access, and offers to revoke the cluster tokens that would outlive it. */
+export function EndAccessButton({ verb, user, change, perform, children }: EndAccessProps) {
+  const reviewLockout = useLockoutReview()
+
+  const review = async (values: FormValues) => {
+    const revocations = values
+      .all('revoke')
+      .map((name) => ({ kind: 'revoke-token', name }) as const)
+    const changes = change === undefined ? revocations : [change, ...revocations]
+    return (await Promise.all(changes.map(reviewLockout))).flat()
+  }
+  const submit = async (values: FormValues) => {
+    const failures: string[] = []
+    for (const name of values.all('revoke')) {
+      const revoked = await attempt(
+        call<typeof revokeToken>('DELETE', '/tokens/{name}', { params: { name } }),
+      )
+      if (!revoked.ok) failures.push(`The token ${name} was not revoked. ${revoked.error.message}`)
+    }
+    announceWarnings(failures)
+    await perform()
+  }
+  const label = `${verb} user ${user.name}`
+  return (
+    <DialogButton
+      text={verb}
+      kind="quiet"
+      label={label}
+      title={`${label}?`}
+      submit={verb}
+      isDangerous
+      review={review}
+      onSubmit={submit}
+    >
+      <p>{children}</p>
+      <WarningList warnings={[remainingTokensWarning(user)]} />
+      {user.clusterTokens?.map(({ name }) => (
+        <Checkbox key={name} name="revoke" value={name} label={`Revoke ${name} too`} />
+      ))}
+    </DialogButton>
+  )
+}
+
+export function UserActions({ user, onChange }: UserProps) {
+  const { name, isLocal, disabledMs, lockedUntilMs } = user
+  const isSelf = useSession().name === `user:${name}`
+  const options = { params: { name } }
+  const unlock = useAction(() =>
+    call<typeof unlockUser>('POST', '/users/{name}/unlock', options).then(onChange),
+  )
+  const enable = useAction(() =>
+    call<typeof enableUser>('POST', '/users/{name}/enable', options).then(onChange),
+  )
+  const disable = () =>
+    call<typeof disableUser>('POST', '/users/{name}/disable', options).then(onChange)
+  const remove = () => call<typeof removeUser>('DELETE', '/users/{name}', options).then(onChange)
+  return (
+    <>
+      {lockedUntilMs !== undefined && (
+        <Button kind="quiet" label={`Unlock user ${name}`} onClick={unlock.run}>
+          Unlock
+        </Button>
+      )}
+      {disabledMs !== undefined && (
+        <Button kind="quiet" label={`Enable user ${name}`} onClick={enable.run}>
+          Enable
+        </Button>
+      )}
+      {disabledMs === undefined && !isSelf && (
+        <EndAccessButton verb="Disable" user={user} perform={disable}>
+          They cannot sign in or use their personal tokens until you enable them again.
+        </EndAccessButton>
+      )}
+      <EndAccessButton
+        verb="Remove"
+        user={user}
+        change={{ kind: 'remove-user', name }}
+        perform={remove}
+      >
+        Their personal tokens end and their grants are removed.{' '}
+        {!isLocal && 'They can sign in again for as long as the identity provider accepts them.'}
+      </EndAccessButton>
+      <ProblemNotice problem={unlock.problem ?? enable.problem} />
+    </>
+  )
+}
+
+/** The number of a user's personal tokens, which opens their list. */
+export function UserTokens({ user, onChange }: UserProps) {
+  const [isOpen, setOpen] = useState(false)
+  const count = showCount(user.tokens.length, 'token')
+  const title = `Tokens of ${user.name}`
+  const revoke = (token: string) =>
+    call<typeof revokeUserToken>('DELETE', '/users/{name}/tokens/{token}', {
+      params: { name: user.name, token },
+    }).then(onChange)
+  const columns: readonly Column<Token>[] = [
+    { title: 'Name', cell: ({ name }) => name },
+    { title: 'Role', cell: (token) => (token.isLogin ? 'sign-in' : <RoleSummary of={token} />) },
+    { title: 'Last used', cell: ({ lastUsedMs }) => <Time ms={lastUsedMs} /> },
+    {
+      title: 'Actions',
+      kind: 'actions',
+      cell: ({ name }) => (
+        <ConfirmButton verb="Revoke" subject={`token ${name}`} onConfirm={() => revoke(name)}>
+          Whatever uses it is rejected from now on.
+        </ConfirmButton>
+      ),
+    },
+  ]
+  return (
+    <>
+      <Button kind="link" label={`${count} of ${user.name}`} onClick={() => setOpen(true)}>
+        {count}
+      </Button>
+      {isOpen && (
+        <Dialog title={title} isWide onClose={() => setOpen(false)}>
+          <Table
+            label={title}
+            columns={columns}
+            rows={user.tokens}
+            keyOf={({ name }) => name}
+            empty={<Empty title="No personal tokens" />}
+            isStacked
+          />
+        </Dialog>
+      )}
+    </>
+  )
+}

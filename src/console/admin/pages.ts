@@ -1,0 +1,15 @@
+/** These pages load together: one bundle compresses much better than one for each page. */
+
+export { AccessPage } from './access/access-page.tsx'
+export { ApplicationPage } from './applications/application-page.tsx'
+export { ApplicationsPage } from './applications/applications-page.tsx'
+export { AuditPage } from './audit/audit-page.tsx'
+export { BackupsPage } from './backups-page.tsx'
+export { BlocksPage } from './blocks-page.tsx'
+export { ClusterPage } from './cluster/cluster-page.tsx'
+export { NextSteps } from './home/next-steps.tsx'
+export { RepositoriesPage } from './repositories/repositories-page.tsx'
+export { RepositoryPage } from './repositories/repository-page.tsx'
+export { ServicePage } from './services/service-page.tsx'
+export { ServicesPage } from './services/services-page.tsx'
+export { TrashPage } from './trash-page.tsx'

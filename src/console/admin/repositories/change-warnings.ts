@@ -1,0 +1,42 @@
+import { describeRefusal, firstOf } from '../../../api-types/advisories-text.ts'
+import type { previewRefusal } from '../../../api-types/advisory-methods.ts'
+import type { listGrants } from '../../../api-types/grants.ts'
+import type { listRepositories, Repository } from '../../../api-types/repositories.ts'
+import { unreadMembers } from '../../../safeguards/unread-members.ts'
+import { attempt } from '../../api/api-error.ts'
+import { call, callRepository } from '../../api/client.ts'
+
+/** Runs a change that may add members to a group, and warns of readers who would not get them. */
+export async function withMemberWarnings<Changed extends Repository>(
+  group: string,
+  change: () => Promise<Changed>,
+) {
+  const list = () => attempt(callRepository<typeof listRepositories>('list-repositories', {}))
+  const before = await list()
+  const changed = await change()
+  const [after, granted] = await Promise.all([
+    list(),
+    attempt(call<typeof listGrants>('GET', '/grants')),
+  ])
+  const warnings = [...(changed.warnings ?? [])]
+  if (before.ok && after.ok && granted.ok) {
+    const lists = { before: before.value.repositories, after: after.value.repositories }
+    warnings.push(...unreadMembers(group, lists, granted.value.grants))
+  }
+  return { changed, warnings }
+}
+
+/** Warns if refusing these severities would break builds of the last days. */
+export async function refusalWarning(
+  repository: string,
+  severities: unknown,
+): Promise<string | undefined> {
+  if (!Array.isArray(severities)) return undefined
+  const input = { repository, refuse: severities }
+  const preview = await attempt(callRepository<typeof previewRefusal>('preview-refusal', input))
+  if (!preview.ok) return `it is unknown which builds this breaks. ${preview.error.message}`
+  const { totalVersions, versions, days } = preview.value
+  if (totalVersions === 0) return undefined
+  const examples = firstOf(versions.map(({ component }) => component))
+  return `${describeRefusal(repository, totalVersions, days)}: ${examples}`
+}

@@ -1,0 +1,34 @@
+import type { AdminProgress } from '../../slice/index.ts'
+import { toast } from '../components/toast.tsx'
+import { showNumber } from '../format.ts'
+import { ApiError, NO_ANSWER, type Problem } from './api-error.ts'
+
+type Line = {
+  readonly progress?: AdminProgress
+  readonly problem?: Problem
+  readonly result?: unknown
+}
+
+export const JSON_LINES = 'application/x-ndjson'
+
+/** Reads a JSON response. A long call sends lines instead, whose progress is shown meanwhile. */
+export async function readResult(response: Response): Promise<unknown> {
+  if (response.headers.get('Content-Type') !== JSON_LINES || response.body === null) {
+    const text = await response.text()
+    return text === '' ? undefined : JSON.parse(text)
+  }
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader()
+  let rest = ''
+  for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
+    const lines = (rest + piece.value).split('\n')
+    rest = lines.pop() ?? ''
+    for (const line of lines.filter(Boolean)) {
+      const { progress, problem, result }: Line = JSON.parse(line)
+      if (problem !== undefined) throw new ApiError(problem)
+      if (progress === undefined) return result
+      const counts = [progress.done ?? [], progress.total ?? []].flat().map(showNumber)
+      toast(`${progress.message}… ${counts.join(' of ')}`)
+    }
+  }
+  throw new ApiError(NO_ANSWER)
+}

@@ -1,0 +1,72 @@
+import { useState } from 'preact/hooks'
+import { Link } from 'wouter-preact'
+import type { addGrant, Grant, requireTokens } from '../../api-types/grants.ts'
+import { describePermission } from '../../slice/principal.ts'
+import { call } from '../api/client.ts'
+import { useSession } from '../api/session.ts'
+import { DialogButton } from './dialog.tsx'
+import { Badge } from './feedback.tsx'
+import { splitRemedy } from './remedy.ts'
+
+type AdviceProps = { readonly text: string; readonly onDone?: (() => void) | undefined }
+
+/** A message of the node or of a safeguard, with a button in place of its command if possible. */
+export function Advice({ text: message, onDone }: AdviceProps) {
+  const isAdministrator = useSession().may('administer')
+  const { text, remedy } = splitRemedy(message)
+  const isForReaders = remedy?.kind === 'page' && remedy.href === '/findings/gaps'
+  if (remedy === undefined || !(isAdministrator || isForReaders))
+    return <div class="advice">{message}</div>
+  return (
+    <div class="advice">
+      {text && <span>{text}</span>}
+      {remedy.kind === 'page' && (
+        <Link class="button" href={remedy.href}>
+          {remedy.label}
+        </Link>
+      )}
+      {remedy.kind === 'grant' && <GrantButton grant={remedy.grant} />}
+      {remedy.kind === 'require-tokens' && <RequireSignInButton onDone={onDone} />}
+    </div>
+  )
+}
+
+function GrantButton({ grant }: { readonly grant: Grant }) {
+  const [isDone, setDone] = useState(false)
+  const add = () =>
+    call<typeof addGrant>('POST', '/grants', { body: grant }).then(() => setDone(true))
+  if (isDone) return <Badge tone="good">granted</Badge>
+  return (
+    <DialogButton
+      text="Grant read access"
+      title={`Let ${grant.subject} ${describePermission(grant)}?`}
+      submit="Grant"
+      onSubmit={add}
+    />
+  )
+}
+
+export function RequireSignInButton({ onDone }: Pick<AdviceProps, 'onDone'>) {
+  const [isDone, setDone] = useState(false)
+  const submit = async () => {
+    await call<typeof requireTokens>('PUT', '/access/tokens-required', {
+      body: { isRequired: true },
+    })
+    setDone(true)
+    onDone?.()
+  }
+  if (isDone) return <Badge tone="good">sign-in is now required</Badge>
+  return (
+    <DialogButton
+      text="Require sign-in"
+      title="Require sign-in?"
+      submit="Require sign-in"
+      onSubmit={submit}
+    >
+      <p>
+        From now on, builds and scripts need a token, also on the server's own machine. Grants to
+        anonymous still apply.
+      </p>
+    </DialogButton>
+  )
+}

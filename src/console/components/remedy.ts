@@ -1,0 +1,45 @@
+/** Finds the console's equivalent of the command with which a message ends. Pure. */
+import type { Grant } from '../../api-types/grants.ts'
+
+export type Remedy =
+  | { readonly kind: 'page'; readonly label: string; readonly href: string }
+  | { readonly kind: 'grant'; readonly grant: Grant }
+  | { readonly kind: 'require-tokens' }
+
+const PAGES: readonly (readonly [command: RegExp, label: string, href: string])[] = [
+  [/^advisories gaps/, 'Show the gaps', '/findings/gaps'],
+  [/^advisories update/, 'Load advisories', '/findings'],
+  [/^backup create/, 'Open Backups', '/backups'],
+  [/^token (?:create|list|revoke)(?!.*--personal)/, 'Open Tokens', '/access/tokens'],
+  [/^user (?:add|list|reset|remove)/, 'Open Users', '/access/users'],
+  [/^access list/, 'Open Grants', '/access/grants'],
+  [
+    /^repo (?:status|set \S+ --(?:quota|storage-bytes-max|url) )/,
+    'Open Repositories',
+    '/repositories',
+  ],
+  [/^cluster status\.?$/, 'Open Cluster', '/cluster'],
+  [/^infra list/, 'Open Services', '/services'],
+]
+
+/** Splits a message into its text and its remedy. Without a remedy the text stays whole. */
+export function splitRemedy(message: string): { readonly text: string; readonly remedy?: Remedy } {
+  const [, before = '', command = ''] = /^(?:(.*?): )??aether (.*)$/.exec(message) ?? []
+  const remedy = remedyFor(command)
+  if (remedy === undefined) return { text: message }
+  return { text: before === '' || before === 'for each' ? '' : `${before}:`, remedy }
+}
+
+function remedyFor(command: string): Remedy | undefined {
+  if (command === 'access require-tokens') return { kind: 'require-tokens' }
+  const [, subject, repository] =
+    /^grant ([\w:.@+-]+) read(?: --repository ([\w-]+))?\.?$/.exec(command) ?? []
+  if (subject !== undefined)
+    return { kind: 'grant', grant: { subject, action: 'read', repository } }
+  const [, group, artifact] = /^claim share ([\w.-]+):([\w.-]+) /.exec(command) ?? []
+  if (artifact !== undefined) {
+    return { kind: 'page', label: 'Share it', href: `/artifacts/${group}/${artifact}?tab=versions` }
+  }
+  const page = PAGES.find(([pattern]) => pattern.test(command))
+  return page && { kind: 'page', label: page[1], href: page[2] }
+}

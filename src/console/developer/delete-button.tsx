@@ -1,0 +1,152 @@
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import { Link } from 'wouter-preact'
+import type { Infer } from '../../api-types/endpoint.ts'
+import type { deleteArtifacts } from '../../api-types/lifecycle.ts'
+import { TRASH_DAYS } from '../../api-types/trash-retention.ts'
+import { showBytes } from '../../base/quantity.ts'
+import { showCount } from '../../base/text.ts'
+import { callRepository } from '../api/client.ts'
+import { useLoad } from '../api/use-load.ts'
+import { Button } from '../components/button.tsx'
+import { Dialog } from '../components/dialog.tsx'
+import { Loaded, Notice } from '../components/feedback.tsx'
+import { Form, Select } from '../components/form.tsx'
+import { toast } from '../components/toast.tsx'
+import { WarningList } from '../components/warning-list.tsx'
+import { showNumber } from '../format.ts'
+import { useQueryParameter } from '../location.ts'
+import { coordinatesHref } from './links.ts'
+import { useRepositories } from './repositories.tsx'
+
+export type DeleteScope = {
+  readonly label: string
+  readonly target: string
+  readonly modules?: true
+}
+
+type DeleteProps = {
+  readonly title: string
+  /** The narrowest comes first. */
+  readonly scopes: readonly [DeleteScope, ...DeleteScope[]]
+  /** The repositories that have it, and in which the user may delete. */
+  readonly repositories: readonly string[]
+  readonly onDeleted: (scope: DeleteScope, repository: string) => void
+  readonly children?: ComponentChildren
+}
+
+export function DeleteButton(props: DeleteProps) {
+  const [isOpen, setOpen] = useState(false)
+  if (props.repositories.length === 0) return null
+  return (
+    <>
+      <Button onClick={() => setOpen(true)}>Delete</Button>
+      {isOpen && <DeleteDialog {...props} onClose={() => setOpen(false)} />}
+    </>
+  )
+}
+
+/** Never guesses among several repositories, and deletes only what a dry run has shown. */
+function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
+  const { title, scopes, repositories, onDeleted, onClose, children } = props
+  const [browsed] = useQueryParameter('repository')
+  const obvious = repositories.find((name) =>
+    browsed === '' ? repositories.length === 1 : name === browsed,
+  )
+  const [repository, setRepository] = useState(obvious ?? '')
+  const [label, setLabel] = useState(scopes[0].label)
+  const scope = scopes.find((it) => it.label === label) ?? scopes[0]
+  const input = { target: scope.target, modules: scope.modules, repository }
+  const preview = useLoad(
+    async (signal) => {
+      if (repository === '') return undefined
+      return callRepository<typeof deleteArtifacts>('delete', { ...input, dryRun: true }, signal)
+    },
+    [input],
+  )
+  const remove = async () => {
+    const { purgedFiles } = await callRepository<typeof deleteArtifacts>('delete', input)
+    toast(
+      `${scope.target} of ${repository} is ${purgedFiles === 0 ? 'in the trash' : 'deleted permanently'}.`,
+    )
+    onClose()
+    onDeleted(scope, repository)
+  }
+  // An artifact-repo before 0.6.0 rejects dry runs, but can still delete the narrowest scope.
+  const hasNoDryRun = preview.problem?.detail.includes('dryRun') === true && scope === scopes[0]
+  return (
+    <Dialog title={`Delete ${title}?`} onClose={onClose}>
+      <Form
+        submit="Delete"
+        isDangerous
+        isDisabled={preview.value === undefined && !hasNoDryRun}
+        onSubmit={remove}
+        onCancel={onClose}
+      >
+        {children}
+        <Select
+          name="repository"
+          label="From the repository"
+          options={[{ value: '', label: 'Choose…' }, ...repositories]}
+          value={repository}
+          onChange={setRepository}
+        />
+        {scopes.length > 1 && (
+          <Select
+            name="scope"
+            label="What to delete"
+            options={scopes.map((it) => it.label)}
+            value={label}
+            onChange={setLabel}
+          />
+        )}
+        {repository === '' && <p>It is in {repositories.join(' and ')}: choose one.</p>}
+        {repository !== '' && !hasNoDryRun && (
+          <Loaded from={preview}>{(planned) => planned && <Preview planned={planned} />}</Loaded>
+        )}
+      </Form>
+    </Dialog>
+  )
+}
+
+function Preview({ planned }: { readonly planned: Infer<typeof deleteArtifacts.output> }) {
+  const {
+    repository,
+    files,
+    bytes,
+    remainingParent,
+    preview: { listed, total } = { listed: [], total: 0 },
+  } = planned
+  const isProxy = useRepositories().value?.some(
+    ({ name, type }) => name === repository && type === 'proxy',
+  )
+  return (
+    <>
+      <p role="status">
+        This moves{' '}
+        <strong>
+          {showCount(files, 'file')} ({showBytes(bytes)})
+        </strong>{' '}
+        of {repository} to the trash for {TRASH_DAYS} days.{' '}
+        {isProxy
+          ? 'The next build fetches them again, if the upstream still has them.'
+          : 'Builds that need them fail.'}
+      </p>
+      <WarningList warnings={planned.warnings} />
+      {remainingParent && (
+        <Notice>
+          Its parent stays. To delete the whole release, open{' '}
+          <Link href={coordinatesHref(remainingParent, repository)}>{remainingParent}</Link>.
+        </Notice>
+      )}
+      <ul class="pairs" aria-label="What is deleted">
+        {listed.map((name) => (
+          <li key={name}>
+            <code>{name}</code>
+          </li>
+        ))}
+        {total > listed.length && <li>and {showNumber(total - listed.length)} more</li>}
+      </ul>
+    </>
+  )
+}

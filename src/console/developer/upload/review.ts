@@ -1,0 +1,81 @@
+import type { explainArtifact } from '../../../api-types/repositories.ts'
+import { ok } from '../../../base/result.ts'
+import { artifactPath, formatGav, type Gav } from '../../../maven/model/index.ts'
+import { type NewPom, pomWarning, type ReadFile } from '../../../safeguards/upload/pom-check.ts'
+import {
+  missingMainFile,
+  missingPomWarning,
+  misspeltSnapshotWarning,
+  requiredExtension,
+  shadowingWarning,
+  versionMismatch,
+} from '../../../safeguards/upload/version-checks.ts'
+import { attempt } from '../../api/api-error.ts'
+import { callRepository, request } from '../../api/client.ts'
+import type { Warnings } from '../../components/form.tsx'
+import { filePath } from '../links.ts'
+import { type Described, ownProject } from './project.ts'
+import { type Asset, isPom } from './upload-form.ts'
+
+type PlannedUpload = {
+  readonly gav: Gav
+  readonly repository: string
+  readonly assets: readonly Asset[]
+  readonly source: Described | undefined
+  readonly addsPom: boolean
+}
+
+/** Runs the checks of `aether deploy`. Returns its warnings, and throws where it would reject. */
+export async function reviewUpload(upload: PlannedUpload): Promise<Warnings> {
+  const { gav, repository, assets, addsPom } = upload
+  const pom = await checkedPom(upload)
+  const ofPom = pom && (await pomWarning(pom, readFile))
+  const hasPom = addsPom || assets.some(isPom) || (await isStored(repository, gav, 'pom'))
+  // Not everyone who may deploy may read `public`.
+  const origin = await attempt(
+    callRepository<typeof explainArtifact>('explain', { artifact: formatGav(gav) }),
+  )
+  return [
+    misspeltSnapshotWarning(gav.version),
+    origin.ok ? shadowingWarning(origin.value) : undefined,
+    ofPom && `${ofPom.message} Upload what it needs first, or add a POM that stands alone.`,
+    hasPom ? undefined : missingPomWarning(gav),
+  ]
+}
+
+/** Returns the POM that would be stored, unless it is generated. Throws if it does not match. */
+async function checkedPom({
+  gav,
+  repository,
+  assets,
+  source,
+  addsPom,
+}: PlannedUpload): Promise<NewPom | undefined> {
+  const project = ownProject(source, gav)
+  if (source?.isPom && project === undefined) {
+    throw new Error(`${source.name} describes another artifact than the form names.`)
+  }
+  if (source === undefined || project === undefined) return undefined
+  const mismatch = versionMismatch(project, gav.version, source.isPom ? 'the POM' : 'the jar')
+  if (mismatch !== undefined)
+    throw new Error(`Not uploaded: ${mismatch}. Add a POM with that version.`)
+  if (project.pom === undefined || !(source.isPom || addsPom)) return undefined
+  const required = assets.every(isPom) ? requiredExtension(project.pom) : undefined
+  if (required !== undefined && !(await isStored(repository, gav, required))) {
+    throw new Error(`${missingMainFile(source.name, required, repository)}. Add that file.`)
+  }
+  return { file: source.name, gav, bytes: project.pom, repository }
+}
+
+const readFile: ReadFile = async (repository, path) => {
+  const read = await attempt(request(filePath(repository, path)).then((it) => it.arrayBuffer()))
+  if (read.ok) return ok(new Uint8Array(read.value))
+  return read.error.statusCode === 404 ? ok(undefined) : read
+}
+
+/** Leaves other errors than "not found" to the upload, whose response explains them. */
+async function isStored(repository: string, gav: Gav, extension: string): Promise<boolean> {
+  const path = filePath(repository, artifactPath({ ...gav, extension }))
+  const found = await attempt(request(path, { method: 'HEAD' }))
+  return found.ok || found.error.statusCode !== 404
+}

@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest'
+import { splitRemedy } from '../../src/console/components/remedy.ts'
+
+test.each([
+  ['aether access require-tokens', '', { kind: 'require-tokens' }],
+  [
+    'group:qa may not: aether grant group:qa read --repository new',
+    'group:qa may not:',
+    { grant: { subject: 'group:qa', action: 'read', repository: 'new' } },
+  ],
+  ['for each: aether repo set <name> --quota <size>', '', { href: '/repositories' }],
+  [
+    'or else: aether claim share org.lib:lib --with central',
+    'or else:',
+    { href: '/artifacts/org.lib/lib?tab=versions' },
+  ],
+])('offers a button for "%s"', (message, text, remedy) => {
+  expect(splitRemedy(message)).toMatchObject({ text, remedy })
+})
+
+test.each([
+  'no command at all',
+  'set tls_key, then: aether cluster rolling-restart',
+  'aether grant group:qa read --group com.acme',
+  'See your tokens: aether token list --personal',
+])('keeps "%s" as text', (text) => {
+  expect(splitRemedy(text)).toEqual({ text })
+})
