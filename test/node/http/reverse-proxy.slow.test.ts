@@ -67,6 +67,15 @@ test('an open loopback node says so, until one command closes it permanently', a
   }
   expect(await visitor.deploy('com.acme:lib:1')).toBe(201)
 
+  // nginx has replaced the Host, so only the browser can tell that the page is the console.
+  const closeFrom = (site) =>
+    admin.at(visitor.url).send('PUT', '/api/v1/access/tokens-required', '{"isRequired":true}', {
+      'Content-Type': 'application/json',
+      Origin: visitor.url,
+      'Sec-Fetch-Site': site,
+    })
+  expect((await closeFrom('same-site')).status).toBe(403)
+  expect((await closeFrom('same-origin')).status).toBe(200)
   await admin.ok('access require-tokens')
   expect(await visitor.deploy('com.acme:lib:2')).toBe(401)
   expect((await admin.run('user add bob')).stderr).not.toContain('require-tokens')
