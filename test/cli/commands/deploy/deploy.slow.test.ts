@@ -28,6 +28,7 @@ test('deploys a jar with its own POM and checksums, and the metadata last', asyn
   expect(server.summary()).toEqual([
     'HEAD app-1.0.jar',
     'HEAD app-1.0.pom',
+    'GET source',
     ...['PUT app-1.0.jar', 'PUT app-1.0.jar.sha1', 'PUT app-1.0.jar.sha256'],
     ...['PUT app-1.0.pom', 'PUT app-1.0.pom.sha1', 'PUT app-1.0.pom.sha256'],
     'PUT maven-metadata.xml',
