@@ -27,12 +27,12 @@ if (missing !== undefined) console.log(`skipped: ${missing}, so no build runs du
 describe.skipIf(missing !== undefined && !isRequired).each([
   { version: '0.4.0', unpack: unpackReleased040Program, tags: [] },
   { version: '0.5.0', unpack: unpackReleased050Program, tags: ['ci'] },
-])('builds during an upgrade from $version', ({ unpack, tags }) => {
+])('builds during an upgrade from $version', ({ version, unpack, tags }) => {
   const releasedLauncher = () => join(unpack(temporaryDirectory()), 'bin/aether.mjs')
 
   test('deploy and resolve on one node', BUILDS, async () => {
     const { server, admin } = await startCompany('', { launcher: releasedLauncher() })
-    const build = await setUpBuilds(admin)
+    const build = await setUpBuilds(admin, version)
     await build(server.url, server.url)
     await server.terminate()
     const { url } = (await startCompany('', { data: server.data, port: await freePort() })).server
@@ -63,7 +63,7 @@ describe.skipIf(missing !== undefined && !isRequired).each([
       await node.start()
       await node.ready(READY_MS)
     }
-    const build = await setUpBuilds(admin)
+    const build = await setUpBuilds(admin, version)
     await build(n1.origin, n2.origin)
     await upgrade(n1)
     await build(n1.origin, n2.origin)
@@ -84,12 +84,12 @@ async function upgradeRepository(admin: Actor) {
  * or the reverse. Each build has an empty cache, and needs all that was deployed and fetched before
  * it, and a new library of the upstream.
  */
-async function setUpBuilds(admin: Actor) {
+async function setUpBuilds(admin: Actor, version: string) {
   const upstream = await Upstream.start()
   onTestFinished(() => upstream.close())
   const maven = new Maven(temporaryDirectory(), admin.url)
   succeeded(await maven.fetchPlugins())
-  await expect.poll(async () => (await admin.run('infra list')).stdout).toContain('0.5.0')
+  await expect.poll(async () => (await admin.run('infra list')).stdout).toContain(version)
   await admin.ok('repo add staging --type hosted')
   await admin.ok('repo set public --members releases,snapshots')
   await admin.ok(`repo add vendor --url ${upstream.url}`)
