@@ -165,6 +165,8 @@ export const EXAMPLES: readonly string[] = [
   'aether blueprint promote shop',
   'aether blueprint rollback shop',
   'aether blueprint delete shop',
+  'aether blueprint data shop',
+  'aether blueprint delete-data shop.store.2',
   'aether logs shop --follow',
   'aether logs shop worker --since 30m',
   'aether secret set shop-db',
