@@ -106,8 +106,7 @@ export class Caches {
 
   /** Empties the caches of a blueprint, deletes their journals, and forgets their settings. */
   purge(blueprint: string): void {
-    const { opened } = this.registry
-    for (const name of opened.keys()) if (spaceOf(name) === blueprint) opened.delete(name)
+    this.registry.forget(blueprint)
     for (const cache of this.list().filter(({ name }) => spaceOf(name) === blueprint)) {
       cache.uses = []
       this.configure(cache, PLAIN)
@@ -117,6 +116,9 @@ export class Caches {
 
   /** Takes the blueprints from the node. The options of a newly stable revision take effect. */
   declare(...blueprints: Parameters<SettingsRegistry['declare']>): void {
+    for (const { name, engine } of this.#all.values()) {
+      if (engine.count > 0) this.registry.noteEntries(name)
+    }
     for (const name of this.registry.declare(...blueprints)) this.#saveSettings(name)
   }
 

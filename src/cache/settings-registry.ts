@@ -50,6 +50,21 @@ export class SettingsRegistry {
   /** By blueprint; undefined until the node has said which there are. */
   #declared: ReadonlyMap<string, DeclaredCaches> | undefined
   #revisions: ReadonlyMap<string, CacheRevisions | undefined> = new Map()
+  /** Caches that a stable revision has filled. Calls to the service do so without opening them. */
+  readonly #filled = new Set<string>()
+
+  /** Notes that a cache has entries. Call it before `declare`. */
+  noteEntries(cache: string): void {
+    const isOnTrial = this.#revisions.get(spaceOf(cache))?.trial !== undefined
+    if (!isOnTrial) this.#filled.add(wholeCacheOf(cache))
+  }
+
+  /** Forgets how the caches of a blueprint were used. */
+  forget(blueprint: string): void {
+    for (const known of [this.opened, this.#filled]) {
+      for (const cache of known.keys()) if (spaceOf(cache) === blueprint) known.delete(cache)
+    }
+  }
 
   /** Takes the blueprints, and returns the caches whose `Opened` has changed by that. */
   declare(
@@ -136,6 +151,7 @@ export class SettingsRegistry {
   /** Checks that the stable revision cannot have used the cache. */
   #isNew(cache: string): boolean {
     if (isDatabase(cache) || this.openedOf(cache) !== undefined) return false
+    if (this.#filled.has(wholeCacheOf(cache))) return false
     const { caches = {} } = this.#revisions.get(spaceOf(cache))?.stable ?? {}
     return Object.keys(tableOf(cache, caches)).length === 0
   }

@@ -1,6 +1,7 @@
 /** Which options a cache has while a revision is on trial. */
 import { expect, test } from 'vitest'
 import { sha256Hex } from '../../src/base/hash.ts'
+import { Caches } from '../../src/cache/caches.ts'
 import { SettingsRegistry } from '../../src/cache/settings-registry.ts'
 
 const revision = (jars, caches = {}) => ({ digests: jars.map((jar) => sha256Hex(jar)), caches })
@@ -50,4 +51,15 @@ test('slices that share a cache can change its options together, but not alone',
   run(stable, revision(['web:2', 'job:2']))
   expect(open('prices', 'web:2', { entriesMax: 5 })).toBeUndefined()
   expect(open('prices', 'job:2', { entriesMax: 5 })).toBeUndefined()
+})
+
+test('a cache that was filled without being opened keeps its options during a trial', () => {
+  const caches = new Caches({ bytesMax: 2 ** 24, nowMs: 1, seed: [1, 2] })
+  const stable = revision(['web:1'])
+  caches.declare({ shop: {} }, { shop: { stable } })
+  const key = { bytes: Buffer.from('book'), start: 0, end: 4 }
+  caches.open('shop/prices').put(key, key, 0, 0)
+  const trial = revision(['web:2'], { prices: { entriesMax: 1 } })
+  caches.declare({ shop: {} }, { shop: { stable, trial } })
+  expect(caches.registry.settingsOf('shop/prices')).toEqual({ eviction: 'lru' })
 })
