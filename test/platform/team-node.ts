@@ -14,7 +14,7 @@ export class TeamNode {
   server
   router
 
-  async start() {
+  async start(launcher) {
     const { directory } = this
     // Slices run as users of their own if those can reach the data directory.
     chmodSync(directory, 0o755)
@@ -29,6 +29,7 @@ export class TeamNode {
     this.server = await startServer({
       data: join(directory, 'data'),
       cwd: directory,
+      launcher,
       port: await freePort(),
     })
   }

@@ -129,6 +129,15 @@ describe('a call to a service', { tags: ['ci'], shuffle: false }, () => {
     expect(await receive(0)).toEqual([])
   })
 
+  test('is not needed for Kafka, whose login is in the variables that Quarkus reads', async () => {
+    const env = await node.call('shop/probe env')
+    expect(env).toMatchObject({
+      KAFKA_SECURITY_PROTOCOL: 'SASL_PLAINTEXT',
+      KAFKA_SASL_MECHANISM: 'PLAIN',
+      KAFKA_SASL_JAAS_CONFIG: expect.stringContaining(`"shop" password="${env.MESSAGING_TOKEN}";`),
+    })
+  })
+
   test('replays a stream with messages that are not JSON', async () => {
     await node.ok('messaging send shop/events plain')
     const messages = await shop('messaging', 'read', { stream: 'events', from: 0 })
