@@ -37,6 +37,7 @@ export const beginBackup = endpoint({
     origin: z.string(),
     aetherVersion: z.string(),
     nowMs: z.optional(z.number()),
+    excluded: z.optional(z.array(z.string())),
   }),
 })
 

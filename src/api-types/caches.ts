@@ -32,6 +32,15 @@ export const listCaches = adminSpec({
   aliases: [{ method: 'GET', path: '/caches' }],
 })
 
+export const listPersistentCaches = adminSpec({
+  name: 'persistent',
+  description: 'Name the persistent caches, which backups leave out',
+  right: 'administer',
+  readOnly: true,
+  input: z.object({}),
+  output: z.object({ items: z.array(z.string()) }),
+})
+
 export const getCache = adminSpec({
   name: 'stats',
   description: 'Show how a cache is used',

@@ -49,6 +49,8 @@ const Contents = z.object({
   unreadableBlobs: z.array(Sha256).readonly(),
   /** Small files and other records that were damaged there, so that the backup lacks them. */
   unreadableRecords: z.array(z.string()).readonly().default([]),
+  /** The persistent caches and data directories that it leaves out. Absent up to 0.5.0. */
+  excluded: z.array(z.string()).readonly().optional(),
   /** The control state, encrypted, in Base64. */
   control: z.base64(),
 })

@@ -93,7 +93,7 @@ export async function createBackup(options: CreateOptions): Promise<Created> {
 async function write(
   directory: BackupDirectory,
   lock: DirectoryLock,
-  { lease, origin, aetherVersion, createdMs, control }: Beginning,
+  { lease, origin, aetherVersion, createdMs, control, excluded }: Beginning,
   options: CreateOptions,
 ): Promise<Created> {
   const { source, keyFile, keep } = options
@@ -132,6 +132,7 @@ async function write(
     origin,
     keyId: key.id,
     ...copied,
+    excluded,
     control: key.encrypt(control, copied),
   }
   const backup = await directory.writeBackup(contents)

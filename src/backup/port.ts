@@ -30,6 +30,8 @@ export type BackupStart = {
    * servers up to 0.3.0.
    */
   readonly nowMs?: number | undefined
+  /** As in `Contents`. */
+  readonly excluded?: readonly string[] | undefined
 }
 
 export type PageQuery = {

@@ -20,6 +20,7 @@ import type { HttpServer } from './http/server.ts'
 import { localUrl } from './local-url.ts'
 import { serveContexts } from './service-contexts.ts'
 import { bundledServices, compareVersions, outdatedService } from './services/bundled.ts'
+import { listLocalData } from './services/local-data.ts'
 import type { NodeServices } from './services/node-services.ts'
 import { platformCall, ServiceAdmin } from './services/service-admin.ts'
 import { serviceTokens } from './services/service-tokens.ts'
@@ -53,6 +54,8 @@ export type Applications = {
   readonly calls: PlatformCalls
   /** All services with their admin methods, those inside the node first. */
   adminServices(): readonly AdminService[]
+  /** Describes the data of applications and services that backups leave out. */
+  readonly localData: () => Promise<readonly string[]>
   /** Ends the connections of instances and services. They reconnect to the next process. */
   disconnect(): Promise<void>
   /** `cluster.failed`. A node that has lost its membership has ended all its processes by then. */
@@ -126,6 +129,7 @@ export function createApplications(
       })),
       ...admin.services(),
     ],
+    localData: () => listLocalData(platform, connections),
     clusterFailed: cluster.failed.then(async (cause) => {
       if (cause instanceof AetherError && ['membership-lost', 'drained'].includes(cause.code)) {
         // A service without a lease would otherwise run for good, and keep its ports.

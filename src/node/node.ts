@@ -191,7 +191,8 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   const notReady = (): string | undefined => reasonNotReady(http, cluster, slices, bringUp)
   const isReady = () => notReady() === undefined
   const vitals = vitalSigns(cluster, config, isReady)
-  const backups = backupsOf(parts, options)
+  const backupParts: BackupParts = backupPartsOf(cluster, () => applications.localData())
+  const backups = backupsOf(backupParts, parts, options)
   const node = {
     http,
     authenticator,
@@ -252,7 +253,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   })
   authenticator.doubtWhile(() => bringUp.isOutdated || cluster.unavailableReason() !== undefined)
   const api: ApiParts = {
-    ...backupPartsOf(cluster),
+    ...backupParts,
     isReady,
     map: cluster.map,
     members: cluster.members,
@@ -330,15 +331,26 @@ function failureOf(ready: Promise<unknown>, url: string, options: NodeOptions): 
   })
 }
 
-function backupPartsOf({ control, transfer, deletionClock, isKnownByAll }: Cluster): BackupParts {
-  return { control, transfer, deletionClock, isKnownByAll, version: VERSION, newRequestId }
+function backupPartsOf(
+  { control, transfer, deletionClock, isKnownByAll }: Cluster,
+  localData: BackupParts['localData'],
+): BackupParts {
+  return {
+    control,
+    transfer,
+    deletionClock,
+    isKnownByAll,
+    version: VERSION,
+    newRequestId,
+    localData,
+  }
 }
 
 function backupsOf(
+  parts: BackupParts,
   { cluster, metrics: { registry }, auditor }: NodeParts,
   { config, logger: log }: NodeOptions,
 ): NodeBackups {
-  const parts = backupPartsOf(cluster)
   const { jobs } = cluster
   return new NodeBackups({ parts, schedule: config.backup, jobs, registry, audit: auditor, log })
 }

@@ -12,6 +12,7 @@ export {
   testRoute,
 } from './routes/route-list.ts'
 export { isLeader } from './scheduler/leader.ts'
+export { descriptorOf } from './services/descriptors.ts'
 export { setMinVersion } from './services/min-version.ts'
 export { taken, takenBack } from './services/service-change.ts'
 export type { ServiceHost, ServiceSetup } from './services/service-host.ts'

@@ -1,4 +1,10 @@
-import { clearCache, getCache, listCaches, purgeCaches } from '../../api-types/caches.ts'
+import {
+  clearCache,
+  getCache,
+  listCaches,
+  listPersistentCaches,
+  purgeCaches,
+} from '../../api-types/caches.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type AdminMethod, type AdminRefusal, defineAdminMethod } from '../../slice/index.ts'
 import type { CacheList, Found } from './administration.ts'
@@ -18,6 +24,17 @@ export function adminMethods(current: () => CacheAdministration | undefined): Ad
       const administration = current()
       if (administration === undefined) return STARTING
       return ok({ ...(await administration.list()), memory: administration.memory })
+    }),
+
+    defineAdminMethod(listPersistentCaches, async () => {
+      const listed = await current()?.list()
+      if (listed === undefined) return STARTING
+      const persistent = listed.caches.filter(({ settings }) => settings['engine'] === 'persistent')
+      const items = [
+        ...persistent.map(({ name }) => `the persistent cache ${name}`),
+        ...listed.silent.map((node) => `any persistent caches on ${node}, which did not respond`),
+      ]
+      return ok({ items })
     }),
 
     defineAdminMethod(getCache, async ({ name }) => (await current()?.stats(name)) ?? STARTING),

@@ -11,6 +11,7 @@ export type BackupParts = Pick<
   'control' | 'transfer' | 'deletionClock' | 'isKnownByAll'
 > & {
   readonly version: string
+  readonly localData: () => Promise<readonly string[]>
   readonly newRequestId: () => RequestId
 }
 

@@ -43,8 +43,9 @@ export class ClusterSource implements BackupSource {
       )
     }
     const origin = await this.#origin()
+    const excluded = await this.#parts.localData()
     const lease = unwrap(await transfer.pause.acquire())
-    return { lease, origin, aetherVersion: version, nowMs: deletionClock.stampMs() }
+    return { lease, origin, aetherVersion: version, nowMs: deletionClock.stampMs(), excluded }
   }
 
   async renew(lease: string): Promise<boolean> {

@@ -67,6 +67,8 @@ const File = z.strictObject({
    * The service's working directory outlives the process. It is neither replicated nor in backups.
    */
   dataDirectory: z._default(z.boolean(), false),
+  /** An admin method whose `items` describe the contents of that directory on all nodes. */
+  dataMethod: z.optional(z.string()),
   /**
    * With `replace` the old version ends first. With `overlap` both share their sockets until the
    * new one is healthy, which excludes fixed listeners, a data directory and a placement.
@@ -178,8 +180,10 @@ function faultsIn(descriptor: ServiceDescriptor): readonly Fault[] {
   if (onDelete.directory !== undefined && !descriptor.dataDirectory) {
     faults.push([['on_delete', 'directory'], 'needs data_directory = true'])
   }
-  if (onDelete.method !== undefined && admin.every(({ name }) => name !== onDelete.method)) {
-    faults.push([['on_delete', 'method'], 'must be the name of one of its admin methods'])
+  const methods = { 'on_delete.method': onDelete.method, data_method: descriptor.dataMethod }
+  for (const [path, method] of Object.entries(methods)) {
+    if (method === undefined || admin.some(({ name }) => name === method)) continue
+    faults.push([path.split('.'), 'must be the name of one of its admin methods'])
   }
   return faults
 }

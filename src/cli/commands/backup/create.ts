@@ -7,7 +7,7 @@ import { badUsage, refused } from '../../../client/failure.ts'
 import { requireOutsideStore } from '../../../node/backup/outside-store.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { sourceOf } from './client.ts'
-import { keyFileOf, runBackupCommand, unreadableLines } from './run.ts'
+import { excludedLines, keyFileOf, runBackupCommand, unreadableLines } from './run.ts'
 
 export type CreateFlags = { readonly key?: string; readonly keep?: number }
 
@@ -45,6 +45,7 @@ export async function create(given: string, flags: CreateFlags, session: Session
       unreadableBlobs,
       unreadableRecords,
       archivedCount,
+      excluded: created.backup.excluded,
     }
     const lines = describe(created, directory, keyFile)
     if (countUnreadable(created.backup) === 0) return ok({ data, text: lines.join('\n') })
@@ -63,6 +64,7 @@ function describe(created: Created, directory: string, keyFile: string): string[
     `Backup ${backup.id} is in ${directory}: ${size}.`,
     `Its secrets are encrypted with the ${isNewKey ? 'new ' : ''}key ${backup.keyId} in ${keyFile}.`,
     'Keep a copy of that file apart from the backup: they cannot be restored without it.',
+    ...excludedLines(backup),
   ]
   if (removed.length > 0) lines.push(`Removed: ${removed.join(', ')}.`)
   if (archivedCount > 0) {

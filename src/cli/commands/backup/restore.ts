@@ -19,6 +19,7 @@ import {
   archiveAdvice,
   chooseBackups,
   damageLines,
+  excludedLines,
   keyFileOf,
   runBackupCommand,
   unreadableLines,
@@ -42,7 +43,7 @@ export async function restore(
   }
   return runBackupCommand(given, session, async (directory, onProgress) => {
     const backup = await chooseBackup(directory, wanted)
-    const { id, createdMs, sizeBytes, unreadableBlobs, unreadableRecords } = backup
+    const { id, createdMs, sizeBytes, unreadableBlobs, unreadableRecords, excluded } = backup
     const control = flags.withoutKey ? [] : await decrypt(backup, keyFileOf(flags.key, session))
     const { damage, end } = await new BackupRestore({
       directory,
@@ -52,7 +53,16 @@ export async function restore(
       skipsDamaged: flags.skipDamaged === true,
       onProgress,
     }).run()
-    const data = { id, createdMs, sizeBytes, damage, unreadableBlobs, unreadableRecords, ...end }
+    const data = {
+      id,
+      createdMs,
+      sizeBytes,
+      damage,
+      unreadableBlobs,
+      unreadableRecords,
+      excluded,
+      ...end,
+    }
     if (end === undefined) {
       const failure = refused(
         `the restore is unfinished, since files of the backup ${id} cannot be read:`,
@@ -67,6 +77,7 @@ export async function restore(
     }
     const access = await restoredAccess(control, session.server)
     lines.push(...access.lines)
+    lines.push(...excludedLines(backup))
     if (flags.withoutKey) lines.push(WITHOUT_KEY)
     if (damage.length > 0) lines.push('Left out:', ...damageLines(damage))
     if (countUnreadable(backup) > 0) {

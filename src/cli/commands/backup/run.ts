@@ -2,7 +2,12 @@
 
 import { resolve } from 'node:path'
 import type { BackupDirectory, Damage } from '../../../backup/directory.driver.ts'
-import { backupFailure, type OnProgress, type Unreadable } from '../../../backup/index.ts'
+import {
+  type Backup,
+  backupFailure,
+  type OnProgress,
+  type Unreadable,
+} from '../../../backup/index.ts'
 import { openBackups } from '../../../backup/open.driver.ts'
 import { AetherError } from '../../../base/fault.ts'
 import { err } from '../../../base/result.ts'
@@ -82,6 +87,12 @@ export function archiveAdvice(damage: readonly Damage[]): string | undefined {
 export function unreadableLines({ unreadableBlobs, unreadableRecords }: Unreadable): string[] {
   const blobs = unreadableBlobs.map((digest) => `the file with the SHA-256 ${digest}`)
   return shortened([...unreadableRecords, ...blobs].map((name) => `  ${plain(name)}`))
+}
+
+export function excludedLines({ excluded }: Backup): string[] {
+  if (excluded === undefined) return ['Persistent caches and data directories are not in backups.']
+  if (excluded.length === 0) return []
+  return ['Not in this backup:', ...shortened(excluded.map((item) => `  ${plain(item)}`))]
 }
 
 function shortened(lines: readonly string[]): string[] {

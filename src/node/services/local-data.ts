@@ -1,0 +1,43 @@
+import * as z from 'zod/mini'
+import { descriptorOf } from '../../platform/index.ts'
+import type { Platform } from '../../platform/platform.driver.ts'
+import type { ServiceConnections } from '../../slice/context/server/connections.http.ts'
+import { platformCall } from './service-admin.ts'
+
+/** A service that hangs must not hold up a backup. */
+const LIST_MS = 15_000
+
+const Listed = z.object({ items: z.array(z.string()) })
+
+/** Describes the data that exists only on the nodes' own disks, which backups leave out. */
+export async function listLocalData(
+  platform: Platform,
+  connections: ServiceConnections,
+): Promise<readonly string[]> {
+  const directories = await platform.directories.list()
+  const ofSlices = directories.ok
+    ? directories.value.flatMap(({ id, node, state }) =>
+        state === 'deleting' ? [] : `the data directory of ${id} on ${node}`,
+      )
+    : ['any data directories of slices, which could not be listed']
+  const ofServices = [...platform.state.records.services].map(async ([name, { record }]) => {
+    const { dataDirectory, dataMethod } = descriptorOf(name, record.current)
+    if (!dataDirectory) return []
+    const canList = dataMethod !== undefined && platform.services.isRequired(name)
+    const items = canList ? await requestItems(connections, name, dataMethod) : undefined
+    return items ?? [`anything that the service ${name} keeps in its data directories`]
+  })
+  return [...ofSlices, ...(await Promise.all(ofServices)).flat()]
+}
+
+async function requestItems(
+  connections: ServiceConnections,
+  service: string,
+  method: string,
+): Promise<readonly string[] | undefined> {
+  const deadline = Promise.withResolvers<undefined>()
+  using _timer = setTimeout(() => deadline.resolve(undefined), LIST_MS)
+  const call = connections.callAdmin(service, method, {}, platformCall()).catch(() => undefined)
+  const result = await Promise.race([call, deadline.promise])
+  return result?.ok ? Listed.safeParse(result.value).data?.items : undefined
+}
