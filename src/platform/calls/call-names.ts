@@ -107,7 +107,7 @@ export class CallNames {
       : ok(found)
   }
 
-  /** Returns the service that a name such as `caching` or `shop/caching` refers to, if any. */
+  /** Returns the service that `<service>` or `<blueprint>/<service>` refers to, if any. */
   findService(name: string, from: string | undefined): Omit<ServiceCall, 'caller'> | undefined {
     const slashAt = name.indexOf('/')
     const service = name.slice(slashAt + 1)

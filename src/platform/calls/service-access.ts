@@ -6,7 +6,7 @@ import { revisionsInUse } from '../state/revisions.ts'
 
 export type ServiceCall = {
   readonly service: string
-  /** The blueprint in front of the service's name, as in `shop/caching`. */
+  /** The blueprint in front of the service's name, as in `shop/<service>`. */
   readonly named: string | undefined
   /** The blueprint of the caller's token; undefined for an administrator. */
   readonly caller: string | undefined
