@@ -1,19 +1,20 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { BUILD_CACHE_MUTANTS, STAGE_MUTANTS } from './client-list.ts'
 import { BLOB_MUTANTS, REMOVAL_MUTANTS, ROUTING_MUTANTS } from './cluster-list.ts'
 import { MUTANTS } from './list.ts'
 import { MOVE_MUTANTS } from './move-list.ts'
 import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
 import { REPOSITORY_MUTANTS } from './repository-list.ts'
-import { STAGE_MUTANTS } from './stage-list.ts'
 
 const ALL = [
   ...MUTANTS,
   ...REPLICATION_MUTANTS,
   ...MOVE_MUTANTS,
   ...STAGE_MUTANTS,
+  ...BUILD_CACHE_MUTANTS,
   ...ROUTING_MUTANTS,
   ...BLOB_MUTANTS,
   ...REMOVAL_MUTANTS,

@@ -18,6 +18,7 @@ import {
 } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { BUILD_CACHE_MUTANTS, STAGE_MUTANTS } from './client-list.ts'
 import { BLOB_MUTANTS, REMOVAL_MUTANTS, ROUTING_MUTANTS } from './cluster-list.ts'
 import { MUTANTS } from './list.ts'
 import { MOVE_MUTANTS } from './move-list.ts'
@@ -26,7 +27,6 @@ import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
 import { REPOSITORY_MUTANTS } from './repository-list.ts'
 import { REVISION_MUTANTS } from './revision-list.ts'
-import { STAGE_MUTANTS } from './stage-list.ts'
 import { judge, SURVIVED, type Verdict, verdictOfProperties, verdictOfTests } from './verdict.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
@@ -56,7 +56,6 @@ const CONSENSUS = 'test/mutants/properties.ts'
 const REPLICATION = 'test/mutants/replication-properties.ts'
 const MOVES = 'test/mutants/move-properties.ts'
 const REPOSITORY = 'test/mutants/repository-properties.ts'
-const STAGED_RELEASE = 'clients/staged-release'
 
 /** The tests that state a property of the protocol, for what the models, the soak and the simulation cannot see; cheap ones first. */
 const SCENARIOS = [
@@ -140,6 +139,7 @@ const ALL = [
   ...MUTANTS,
   ...REPOSITORY_MUTANTS,
   ...STAGE_MUTANTS,
+  ...BUILD_CACHE_MUTANTS,
   ...OTHERS.flatMap(({ mutants }) => mutants),
 ]
 for (const { name, edits } of ALL) {
@@ -236,7 +236,8 @@ type Check = { readonly name: string; readonly run: (directory: string) => Promi
 /** The cheap ones first. */
 function checksOf(mutant: Mutant): Check[] {
   if (REPOSITORY_MUTANTS.includes(mutant)) return [{ name: REPOSITORY, run: tryModel }]
-  if (STAGE_MUTANTS.includes(mutant)) return [{ name: STAGED_RELEASE, run: tryStagedRelease }]
+  if (STAGE_MUTANTS.includes(mutant)) return [clientCheck('clients/staged-release')]
+  if (BUILD_CACHE_MUTANTS.includes(mutant)) return [clientCheck('clients/build-cache')]
   const other = OTHERS.find(({ mutants }) => mutants.includes(mutant))
   if (other === undefined) {
     const scope = mutant.edits.some(({ file }) => /slot|voterSet/.test(file)) ? 'slot' : 'log'
@@ -265,9 +266,13 @@ async function tryModel(directory: string): Promise<Verdict> {
   return tryProperties(directory, [REPOSITORY])
 }
 
-async function tryStagedRelease(directory: string): Promise<Verdict> {
-  await build(directory)
-  return tryScenarios([STAGED_RELEASE], directory, ['--project=clients', '--tags-filter=ci'])
+/** Returns a check that runs the tests of one file with real clients, as CI does. */
+function clientCheck(name: string) {
+  const run = async (directory: string) => {
+    await build(directory)
+    return tryScenarios([name], directory, ['--project=clients', '--tags-filter=ci'])
+  }
+  return { name, run }
 }
 
 async function tryProperties(directory: string, command: readonly string[]): Promise<Verdict> {

@@ -15,3 +15,13 @@ export const STAGE_MUTANTS: readonly Mutant[] = [
     "['MAVEN_OPTS']",
   ),
 ]
+
+/** Errors in the printed settings of the build cache, which real builds in CI have to notice. */
+export const BUILD_CACHE_MUTANTS: readonly Mutant[] = [
+  mutant(
+    'build cache: skip the deploy of a restored module',
+    'src/base/build-settings/build-cache.ts',
+    "  'maven-deploy-plugin',\n",
+    '',
+  ),
+]
