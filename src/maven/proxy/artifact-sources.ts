@@ -8,6 +8,7 @@ import { mayUseFile } from '../policy/access/group-id.ts'
 import { maySeeBlockOn } from '../policy/access/hidden-blocks.ts'
 import { findReadable } from '../policy/access/readable.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
+import { redirectTarget } from '../repositories/redirect-target.ts'
 import {
   membersOf,
   proxiesOf,
@@ -147,10 +148,17 @@ export class ArtifactSources {
       const url = origin === undefined ? {} : { url: origin.url }
       const files = known.value.files.filter(({ fileVersion }) => fileVersion === version)
       const blocked = policy.blockOnVersion(layout.artifactDirectory, version, files)
+      const target =
+        member.type === 'proxy'
+          ? redirectTarget(this.#parts.repositories, member, origin?.redirectedTo)
+          : undefined
+      const refused =
+        policy.checkBeforeFetch(member, jar) ??
+        (target && policy.checkBeforeFetch(target.proxy, jar))
       return ok({
         ...source,
         blocked,
-        refused: policy.checkBeforeFetch(member, jar)?.detail,
+        refused: refused?.detail,
         found: { repository: member.name, publisher, timeMs, ...url },
       })
     }

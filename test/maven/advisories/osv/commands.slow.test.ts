@@ -152,6 +152,23 @@ describe('a repository that refuses', () => {
     expect((await get(OLD)).status).toBe(200)
   })
 
+  test('also holds for a proxy whose upstream redirects there', async () => {
+    await node.load(LOG4SHELL)
+    await refuse('critical')
+    const portal = await Publisher.start()
+    onTestFinished(() => portal.upstream.close())
+    const { jar } = central.artifact(OLD)
+    for (const path of [jar, `${jar}.sha1`]) {
+      const headers = { Location: `${central.upstream.url}/${path}` }
+      portal.upstream.answer(path, { status: 303, headers })
+    }
+    await node.json('repo', 'add', 'portal', '--no-public', '--url', portal.upstream.url)
+    onTestFinished(() => node.json('repo', 'remove', 'portal'))
+    expect((await node.send('GET', fileOf('portal', OLD))).statusText).toContain('CVE-2021-44228')
+    const why = async () => (await node.run('why', OLD, '--repository', 'portal')).stdout
+    await expect.poll(why).toContain("'central' refuses")
+  })
+
   test('has a preview of whose builds it would break', async () => {
     await node.load(LOG4SHELL)
     const { token } = await node.json('token', 'create', 'team-a', '--role', 'read')
