@@ -48,7 +48,7 @@ export class Retries {
       case 'rests':
         return this.#spend(availability.waitMs, WAIT_MS_MAX)
       case 'blocked':
-        if (availability.isConfirmed || this.#options.hasCopy) return undefined
+        if (!availability.mayEndSoon || this.#options.hasCopy) return undefined
         return this.#spend(POLL_MS, BLOCKED_MS_MAX)
     }
   }

@@ -29,8 +29,8 @@ const REST_MS_MAX = 60 * 60_000
 export type Availability =
   | { readonly kind: 'open' }
   | { readonly kind: 'rests'; readonly waitMs: number }
-  /** `isConfirmed`: a trial request has failed too, so this is no short outage. */
-  | { readonly kind: 'blocked'; readonly waitMs: number; readonly isConfirmed: boolean }
+  /** `mayEndSoon`: this is the first pause, or a trial request has just been sent. */
+  | { readonly kind: 'blocked'; readonly waitMs: number; readonly mayEndSoon: boolean }
 
 /** Requests that are in flight together have the same ticket, and fail as one incident. */
 export type Ticket = { readonly round: number }
@@ -43,6 +43,8 @@ export class UpstreamHealth {
   #round = 0
   #incidents = 0
   #blocked: Pause | undefined
+  /** How long other requests wait for the trial that is in flight. */
+  #trial: Pause | undefined
   #rest: Pause | undefined
   /** The rests without a success between them. */
   #rests = 0
@@ -58,7 +60,10 @@ export class UpstreamHealth {
    */
   admit(nowMs: number): Ticket | undefined {
     if (leftOf(this.#rest, nowMs) > 0 || leftOf(this.#blocked, nowMs) > 0) return undefined
-    this.#blocked &&= { ...this.#blocked, sinceMs: nowMs }
+    if (this.#blocked !== undefined) {
+      this.#blocked = { ...this.#blocked, sinceMs: nowMs }
+      this.#trial = { sinceMs: nowMs, ms: SHORT_OUTAGE_MS }
+    }
     return { round: this.#round }
   }
 
@@ -67,8 +72,8 @@ export class UpstreamHealth {
     const restMs = leftOf(this.#rest, nowMs)
     if (restMs > 0) return { kind: 'rests', waitMs: restMs }
     if (this.#blocked === undefined) return { kind: 'open' }
-    const isConfirmed = this.#incidents > INCIDENTS_MAX
-    return { kind: 'blocked', waitMs: leftOf(this.#blocked, nowMs), isConfirmed }
+    const mayEndSoon = this.#incidents === INCIDENTS_MAX || leftOf(this.#trial, nowMs) > 0
+    return { kind: 'blocked', waitMs: leftOf(this.#blocked, nowMs), mayEndSoon }
   }
 
   /** Records that the server works, even if it rejects a request. */
@@ -88,6 +93,7 @@ export class UpstreamHealth {
     if (round !== this.#round) return
     this.#round += 1
     this.#incidents += 1
+    this.#trial = undefined
     const failedTrials = this.#incidents - INCIDENTS_MAX
     if (failedTrials < 0) return
     this.#blocked = { sinceMs: this.#blocked?.sinceMs ?? nowMs, ms: blockMsOf(failedTrials) }

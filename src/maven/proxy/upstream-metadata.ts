@@ -54,8 +54,7 @@ export class UpstreamMetadata {
     const opened = await copies.open(proxy, layout)
     if (!opened.ok) return opened
     if (opened.value.kind === 'arriving') return readPassedOn(proxy, opened.value)
-    const copy =
-      opened.value.kind === 'copied' ? await this.#readCopy(proxy, layout) : ok(undefined)
+    const copy = opened.value.kind === 'copied' ? await this.readCopy(proxy, layout) : ok(undefined)
     if (!copy.ok) return copy
     const target = copy.value
       ? redirectTarget(repositories, proxy, copy.value.redirectedTo)
@@ -72,13 +71,14 @@ export class UpstreamMetadata {
 
   /** Lists what is here, so that builds resolve ranges to versions that they can get. */
   async #readOffline(proxy: ProxyRepository, layout: MetadataPath): Promise<ListingResult> {
-    const copy = await this.#readCopy(proxy, layout)
+    const copy = await this.readCopy(proxy, layout)
     if (!copy.ok) return copy
     const here = await this.#parts.offline.metadata(proxy, layout, copy.value?.metadata)
     return here.ok ? ok(here.value && { proxy, metadata: here.value }) : here
   }
 
-  async #readCopy(proxy: ProxyRepository, layout: MetadataPath): Promise<ListingResult> {
+  /** Reads the stored copy, however old it is. */
+  async readCopy(proxy: ProxyRepository, layout: MetadataPath): Promise<ListingResult> {
     const { store, copies } = this.#parts
     const place = placeOf(proxy, layout)
     const found = await store.file(place)

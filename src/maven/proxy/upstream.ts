@@ -120,7 +120,7 @@ export class Upstream {
   get availability(): Availability {
     const state = this.health.state(this.#nowMs())
     if (state.kind !== 'open' || !this.#isSilent) return state
-    return { kind: 'blocked', waitMs: 0, isConfirmed: false }
+    return { kind: 'blocked', waitMs: 0, mayEndSoon: true }
   }
 
   get missingStatus(): number | undefined {
@@ -339,7 +339,7 @@ export class Upstream {
     const state = this.health.state(this.#nowMs())
     if (state.kind === 'blocked' && this.#diagnosedRound !== this.health.round) {
       this.#diagnosedRound = this.health.round
-      const diagnosis = this.#diagnose(request, state.isConfirmed ? undefined : failure.reason)
+      const diagnosis = this.#diagnose(request, state.mayEndSoon ? failure.reason : undefined)
       await Promise.race([diagnosis, this.#parts.sleep(DIAGNOSIS_MS_MAX)])
     }
     return { kind: 'failed', failure: recorded, isOutage }

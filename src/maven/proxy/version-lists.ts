@@ -85,15 +85,14 @@ export class VersionLists {
     { release, snapshot }: Verdicts,
     layout: MetadataPath,
   ): Promise<Result<readonly Listing[], Refusal>> {
-    const { store, sleep } = this.#parts
+    const { sleep } = this.#parts
     const reads = new Map<ProxyRepository, ReturnType<UpstreamMetadata['read']>>()
-    const hasCopy = async (proxy: ProxyRepository) => {
-      const copy = await store.file(placeOf(proxy, layout))
-      return copy.ok && copy.value !== undefined
-    }
     const deadline = () => sleep(REFRESH_MS_MAX)
     const sourcesFor = (oneKind: Verdicts) => ({
-      hasCopy,
+      hasCopy: async (proxy: ProxyRepository) => {
+        const copy = await this.#metadata.readCopy(proxy, layout)
+        return Boolean(copy.ok && copy.value && this.#offered(copy.value, [], oneKind))
+      },
       deadline,
       read: async (proxy: ProxyRepository) => {
         const reading = reads.get(proxy) ?? this.#metadata.read(proxy, layout)
@@ -106,10 +105,11 @@ export class VersionLists {
     })
     const releases = await collectMetadata(release, sourcesFor({ release, snapshot: NOBODY }))
     if (!releases.ok || snapshot.asked.length === 0) return releases
-    const collecting = collectMetadata(snapshot, sourcesFor({ release: NOBODY, snapshot }))
+    const sources = sourcesFor({ release: NOBODY, snapshot })
+    const collecting = collectMetadata(snapshot, sources)
     if (releases.value.length === 0) return collecting
     // With a copy, `collectMetadata` keeps the deadline itself, and falls back to that copy.
-    const isCached = (await Promise.all(snapshot.asked.map(hasCopy))).includes(true)
+    const isCached = (await Promise.all(snapshot.asked.map(sources.hasCopy))).includes(true)
     const late = isCached ? [] : [deadline().then(() => err(LATE))]
     const snapshots = await Promise.race([collecting, ...late])
     return snapshots.ok ? ok([...new Set([...releases.value, ...snapshots.value])]) : releases

@@ -26,6 +26,27 @@ test('files that are rejected unread give their connections back', async () => {
   expect(await run(pom(LIB, '1'))).toBe('central')
 })
 
+test('requests that arrive together with a successful trial are served too', async () => {
+  const { standIns, network, run, pom, clock } = await openGroup(['central'])
+  const versions = ['1', '2', '3', '4', '5']
+  for (const version of versions) standIns.publish('central', LIB, version)
+  network.faults.set('central', () => 'reset')
+  for (const version of versions) await run(pom(LIB, version))
+  network.faults.clear()
+  await clock.advance(15_000)
+  const responses = await run(Promise.all(versions.map((version) => pom(LIB, version))))
+  expect(new Set(responses)).toEqual(new Set(['central']))
+})
+
+test('a cached list of SNAPSHOTs does not let a later upstream stand in for the releases', async () => {
+  const { standIns, network, run, versions } = await openGroup(['central', 'mixed', 'vendor'])
+  standIns.publish('mixed', LIB, '1-SNAPSHOT')
+  standIns.publish('vendor', LIB, '99')
+  await run(versions(LIB, 'mixed'))
+  network.faults.set('central', () => 'reset')
+  expect(await run(versions(LIB))).toBe('unavailable')
+})
+
 test('nobody waits for a long outage, or while there is an older copy', async () => {
   const { standIns, network, run, pom, versions, clock } = await openGroup(['mixed'])
   standIns.publish('mixed', LIB, '1')

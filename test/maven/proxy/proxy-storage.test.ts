@@ -51,7 +51,7 @@ test('tells how requests to a remote fare', async () => {
   for (const name of 'ab') proxy.remotes.answer(jarOf(name), { status: 500 })
   for (let i = 0; i < 2; i++) await proxy.get(jarOf('c'))
   const [bad] = await proxy.status()
-  expect(bad).toMatchObject({ state: 'blocked', requests: { taken: 2, failed: 3 } })
+  expect(bad).toMatchObject({ state: 'blocked', requests: { taken: 2, failed: 4 } })
   expect(bad?.waitMs).toBeGreaterThan(0)
   expect(bad?.errors[0]?.reason).toContain(`${jarOf('c')}: it answers 500`)
   proxy.restart({ central: { ...proxySettings({ url }), offline: true } })
