@@ -358,7 +358,7 @@ export function checkVersionPolicy(
   return err({ ...refusal('policy', detail), summary })
 }
 
-export function versionOf(layout: LayoutPath): string | undefined {
+function versionOf(layout: LayoutPath): string | undefined {
   switch (layout.kind) {
     case 'artifact':
       return layout.baseVersion

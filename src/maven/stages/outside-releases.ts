@@ -6,7 +6,7 @@ import { parseLayout } from '../model/layout.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
 import { isSnapshot } from '../model/version.ts'
-import { versionOf } from '../repositories/repository.ts'
+import { versionOfFile } from '../model/version-membership.ts'
 import type { StageRecord } from '../repositories/stage-store.ts'
 import { OLD_NODE } from '../repositories/version-guard.ts'
 
@@ -44,7 +44,9 @@ function isOfRun({ by, artifact }: AuditEvent, stage: StageRecord, principal: Pr
 function releaseOf({ action, artifact }: AuditEvent): Release | undefined {
   if (artifact === undefined || (action !== 'deploy' && action !== 'promote')) return undefined
   const { repository, path, groupId, artifactId, version } = artifact
-  if (isSnapshot(versionOf(parseLayout(path)) ?? version ?? '')) return undefined
-  const name = version === undefined ? `${parentOf(path)}/` : `${groupId}:${artifactId}:${version}`
+  const owner = version === undefined ? versionOfFile(parseLayout(path)) : undefined
+  if (isSnapshot(version ?? owner?.version ?? '')) return undefined
+  const directory = owner ? `${owner.artifactDirectory}/${owner.version}` : parentOf(path)
+  const name = version === undefined ? `${directory}/` : `${groupId}:${artifactId}:${version}`
   return { repository, artifact: name }
 }

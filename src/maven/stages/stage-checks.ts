@@ -115,14 +115,19 @@ export async function checkStage(
 /** Finds what the destination would accept, but what breaks the builds of consumers. */
 async function checkContents(
   parts: CheckParts,
-  { from, principal }: CheckRequest,
+  { from, principal, modules }: CheckRequest,
   plans: readonly ModulePlan[],
 ): Promise<Result<Findings, Refusal>> {
-  const artifacts = plans.flatMap((plan) =>
-    plan.version === undefined ? [] : plan.artifactDirectory,
+  const whole = joinParts(modules)
+  const artifacts = whole.flatMap(({ version, artifactDirectory }) =>
+    version === undefined ? [] : artifactDirectory,
   )
+  const unlisted = new Set(plans.filter(({ incomplete }) => incomplete).map(moduleName))
   const [versions, hidden] = await Promise.all([
-    mapModules(plans, (plan) => checkVersion(parts.store, from.name, plan)),
+    mapModules(whole, (module) => {
+      const isUnlisted = unlisted.has(moduleName(module))
+      return checkVersion(parts.store, from.name, { ...module, isUnlisted })
+    }),
     hiddenLibraryWarnings(parts, principal, artifacts),
   ])
   if (!versions.ok) return versions

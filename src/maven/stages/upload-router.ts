@@ -4,8 +4,9 @@ import type { Principal } from '../../slice/index.ts'
 import type { LayoutPath } from '../model/layout.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
+import { versionOfFile, withCoordinates } from '../model/version-membership.ts'
 import { checkDeploy } from '../policy/access/writable.ts'
-import { type HostedRepository, type Repositories, versionOf } from '../repositories/repository.ts'
+import type { HostedRepository, Repositories } from '../repositories/repository.ts'
 import {
   type StageRecord,
   type StageStore,
@@ -72,10 +73,11 @@ export class UploadRouter {
     addressed: HostedRepository,
   ): Promise<Result<boolean, Refusal>> {
     if (addressed.versions === 'snapshot') return ok(false)
-    const version = versionOf(layout)
-    if (version !== undefined) return ok(!isSnapshot(version))
-    const isDestination = addressed.name === stage.repository
     const file = layout.kind === 'checksum' ? layout.target : layout
+    if (isSnapshot(versionOfFile(file)?.version ?? '')) return ok(false)
+    if (withCoordinates(file) !== undefined) return ok(true)
+    const isDestination = addressed.name === stage.repository
+    // A file without coordinates may go to another repository, as a project's site does.
     if (file.kind !== 'metadata') return ok(isDestination || stage.isUnbound === true)
     // Metadata follows its files, which may have been SNAPSHOTs.
     return isDestination ? this.#parts.tree.has(stageName(stage.id), file.directory) : ok(false)

@@ -1,13 +1,13 @@
 /** Checks that consumers can use a staged version: its POM, its main file and its coordinates. */
 import { ok, type Result } from '../../base/result.ts'
 import { readDescriptor } from '../dependencies/stored-poms.ts'
-import { type ModulePlan, moduleName } from '../lifecycle/publication/module-plan.ts'
+import { moduleName, type SourceModule } from '../lifecycle/publication/module-plan.ts'
 import { isMainFile } from '../model/file-fact.ts'
-import { parseLayout } from '../model/layout.ts'
 import { POM_BYTES_MAX } from '../model/pom.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { childrenOf, parseXml, textOf, type XmlElement } from '../model/xml.ts'
 import { idsOf } from '../policy/access/scope.ts'
+import { contentOf, fileOfKind, type VersionFile } from '../read/stored-versions.ts'
 import { isQuarantined } from '../store/record.ts'
 import type { ArtifactStore } from '../store/store.ts'
 
@@ -23,39 +23,46 @@ const JAR_PACKAGINGS = ['jar', 'bundle', 'ejb', 'maven-plugin', 'maven-archetype
 
 const FLATTEN = 'Add flatten-maven-plugin to the build, so that it deploys the real version.'
 
+/** Checks a whole version. `isUnlisted`: neither its files nor uploaded metadata complete it. */
 export async function checkVersion(
   store: ArtifactStore,
   stageName: string,
-  plan: ModulePlan,
+  module: SourceModule & { readonly isUnlisted: boolean },
 ): Promise<Result<Findings, Refusal>> {
-  const pomFile = plan.files.find(({ from }) => from.path.endsWith(`/${baseNameOf(plan)}.pom`))
-  const bytes =
-    pomFile && (await readDescriptor(store, { place: pomFile.from, stored: pomFile.stored }))
+  const { files } = contentOf(store, stageName, module.files)
+  const pomFile = fileOfKind(files, 'pom')
+  const bytes = pomFile && (await readDescriptor(store, pomFile))
   if (bytes?.ok === false) return bytes
   const options = { root: 'project', bytesMax: POM_BYTES_MAX, children: READ }
   const parsed = bytes?.value && parseXml(bytes.value, options)
   const pom = parsed?.ok ? parsed.value : undefined
-  const name = moduleName(plan)
-  const faults = pom === undefined ? [] : unresolvedVersion(plan, pom)
-  const gap = gapOf(plan, pomFile !== undefined, pom)
+  const name = moduleName(module)
+  const faults = pom === undefined ? [] : unresolvedVersion(module, pom)
+  const gap = damageIn(store, module) ?? gapOf(module, files, pom)
   if (gap === undefined) return ok({ faults, warnings: [] })
   // Uploaded metadata says that the build has deployed all that it meant to.
-  if (gap.isFatal || plan.incomplete !== undefined) {
+  if (gap.isFatal || module.isUnlisted) {
     const fault = `${name} is not complete in '${stageName}': ${gap.clause}.`
     return ok({ faults: [...faults, fault], warnings: [] })
   }
   return ok({ faults, warnings: [`${name} may be incomplete: ${gap.clause}.`] })
 }
 
-function gapOf(plan: ModulePlan, hasPom: boolean, pom: XmlElement | undefined): Gap | undefined {
-  const damaged = plan.files.find(({ stored }) => isQuarantined(stored.record))
-  if (damaged) return { clause: `${damaged.from.path} did not match its checksum`, isFatal: true }
-  if (plan.version === undefined) return undefined
-  if (!hasPom) return { clause: `its POM ${baseNameOf(plan)}.pom is missing`, isFatal: false }
-  const kinds = plan.files.flatMap(({ from }) => {
-    const layout = parseLayout(from.path)
-    return layout.kind === 'artifact' ? layout.coordinates : []
-  })
+function damageIn(store: ArtifactStore, { files }: SourceModule): Gap | undefined {
+  const damaged = files.find((entry) => isQuarantined(store.decode(entry).record))
+  return damaged && { clause: `${damaged.sortKey} did not match its checksum`, isFatal: true }
+}
+
+function gapOf(
+  module: SourceModule,
+  files: readonly VersionFile[],
+  pom: XmlElement | undefined,
+): Gap | undefined {
+  // Ivy's layout and loose files need no POM.
+  if (files.length === 0) return undefined
+  if (fileOfKind(files, 'pom') === undefined)
+    return { clause: `its POM ${baseNameOf(module)}.pom is missing`, isFatal: false }
+  const kinds = files.map(({ layout }) => layout.coordinates)
   const packaging = textOf(pom, 'packaging') ?? 'jar'
   const isRelocated =
     childrenOf(childrenOf(pom, 'distributionManagement')[0], 'relocation').length > 0
@@ -66,12 +73,12 @@ function gapOf(plan: ModulePlan, hasPom: boolean, pom: XmlElement | undefined): 
     ({ classifier }) => classifier && !/^(?:sources|javadoc)$/.test(classifier),
   )
   const isFatal = pom !== undefined && /^[jwe]ar$/.test(extension) && !hasVariants
-  return { clause: `its main file ${baseNameOf(plan)}.${extension} is missing`, isFatal }
+  return { clause: `its main file ${baseNameOf(module)}.${extension} is missing`, isFatal }
 }
 
 /** Finds a property such as `${revision}` that only the releasing build could resolve. */
-function unresolvedVersion(plan: ModulePlan, pom: XmlElement): readonly string[] {
-  const name = moduleName(plan)
+function unresolvedVersion(module: SourceModule, pom: XmlElement): readonly string[] {
+  const name = moduleName(module)
   const [parent] = childrenOf(pom, 'parent')
   const ofParent = textOf(parent, 'version')
   if (ofParent?.includes('${')) {
@@ -88,12 +95,12 @@ function unresolvedVersion(plan: ModulePlan, pom: XmlElement): readonly string[]
   )
   const mayBeDefinedElsewhere =
     resolved.includes('${') && (parent !== undefined || resolved !== written)
-  if (resolved === plan.version || mayBeDefinedElsewhere) return []
+  if (resolved === module.version || mayBeDefinedElsewhere) return []
   return [
-    `The POM of ${name} has the version ${written}, which is not ${plan.version} for consumers. ${FLATTEN}`,
+    `The POM of ${name} has the version ${written}, which is not ${module.version} for consumers. ${FLATTEN}`,
   ]
 }
 
-function baseNameOf({ artifactDirectory, version }: ModulePlan): string {
+function baseNameOf({ artifactDirectory, version }: SourceModule): string {
   return `${idsOf(artifactDirectory).artifactId}-${version}`
 }

@@ -17,13 +17,13 @@ const MOVED =
   '<distributionManagement><relocation><groupId>b</groupId></relocation></distributionManagement>'
 const SIGNED = [JAR, pom(), file('.jar.asc')]
 
-async function check(uploads) {
+async function check(uploads, directory = 'com/acme/a') {
   const { world, startNode } = await openNodes()
   const node = startNode()
   const id = await node.stage({})
   for (const [path, body] of uploads) {
     world.nowMs += 10
-    unwrap(await node.putInStage(id, `com/acme/a/${path}`, body))
+    unwrap(await node.putInStage(id, `${directory}/${path}`, body))
   }
   const { faults, warnings } = await node.show(id)
   return { faults: faults.map(({ detail }) => detail), warnings }
@@ -58,6 +58,12 @@ test.each([
   ['a repeated upload', [...SIGNED, JAR]],
 ])('%s passes', async (_, uploads) => {
   expect(await check(uploads)).toEqual({ faults: [], warnings: [] })
+})
+
+test('an sbt plugin with the older file names needs its jar too', async () => {
+  const directory = 'com/acme/a_2.12_1.0'
+  expect((await check([pom()], directory)).faults).toEqual([expect.stringContaining('main file')])
+  expect(await check([pom(), JAR], directory)).toEqual({ faults: [], warnings: [] })
 })
 
 test('a recount at any step of publishing counts the release once', async () => {

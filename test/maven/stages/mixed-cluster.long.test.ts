@@ -2,15 +2,15 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Admin } from '../../backup/fixture.ts'
 import { ClusterFixture } from '../../fixture/cluster.ts'
-import { unpackReleased040Program } from '../../fixture/released.ts'
+import { unpackReleased040Program, unpackReleased050Program } from '../../fixture/released.ts'
 import { temporaryDirectory } from '../../fixture/server.ts'
 import { chainOf, directoryOf, filesOf, uploadsOf, versionsIn } from './release.ts'
 
 const LAUNCHER = join(import.meta.dirname, '../../../bin/aether.mjs')
 const SOON = { timeout: 40_000, interval: 200 }
 
-async function startMixedCluster() {
-  const old = join(unpackReleased040Program(temporaryDirectory()), 'bin/aether.mjs')
+async function startMixedCluster(unpack = unpackReleased040Program) {
+  const old = join(unpack(temporaryDirectory()), 'bin/aether.mjs')
   const cluster = await ClusterFixture.found(['n1', 'n2', 'n3'], {
     directory: temporaryDirectory(),
     launcher: (id) => (id === 'n3' ? old : LAUNCHER),
@@ -48,5 +48,20 @@ test('beside a node of 0.4.0 modules are promoted, and stages are refused', asyn
       expect(versionsIn(await node.text(metadataOf(name)))).toEqual(['1.0'])
     const { artifacts } = await node.json('promote', ...flags)
     expect(artifacts.filter(({ isNew }) => isNew)).toEqual([])
+  }
+}, 200_000)
+
+test('beside a node of 0.5.0 stage run uses a plain stage, and says so', async () => {
+  const [current, , old] = await startMixedCluster(unpackReleased050Program)
+  await expect.poll(() => current.run('stage', 'open'), SOON).toMatchObject({ exitCode: 0 })
+  for (const [version, node] of [current, old].entries()) {
+    const files = filesOf({ [`com.acme:a:${version}`]: {} })
+    const script = `const headers = { Authorization: 'Bearer ' + process.env.AETHER_TOKEN }
+      for (const [path, body] of ${JSON.stringify(files)})
+        await fetch(process.env.AETHER_STAGE_URL + '/' + path, { method: 'PUT', headers, body })`
+    expect(await node.run('stage', 'run', '--', process.execPath, '-e', script)).toMatchObject({
+      exitCode: 0,
+      stderr: expect.stringContaining('older than 0.6.0'),
+    })
   }
 }, 200_000)

@@ -71,9 +71,10 @@ test('SNAPSHOTs and the build cache keep their destinations, and do not choose o
     expect((await deploy(markedBy(id), name, 'com.kept:a:1-SNAPSHOT')).status).toBeLessThan(300)
     expect(await jarStatus(name, 'com.kept:a:1-SNAPSHOT')).toBe(200)
   }
-  const entry = `outputs/${'a'.repeat(32)}`
-  await markedBy(id).send('PUT', entry, 'output')
-  expect(await ci.status(entry)).toBe(200)
+  for (const path of [`outputs/${'a'.repeat(32)}`, 'payroll/com.kept/b/1-SNAPSHOT/jars/b.jar']) {
+    await markedBy(id).send('PUT', path, 'output')
+    expect(await ci.status(path)).toBe(200)
+  }
   await deploy(markedBy(id), 'releases', 'com.kept:a:1')
   expect(await ci.json(`stage show ${id}`)).toMatchObject({ repository: 'releases', files: 2 })
 })
