@@ -111,10 +111,11 @@ function causeOf(reason: string): Cause {
 
 function failed({ name, url }: ProxyRepository, cause: Cause, detail: string): UpstreamTest {
   const { problem, advice, flags } = CAUSES[cause]
+  const command = `aether repo set ${shellWord(name)}`
   return {
     result: 'failed',
     cause,
     message: `${problem} for ${url}: ${detail.trim()}.`,
-    advice: `${advice}: aether repo set ${shellWord(name)} ${flags}`,
+    advice: `${advice}: ${command} ${flags}`,
   }
 }
