@@ -3,8 +3,9 @@ import { shareCommand } from '../../api-types/claims-text.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { FileFact } from '../model/file-fact.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
-import { METADATA_FILE } from '../model/layout.ts'
+import { METADATA_FILE, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { isVersionNumber } from '../model/version-membership.ts'
 import { holdsFor, isSharedWith } from '../policy/claims/claim-store.ts'
 import { targetAt, targetsCovering } from '../policy/claims/claim-target.ts'
 import type { Claims, FoundClaim } from '../policy/claims/claims.ts'
@@ -14,10 +15,12 @@ import { isBelow, reasonNotToAsk } from '../repositories/upstream-policy.ts'
 import type { FactSource } from '../store/facts.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
+import type { Tree } from '../store/tree.ts'
 
 type OwnershipParts = {
   readonly store: ArtifactStore
   readonly facts: FactSource
+  readonly tree: Tree
   readonly claims: Claims
   readonly repositories: Repositories
   /** Each includes all groups below it. */
@@ -81,6 +84,31 @@ export class Ownership {
     const decided = await this.#decide(willing, layout)
     if (!decided.ok) return decided
     return ok({ ...decided.value, spared: [...spared, ...decided.value.spared] })
+  }
+
+  /**
+   * Decides who is asked for the plugin prefixes of a directory that `judge` has taken for an
+   * artifact of a claimed group. Undefined unless it is evidently a group of its own, since the
+   * request would reveal the name of an internal artifact.
+   */
+  async judgeAsGroup(
+    proxies: readonly ProxyRepository[],
+    { level, directory }: MetadataPath,
+  ): Promise<Result<Verdict | undefined, Refusal>> {
+    if (level.kind === 'version' || level.groupId === undefined) return ok(undefined)
+    if (proxies.length === 0) return ok(undefined)
+    let isGroup = PLUGIN_GROUP.test(directory)
+    for (const { name } of isGroup ? [] : proxies) {
+      const below = await this.#parts.tree.directories(name, directory)
+      if (!below.ok) return below
+      isGroup ||= !below.value.every(isVersionNumber)
+    }
+    const anyPlugin = parseLayout(`${directory}/_/${METADATA_FILE}`)
+    if (!isGroup || anyPlugin.kind !== 'metadata') return ok(undefined)
+    const own = await this.#parts.claims.find([targetAt('artifact', directory)])
+    if (!own.ok) return own
+    const isArtifact = own.value.some(({ target, entry }) => holdsFor(target, entry))
+    return isArtifact ? ok(undefined) : this.judge(proxies, anyPlugin)
   }
 
   async #decide(
@@ -179,6 +207,9 @@ export class Ownership {
     return ok(false)
   }
 }
+
+/** The usual names of plugin groups, whose prefixes Maven requests before any of their files. */
+const PLUGIN_GROUP = /\/(?:plugins?|maven|mojo)$/
 
 const DEPLOY_IT = 'If you need this version, deploy it too.'
 

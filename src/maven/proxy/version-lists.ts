@@ -1,7 +1,7 @@
 /** Invariant: a repository lists an upstream's version only if it would serve that version's files. */
 import { err, ok, type Result } from '../../base/result.ts'
 import type { MetadataPath } from '../model/layout.ts'
-import { type Metadata, withoutVersions } from '../model/metadata/metadata.ts'
+import { groupMetadata, type Metadata, withoutVersions } from '../model/metadata/metadata.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
@@ -43,6 +43,9 @@ export class VersionLists {
   async ofUpstreams(proxies: readonly ProxyRepository[], layout: MetadataPath): Promise<Lists> {
     const before = await this.#judge(proxies, layout)
     if (!before.ok) return before
+    const { release, snapshot } = before.value
+    if (release.asked.length + snapshot.asked.length === 0)
+      return this.#pluginPrefixes(proxies, layout)
     const listings = await this.#collect(before.value, layout)
     if (!listings.ok) return listings
     // Another request may have given the artifact its source in the meantime.
@@ -64,6 +67,15 @@ export class VersionLists {
       if (here.value) listings.push({ ...here.value, proxy: { ...proxy, offline: true } })
     }
     return this.#served(listings, verdicts.value, layout)
+  }
+
+  /** A claim on `com.acme` covers the artifact `com.acme:plugins`, but not that group of plugins. */
+  async #pluginPrefixes(proxies: readonly ProxyRepository[], layout: MetadataPath): Promise<Lists> {
+    const verdict = await this.#parts.ownership.judgeAsGroup(proxies, layout)
+    if (!verdict.ok || verdict.value === undefined) return verdict.ok ? ok([]) : verdict
+    const listings = await this.#collect({ release: verdict.value, snapshot: NOBODY }, layout)
+    if (!listings.ok) return listings
+    return ok(listings.value.flatMap(({ metadata }) => groupMetadata(metadata.plugins) ?? []))
   }
 
   async #judge(

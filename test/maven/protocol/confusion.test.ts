@@ -48,3 +48,22 @@ test('it gets into no build, and its server is not even asked', async () => {
 test('a group whose name only begins like ours is another one', async () => {
   expect((await client.get('public/com/acmeevil/app/99.0/app-99.0.pom')).status).toBe(200)
 })
+
+test.each(['plugins', 'fetched'])(
+  'the group %s below ours has its plugin prefixes, and no versions',
+  async (name) => {
+    const plugins =
+      '<plugins><plugin><prefix>x</prefix><artifactId>x</artifactId></plugin></plugins>'
+    const versions = '<versioning><versions><version>99.0</version></versions></versioning>'
+    upstream.answer(
+      `com/acme/${name}/maven-metadata.xml`,
+      file(`<metadata>${versions}${plugins}</metadata>`),
+    )
+    upstream.answer('com/acme/fetched/x/1/x-1.pom', file(POM))
+    await client.get('public/com/acme/fetched/x/1/x-1.pom')
+    const listed = async () =>
+      (await client.get(`public/com/acme/${name}/maven-metadata.xml`)).body.toString()
+    await expect.poll(listed, { timeout: 10_000 }).toContain('<prefix>x</prefix>')
+    expect(await listed()).not.toContain('99.0')
+  },
+)
