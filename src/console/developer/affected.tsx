@@ -19,13 +19,14 @@ import {
 import { callRepository } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { usePages } from '../api/use-pages.ts'
-import { Empty, Loaded, Notice } from '../components/feedback.tsx'
+import { Empty, Loaded } from '../components/feedback.tsx'
 import { MoreButton } from '../components/more-button.tsx'
 import { Card } from '../components/page.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { Time } from '../components/time.tsx'
 import { showNumber } from '../format.ts'
 import { href } from '../location.ts'
+import { Doubts } from './advisories/set-status.tsx'
 import { artifactHref } from './links.ts'
 
 type Props = {
@@ -45,7 +46,7 @@ export function Affected({ target, isOthersOnly = false }: Props) {
     <Loaded from={listing}>
       {(pages) => (
         <>
-          <Limits answer={pages[0]} />
+          <Doubts doubts={describeCoverage(pages[0])} />
           <Card title="Running">
             <Table
               label="Running"
@@ -83,11 +84,6 @@ export function Affected({ target, isOthersOnly = false }: Props) {
       )}
     </Loaded>
   )
-}
-
-function Limits({ answer }: { readonly answer: Answer }) {
-  const sentences = describeCoverage(answer)
-  return sentences.length === 0 ? null : <Notice>{sentences.join(' ')}</Notice>
 }
 
 function Suspects({ answer: { suspects = [], totalSuspects = 0 } }: { readonly answer: Answer }) {

@@ -6,7 +6,7 @@ import { useAction } from '../api/use-action.ts'
 import { Button } from '../components/button.tsx'
 import { Icon } from '../components/icon.tsx'
 import { Toasts } from '../components/toast.tsx'
-import { AnnouncedWarnings } from '../components/warning-list.tsx'
+import { AnnouncedWarnings, announceWarnings } from '../components/warning-list.tsx'
 import { CONSOLE_PATH } from '../location.ts'
 import type { PageRoute } from '../page-route.ts'
 import { SearchBox } from './search-box.tsx'
@@ -99,7 +99,7 @@ function Navigation({ links, path, isOpen }: NavigationProps) {
 function Account() {
   const session = useSession()
   const [path] = useLocation()
-  const leaving = useAction(() => signOut(session))
+  const leaving = useAction(() => signOut(session).finally(announceWarnings))
   if (session.isAnonymous) {
     if (path === '/sign-in' || !session.maySomewhere('read')) return null
     return (

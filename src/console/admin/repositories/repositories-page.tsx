@@ -131,7 +131,8 @@ const CACHES: readonly Column<Repository>[] = [
 
 const NO_UPSTREAM = (
   <Empty title="No upstream yet" action={<AddRepositoryButton text="Add proxy" kind="plain" />}>
-    Add a proxy of Maven Central, and builds need only this server.
+    Add a proxy of Maven Central, and builds need only this server. If you do not have its URL,{' '}
+    <code>aether repo add central</code> takes it from your Maven.
   </Empty>
 )
 

@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact'
 import type { PanelField, PanelView } from '../../../slice/service/index.ts'
 import { Button } from '../../components/button.tsx'
 import { CodeBlock } from '../../components/code.tsx'
-import { Empty } from '../../components/feedback.tsx'
+import { Empty, Notice } from '../../components/feedback.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import { showBytes, showDuration, showNumber } from '../../format.ts'
@@ -29,6 +29,8 @@ export function PanelAnswer({ label, view, answer, blueprint, actionsOf, onOpen 
   const missing = view.missing === undefined ? [] : rowsAt(answer, view.missing).map(textOf)
   const empty = missing.length > 0 ? 'Not known now.' : (view.empty ?? 'Nothing yet.')
   const [, state = empty, advice] = /^(.*?)\.(?:\s+(.*))?$/s.exec(empty) ?? []
+  const warnings =
+    blueprint === undefined ? rowsAt(answer, 'warnings').filter((it) => typeof it === 'string') : []
   const all = view.rows === undefined ? [] : rowsAt(answer, view.rows)
   const values = all.filter((row) => blueprint === undefined || belongsTo(row, blueprint))
   const rows = values.map((value, index) => ({ key: `${index}`, value }))
@@ -59,6 +61,11 @@ export function PanelAnswer({ label, view, answer, blueprint, actionsOf, onOpen 
   return (
     <>
       {blueprint === undefined && <PanelFigures figures={figures} answer={answer} />}
+      {warnings.map((warning) => (
+        <Notice key={warning} tone="warning">
+          {warning}
+        </Notice>
+      ))}
       {view.rows !== undefined && (
         <Table
           label={label}
