@@ -1,4 +1,5 @@
 /** A journey on the test bed of three hosts, while all their traffic is captured. */
+
 import { randomUUID } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,6 +16,7 @@ import {
   until,
 } from '../hosts/bed.ts'
 import { Clients, failureOf } from '../hosts/clients.ts'
+import { Operator } from '../hosts/manual.ts'
 import { GROUP, Maven, missingMaven, run } from './maven.ts'
 
 const missing = missingForBed() ?? missingMaven()
@@ -55,6 +57,62 @@ test('builds and all services work across three hosts, and nothing crosses in th
   const frames = captured()
   expect(secrets.filter((text) => formsOf(text).some((form) => frames.includes(form)))).toEqual([])
 })
+
+test('the manual replaces the first node and restores everything, under the systemd unit', async ({
+  skip,
+}) => {
+  skip(missing !== undefined && !isRequired, `the test bed of hosts is left out: ${missing}`)
+  const bed = new TestBed()
+  const operator = new Operator(bed)
+  let journals = ''
+  onTestFailed(() => console.log(journals))
+  onTestFinished(() => bed.close())
+  await bed.prepare()
+  await operator.install()
+  onTestFinished(() => {
+    journals = NODES.map((name) => operator.journalOf(name).slice(-2_000)).join('\n')
+  })
+  expect(await new Maven(temporaryDirectory(), PUBLIC_URL).fetchPlugins()).toMatchObject({
+    code: 0,
+  })
+  await operator.type('a', 'aether cluster init --advertise a.example.com')
+  await operator.type('a', 'systemctl start aether')
+  await operator.type('a', 'journalctl -u aether')
+  await bed.startBalancer()
+  for (const name of ['b', 'c']) {
+    await operator.type('client', 'aether cluster invite')
+    await operator.type(name, 'aether cluster join a.example.com:8090/5f0c…')
+    await operator.type(name, 'systemctl start aether')
+  }
+  await bed.untilFullStrength()
+  const { token } = JSON.parse(
+    await bed.aether('token', 'create', 'ci', '--role', 'deploy', '--json'),
+  )
+  await deployWith(await mavenOnClient(bed, token), 'first')
+
+  await operator.loseDisk('a')
+  await deployWith(await mavenOnClient(bed, token), 'second', 'first')
+  await operator.follow('operate/high-availability.md', 'Replace a node')
+  await bed.untilFullStrength()
+  await deployWith(await mavenOnClient(bed, token), 'third', 'second')
+
+  await operator.type('client', 'aether backup create /mnt/backup --key backup.key')
+  await Promise.all(NODES.map((name) => operator.loseDisk(name)))
+  await operator.follow('operate/backup.md', 'Restore a whole cluster')
+  await bed.untilFullStrength()
+  const output = await deployWith(await mavenOnClient(bed, token), 'fourth', 'third')
+  expect(output).toMatch(/Downloaded from aether: \S+first-1.0.jar/)
+})
+
+/** Deploys a library that may depend on an earlier one. Resolves with Maven's output. */
+async function deployWith(maven: Maven, artifactId: string, needs?: string): Promise<string> {
+  const coordinates = `<groupId>${GROUP}</groupId><artifactId>${needs}</artifactId><version>1.0</version>`
+  const body = needs ? `<dependencies><dependency>${coordinates}</dependency></dependencies>` : ''
+  const project = maven.project({ 'pom.xml': maven.pom({ artifactId, version: '1.0', body }) })
+  const { code, output } = await maven.mvn(project, ['deploy'])
+  expect(code, output).toBe(0)
+  return output
+}
 
 async function buildThroughBalancer(bed: TestBed): Promise<void> {
   const made = await bed.aether('token', 'create', 'ci', '--role', 'deploy', '--json')

@@ -89,7 +89,7 @@ export class TestBed {
       await this.#startNode(name)
     }
     await this.untilFullStrength()
-    await this.#startBalancer()
+    await this.startBalancer()
     await this.#applyBlueprint()
     await this.untilFullStrength()
   }
@@ -206,7 +206,8 @@ export class TestBed {
     output.on('data', (text) => appendFileSync(this.#path(`${name}.log`), text))
   }
 
-  async #startBalancer(): Promise<void> {
+  /** Starts HAProxy, and resolves when it reaches a ready node. */
+  async startBalancer(): Promise<void> {
     const manual = readFileSync(join(ROOT, 'docs/operate/install.md'), 'utf8')
     writeFileSync(this.#path('haproxy/haproxy.cfg'), /```haproxy\n([^`]*)```/.exec(manual)![1]!)
     copyFileSync(this.authority, this.#path('haproxy/ca.pem'))
