@@ -135,8 +135,7 @@ export class RollingRestart {
     for (const { id, isConnected, vitals } of members) {
       if (this.#checked.has(id) || !isConnected || !vitals?.isReady) continue
       const checked = await this.#check(id)
-      // Servers up to 0.5.0 check a node only right before its restart.
-      if (!checked.ok && checked.error.statusCode !== 404) return checked
+      if (!checked.ok && !isRouteMissing(checked.error)) return checked
       this.#checked.add(id)
       if (!checked.ok || checked.value.isChecked === false) unchecked.push(id)
       else if (checked.value.version && checked.value.version !== vitals.version) {
@@ -279,6 +278,11 @@ function withoutNumbers(reason: string): string {
 /** A conflict may pass too: another node restarts, or this one is down. */
 function mayPass({ kind, statusCode = 0 }: Failure): boolean {
   return kind === 'no-connection' || statusCode === 409 || statusCode >= 500
+}
+
+/** Servers up to 0.5.0 have no route for the check. Those up to 0.2.0 take it for a member's. */
+function isRouteMissing({ statusCode }: Failure): boolean {
+  return statusCode === 404 || statusCode === 405
 }
 
 function bootOf(status: ClusterStatus, node: string): string | undefined {
