@@ -134,14 +134,14 @@ const REMEDIES: readonly Remedy[] = [
       `Name the authority that signed its certificate: ${set} --certificate-authority <file>`,
   },
   {
+    reason: /answers 407|HTTP proxy answers 403|tunnel with status 403|\(407\)/,
+    remedy: (set) =>
+      `The HTTP proxy refuses the request. To name another one: ${set} --http-proxy <address>`,
+  },
+  {
     reason: /answers 40[13]|\(403\)|password/,
     remedy: (set) =>
       `Check its user and password: ${set} --username <name> --password. If it answers so for missing files: ${set} --not-found-statuses <401 or 403>`,
-  },
-  {
-    reason: /answers 407/,
-    remedy: (set) =>
-      `The HTTP proxy refuses the request. To name another one: ${set} --http-proxy <address>`,
   },
   {
     reason: /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|EHOSTUNREACH|ENETUNREACH/,

@@ -83,7 +83,7 @@ async function sendTest(
 function judgeResponse(proxy: ProxyRepository, response: ResponseHead): UpstreamTest {
   const { reason, explanation } = failureOf(response)
   const detail = explanation === undefined ? reason : `${reason}: "${explanation}"`
-  if (isFromHttpProxy(response)) return failed(proxy, 'proxy', detail)
+  if (isFromHttpProxy(response)) return failed(proxy, causeAtHttpProxy(response), detail)
   switch (classify(response, { proxy, path: IMPOSSIBLE_PATH, knownFile: 'unknown' })) {
     case 'not-found': {
       const caveat = hasCredentials(proxy) ? ' Some servers also do so for a wrong password.' : ''
@@ -102,8 +102,16 @@ function judgeResponse(proxy: ProxyRepository, response: ResponseHead): Upstream
   }
 }
 
+/** Distinguishes a proxy that rejects the request from a proxy that cannot reach the upstream. */
+function causeAtHttpProxy({ headers }: ResponseHead): Cause {
+  const code = headers['x-squid-error'] ?? ''
+  if (code.startsWith('ERR_DNS_FAIL')) return 'dns'
+  return code.startsWith('ERR_CONNECT_FAIL') ? 'connection' : 'proxy'
+}
+
 function causeOf(reason: string): Cause {
   if (/certificate|\bTLS\b|SSL|EPROTO|'secureConnect'/.test(reason)) return 'tls'
+  if (/tunnel with status 50[234]/.test(reason)) return 'connection'
   if (/HTTP proxy|https?_proxy /i.test(reason)) return 'proxy'
   if (/ENOTFOUND|EAI_|'lookup'/.test(reason)) return 'dns'
   return /password|its token/.test(reason) ? 'password' : 'connection'

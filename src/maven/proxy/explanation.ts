@@ -57,11 +57,20 @@ function visibleText(text: string): string {
   const isBinary = text.includes('\0')
   if (isBinary) return ''
   // The other elements of S3's errors repeat the signature of the request.
-  const markup = /<Message>([^<]*)/.exec(text)?.[1] ?? text
+  const markup = /<Message>([^<]*)/.exec(text)?.[1] ?? squidErrorIn(text) ?? text
   return markup
     .replace(/<(script|style)\b.*?(?:<\/\1>|$)|<!--.*?(?:-->|$)/gis, ' ')
     .replace(/<[^<>]*>?/g, ' ')
     .replace(/&#?\w+;/g, (entity) => ENTITIES[entity] ?? entity)
+}
+
+/** Finds the cause in Squid's error page. It is in the middle, which truncation would remove. */
+function squidErrorIn(page: string): string | undefined {
+  const code = /<body id="?(ERR_\w+)/.exec(page)?.[1]
+  const cause = /<blockquote id="error">(.*?)<\/blockquote>/s.exec(page)?.[1]
+  if (code === undefined || cause === undefined) return undefined
+  const systemError = /<p id="sysmsg">(.*?)<\/p>/s.exec(page)?.[1] ?? ''
+  return `Squid reports ${code}: ${cause} ${systemError}`
 }
 
 /** Reads the first `bytesMax` bytes of a body, and closes the body if it has more. */

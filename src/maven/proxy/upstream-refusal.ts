@@ -21,7 +21,9 @@ export type Failure = {
   readonly remedy?: string | undefined
 }
 
-export function failureOf({ status, explanation }: ResponseHead): Failure {
+export function failureOf(response: ResponseHead): Failure {
+  const { status, explanation } = response
+  if (isFromHttpProxy(response)) return { reason: `the HTTP proxy answers ${status}`, explanation }
   const page = status === SIGN_IN_PAGE ? ', a sign-in page that asks for a password' : ''
   return { reason: `it answers ${status}${page}`, explanation }
 }
