@@ -141,7 +141,7 @@ const REMEDIES: readonly Remedy[] = [
   {
     reason: /answers 40[13]|\(403\)|password/,
     remedy: (set) =>
-      `Check its user and password: ${set} --username <name> --password. If it answers so for missing files: ${set} --not-found-statuses <401 or 403>`,
+      `Check its user and password: ${set} --username <name> --password. Only if "aether repo test" gets the same status: ${set} --not-found-statuses <401 or 403>`,
   },
   {
     reason: /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|EHOSTUNREACH|ENETUNREACH/,

@@ -75,7 +75,11 @@ async function sendTest(
   proxy: ProxyRepository,
 ): Promise<UpstreamTest> {
   const answered = await remotes.get(proxy, IMPOSSIBLE_PATH, viaHeader(proxy, serverId))
-  if (!answered.ok) return failed(proxy, causeOf(answered.error.reason), answered.error.reason)
+  if (!answered.ok) {
+    const { reason } = answered.error
+    const isPlainHttp = /wrong version number|packet length too long/.test(reason)
+    return failed(proxy, causeOf(reason), isPlainHttp ? 'the port does not use TLS' : reason)
+  }
   const explanation = await readExplanation(answered.value, sleep)
   return judgeResponse(proxy, { ...answered.value, explanation })
 }

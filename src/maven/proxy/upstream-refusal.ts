@@ -39,10 +39,17 @@ export function unavailable(proxy: ProxyRepository, failure: Failure, pauseMs = 
   }
 }
 
-/** Builds the refusal for a denial, which another attempt would not change. */
-export function withheld(proxy: ProxyRepository, response: ResponseHead): Refusal {
+/**
+ * Builds the refusal for a denial, which another attempt would not change. `missingStatus` is the
+ * upstream's status for missing files, if it is known.
+ */
+export function withheld(
+  proxy: ProxyRepository,
+  response: ResponseHead,
+  missingStatus: number | undefined,
+): Refusal {
   const problem = `${proxy.url} refuses '${proxy.name}' this file (${response.status}).`
-  const advice = adviceOn(proxy, response)
+  const advice = adviceOn(proxy, response, missingStatus)
   return explained(refusal('withheld', problem), proxy, response.explanation, advice)
 }
 
@@ -78,7 +85,11 @@ export function notFoundRemedy(proxy: ProxyRepository, status: number): string {
   return `If that is its answer for missing files: ${command}`
 }
 
-function adviceOn(proxy: ProxyRepository, response: ResponseHead): readonly string[] {
+function adviceOn(
+  proxy: ProxyRepository,
+  response: ResponseHead,
+  missingStatus: number | undefined,
+): readonly string[] {
   const { status } = response
   if (status === 407) return ['The HTTP proxy on the way wants a user and a password.']
   if (isFromHttpProxy(response)) return ['The HTTP proxy on the way rejects the request.']
@@ -89,5 +100,7 @@ function adviceOn(proxy: ProxyRepository, response: ResponseHead): readonly stri
     : `If it wants a password: aether repo set ${shellWord(name)} --username <name> --password.`
   if (status === SIGN_IN_PAGE || notFoundStatuses.includes(status)) return [advice]
   const block = status === 403 ? ['If other files arrive, this one may be blocked there.'] : []
+  // The setting would turn a blocked file into a 404.
+  if (missingStatus !== undefined && missingStatus !== status) return [advice, ...block]
   return [advice, ...block, notFoundRemedy(proxy, status)]
 }

@@ -318,7 +318,10 @@ export class Upstream {
 
   #deny(path: string, response: ResponseHead): Attempt {
     this.history.fail(path, 'refused', failureOf(response))
-    return { kind: 'final', result: err(withheld(this.#proxy, response)) }
+    return {
+      kind: 'final',
+      result: err(withheld(this.#proxy, response, this.#missing.knownFor(response))),
+    }
   }
 
   #giveUp(failure: Failure): Attempt {

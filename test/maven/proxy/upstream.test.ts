@@ -59,6 +59,7 @@ describe.each([
     proxy.remotes.answer(MISSING, { status, body: 'Quarantined' })
     expect(await proxy.get(MISSING)).toBe('withheld')
     expect(await proxy.why(MISSING)).toContain('It says: "Quarantined"')
+    expect(await proxy.why(MISSING)).not.toContain('--not-found-statuses')
   })
 
   test('means it too when one of the known files was deleted', async () => {
