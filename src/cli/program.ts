@@ -99,7 +99,7 @@ export function defineProgram(environment: CliEnvironment, exit: (code: number) 
   const program = new Command('aether')
     .description('A Maven repository that runs what you deploy to it.')
     .option('--server <url>', `URL of the server (AETHER_SERVER, ${DEFAULT_SERVER})`)
-    .option('--token <token>', 'access token; safer in AETHER_TOKEN')
+    .option('--token <token>', 'access token; setting AETHER_TOKEN is safer')
     .option('--repository <name>', 'repository (default: releases, snapshots or public)', collect)
     .option('--json', 'print one JSON document')
     .exitOverride()
@@ -179,14 +179,11 @@ function defineStartAndStop(
     .option('--data <directory>', 'data directory')
     .option('--host <address>', 'address to listen on')
     .option('--port <number>', 'port to listen on', numberFlag(0, 65_535))
-    .option('--config <file>', 'settings file instead of aether.toml')
-    .option(
-      '--new-admin-token',
-      'replace the lost token of the administrator and print the new one',
-    )
+    .option('--config <file>', 'settings file (default: aether.toml)')
+    .option('--new-admin-token', 'replace a lost admin token and print the new token')
     .option(
       '--check',
-      'only check the settings and the files that they name; a node may be running',
+      'only validate the settings and the files they refer to; safe while a node is running',
     )
     .action(async (flags: StartFlags) => {
       const { start } = await import('./commands/node/start.ts')
@@ -194,10 +191,10 @@ function defineStartAndStop(
     })
   program
     .command('stop')
-    .description('end a node and all that it runs')
-    .option('--data <directory>', 'data directory of a node on this machine, running or not')
-    .option('--config <file>', 'settings file with which it was started')
-    .option('--node <id>', 'the member that is meant, if the URL may lead to any')
+    .description('stop a node and everything it runs')
+    .option('--data <directory>', 'data directory of a local node, running or not')
+    .option('--config <file>', 'settings file that the node was started with')
+    .option('--node <id>', 'member to stop, if the URL can reach several nodes')
     .action(async (flags: Pick<StartFlags, 'data' | 'config'> & { node?: string }) => {
       const { stop } = await import('./commands/node/stop.ts')
       const global = program.opts<GlobalFlags>()
@@ -212,14 +209,17 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     .command('deploy')
     .argument('<jar...>', 'jars, POMs or other files', collectFiles)
     .addOption(
-      repositoryOption('where to store them (default: releases or snapshots, by the version)'),
+      repositoryOption('target repository (default: releases or snapshots, based on the version)'),
     )
-    .description('store jars with their POMs; coordinates come from the jars or the options')
-    .option('--group <id>', 'the groupId, instead of the one in the jar')
-    .option('--artifact <id>', 'the artifactId, instead of the one in the jar')
-    .option('--version <version>', 'the version, if the jar names none')
-    .option('--classifier <classifier>', 'of an attached file, such as sources')
-    .option('--packaging <packaging>', 'of a generated POM; needed for one beside a classifier')
+    .description('upload jars with their POMs; coordinates come from the jars or the options')
+    .option('--group <id>', 'override the groupId in the jar')
+    .option('--artifact <id>', 'override the artifactId in the jar')
+    .option('--version <version>', 'version to use if the jar declares none')
+    .option('--classifier <classifier>', 'classifier of an attached file, such as sources')
+    .option(
+      '--packaging <packaging>',
+      'packaging of the generated POM; required to generate a POM with --classifier',
+    )
     .option('--pom <file>', 'use this POM')
     .action((jars: string[], flags: DeployFlags) =>
       run(async (session) =>
@@ -229,20 +229,23 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
   program
     .command('import <directory>')
     .addOption(
-      repositoryOption('where to put the files (default: by their repository and version)'),
+      repositoryOption('target repository (default: based on source repository and version)'),
     )
     .description(
-      'bring all artifacts of another server, or of Maven on this machine, over with their dates: from its files or its URL; a second run takes only what is new',
+      "import all artifacts, with their dates, from another server's directory or URL, or from a local Maven repository; later runs copy only new files",
     )
-    .option('--dry-run', 'only say which files would go to which repository')
+    .option('--dry-run', 'only show which files would go to which repository')
     .option(
       '--as-cached',
-      'take files that an upstream has too as cached, not as deployed; asks the upstreams for each artifact',
+      'import files that also exist upstream as cached instead of deployed; queries the upstreams for each artifact',
     )
-    .option('--overwrite', 'also bring files that were deleted or replaced here since an import')
+    .option(
+      '--overwrite',
+      'also import files that were deleted or replaced here since an earlier import',
+    )
     .option(
       '--accept-leftovers <file>',
-      'succeed without the files that this file names, one on a line',
+      'succeed even if the files listed in this file, one per line, are not imported',
     )
     .action((from: string, flags: { dryRun?: boolean; asCached?: boolean }) =>
       run(async (session) =>
@@ -251,8 +254,8 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     )
   program
     .command('versions <group:artifact>')
-    .addOption(repositoryOption('the repository to ask (default: public)'))
-    .description('list the versions of an artifact, ascending')
+    .addOption(repositoryOption('repository to query (default: public)'))
+    .description("list an artifact's versions in ascending order")
     .action((artifact: string) =>
       run(async (session) =>
         (await import('./commands/resolve/versions.ts')).versions(artifact, session),
@@ -260,22 +263,22 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     )
   program
     .command('why <group:artifact:version>')
-    .addOption(repositoryOption('the repository to ask (default: public)'))
-    .description('say where a version comes from, and why other servers are not asked for it')
+    .addOption(repositoryOption('repository to query (default: public)'))
+    .description('explain where a version comes from, and why upstreams are not queried for it')
     .action((artifact: string) =>
       run(async (session) => (await import('./commands/repo/why.ts')).why(artifact, session)),
     )
   program
     .command('refresh <group:artifact>')
-    .description('ask other servers again for its versions and for files that they did not have')
+    .description("query upstreams again for an artifact's versions and previously missing files")
     .action((artifact: string) =>
       run(async (session) => (await import('./commands/repo/why.ts')).refresh(artifact, session)),
     )
   program
     .command('resolve <coordinates>')
-    .addOption(repositoryOption('the repository to ask (default: public)'))
+    .addOption(repositoryOption('repository to query (default: public)'))
     .description(
-      'download g:a:v, g:a:v:classifier@ext or g:a:ext:classifier:v, verified; v may be RELEASE, LATEST or a range',
+      'download and verify g:a:v, g:a:v:classifier@ext or g:a:ext:classifier:v; v may be RELEASE, LATEST or a range',
     )
     .option('-o, --output <file>', 'file to write; - is stdout')
     .action((text: string, { output }: { output?: string }) =>

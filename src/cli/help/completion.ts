@@ -47,8 +47,8 @@ type Candidate = readonly [word: string, description: string]
 
 export function defineCompletion(program: Command, write: (text: string) => void): void {
   withoutServer(program.command('completion'))
-    .description('print the script with which a shell completes commands and options')
-    .addArgument(new Argument('<shell>', 'the shell that you use').choices(Object.keys(SCRIPTS)))
+    .description('print a shell completion script for commands and options')
+    .addArgument(new Argument('<shell>', 'your shell').choices(Object.keys(SCRIPTS)))
     .action((shell: keyof typeof SCRIPTS) => write(SCRIPTS[shell]))
   program
     .command('complete [before...]', { hidden: true })

@@ -26,7 +26,7 @@ export function defineHelp(program: Command): void {
       if (summary !== undefined) command.helpGroup(`${heading}:`).summary(summary)
     }
   }
-  program.helpCommand('help [command]', 'show the help of a command')
+  program.helpCommand('help [command]', 'show help for a command')
   program.configureHelp({
     subcommandTerm: (command) => command.name(),
     visibleCommands: (command) =>

@@ -12,9 +12,7 @@ export function repositoryOption(description = 'only this repository'): Option {
 }
 
 export function repositoriesOption(): Option {
-  return new Option('--repository <name>', 'only this repository; may be repeated').argParser(
-    collect,
-  )
+  return new Option('--repository <name>', 'only this repository; repeatable').argParser(collect)
 }
 
 /** Declares a command that asks no server, and so uses neither `--server` nor `--token`. */

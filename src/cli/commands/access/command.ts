@@ -24,17 +24,17 @@ function defineToken(program: Command, run: Run): void {
   const token = program
     .command('token')
     .description(
-      "manage access tokens: your own after aether login, an administrator the cluster's",
+      "manage your personal access tokens after aether login, or the cluster's as an administrator",
     )
-  const personal = ['--personal', 'your own tokens, although you are an administrator'] as const
+  const personal = ['--personal', 'manage your personal tokens as an administrator'] as const
   const ofUser = () =>
-    new Option('--user <name>', 'the personal tokens of this user').conflicts('personal')
+    new Option('--user <name>', "manage this user's personal tokens").conflicts('personal')
   withRole(token.command('create <name>').alias('add'))
-    .description('make a token and print it, only now; --repository and --group limit it')
-    .option('--expires <time>', 'its lifetime, such as 12h or 90d')
+    .description('create a token and print it once; limit its scope with --repository and --group')
+    .option('--expires <time>', 'token lifetime, such as 12h or 90d')
     .option(
       '--keep-password <user>',
-      'accept this user name with the password on stdin as the token, for a CI account of the server that you leave; needs --expires',
+      'migrate a CI account: accept this user name, with the password from stdin as the token; requires --expires',
     )
     .option(...personal)
     .action((name: string, flags: TokenFlags) =>
@@ -51,7 +51,7 @@ function defineToken(program: Command, run: Run): void {
   token
     .command('revoke <name>')
     .alias('remove')
-    .description('make a token invalid')
+    .description('revoke a token')
     .addOption(ofUser())
     .option(...personal)
     .action((name: string, flags: TokenFlags) =>
@@ -59,17 +59,19 @@ function defineToken(program: Command, run: Run): void {
     )
   token
     .command('exchange')
-    .description('in a CI job: print a token of an hour for the OIDC token in AETHER_TOKEN')
+    .description(
+      "exchange a CI job's OIDC token in AETHER_TOKEN for a one-hour token, and print it",
+    )
     .action(() => run(async (session) => (await import('./trust.ts')).tokenExchange(session)))
 }
 
 function defineGrants(program: Command, run: Run): void {
   const grants = () => import('./grants.ts')
-  const access = program.command('access').description('add, list, explain and remove grants')
+  const access = program.command('access').description('grant, list, check and revoke permissions')
   for (const command of [program.command('grant'), access.command('add')]) {
     withGrant(command)
       .description(
-        'allow an action, everywhere or only in a --repository and a --group or an --artifact',
+        'grant a permission; limit its scope with --repository, and --group or --artifact',
       )
       .action((who: string, action: string, flags: GrantFlags) =>
         run(async (session) => (await grants()).grant(who, action, flags, session)),
@@ -80,19 +82,19 @@ function defineGrants(program: Command, run: Run): void {
     .description('list the grants')
     .action((who?: string) => run(async (session) => (await grants()).list(who, session)))
   withGrant(access.command('revoke').alias('remove'))
-    .description('remove a grant, named as it was given')
+    .description('revoke a grant; takes the arguments that created it')
     .action((who: string, action: string, flags: GrantFlags) =>
       run(async (session) => (await grants()).revoke(who, action, flags, session)),
     )
   access
     .command('require-tokens')
-    .description('require tokens on loopback too, at once and on all nodes')
-    .option('--off', 'open loopback nodes again')
+    .description('require tokens on loopback too; applies immediately on all nodes')
+    .option('--off', 'allow access without a token on loopback nodes again')
     .action(({ off }: { off?: true }) =>
       run(async (session) => (await grants()).setTokensRequired(!off, session)),
     )
   withGrant(access.command('check'))
-    .description('explain whether someone may do something; exits with 1 if not')
+    .description('check a permission and explain the result; exits with 1 if it is denied')
     .argument('[what]', 'releases, com.acme, com.acme:app:1.0 or releases/com.acme')
     .action((who: string, action: string, what: string | undefined, flags: GrantFlags) =>
       run(async (session) => (await grants()).check(who, action, { ...flags, what }, session)),
@@ -105,11 +107,13 @@ function defineTrust(program: Command, run: Run): void {
     .command('trust')
     .description('let CI jobs use their own OIDC tokens as passwords')
   withRole(trust.command('add <name>'))
-    .description('give a role to the jobs with certain claims; --repository and --group limit it')
-    .requiredOption('--issuer <url>', 'the claim iss of their tokens')
+    .description(
+      'give a role to jobs with matching claims; limit its scope with --repository and --group',
+    )
+    .requiredOption('--issuer <url>', 'token issuer (the iss claim)')
     .option('--claim <name=value>', 'a claim that must match, * for any text; repeatable', collect)
-    .option('--audience <text>', 'the claim aud (default: the URL of the server)')
-    .option('--keys <file>', 'the JSON Web Key Set of an issuer that the server cannot ask')
+    .option('--audience <text>', 'token audience (the aud claim; default: the server URL)')
+    .option('--keys <file>', "the issuer's JSON Web Key Set, if the server cannot reach the issuer")
     .action((name: string, flags: TrustFlags) =>
       run(async (session) => (await rules()).trustAdd(name, flags, session)),
     )
@@ -128,7 +132,7 @@ function defineUser(program: Command, run: Run): void {
   const local = () => import('./local-users.ts')
   const user = program
     .command('user')
-    .description('manage local users, and those who have signed in at the identity provider')
+    .description('manage local users and users who have signed in through the identity provider')
   const revokeTokens = [
     '--revoke-tokens',
     'also revoke the cluster tokens that they created',
@@ -140,23 +144,23 @@ function defineUser(program: Command, run: Run): void {
   ] as const
   user
     .command('add <name>')
-    .description(
-      'add a local user, and print the link, good once, at which they set their password',
-    )
+    .description('add a local user, and print a one-time link for setting the password')
     .option(...memberOf)
     .action((name: string, flags: UserFlags) =>
       run(async (session) => (await local()).userAdd(name, flags, session)),
     )
   user
     .command('set <name>')
-    .description("replace the groups of a local user; --member-of '' leaves none")
+    .description("replace a local user's groups; --member-of '' removes all")
     .requiredOption(...memberOf)
     .action((name: string, flags: UserFlags) =>
       run(async (session) => (await local()).userSet(name, flags, session)),
     )
   user
     .command('reset <name>')
-    .description('end the password and personal tokens of a local user, and print a new link')
+    .description(
+      "revoke a local user's password and personal tokens, and print a new password link",
+    )
     .option(...revokeTokens)
     .action((name: string, flags: OffboardingFlags) =>
       run(async (session) => (await local()).userReset(name, flags, session)),
@@ -175,7 +179,9 @@ function defineUser(program: Command, run: Run): void {
   }
   user
     .command('password')
-    .description('change your own password; without a terminal, stdin has the old and the new one')
+    .description(
+      'change your password; without a terminal, reads the old and new passwords from stdin',
+    )
     .action(() => run(async (session) => (await local()).userPassword(session)))
   user
     .command('list')
@@ -183,14 +189,14 @@ function defineUser(program: Command, run: Run): void {
     .action(() => run(async (session) => (await users()).userList(session)))
   user
     .command('remove <name>')
-    .description('end the personal tokens of a user at once, and remove their grants')
+    .description("immediately revoke a user's personal tokens and grants")
     .option(...revokeTokens)
     .action((name: string, flags: OffboardingFlags) =>
       run(async (session) => (await users()).userRemove(name, flags, session)),
     )
   program
     .command('whoami')
-    .description('say who the server takes you for, and what you may do')
+    .description('show your identity and permissions')
     .action(() => run(async (session) => (await users()).whoami(session)))
 }
 
@@ -198,22 +204,25 @@ function defineUser(program: Command, run: Run): void {
 const ROLES: readonly Role[] = ['read', 'deploy', 'release', 'admin']
 
 function withRole(command: Command): Command {
-  const role = new Option('--role <role>', 'what it may do; each role includes the one before')
+  const role = new Option('--role <role>', 'role to assign; each role includes the previous role')
   return command
     .addOption(role.choices(ROLES).default(ROLES[0]))
     .addOption(repositoriesOption())
-    .option('--group <groupId>', 'only this group and those below it; repeatable', collect)
-    .option('--blueprint <name>', 'the blueprint that the role release may update')
+    .option('--group <groupId>', 'only this group and its subgroups; repeatable', collect)
+    .option('--blueprint <name>', 'blueprint that the release role may update')
 }
 
 function withGrant(command: Command): Command {
   const who =
     'user:<name>, group:<name>, token:<name>, trust:<name>, blueprint:<name>, authenticated or anonymous'
-  const action = new Argument('<action>', 'each includes the one before')
+  const action = new Argument(
+    '<action>',
+    'permission level; each level includes the previous level',
+  )
   return command
     .argument('<who>', who)
     .addArgument(action.choices(['read', 'deploy', 'delete', 'admin', 'administer']))
     .addOption(repositoriesOption())
-    .option('--group <groupId>', 'only this group and those below it', collect)
+    .option('--group <groupId>', 'only this group and its subgroups', collect)
     .option('--artifact <group:artifact>', 'only this artifact, in all its versions', collect)
 }

@@ -10,11 +10,11 @@ export function defineAdmin(
 ): void {
   program
     .command('admin')
-    .description('list the admin methods of a service, or call one')
-    .argument('<service>', 'such as artifact-repo')
+    .description("list or call a service's admin methods")
+    .argument('<service>', 'service name, such as artifact-repo')
     .argument('[method]')
-    .argument('[fields...]', 'its input, as name=value')
-    .option('--input <json>', 'its input as JSON; - reads it from stdin')
+    .argument('[fields...]', 'input fields, as name=value')
+    .option('--input <json>', 'input as JSON; - reads it from stdin')
     .action(
       async (service: string, method: string | undefined, fields: string[], flags: AdminFlags) => {
         const { callMethod, listMethods } = await import('./admin.ts')

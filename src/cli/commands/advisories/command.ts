@@ -14,20 +14,24 @@ type Run = (work: (session: Session) => Outcome) => Promise<void>
 export function defineAdvisories(program: Command, run: Run): void {
   const advisories = program
     .command('advisories')
-    .description('known vulnerabilities and malicious packages: load them, and see what has them')
+    .description(
+      'load advisories on vulnerabilities and malicious packages, and find affected artifacts',
+    )
   const updates = () => import('./update.ts')
   advisories
     .command('update [url-or-file]')
-    .description("replace the advisories with an export of OSV; by default the last URL, or OSV's")
-    .option('--daily', 'and have the nodes download them every day from now on')
-    .option('--no-daily', 'stop the daily download; alone, it downloads nothing')
-    .option('--force', 'take it even if it has less than half of the current advisories')
+    .description(
+      "replace the advisories with an OSV export (default: the last URL used, or OSV's URL)",
+    )
+    .option('--daily', 'also schedule a daily download on the nodes')
+    .option('--no-daily', 'disable the daily download; downloads nothing if used alone')
+    .option('--force', 'accept an export with less than half as many advisories as are loaded')
     .action((source: string | undefined, flags: UpdateFlags) =>
       run(async (session) => (await updates()).update(source, flags, session)),
     )
   advisories
     .command('status')
-    .description('say which advisories are loaded, how old they are, and whose data they are')
+    .description("show the loaded advisories' status, age and source")
     .action(() => run(async (session) => (await updates()).status(session)))
   defineFindings(advisories, run)
   defineDismissals(advisories, run)
@@ -39,33 +43,33 @@ function defineFindings(advisories: Command, run: Run): void {
   advisories
     .command('list')
     .addOption(repositoryOption())
-    .description('show the findings in what runs and is hosted, worst first, with their fixes')
+    .description('list findings and fixes for running and hosted artifacts, most severe first')
     .option('--running', 'only in running applications')
-    .option('--limit <number>', 'how many to show (default: 100)', numberFlag(1, 10_000))
+    .option('--limit <number>', 'maximum number of results (default: 100)', numberFlag(1, 10_000))
     .action((flags: ListFlags) => run(async (session) => (await findings()).list(flags, session)))
   advisories
     .command('gaps')
     .addOption(repositoryOption())
-    .description('show the hosted versions that are only partly known, worst first')
-    .option('--limit <number>', 'how many to show (default: 100)', numberFlag(1, 10_000))
+    .description('list hosted versions that could not be fully analysed, worst first')
+    .option('--limit <number>', 'maximum number of results (default: 100)', numberFlag(1, 10_000))
     .action(({ limit }: ListFlags) =>
       run(async (session) => (await import('./gaps.ts')).gaps(limit, session)),
     )
   advisories
     .command('check <g:a:v-or-jar>')
     .addOption(repositoryOption())
-    .description('show the findings of a stored version or a local archive, with all that it has')
+    .description('show findings for a stored version or local archive, including its dependencies')
     .addOption(
       new Option(
         '--fail-on <severity>',
-        'exit with 1 if a finding that is not dismissed is this severe or worse',
+        'exit with 1 on an undismissed finding of this severity or higher',
       ).choices(REFUSABLE),
     )
-    .option('--strict', 'also exit with 1 for a probable finding, and for anything not checked')
     .option(
-      '--as <g:a:v>',
-      'the version that a local file is a build of, so that its dismissals hold',
+      '--strict',
+      'also exit with 1 on a probable finding, or if anything could not be checked',
     )
+    .option('--as <g:a:v>', 'treat a local file as this version, so that its dismissals apply')
     .action((target: string, flags: CheckFlags) =>
       run(async (session) => (await findings()).check(target, flags, session)),
     )
@@ -75,32 +79,35 @@ function defineDismissals(advisories: Command, run: Run): void {
   const dismissals = () => import('./dismissals.ts')
   advisories
     .command('dismiss <advisory>')
-    .description('stop reporting and refusing an advisory for an artifact, for a time')
-    .requiredOption('--for <g:a[:v]>', 'an artifact of yours, or the affected library itself')
-    .requiredOption('--reason <text>', 'why; it goes into the audit log and the VEX document')
-    .requiredOption('--until <time>', 'its end: a time such as 90d, or a last day as YYYY-MM-DD')
+    .description('temporarily stop reporting and enforcing an advisory for an artifact')
+    .requiredOption('--for <g:a[:v]>', 'your artifact, or the affected library itself')
+    .requiredOption('--reason <text>', 'reason for the audit log and the VEX document')
+    .requiredOption(
+      '--until <time>',
+      'expiry: a duration such as 90d, or the last day as YYYY-MM-DD',
+    )
     .option(
       '--justification <name>',
-      "OpenVEX's reason why it is not affected, such as vulnerable_code_not_in_execute_path",
+      'OpenVEX justification, such as vulnerable_code_not_in_execute_path',
     )
     .action((advisory: string, flags: DismissFlags) =>
       run(async (session) => (await dismissals()).dismiss(advisory, flags, session)),
     )
   advisories
     .command('undismiss <advisory>')
-    .description('take a dismissal back')
-    .requiredOption('--for <g:a[:v]>', 'the artifact, as it was dismissed')
+    .description('revoke a dismissal')
+    .requiredOption('--for <g:a[:v]>', 'the artifact named in the dismissal')
     .action((advisory: string, flags: Pick<DismissFlags, 'for'>) =>
       run(async (session) => (await dismissals()).undismiss(advisory, flags.for, session)),
     )
   advisories
     .command('dismissals')
-    .description('show all dismissals')
+    .description('list dismissals')
     .action(() => run(async (session) => (await dismissals()).list(session)))
   advisories
     .command('vex')
-    .description('print the dismissals in force as an OpenVEX document')
-    .option('--author <name>', 'who issues the document (default: your name on the server)')
+    .description('print active dismissals as an OpenVEX document')
+    .option('--author <name>', 'document author (default: your name on the server)')
     .action(({ author }: { author?: string }) =>
       run(async (session) => (await dismissals()).vex(author, session)),
     )
@@ -110,27 +117,35 @@ function defineExemptions(advisories: Command, run: Run): void {
   const exemptions = () => import('./exemptions.ts')
   advisories
     .command('exempt [g:a:v...]')
-    .description('serve versions that a proxy would refuse, for a time; their findings stay')
-    .option('--in-use <proxy>', 'all that builds have lately downloaded from this repository')
+    .description(
+      'temporarily serve versions that a proxy would reject; findings are still reported',
+    )
+    .option(
+      '--in-use <proxy>',
+      'exempt the versions that builds recently downloaded from this repository',
+    )
     .addOption(
       new Option(
         '--severity <severity>',
-        'with --in-use: what it is to refuse (default: critical)',
+        'with --in-use: the severity that the proxy will reject (default: critical)',
       ).choices(REFUSABLE.filter((it) => it !== 'malicious')),
     )
-    .requiredOption('--reason <text>', 'why; it goes into the audit log')
-    .requiredOption('--until <time>', 'its end: a time such as 90d, or a last day as YYYY-MM-DD')
+    .requiredOption('--reason <text>', 'reason for the audit log')
+    .requiredOption(
+      '--until <time>',
+      'expiry: a duration such as 90d, or the last day as YYYY-MM-DD',
+    )
     .action((components: string[], flags: ExemptFlags) =>
       run(async (session) => (await exemptions()).exempt(components, flags, session)),
     )
   advisories
     .command('unexempt <g:a:v>')
-    .description('take an exemption back')
+    .description('revoke an exemption')
     .action((component: string) =>
       run(async (session) => (await exemptions()).unexempt(component, session)),
     )
   advisories
     .command('exemptions')
-    .description('show all exemptions from refusal')
+    .description('list exemptions')
     .action(() => run(async (session) => (await exemptions()).list(session)))
 }

@@ -15,14 +15,14 @@ export function defineAudit(
 ): void {
   program
     .command('audit')
-    .addOption(repositoryOption('only changes in or of this repository'))
-    .description('show who has changed what, and from where')
+    .addOption(repositoryOption('only changes to this repository or its contents'))
+    .description('show the audit log: who changed what, and from where')
     .option('-n, --count <number>', 'number of entries', numberFlag(1, COUNT_MAX), 50)
     .option('--by <name>', 'only changes by this token or user')
     .option('--action <verb>', 'only this action, such as deploy or delete')
-    .option('--subject <text>', 'only subjects with this text, such as com.acme:app')
-    .option('--since <time>', 'an age such as 7d, or a date or time in UTC', parseTime)
-    .option('--until <time>', 'the same for the newest entry', parseTime)
+    .option('--subject <text>', 'only subjects that contain this text, such as com.acme:app')
+    .option('--since <time>', 'start time: an age such as 7d, or a date or time in UTC', parseTime)
+    .option('--until <time>', 'end time, in the same format as --since', parseTime)
     .action((flags: AuditFlags) =>
       run(async (session) => (await import('./audit.ts')).audit(flags, session)),
     )

@@ -5,7 +5,7 @@ import type { Outcome, Session } from '../../session/session.ts'
 import type { CreateFlags } from './create.ts'
 import type { RestoreFlags } from './restore.ts'
 
-const KEY = 'the file with the key for secrets (default: ~/.config/aether/backup.key)'
+const KEY = 'encryption key file for secrets (default: ~/.config/aether/backup.key)'
 
 /** Adds `aether backup …`. `run` executes a command and prints its result. */
 export function defineBackup(
@@ -14,12 +14,16 @@ export function defineBackup(
 ): void {
   const backup = program
     .command('backup')
-    .description('back up a running node or cluster, and restore it; for administrators')
+    .description('back up and restore a running node or cluster (administrators only)')
   backup
     .command('create <directory>')
-    .description('add a backup to a directory, or to s3://bucket/prefix; copies only what is new')
-    .option('--key <file>', `${KEY}; made if there is none`)
-    .option('--keep <count>', 'then remove all but the newest backups', numberFlag(1, 1_000_000))
+    .description('create an incremental backup in a directory or at s3://bucket/prefix')
+    .option('--key <file>', `${KEY}; created if missing`)
+    .option(
+      '--keep <count>',
+      'keep this many recent backups, and remove the rest afterwards',
+      numberFlag(1, 1_000_000),
+    )
     .action((directory: string, flags: CreateFlags) =>
       run(async (session) => (await import('./create.ts')).create(directory, flags, session)),
     )
@@ -29,17 +33,17 @@ export function defineBackup(
       run(async (session) => (await import('./inspect.ts')).list(directory, session)),
     )
   withoutServer(backup.command('verify <directory> [id]'))
-    .description('read and check all backups in a directory, or one; needs no server')
+    .description('read and verify one or all backups in a directory; needs no server')
     .option('--key <file>', KEY)
     .action((directory: string, id: string | undefined, { key }: { key?: string }) =>
       run(async (session) => (await import('./inspect.ts')).verify(directory, id, key, session)),
     )
   backup
     .command('restore <directory> [id]')
-    .description('restore the newest backup, or the named one, into an empty node or cluster')
+    .description('restore a backup (default: the latest) into an empty node or cluster')
     .option('--key <file>', KEY)
-    .option('--without-key', 'the key is lost: restore only artifacts and durable maps')
-    .option('--skip-damaged', 'finish even though files of the backup are damaged')
+    .option('--without-key', 'restore only artifacts and durable maps, if the key is lost')
+    .option('--skip-damaged', 'continue even if backup files are damaged')
     .action((directory: string, id: string | undefined, flags: RestoreFlags) =>
       run(async (session) => (await import('./restore.ts')).restore(directory, id, flags, session)),
     )

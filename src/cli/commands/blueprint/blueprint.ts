@@ -19,20 +19,20 @@ export function definePlatform(program: Command, run: Run): void {
   defineBlueprint(program, run)
   program
     .command('logs <blueprint> [slice]')
-    .description('print the output of all instances, crashed ones too')
-    .option('-f, --follow', 'keep printing until Ctrl-C')
+    .description('print the logs of all instances, including crashed instances')
+    .option('-f, --follow', 'stream new lines until Ctrl-C')
     .option(
       '-n, --lines <number>',
       'number of lines (default: 100, or 10000 with --since)',
       numberFlag(0, 10_000),
     )
-    .option('--since <time>', 'an age such as 30m, or a date or time in UTC', parseTime)
+    .option('--since <time>', 'start time: an age such as 30m, or a date or time in UTC', parseTime)
     .action((name: string, slice: string | undefined, flags: LogFlags) =>
       run(async (session) => (await import('./logs.ts')).logs(name, slice, flags, session)),
     )
   program
     .command('call <service> <method> [input]')
-    .description('call a slice, or <blueprint>/<service>, with JSON, or - for standard input')
+    .description('call a method of a slice or <blueprint>/<service>; input is JSON, or - for stdin')
     .action((service: string, method: string, input: string | undefined) =>
       run(async (session) => (await import('./call.ts')).call(service, method, input, session)),
     )
@@ -44,26 +44,29 @@ function defineRun(program: Command, run: Run): void {
   program
     .command('run <jar> [arguments...]')
     .usage('[options] <jar | group:artifact:version> [-- arguments...]')
-    .description('start an executable jar or war, or one in a repository, and route requests to it')
-    .option('--name <name>', 'of the blueprint and the path (default: the name of the jar)')
+    .description('run an executable jar or war from a file or repository, and route requests to it')
+    .option('--name <name>', "blueprint name and URL path (default: the jar's name)")
     .option('--memory <size>', 'memory limit, such as 512MB')
-    .option('--health <path>', 'path that answers with 2xx when the program is ready')
+    .option('--health <path>', 'health check path, which returns 2xx when the application is ready')
     .option(
       '--route <route>',
-      'such as / or shop.example/; repeatable (default: /<name>/)',
+      'route, such as / or shop.example/; repeatable (default: /<name>/)',
       collect,
     )
-    .option('--keep-prefix', 'pass on the whole path, to a program with its own context path')
+    .option('--keep-prefix', 'forward the full path, for an application with its own context path')
     .option(
       '--classpath <from>',
-      'for a thin jar: pom, or a list of its dependencies in the jar, such as gradle.lockfile',
+      "source of a thin jar's dependencies: pom, or a list inside the jar, such as gradle.lockfile",
     )
-    .option('--no-port', 'for a worker that opens no port')
-    .option('--start-timeout <duration>', 'how long it may take to start (default: 2m)')
-    .option('--min-healthy-time <duration>', 'how long it has to stay healthy (default: 5s)')
+    .option('--no-port', 'run a worker that does not listen on a port')
+    .option('--start-timeout <duration>', 'maximum startup time (default: 2m)')
+    .option(
+      '--min-healthy-time <duration>',
+      'how long a new instance must stay healthy (default: 5s)',
+    )
     .option(
       '--env <name=value...>',
-      'environment variables; secret:<name> as the value is a secret',
+      'environment variables; the value secret:<name> refers to a secret',
     )
     .action((jar: string, args: string[], flags: RunFlags, command: Command) => {
       // A second jar, as from target/*.jar, is no argument for the first.
@@ -79,24 +82,28 @@ function defineBlueprint(program: Command, run: Run): void {
   const admin = () => import('./blueprint-admin.ts')
   const blueprint = program
     .command('blueprint')
-    .description('run applications as TOML files describe them')
+    .description('manage applications defined in TOML files')
   blueprint
     .command('apply <file>')
-    .description('run what the file describes; shows progress until all instances are healthy')
+    .description('apply a blueprint, and show progress until all instances are healthy')
     .option('--dry-run', 'only check the file, and show its settings and what would change')
-    .option('--no-wait', 'return at once')
-    .option('--canary <share>', 'run it beside the current version, with this share', percentage)
+    .option('--no-wait', 'return immediately')
+    .option(
+      '--canary <share>',
+      'run as a canary beside the current version, with this share of traffic',
+      percentage,
+    )
     .action((file: string, flags: { dryRun?: true; wait: boolean; canary?: number }) =>
       run(async (session) => (await admin()).apply(file, flags, session)),
     )
   blueprint
     .command('list')
-    .description('all blueprints')
+    .description('list blueprints')
     .action(() => run(async (session) => (await admin()).list(session)))
   blueprint
     .command('status <name>')
     .alias('show')
-    .description('show its instances with node, state and memory')
+    .description("show a blueprint's instances with their node, state and memory")
     .action((name: string) => run(async (session) => (await admin()).status(name, session)))
   blueprint
     .command('history <name>')
@@ -105,11 +112,11 @@ function defineBlueprint(program: Command, run: Run): void {
   defineOperations(blueprint, run)
   blueprint
     .command('promote <name>')
-    .description('have the canary replace the version beside it')
+    .description('replace the current version with the canary')
     .action((name: string) => run(async (session) => (await admin()).promote(name, session)))
   blueprint
     .command('rollback <name>')
-    .description('end the canary, or go back to an earlier revision')
+    .description('stop the canary, or roll back to an earlier revision')
     .option('--revision <number>', 'a revision from the history', numberFlag(1, 1_000_000))
     .action((name: string, flags: { revision?: number }) =>
       run(async (session) => (await admin()).rollback(name, flags.revision, session)),
@@ -117,8 +124,11 @@ function defineBlueprint(program: Command, run: Run): void {
   blueprint
     .command('delete <name>')
     .alias('remove')
-    .description('stop its instances and remove it')
-    .option('--data', 'delete their maps and data directories too; also after a plain delete')
+    .description("stop a blueprint's instances and delete it")
+    .option(
+      '--data',
+      'also delete its maps and data directories, even if the blueprint is already deleted',
+    )
     .action((name: string, { data = false }: { data?: boolean }) =>
       run(async (session) => (await admin()).remove(name, data, session)),
     )
@@ -129,7 +139,7 @@ function defineData(blueprint: Command, run: Run): void {
   const admin = () => import('./data-directories.ts')
   blueprint
     .command('data [name]')
-    .description('list data directories, detached ones too')
+    .description('list attached and detached data directories')
     .action((name?: string) => run(async (session) => (await admin()).listData(name, session)))
   blueprint
     .command('delete-data <directory>')
@@ -141,13 +151,13 @@ function defineOperations(blueprint: Command, run: Run): void {
   const admin = () => import('./blueprint-admin.ts')
   blueprint
     .command('restart <name> [slice]')
-    .description('replace its instances step by step, with the same jars and secret values')
+    .description('perform a rolling restart with the same jars and secret values')
     .action((name: string, slice: string | undefined) =>
       run(async (session) => (await admin()).restart(name, slice, session)),
     )
   blueprint
     .command('scale <name> <slice>')
-    .argument('<instances>', 'from 0, which pauses the slice, to 100', numberFlag(0, 100))
+    .argument('<instances>', 'instance count from 0 to 100; 0 pauses the slice', numberFlag(0, 100))
     .description("set a slice's instance count until the next apply")
     .action((name: string, slice: string, instances: number) =>
       run(async (session) => (await admin()).scale(name, slice, instances, session)),
@@ -159,16 +169,16 @@ function defineSecret(program: Command, run: Run): void {
   const secret = program.command('secret').description('manage secret values for applications')
   secret
     .command('set <name>')
-    .description('ask for the value, or take it from standard input')
+    .description('set a secret; prompts for the value or reads it from stdin')
     .action((name: string) => run(async (session) => (await admin()).setSecret(name, session)))
   secret
     .command('list')
-    .description('their names')
+    .description('list secret names')
     .action(() => run(async (session) => (await admin()).listSecrets(session)))
   secret
     .command('delete <name>')
     .alias('remove')
-    .description('forget it')
+    .description('delete a secret')
     .action((name: string) => run(async (session) => (await admin()).deleteSecret(name, session)))
 }
 
@@ -183,14 +193,14 @@ function defineInfra(program: Command, run: Run): void {
     .command('install <name-or-jar>')
     .addOption(repositoryOption('where to store the jar'))
     .alias('add')
-    .description('install a service that comes with Aether, or your own jar')
+    .description('install a bundled service or your own jar')
     .action((name: string) => run(async (session) => (await admin()).install(name, session)))
   infra
     .command('upgrade [name] [version]')
-    .description('run the newest version, or this one, on one node after the other')
+    .description('upgrade to a version (default: the latest), one node at a time')
     .option(
       '--wait-for-nodes <seconds>',
-      'first wait this long at most until all nodes run the version of this command',
+      'first wait up to this long for all nodes to run the same version as this command',
       numberFlag(1, 86_400),
     )
     .action((name: string | undefined, version: string | undefined, flags: UpgradeFlags) =>

@@ -6,15 +6,15 @@ export function defineCache(
   program: Command,
   run: (work: (session: Session) => Outcome) => Promise<void>,
 ): void {
-  const cache = program.command('cache').description('look after caches (administrators only)')
+  const cache = program.command('cache').description('manage caches (administrators only)')
   cache
     .command('list')
-    .description('show all caches')
+    .description('list caches')
     .action(() => run(async (session) => (await admin()).cacheList(session)))
   cache
     .command('stats <name>')
     .alias('show')
-    .description('show how a cache is used; name it prices or shop/prices')
+    .description('show usage statistics for a cache, such as prices or shop/prices')
     .action((name: string) => run(async (session) => (await admin()).cacheStats(name, session)))
   cache
     .command('clear <name>')

@@ -8,16 +8,16 @@ export function defineClaim(program: Command, run: Run): void {
   const commands = () => import('./claim.ts')
   const claim = program
     .command('claim')
-    .description('show, share or end the claims against dependency confusion')
+    .description('list, share or remove the claims that prevent dependency confusion')
   claim
     .command('list [group[:artifact]]')
-    .description('show the artifacts and groups for which no upstream is asked')
+    .description('list artifacts and groups that are never requested from upstreams')
     .action((target: string | undefined) =>
       run(async (session) => (await commands()).list(target, session)),
     )
   claim
     .command('share <group[:artifact]>')
-    .description('let an upstream supply it too, as for a library that you have patched')
+    .description('let an upstream also serve a claimed name, such as a library that you patched')
     .requiredOption('--with <proxy>', 'the proxy repository')
     .action((target: string, flags: { with: string }) =>
       run(async (session) => (await commands()).share(target, flags.with, session)),
@@ -31,10 +31,10 @@ export function defineClaim(program: Command, run: Run): void {
     )
   claim
     .command('remove <group[:artifact]>')
-    .description('end a claim, until the next deploy makes it again')
+    .description('remove a claim; the next deploy recreates it')
     .action((target: string) => run(async (session) => (await commands()).remove(target, session)))
   claim
     .command('copies')
-    .description('show the fetched files that private_groups keeps from builds')
+    .description('list cached files that private_groups hides from builds')
     .action(() => run(async (session) => (await commands()).copies(session)))
 }

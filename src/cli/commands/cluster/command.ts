@@ -20,27 +20,29 @@ export function defineCluster(
   run: (work: (session: Session) => Outcome) => Promise<void>,
   startTrial: (flags: ClusterStartFlags) => Promise<void>,
 ): void {
-  const cluster = program
-    .command('cluster')
-    .description('run several nodes as one, show and change its members')
+  const cluster = program.command('cluster').description('create a cluster and manage its members')
   withoutServer(cluster.command('start'))
-    .description('run a cluster on this machine to try it out, until Ctrl-C')
-    .option('--nodes <number>', 'number of nodes (3)', numberFlag(1, NODES_MAX))
-    .option('--data <directory>', 'data directory (data)')
-    .option('--port <number>', 'HTTP port of the first node (8080)', numberFlag(1, 65_535))
+    .description('run a local trial cluster until Ctrl-C')
+    .option('--nodes <number>', 'number of nodes (default: 3)', numberFlag(1, NODES_MAX))
+    .option('--data <directory>', 'data directory (default: data)')
+    .option('--port <number>', 'HTTP port of the first node (default: 8080)', numberFlag(1, 65_535))
     .action(startTrial)
   defineJoining(cluster, run)
   cluster
     .command('status')
-    .description('show the members, waiting nodes and moves')
-    .option('--check', 'exit with 1 below full strength')
+    .description('show members, nodes waiting to join, and data transfers')
+    .option('--check', 'exit with 1 if the cluster is degraded')
     .action((flags: StatusFlags) =>
       run(async (session) => (await admin()).clusterStatus(flags, session)),
     )
   cluster
     .command('rolling-restart')
-    .description('restart one node after the other without an interruption')
-    .option('--timeout <seconds>', 'how long to wait for a node (300)', numberFlag(1, 86_400))
+    .description('restart nodes one at a time, without downtime')
+    .option(
+      '--timeout <seconds>',
+      'how long to wait for each node (default: 300)',
+      numberFlag(1, 86_400),
+    )
     .action((flags: RollingRestartFlags) =>
       run(async (session) => {
         const { clusterRollingRestart } = await import('./restart.ts')
@@ -49,49 +51,54 @@ export function defineCluster(
     )
   cluster
     .command('add <node>')
-    .description('add a node that waits to join; it takes its share of the data')
+    .description('add a node that is waiting to join, and rebalance data onto it')
     .action((id: string) => run(async (session) => (await admin()).clusterAdd(id, session)))
   cluster
     .command('drain <node>')
-    .description('move data and instances off a member, until it can be switched off')
-    .option('--cancel', 'keep the member after all')
+    .description('move data and instances off a member so that it can be shut down')
+    .option('--cancel', 'cancel the drain and keep the member')
     .action((id: string, flags: DrainFlags) =>
       run(async (session) => (await import('./drain.ts')).clusterDrain(id, flags, session)),
     )
   cluster
     .command('remove <node>')
-    .description('remove a member that is lost for good, and rebuild its copies on the others')
-    .option('--force', 'even if data is lost with it')
+    .description('remove a permanently lost member, and rebuild its replicas on other nodes')
+    .option('--force', 'remove the member even if this loses data')
     .action((id: string, flags: RemoveFlags) =>
       run(async (session) => (await admin()).clusterRemove(id, flags, session)),
     )
   cluster
     .command('replicas <count>')
-    .description('keep 3 or 5 copies of all data')
+    .description('set the replica count for all data to 3 or 5')
     .action((count: string) =>
       run(async (session) => (await admin()).clusterReplicas(count, session)),
     )
   withoutServer(cluster.command('form'))
-    .description(
-      'let a waiting node of this machine begin a new cluster while a founder is missing',
+    .description('let a waiting local node form a new cluster although a founding node is missing')
+    .requiredOption(
+      '--without <node>',
+      'the missing founding node, which must never have stored data',
+      collect,
     )
-    .requiredOption('--without <node>', 'the founder that has never had data', collect)
-    .option('--config <file>', 'the settings of the node, instead of aether.toml')
-    .option('--data <directory>', 'its data directory')
+    .option('--config <file>', 'node settings file (default: aether.toml)')
+    .option('--data <directory>', 'node data directory')
     .action((flags: FormFlags) =>
       run(async (session) => (await import('./form.ts')).clusterForm(flags, session)),
     )
   withoutServer(cluster.command('recover'))
-    .description('the majority is gone for good: make this stopped node the only member')
-    .option('--config <file>', 'the settings of the node, instead of aether.toml')
-    .option('--data <directory>', 'its data directory')
-    .option('--others-are-off', 'confirm that, and recover; otherwise only say what may be missing')
+    .description('make this stopped node the only member, after permanently losing the majority')
+    .option('--config <file>', 'node settings file (default: aether.toml)')
+    .option('--data <directory>', 'node data directory')
+    .option(
+      '--others-are-off',
+      'confirm that the other nodes are off, and recover; without this flag, only reports possible data loss',
+    )
     .action((flags: RecoverFlags) =>
       run(async (session) => (await import('./recover.ts')).clusterRecover(flags, session)),
     )
   cluster
     .command('accept-loss')
-    .description('let lost partitions go on with what is left of their data')
+    .description('resume lost partitions with their remaining data')
     .action(() => run(async (session) => (await admin()).clusterAcceptLoss(session)))
 }
 
@@ -101,30 +108,36 @@ function defineJoining(
 ): void {
   const init = withoutServer(cluster.command('init'))
     .description(
-      'found a cluster on this machine, and write its settings; a single node keeps its data',
+      "create a cluster on this machine and write its settings; keeps a single node's existing data",
     )
-    .option('--advertise <host[:port]>', 'where the other nodes reach this one (as before)')
+    .option(
+      '--advertise <host[:port]>',
+      'address at which other nodes reach this node (default: unchanged)',
+    )
     .action((flags: SetUpFlags) =>
       run(async (session) => (await import('./join.ts')).clusterInit(flags, session)),
     )
   cluster
     .command('invite')
-    .description('print the command with which one further node joins within an hour')
+    .description('print a join command, valid for one node and one hour')
     .action(() => run(async (session) => (await import('./join.ts')).clusterInvite(session)))
   const join = withoutServer(cluster.command('join <invitation>'))
     .description(
       'check ports and clocks, and write the keys and settings of a new or replaced node',
     )
-    .option('--advertise <host[:port]>', 'where the other nodes reach this one (found by trying)')
+    .option(
+      '--advertise <host[:port]>',
+      'address at which other nodes reach this node (default: auto-detected)',
+    )
     .action((invitation: string, flags: SetUpFlags) =>
       run(async (session) => (await import('./join.ts')).clusterJoin(invitation, flags, session)),
     )
   for (const command of [init, join]) {
     command
-      .option('--id <name>', 'the permanent name of the node (node-1, node-2 and so on)')
-      .option('--config <file>', 'the settings to add to, instead of aether.toml')
-      .option('--data <directory>', 'its data directory')
-      .option('--port <number>', 'its HTTP port', numberFlag(1, 65_535))
+      .option('--id <name>', 'permanent node name (default: node-1, node-2 and so on)')
+      .option('--config <file>', 'settings file to update (default: aether.toml)')
+      .option('--data <directory>', 'node data directory')
+      .option('--port <number>', 'node HTTP port', numberFlag(1, 65_535))
   }
 }
 

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import type { Outcome, Session } from '../../session/session.ts'
 import type { ConfigFlags } from './config.ts'
 
-const PRUNE = 'also remove what the file does not name; never an artifact'
+const PRUNE = 'also remove configuration that is not in the file; never deletes artifacts'
 
 /** Adds `aether config …`. `run` runs commands that ask a server. */
 export function defineConfig(
@@ -11,21 +11,21 @@ export function defineConfig(
 ): void {
   const config = program
     .command('config')
-    .description('keep the configuration of a server in a file (administrators only)')
+    .description('manage server configuration as a file (administrators only)')
   config
     .command('export')
     .description('print repositories, blocks, grants, trust rules and webhooks as TOML; no secrets')
     .action(() => run(async (session) => (await load()).configExport(session)))
   config
     .command('plan <file>')
-    .description('show what applying the file would change; exits with 4 if anything would')
+    .description('preview the changes that apply would make; exits with 4 if there are any')
     .option('--prune', PRUNE)
     .action((file: string, flags: ConfigFlags) =>
       run(async (session) => (await load()).configPlan(file, flags, session)),
     )
   config
     .command('apply <file>')
-    .description('make the server match the file; a file with a fault changes nothing')
+    .description('update the server to match the file; an invalid file changes nothing')
     .option('--prune', PRUNE)
     .action((file: string, flags: ConfigFlags) =>
       run(async (session) => (await load()).configApply(file, flags, session)),

@@ -10,14 +10,11 @@ export function defineContents(program: Command, run: Run): void {
   program
     .command('affected')
     .addOption(repositoryOption())
-    .description('show what runs, is hosted or was downloaded with a library or an advisory')
-    .argument(
-      '<library>',
-      "an advisory's id or CVE, group:artifact[:version or range], or a checksum",
-    )
+    .description('find running, hosted and downloaded artifacts affected by a library or advisory')
+    .argument('<library>', 'advisory ID, CVE, group:artifact[:version or range], or checksum')
     .option(
       '--limit <number>',
-      'how many hosted artifacts to show (default: 100)',
+      'maximum number of hosted artifacts (default: 100)',
       numberFlag(1, 10_000),
     )
     .action((target: string, flags: { limit?: number }) =>
@@ -26,7 +23,7 @@ export function defineContents(program: Command, run: Run): void {
   program
     .command('sbom')
     .addOption(repositoryOption())
-    .description('print what a version contains and needs as CycloneDX, with licences and findings')
+    .description("print a version's CycloneDX SBOM: contents, dependencies, licences and findings")
     .argument('<version>', 'group:artifact:version')
     .action((version: string) =>
       run(async (session) => (await import('./sbom.ts')).sbom(version, session)),

@@ -9,7 +9,7 @@ export function defineDoctor(
   program
     .command('status')
     .description(
-      'show which server this is, who you are, and what needs attention; exits with 1 on a problem',
+      'show the server, your identity, and what needs attention; exits with 1 on a problem',
     )
     .action(() => run(async (session) => (await import('./status.ts')).status(session)))
   program
@@ -17,7 +17,7 @@ export function defineDoctor(
     .description('check a server against the production checklist; exits with 1 on a problem')
     .option(
       '--bundle [file]',
-      'also write status, settings and recent logs into one file, without secrets',
+      'also write a support bundle with status, settings and recent logs, but no secrets',
     )
     .action(({ bundle }: { bundle?: string | true }) =>
       run(async (session) => (await import('./doctor.ts')).doctor(bundle, session)),

@@ -15,41 +15,41 @@ export function defineLifecycle(program: Command, run: Run): void {
   const block = program
     .command('block [target]')
     .addOption(repositoryOption())
-    .description("keep g:a, g:a:v, 'g:a:[1.0,1.5)' or a file's SHA-256 or SHA-1 from all builds")
-    .option('--reason <text>', 'what builds that fail are told, such as a CVE')
+    .description("block g:a, g:a:v, 'g:a:[1.0,1.5)' or a file's SHA-256 or SHA-1 for all builds")
+    .option('--reason <text>', 'reason shown to failing builds, such as a CVE')
     .action((target: string | undefined, { reason }: { reason?: string }) =>
       run(async (session) => (await blocks()).block(target, reason, session)),
     )
   block
     .command('list')
-    .description('show all blocks')
+    .description('list blocks')
     .action(() => run(async (session) => (await blocks()).blockList(session)))
   block
     .command('add <target>')
     .addOption(repositoryOption())
-    .description('the same as aether block <target>; takes its --reason')
+    .description('same as aether block <target>; accepts --reason')
     .action((target: string) =>
       run(async (session) => (await blocks()).block(target, block.opts()['reason'], session)),
     )
   for (const command of [block.command('remove <target>'), program.command('unblock <target>')]) {
     command
-      .description('lift a block')
+      .description('remove a block')
       .action((target: string) => run(async (session) => (await blocks()).unblock(target, session)))
   }
   program
     .command('promote <group:artifact:version>')
-    .description('make a release of one hosted repository appear in another; artifact may end in *')
-    .requiredOption('--from <repository>', 'the repository that has it')
-    .requiredOption('--to <repository>', 'the repository that gets it')
-    .option('--modules', 'with its modules, and all artifacts that inherit from it')
-    .option('--dry-run', 'only check, and say what would be promoted')
+    .description('copy a release between hosted repositories; the artifact name may end in *')
+    .requiredOption('--from <repository>', 'source repository')
+    .requiredOption('--to <repository>', 'target repository')
+    .option('--modules', 'include its modules and all artifacts that inherit from it')
+    .option('--dry-run', 'only run the checks, and show what would be promoted')
     .action((artifact: string, flags: PromoteFlags) =>
       run(async (session) => (await import('./promote.ts')).promoteBuild(artifact, flags, session)),
     )
   program
     .command('usage [group:artifact[:version]]')
     .addOption(repositoryOption())
-    .description('show downloads, the last use and recent users; by default of all repositories')
+    .description('show downloads, last use and recent users (default: all repositories)')
     .action((artifact: string | undefined) =>
       run(async (session) => (await import('./usage.ts')).usage(artifact, session)),
     )
@@ -63,27 +63,27 @@ function defineTrash(program: Command, run: Run): void {
     .description(
       `move g:a:v, g:a, a group or a path to the trash, where it stays for ${TRASH_DAYS} days`,
     )
-    .option('--purge', 'delete it for good')
+    .option('--purge', 'delete permanently')
     .option('--dry-run', 'only show what would be deleted')
-    .option('--modules', 'g:a:v with its modules, and all artifacts that inherit from it')
+    .option('--modules', 'for g:a:v, include its modules and all artifacts that inherit from it')
     .action((target: string, flags: DeleteFlags) =>
       run(async (session) => (await commands()).remove(target, flags, session)),
     )
-  const trash = program.command('trash').description('show, restore or purge what was deleted')
+  const trash = program.command('trash').description('list, restore or purge deleted artifacts')
   const subcommand = (name: 'list' | 'restore' | 'purge', description: string) =>
     trash
       .command(`${name} [target]`, { isDefault: name === 'list' })
       .addOption(repositoryOption())
       .description(description)
-      .option('--deletion <id>', 'what one delete or one run of a clean-up has taken')
+      .option('--deletion <id>', 'select the files removed by one delete or cleanup run')
       .action((target: string | undefined, flags: TrashFlags) =>
         run(async (session) => (await commands())[name](target, flags, session)),
       )
   subcommand('list', 'show what is in the trash, newest first').option(
     '--limit <number>',
-    'how many to show (default: 100)',
+    'maximum number of results (default: 100)',
     numberFlag(1, 10_000),
   )
   subcommand('restore', 'undo the latest deletion of g:a:v, g:a, a group or a path')
-  subcommand('purge', 'delete it for good').option('--all', 'everything in the trash')
+  subcommand('purge', 'delete permanently').option('--all', 'everything in the trash')
 }

@@ -12,37 +12,40 @@ export function defineLogin(
     .description('sign in with your account; offers to set up Maven and Gradle')
     .option(
       '--user <name>',
-      'for a local user or LDAP; without a terminal the password is read from stdin',
+      'local or LDAP user name; without a terminal, reads the password from stdin',
     )
     .addOption(
       new Option(
         '--link <url>',
-        'for a new local user: set your password with the link that you were given',
+        "set a new local user's password with the link that you received",
       ).conflicts('user'),
     )
-    .option('--no-browser', 'for OpenID Connect: sign in on another machine, and paste the answer')
+    .option(
+      '--no-browser',
+      'for OpenID Connect: sign in on another machine, and paste the response',
+    )
     .option(
       '--write-settings',
-      'put a token into settings.xml and gradle.properties without asking',
+      'write a token to settings.xml and gradle.properties without prompting',
     )
-    .option('--no-write-settings', 'leave these files alone')
+    .option('--no-write-settings', 'do not change settings.xml or gradle.properties')
     .addOption(
       new Option(
         '--mirror-of <repositories>',
-        'what builds get from this server (default: central, if it has that)',
+        'repositories that this server mirrors for builds (default: central, if the server has it)',
       ).choices(['central', 'external:*']),
     )
-    .option('--replace-mirror', 'replace an older mirror in settings.xml without asking')
+    .option('--replace-mirror', 'replace an existing mirror in settings.xml without prompting')
     .option(
       '--replace-password',
-      'replace an encrypted, variable or unknown password without asking',
+      'replace an encrypted, variable or unknown password without prompting',
     )
-    .option('--id <id>', 'the name of the repository in builds', 'aether')
+    .option('--id <id>', 'repository ID in build settings', 'aether')
     .action((flags: LoginFlags) =>
       run(async (session) => (await import('./login.ts')).login(flags, session)),
     )
   program
     .command('logout')
-    .description('end the sign-in on this machine; the tokens that you have made stay valid')
+    .description('sign out on this machine; tokens that you created stay valid')
     .action(() => run(async (session) => (await import('./login.ts')).logout(session)))
 }

@@ -10,43 +10,43 @@ export function defineMessaging(
 ): void {
   const messaging = program
     .command('messaging')
-    .description('look after queues, topics and streams (administrators only)')
+    .description('manage queues, topics and streams (administrators only)')
   const named = (usage: string, description: string) => {
-    const kind = new Option('--kind <kind>', 'for a new name, or one that has several')
+    const kind = new Option('--kind <kind>', 'kind to use if the name is new or ambiguous')
     const command = messaging.command(usage).description(description)
     return command.addOption(kind.choices(['queue', 'topic', 'stream']))
   }
   messaging
     .command('list')
-    .description('show all with their depth, lag and dead letters')
+    .description('list queues, topics and streams with their depth, lag and dead letters')
     .action(() => run(async (session) => (await admin()).list(session)))
-  named('stats <name>', 'show partitions and consumers; name it orders or shop/orders')
+  named('stats <name>', 'show partitions and consumers for a name such as orders or shop/orders')
     .alias('show')
     .action((name: string, flags: KindFlag) =>
       run(async (session) => (await admin()).stats(name, flags, session)),
     )
   named('tail <name>', 'print the last messages, without consuming them')
-    .option('-n, --count <number>', 'how many', numberFlag(0, 1_000), 10)
-    .option('-f, --follow', 'keep printing until Ctrl-C')
+    .option('-n, --count <number>', 'number of messages', numberFlag(0, 1_000), 10)
+    .option('-f, --follow', 'stream new messages until Ctrl-C')
     .action((name: string, flags: TailFlags) =>
       run(async (session) => (await admin()).tail(name, flags, session)),
     )
-  named('send <name> [value]', 'send a message; without a value, what stdin has')
+  named('send <name> [value]', 'send a message; reads stdin if no value is given')
     .option('--key <key>', 'messages with the same key go to the same partition')
     .action((name: string, value: string | undefined, flags: SendFlags) =>
       run(async (session) => (await admin()).send(name, value, flags, session)),
     )
   named('dead-letters <name>', 'print the oldest dead letters with their errors')
-    .option('--subscription <name>', 'only those of this subscription to a topic')
+    .option('--subscription <name>', 'only the dead letters of this topic subscription')
     .action((name: string, flags: SubscriptionFlags) =>
       run(async (session) => (await admin()).deadLetters(name, flags, session)),
     )
   named('redrive <name>', 'deliver the dead letters again')
-    .option('--subscription <name>', 'only those of this subscription to a topic')
+    .option('--subscription <name>', 'only the dead letters of this topic subscription')
     .action((name: string, flags: SubscriptionFlags) =>
       run(async (session) => (await admin()).redrive(name, flags, session)),
     )
-  named('delete <name>', 'delete it with all its messages')
+  named('delete <name>', 'delete a queue, topic or stream with all its messages')
     .alias('remove')
     .action((name: string, flags: KindFlag) =>
       run(async (session) => (await admin()).remove(name, flags, session)),

@@ -11,19 +11,25 @@ export function defineMigrate(
   program
     .command('migrate <url>')
     .description(
-      'take over the repositories, rights and files of a Nexus 3, or the repositories and files of Artifactory or Reposilite (administrators only)',
+      'migrate repositories and files from Nexus 3, Artifactory or Reposilite, and permissions from Nexus 3 (administrators only)',
     )
-    .option('--user <name>', 'an administrator there; asks for the password (default: ~/.netrc)')
+    .option(
+      '--user <name>',
+      'administrator on the source server; prompts for the password (default: ~/.netrc)',
+    )
     .option('--file <path>', 'the configuration file to write and apply (default: <host>.toml)')
     .option('--dry-run', 'only write the file and show the plan')
     .option(
       '--yes',
-      'begin without asking; clean-up rules and new limits on deploys still wait for a confirmation',
+      'start without prompting; cleanup rules and new deploy restrictions still require confirmation',
     )
-    .option('--accept-leftovers <file>', 'succeed without the files that this file names')
+    .option(
+      '--accept-leftovers <file>',
+      'succeed even if the files listed in this file are not migrated',
+    )
     .option(
       '--replay <logs...>',
-      "only ask this server for the reads in Nexus's request.log, without counting them as use",
+      "only replay the reads in Nexus's request.log against this server; they do not count as usage",
       collectFiles,
     )
     .action((url: string, flags: MigrateFlags) =>

@@ -4,7 +4,7 @@ import { collectFiles } from '../../input/wildcards.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import type { ExportFlags } from './export.ts'
 
-const PARTS = 'files that aether mirror export has written'
+const PARTS = 'files written by aether mirror export'
 
 /** Adds `aether mirror …`. `run` executes a command and prints its result. */
 export function defineMirror(
@@ -13,19 +13,19 @@ export function defineMirror(
 ): void {
   const mirror = program
     .command('mirror')
-    .description('carry what builds need into closed networks')
+    .description('transfer build dependencies to air-gapped networks')
   defineFilling(mirror, run)
   defineKeys(mirror, run)
   withoutServer(mirror.command('verify'))
     .argument('<part...>', PARTS, collectFiles)
-    .description('check parts without a server: that they are whole, and who signed them')
-    .option('--trusted <key>', 'the public key that must have signed them, or its file')
+    .description('verify the integrity of bundle parts and show their signers; needs no server')
+    .option('--trusted <key>', 'require a signature from this public key or key file')
     .action((parts: string[], { trusted }: { trusted?: string }) =>
       run(async (session) => (await import('./verify.ts')).verify(parts, trusted, session)),
     )
   withoutServer(mirror.command('approve'))
     .argument('<part...>', PARTS, collectFiles)
-    .description('check parts and add a signature to each')
+    .description('verify bundle parts and add a signature to each')
     .requiredOption('--key <file>', 'the private key to sign with')
     .action((parts: string[], { key }: { key: string }) =>
       run(async (session) => (await import('./verify.ts')).approve(parts, key, session)),
@@ -33,18 +33,18 @@ export function defineMirror(
   mirror
     .command('import')
     .argument('<part...>', PARTS, collectFiles)
-    .description('take parts in, in any order and any number of times')
-    .option('--allow-untrusted', 'also without the signature of a trusted key')
+    .description('import bundle parts, in any order; safe to repeat')
+    .option('--allow-untrusted', 'accept parts that are not signed by a trusted key')
     .action((parts: string[], flags: { allowUntrusted?: boolean }) =>
       run(async (session) => (await import('./import.ts')).importParts(parts, flags, session)),
     )
   mirror
     .command('missing')
-    .description('list what the parts so far have announced and this server lacks')
+    .description('list the files of bundle parts that have not arrived yet')
     .action(() => run(async (session) => (await import('./import.ts')).missing(session)))
   mirror
     .command('status')
-    .description('show how the servers of other repositories answer, and how much of them is here')
+    .description('show upstream health and cache size')
     .action(() => run(async (session) => (await import('./status.ts')).status(session)))
 }
 
@@ -55,7 +55,7 @@ function defineKeys(
 ): void {
   mirror
     .command('key [file]')
-    .description("print the server's public key, or that of a key file, which is made if missing")
+    .description('print the public key of the server or a key file; creates the file if missing')
     .action((file: string | undefined) =>
       run(async (session) =>
         file === undefined
@@ -65,8 +65,10 @@ function defineKeys(
     )
   mirror
     .command('trust [key]')
-    .description('take in parts signed by this public key, or the one in this file; or list them')
-    .option('--remove', 'no longer trust it')
+    .description(
+      'trust parts signed by a public key or key file; without an argument, list trusted keys',
+    )
+    .option('--remove', 'stop trusting the key')
     .action((key: string | undefined, flags: { remove?: boolean }) =>
       run(async (session) => (await import('./trust.ts')).trust(key, flags, session)),
     )
@@ -79,30 +81,30 @@ function defineFilling(
 ): void {
   mirror
     .command('record <site> <command...>')
-    .addOption(repositoryOption('the repository to ask (default: public)'))
-    .description('run Maven, Gradle or sbt with empty caches, and note all that it uses')
+    .addOption(repositoryOption('repository to query (default: public)'))
+    .description('run Maven, Gradle or sbt with empty caches, and record every download')
     .action((site: string, command: string[]) =>
       run(async (session) => (await import('./record.ts')).record(site, command, session)),
     )
   mirror
     .command('fetch <site> <file>')
-    .addOption(repositoryOption('the repository to ask (default: public)'))
-    .description('note what an SBOM, a gradle.lockfile or a list of dependencies names')
+    .addOption(repositoryOption('repository to query (default: public)'))
+    .description('record the dependencies in an SBOM, gradle.lockfile or dependency list')
     .action((site: string, file: string) =>
       run(async (session) => (await import('./fetch.ts')).fetchList(site, file, session)),
     )
   mirror
     .command('export')
-    .description('write what the site lacks, as signed zip files')
-    .requiredOption('--for <site>', 'the site, as named when recording')
-    .requiredOption('-o, --output <directory>', 'where to write the parts')
-    .option('--again', 'everything, not only what the site was not sent yet')
-    .option('--no-advisories', 'without the advisories, whose part Aether before 0.4.0 refuses')
+    .description('export the content that a site is missing, as signed zip files')
+    .requiredOption('--for <site>', 'site name used when recording')
+    .requiredOption('-o, --output <directory>', 'output directory for the parts')
+    .option('--again', 'export everything, including content already sent to the site')
+    .option('--no-advisories', 'omit the advisories part, which Aether before 0.4.0 rejects')
     .action((flags: ExportFlags) =>
       run(async (session) => (await import('./export.ts')).exportParts(flags, session)),
     )
   mirror
     .command('list')
-    .description('show the sites for which builds were recorded')
+    .description('list sites with recorded builds')
     .action(() => run(async (session) => (await import('./export.ts')).list(session)))
 }

@@ -14,27 +14,30 @@ export function defineRepo(
   const add = repo
     .command('add <name>')
     .description(
-      'add a repository: one of another server, whose files are fetched when builds request them, or with --type hosted or --members one of this cluster, or with --type cache a build cache',
+      'add a proxy repository, which fetches files on demand, a hosted repository (--type hosted), a group (--members) or a build cache (--type cache)',
     )
-    .option('--type <type>', 'proxy, hosted, group or cache (default: by the other options)')
-    .option('--no-public', 'keep it out of the group public')
+    .option(
+      '--type <type>',
+      'proxy, hosted, group or cache (default: inferred from the other options)',
+    )
+    .option('--no-public', 'do not add the repository to the public group')
   withSettings(add).action((name: string, flags: RepoFlags) =>
     run(async (session) => (await admin()).repoAdd(name, flags, session)),
   )
   const set = repo
     .command('set [name]')
-    .description('change settings of a repository; an empty value restores the default')
-    .option('--all', 'all remote repositories, with --offline or --no-offline')
+    .description('change repository settings; an empty value restores the default')
+    .option('--all', 'apply --offline or --no-offline to all proxy repositories')
     .option(
       '--dry-run',
-      'change nothing; show what clean-up would take, or whom --refuse would hit',
+      'only show what cleanup would remove, or who would be affected by --refuse',
     )
   withSettings(set).action((name: string | undefined, flags: RepoFlags) =>
     run(async (session) => (await admin()).repoSet(name, flags, session)),
   )
   repo
     .command('cleanup <name>')
-    .description('apply its clean-up rules now; the nodes do that once a day')
+    .description("apply a repository's cleanup (retention) rules now; they also run daily")
     .option('--dry-run', 'only show what would go to the trash')
     .action((repository: string, { dryRun }: { dryRun?: true }) =>
       run(async (session) =>
@@ -43,15 +46,15 @@ export function defineRepo(
     )
   repo
     .command('list')
-    .description('show all repositories')
+    .description('list repositories')
     .action(() => run(async (session) => (await admin()).repoList(session)))
   repo
     .command('status')
-    .description('show how the upstreams of proxies answer, and how much of them is here')
+    .description('show upstream health and cache size')
     .action(() => run(async (session) => (await import('../mirror/status.ts')).status(session)))
   repo
     .command('test <name>')
-    .description('send one request to the upstream of a proxy, and name the cause if it fails')
+    .description("send a test request to a proxy's upstream, and show the cause of any failure")
     .action((name: string) => run(async (session) => (await upstream()).repoTest(name, session)))
   repo
     .command('reset <name>')
@@ -59,14 +62,12 @@ export function defineRepo(
     .action((name: string) => run(async (session) => (await upstream()).repoReset(name, session)))
   repo
     .command('remove <name>')
-    .description(
-      'stop using a repository of another server, or remove an empty one, a group or a build cache',
-    )
+    .description('remove a proxy, a group, a build cache or an empty hosted repository')
     .action((name: string) => run(async (session) => (await admin()).repoRemove(name, session)))
   repo
     .command('evict <name>')
-    .description('delete the copies that a removed proxy has left, for good')
-    .option('--from <url>', 'only those from this upstream; the proxy may then be in use')
+    .description('permanently delete the cached files of a removed proxy')
+    .option('--from <url>', 'only files from this upstream; also works on an active proxy')
     .action((name: string, { from }: { from?: string }) =>
       run(async (session) => (await admin()).repoEvict(name, from, session)),
     )
@@ -76,10 +77,11 @@ export function defineRepo(
 function withSettings(command: Command): Command {
   for (const { name, type, argument = ARGUMENTS[type] ?? type, help } of ALL_SETTINGS) {
     const flag = flagOf(name)
-    if (type === 'switch') command.option(`--${flag}`, help).option(`--no-${flag}`, 'switch it off')
+    if (type === 'switch')
+      command.option(`--${flag}`, help).option(`--no-${flag}`, `disable --${flag}`)
     else command.option(`--${flag} <${argument}>`, help)
   }
-  const password = 'ask for the password, or take it from standard input; it is stored'
+  const password = 'prompt for the password or read it from stdin, and store it'
   return command.option('--password', password)
 }
 

@@ -7,17 +7,19 @@ export function defineRoute(
   run: (work: (session: Session) => Outcome) => Promise<void>,
 ): void {
   const admin = () => import('./route-admin.ts')
-  const route = program.command('route').description('see which requests go to which slice')
+  const route = program.command('route').description('show how requests are routed to slices')
   route
     .command('list [blueprint]')
-    .description('show all routes with the instances behind them')
+    .description('list routes and their instances')
     .action((blueprint: string | undefined) =>
       run(async (session) => (await admin()).list(blueprint, session)),
     )
   route
     .command('test <method> <path>')
-    .description('say who answers a request, and why not another; exits with 1 when nobody does')
-    .option('--host <name>', 'the host that the client names, unless <path> is a URL')
+    .description(
+      'show which route matches a request, and why others do not; exits with 1 if nothing serves it',
+    )
+    .option('--host <name>', 'request host name, unless <path> is a URL')
     .action((method: string, path: string, { host }: { host?: string }) =>
       run(async (session) => (await admin()).test(method, path, host, session)),
     )

@@ -10,10 +10,10 @@ export function defineSalvage(
 ): void {
   withoutServer(program.command('salvage <new-directory>'))
     .description(
-      'copy what is readable of a stopped single or diverged node, and list what is lost',
+      'copy the readable data of a stopped single or diverged node, and list what is lost',
     )
-    .option('--data <directory>', 'the damaged data directory, which is only read')
-    .option('--config <file>', 'the settings of the node, instead of aether.toml')
+    .option('--data <directory>', 'damaged data directory; it is not modified')
+    .option('--config <file>', 'node settings file (default: aether.toml)')
     .action((to: string, flags: SalvageFlags) =>
       run(async (session) => (await import('./salvage.ts')).salvage(to, flags, session)),
     )

@@ -11,9 +11,9 @@ export function defineSearch(program: Command, run: Run): void {
   program
     .command('search [text...]')
     .addOption(repositoryOption())
-    .description('find artifacts by words, coordinates, SHA-1, SHA-256 or class name')
-    .option('--limit <number>', 'how many to show (default: 30)', numberFlag(1, 200))
-    .option('--reindex', 'build the search index again from the stored artifacts')
+    .description('find artifacts by keyword, coordinates, SHA-1, SHA-256 or class name')
+    .option('--limit <number>', 'maximum number of results (default: 30)', numberFlag(1, 200))
+    .option('--reindex', 'rebuild the search index from the stored artifacts')
     .action((words: string[], flags: SearchFlags) =>
       run(async (session) => (await import('./search.ts')).search(words, flags, session)),
     )

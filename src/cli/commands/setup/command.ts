@@ -15,21 +15,21 @@ export function defineSetup(
 ): void {
   program
     .command('setup')
-    .description('print the settings of a build tool: libraries, plugins, snapshots and wrapper')
+    .description('print build tool settings for libraries, plugins, snapshots and the wrapper')
     .addArgument(new Argument('<tool>', 'the build tool').choices(BUILD_TOOLS))
-    .option('--write', 'put them and your token into your own files, and keep what these have')
+    .option('--write', 'merge the settings and your token into your own settings files')
     .addOption(
       new Option(
         '--mirror-of <repositories>',
-        'what builds get from this server (default: central, if it has that)',
+        'repositories that this server mirrors for builds (default: central, if the server has it)',
       ).choices(['central', ALL_EXTERNAL]),
     )
-    .option('--replace-mirror', 'replace an older mirror or server without asking')
+    .option('--replace-mirror', 'replace an existing mirror or server without prompting')
     .option(
       '--replace-password',
-      'replace an encrypted, variable or unknown password without asking',
+      'replace an encrypted, variable or unknown password without prompting',
     )
-    .option('--id <id>', 'the name of the repository in builds', DEFAULT_ID)
+    .option('--id <id>', 'repository ID in build settings', DEFAULT_ID)
     .action((tool: BuildTool, flags: SetupFlags) =>
       run(async (session) => (await import('./setup.ts')).setup(tool, flags, session)),
     )

@@ -16,12 +16,12 @@ export function defineSliceCommands(
 ): void {
   const slice = program
     .command('slice')
-    .description('write slices in Java, TypeScript or JavaScript')
+    .description('develop slices in Java, TypeScript or JavaScript')
   slice
     .command('new <name>')
-    .description('make a project with a slice and its test')
-    .option('--java', 'a Maven project, instead of one in TypeScript')
-    .option('--gradle', 'a project in Java that Gradle 8.2 or newer builds')
+    .description('create a project with a slice and its test')
+    .option('--java', 'create a Java project for Maven instead of a TypeScript project')
+    .option('--gradle', 'create a Java project for Gradle 8.2 or newer')
     .action((name: string, { java, gradle = false }: NewFlags) =>
       java || gradle
         ? run(async (session) =>
@@ -32,14 +32,14 @@ export function defineSliceCommands(
           ),
     )
   withoutServer(slice.command('update [folder]'))
-    .description('have a project depend on this version of Aether')
+    .description("update a project's Aether dependency to this version")
     .action((folder = '.') =>
       runHere(async ({ environment }) =>
         (await import('./new.ts')).updateSlice(folder, environment),
       ),
     )
   withoutServer(slice.command('build [folder]'))
-    .description('make a jar of the slice in a folder, or of each one in the folders below')
+    .description('build a jar for the slice in a folder, or for each slice in its subfolders')
     .action((folder = '.') =>
       runHere((place) =>
         withCompiler(async () => (await import('./build.ts')).buildSlices(folder, place)),
@@ -47,11 +47,11 @@ export function defineSliceCommands(
     )
   slice
     .command('dev [folder]')
-    .description('run the slice in a folder on this machine, again after each change')
-    .option('--debug', 'let a debugger attach: at port 5005 for Java, 9229 for TypeScript')
+    .description("run a folder's slice locally, and restart it after each change")
+    .option('--debug', 'listen for a debugger on port 5005 for Java or 9229 for TypeScript')
     .option(
       '--debug-port <port>',
-      'the same at this port, and further slices at the next ones',
+      'listen for a debugger on this port; additional slices use the following ports',
       numberFlag(1_024, 65_000),
     )
     .action((folder = '.', { debug, debugPort }: DevFlags) => {

@@ -11,12 +11,14 @@ type Run = (work: (session: Session) => Outcome) => Promise<void>
 /** Adds `aether stage`. */
 export function defineStage(program: Command, run: Run): void {
   const commands = () => import('./stage.ts')
-  const stage = program.command('stage').description('publish a release whole or not at all')
+  const stage = program.command('stage').description('stage a release and publish it atomically')
   withCheckOptions(
     withOpenOptions(stage.command('run <command...>'), 'the one that the build names, or releases'),
   )
-    .description('let a build deploy to a new stage, and publish that if the build succeeds')
-    .option('--hold', 'keep the stage for testing instead, and print its URL')
+    .description(
+      'run a build that deploys to a new stage, and publish the stage if the build succeeds',
+    )
+    .option('--hold', 'keep the stage open for testing instead of publishing it, and print its URL')
     .action((words: string[], flags: RunFlags) =>
       run(async (session) => (await import('./run.ts')).runStaged(words, flags, session)),
     )
@@ -28,23 +30,23 @@ export function defineStage(program: Command, run: Run): void {
   stage
     .command('list', { isDefault: true })
     .addOption(repositoryOption())
-    .description('show the stages that you may publish, newest first')
-    .option('--all', 'also those that were published or dropped in the last day')
+    .description('list the stages that you may publish, newest first')
+    .option('--all', 'include stages published or dropped in the last day')
     .action((flags: ListFlags) => run(async (session) => (await commands()).list(flags, session)))
   withCheckOptions(stage.command('show <stage>'))
-    .description('show what a stage holds, and what keeps it from being published')
+    .description("show a stage's contents and any problems that prevent publishing")
     .action((id: string, checks: StageChecks) =>
       run(async (session) => (await commands()).show(id, checks, session)),
     )
   stage
     .command('test <stage> <command...>')
     .description('build another project against an open stage, with temporary caches')
-    .addOption(repositoryOption('where everything else comes from (default: public)'))
+    .addOption(repositoryOption('repository for all other dependencies (default: public)'))
     .action((id: string, words: string[]) =>
       run(async (session) => (await import('./consumer-test.ts')).testStage(id, words, session)),
     )
   withCheckOptions(stage.command('publish <stage>'))
-    .description('check a stage, and make all of it appear in its repository')
+    .description('validate a stage and publish all its files to its repository')
     .action((id: string, checks: StageChecks) =>
       run(async (session) => (await commands()).publish(id, checks, session)),
     )
@@ -60,7 +62,7 @@ function withOpenOptions(command: Command, destination: string): Command {
     .addOption(repositoryOption(`where the stage is published (default: ${destination})`))
     .option(
       '--with <name>',
-      'a token, user:<name> or trust:<rule> that may also fill, publish and drop it; repeatable',
+      'a token, user:<name> or trust:<rule> that may also deploy to, publish and drop the stage; repeatable',
       (name: string, before: readonly string[] = []) => [...before, name],
     )
 }
@@ -71,7 +73,7 @@ function withCheckOptions(command: Command): Command {
     .addOption(
       new Option(
         '--fail-on <severity>',
-        'refuse if a finding that is not dismissed is this severe or worse',
+        'reject the stage on an undismissed finding of this severity or higher',
       ).choices(REFUSABLE),
     )
     .option(

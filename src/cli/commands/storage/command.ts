@@ -8,8 +8,6 @@ export function defineStorage(
 ): void {
   program
     .command('storage')
-    .description(
-      'show how much content is in the object store and on the disks; exits with 1 on a failure',
-    )
+    .description('show object store and disk usage; exits with 1 on a failure')
     .action(() => run(async (session) => (await import('./status.ts')).status(session)))
 }

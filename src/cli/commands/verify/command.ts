@@ -8,6 +8,6 @@ export function defineVerify(
 ): void {
   program
     .command('verify')
-    .description('read and check all stored data on all nodes, and repair it; for administrators')
+    .description('read, verify and repair all stored data on all nodes (administrators only)')
     .action(() => run(async (session) => (await import('./verify.ts')).verify(session)))
 }

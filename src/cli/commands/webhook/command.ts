@@ -10,11 +10,13 @@ export function defineWebhook(
 ): void {
   const webhook = program
     .command('webhook')
-    .description('notify other systems of deploys, deletes and new advisories; for administrators')
+    .description(
+      'notify other systems of deploys, deletes and new advisories (administrators only)',
+    )
   webhook
     .command('add <name> <url>')
     .addOption(repositoryOption('only for this hosted repository'))
-    .description('add a webhook and print its signing secret, only now')
+    .description('add a webhook and print its signing secret once')
     .addOption(
       new Option('--event <event>', 'only this event, instead of deploy and delete').choices([
         'deploy',
@@ -22,13 +24,13 @@ export function defineWebhook(
         'advisory',
       ]),
     )
-    .option('--group <groupId>', 'only this group and those below it')
+    .option('--group <groupId>', 'only this group and its subgroups')
     .action((name: string, url: string, flags: WebhookFlags) =>
       run(async (session) => (await load()).add(name, url, flags, session)),
     )
   webhook
     .command('list')
-    .description('list the webhooks and the state of their deliveries')
+    .description('list webhooks and their delivery status')
     .action(() => run(async (session) => (await load()).list(session)))
   webhook
     .command('test <name>')
@@ -36,7 +38,7 @@ export function defineWebhook(
     .action((name: string) => run(async (session) => (await load()).test(name, session)))
   webhook
     .command('remove <name>')
-    .description('remove a webhook and the messages that wait for it')
+    .description('remove a webhook and its pending deliveries')
     .action((name: string) => run(async (session) => (await load()).remove(name, session)))
 }
 
