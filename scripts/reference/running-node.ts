@@ -121,7 +121,7 @@ function httpPage({ paths }: OpenApi): string {
     })
   return page('HTTP routes', [
     `\`/api/v1/openapi.json\` of a node has the schemas of these routes, and the
-[guide](../extend/http-api.md) their conventions. Any one of a route's rights is enough.`,
+[guide](../extend/http-api.md) their conventions. Any one of a route's permissions is enough.`,
     ...sections,
   ])
 }

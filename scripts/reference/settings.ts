@@ -14,14 +14,14 @@ export function settingsPage(): string {
 \`AETHER_CLUSTER_<KEY>\`. Paths are relative to the working directory, except in \`[cluster]\`. Changes
 take effect when the node restarts. Inside a value, \`\${NAME}\` and \`~\` are plain text, and get a
 warning.`,
-    `${UNITS} A bare duration is seconds in the settings of a service,\nand refused elsewhere in this file.`,
+    `${UNITS} A bare duration is seconds in the settings of a service,\nand rejected elsewhere in this file.`,
     '## Node',
     keysTable('node/config/config.ts', 'const Settings'),
     '## Artifacts',
     keysTable('maven/repositories/settings.ts', 'const ArtifactSection'),
     '## Repositories',
-    `These are the keys of \`[repositories.<name>]\` beside \`type\`, and with dashes the options of
-\`aether repo add\` and \`set\`. There, an empty value restores the default.`,
+    `These are the keys of \`[repositories.<name>]\` besides \`type\`. With dashes, they are also options of
+\`aether repo add\` and \`set\`, where an empty value restores the default.`,
     table(
       ['Key', 'Repositories', 'Type', 'Meaning'],
       ALL_SETTINGS.map(({ name, of, type, help }) => {
@@ -96,7 +96,7 @@ export function descriptorPage(): string {
     '### Actions',
     keysTable(panel, 'const PanelAction'),
     '### Views',
-    'Panels and actions show their answers by these keys.',
+    'These keys control how panels and actions display responses.',
     keysTable(panel, 'const view'),
     '### Figures and columns',
     keysTable(panel, 'const PanelField'),

@@ -8,7 +8,7 @@ import { endpoint, ProblemBody } from './endpoint.ts'
 export const listAdminMethods = endpoint({
   method: 'GET',
   path: '/services/{name}/methods',
-  summary: 'List the admin methods of a service, and its panels for the console',
+  summary: "List a service's admin methods and console panels",
   right: 'read:somewhere',
   response: z.object({ methods: z.array(AdminMethodInfo), panels: z.optional(z.array(Panel)) }),
 })

@@ -26,7 +26,7 @@ const Force = z.optional(z.boolean())
 
 export const downloadAdvisories = adminSpec({
   name: 'download-advisories',
-  description: 'Replace the advisories with an export of OSV at a URL',
+  description: 'Replace the advisories with an OSV export from a URL',
   right: 'administer',
   audit: { action: 'update' },
   input: z.strictObject({
@@ -41,7 +41,7 @@ export const downloadAdvisories = adminSpec({
 
 export const uploadAdvisories = adminSpec({
   name: 'upload-advisories',
-  description: 'Replace the advisories with the export of OSV in the body, a zip file',
+  description: 'Replace the advisories with the zipped OSV export in the request body',
   right: 'administer',
   audit: { action: 'update' },
   streams: 'request',
@@ -55,7 +55,7 @@ export const uploadAdvisories = adminSpec({
 
 export const stopDailyAdvisories = adminSpec({
   name: 'stop-daily-advisories',
-  description: 'Stop downloading the advisories every day',
+  description: 'Disable the daily advisory download',
   right: 'administer',
   audit: { action: 'stop', subject: 'daily update of advisories' },
   input: z.strictObject({}),
@@ -64,7 +64,7 @@ export const stopDailyAdvisories = adminSpec({
 
 export const getAdvisoryStatus = adminSpec({
   name: 'advisory-status',
-  description: 'Say which advisories are loaded, and how old they are',
+  description: 'Show which advisories are loaded, and their age',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({}),
@@ -91,7 +91,7 @@ export type AdvisoryDetails = Infer<typeof AdvisoryDetails>
 
 export const getAdvisory = adminSpec({
   name: 'advisory',
-  description: 'Show the records of a flaw, by an id or an alias such as a CVE',
+  description: "Show a vulnerability's records, by ID or by an alias such as a CVE",
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({ name: Name }),
@@ -100,7 +100,7 @@ export const getAdvisory = adminSpec({
 
 export const dismissFinding = adminSpec({
   name: 'dismiss',
-  description: 'Dismiss an advisory for an artifact, for a time',
+  description: 'Temporarily dismiss an advisory for an artifact',
   right: 'administer',
   audit: { action: 'dismiss' },
   input: z.strictObject({
@@ -121,7 +121,7 @@ export const dismissFinding = adminSpec({
 
 export const undismissFinding = adminSpec({
   name: 'undismiss',
-  description: 'Take a dismissal back',
+  description: 'Revoke a dismissal',
   right: 'administer',
   audit: { action: 'undismiss' },
   input: z.strictObject({ advisory: Name, artifact: Name }),
@@ -130,7 +130,7 @@ export const undismissFinding = adminSpec({
 
 export const listDismissals = adminSpec({
   name: 'dismissals',
-  description: 'List the dismissals, oldest first, with those that have ended',
+  description: 'List active and expired dismissals, oldest first',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({}),
@@ -139,7 +139,7 @@ export const listDismissals = adminSpec({
 
 export const getVex = adminSpec({
   name: 'vex',
-  description: 'Export the dismissals in force as an OpenVEX 0.2.0 document',
+  description: 'Export active dismissals as an OpenVEX 0.2.0 document',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({ author: z.optional(Name) }),
@@ -154,7 +154,7 @@ const Components = z.array(Name).check(z.minLength(1), z.maxLength(EXEMPTIONS_AT
 
 export const exemptVersions = adminSpec({
   name: 'exempt',
-  description: 'Serve versions in spite of their advisories for a time; their findings stay',
+  description: 'Temporarily serve versions despite their advisories; findings are still reported',
   right: 'administer',
   audit: { action: 'exempt' },
   input: z.strictObject({
@@ -168,7 +168,7 @@ export const exemptVersions = adminSpec({
 
 export const unexemptVersion = adminSpec({
   name: 'unexempt',
-  description: 'Take an exemption from refusal back',
+  description: 'Revoke an advisory exemption',
   right: 'administer',
   audit: { action: 'unexempt' },
   input: z.strictObject({ component: Name }),
@@ -177,7 +177,7 @@ export const unexemptVersion = adminSpec({
 
 export const listExemptions = adminSpec({
   name: 'exemptions',
-  description: 'List the exemptions from refusal, oldest first, with those that have ended',
+  description: 'List active and expired advisory exemptions, oldest first',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({}),
@@ -199,7 +199,7 @@ export type RefusedVersion = Infer<typeof RefusedVersion>
 
 export const previewRefusal = adminSpec({
   name: 'preview-refusal',
-  description: 'Show whose builds it would break if a proxy repository refused by advisory',
+  description: 'Show whose builds would fail if a proxy rejected versions with advisories',
   right: 'administer',
   readOnly: true,
   input: z.strictObject({ repository: Name, refuse: z.array(z.enum(REFUSABLE)) }),

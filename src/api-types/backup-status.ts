@@ -35,7 +35,7 @@ export type BackupStatus = Infer<typeof getBackupStatus.response>
 export const startBackup = endpoint({
   method: 'POST',
   path: '/backup',
-  summary: "Start a node's configured backup now, without waiting for its end",
+  summary: "Start a node's configured backup now, without waiting for it to finish",
   right: 'administer',
   audit: { action: 'start', subject: 'backup on {node}' },
   body: z.strictObject({ node: z.string() }),

@@ -45,7 +45,7 @@ export const renewBackup = endpoint({
   ...STEP,
   method: 'PUT',
   path: '/backup/lease',
-  summary: 'Renew the pause',
+  summary: 'Extend the pause of blob deletion',
   query: z.object({ lease: z.uuid() }),
   response: z.object({ isHeld: z.boolean() }),
 })
@@ -54,7 +54,7 @@ export const endBackup = endpoint({
   ...STEP,
   method: 'DELETE',
   path: '/backup/lease',
-  summary: 'End the pause; createdMs says that the backup is complete',
+  summary: 'Resume blob deletion; createdMs marks the backup as complete',
   query: z.object({ lease: z.uuid(), createdMs: z.optional(Count) }),
   response: Nothing,
 })
@@ -62,7 +62,7 @@ export const endBackup = endpoint({
 export const readControl = endpoint({
   method: 'GET',
   path: '/backup/control',
-  summary: 'Get the control state, with its secrets in the clear',
+  summary: 'Get the control state, including plaintext secrets',
   right: 'administer',
   audit: { action: 'backup' },
   response: z.object({ control: z.array(ControlRecord) }),
@@ -72,7 +72,7 @@ export const readCursors = endpoint({
   ...STEP,
   method: 'GET',
   path: '/backup/cursors',
-  summary: 'Get for each partition a text that changes with its entries',
+  summary: "Get each partition's cursor, which changes when its entries change",
   response: z.object({ cursors: z.array(z.string()) }),
 })
 
@@ -80,7 +80,8 @@ export const readPage = endpoint({
   ...STEP,
   method: 'GET',
   path: '/backup/page',
-  summary: 'Get a sized JSON head with cursor, isUpdate and next, then a page of entries',
+  summary:
+    'Get a length-prefixed JSON header with cursor, isUpdate and next, then a page of entries',
   query: z.object({
     group: z.enum(GROUPS),
     partition: Count,
@@ -96,7 +97,7 @@ export const readBlob = endpoint({
   ...STEP,
   method: 'GET',
   path: '/backup/blob',
-  summary: 'Get up to 4 MiB of a blob; empty when they are damaged',
+  summary: 'Get up to 4 MiB of a blob; the response is empty if the data is damaged',
   query: z.object({ digest: Sha256, start: Count, size: Count.check(z.lte(CHUNK_BYTES_MAX)) }),
   response: BYTES,
 })
@@ -104,7 +105,7 @@ export const readBlob = endpoint({
 export const beginRestore = endpoint({
   method: 'PUT',
   path: '/backup/restore',
-  summary: 'Begin or continue a restore; refused unless the server is empty',
+  summary: 'Start or resume a restore; requires an empty server',
   right: 'administer',
   audit: { action: 'restore', subject: 'backup {backup}' },
   query: Restore,
@@ -115,7 +116,7 @@ export const restoreReferences = endpoint({
   ...STEP,
   method: 'PUT',
   path: '/backup/restore/references',
-  summary: 'Add references to the blobs that exist, and get the digests of the others',
+  summary: 'Add references to existing blobs, and get the digests of missing blobs',
   query: Restore,
   body: z.object({
     blobs: z.array(
@@ -150,7 +151,7 @@ export const finishRestore = endpoint({
   ...STEP,
   method: 'PUT',
   path: '/backup/restore/control',
-  summary: 'Restore the control state, which ends the restore',
+  summary: 'Restore the control state, which completes the restore',
   query: Restore,
   body: z.object({ control: z.array(ControlRecord.refine(fitsControlState)) }),
   bodyBytesMax: JSON_BYTES_MAX,

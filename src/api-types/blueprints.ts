@@ -206,7 +206,7 @@ export const listBlueprints = endpoint({
 export const applyBlueprint = endpoint({
   method: 'POST',
   path: '/blueprints',
-  summary: 'Apply a blueprint, or with canary give it that percentage of the requests',
+  summary: 'Apply a blueprint; with canary, send it only that percentage of requests',
   right: 'release',
   audit: { action: 'apply' },
   query: z.object({
@@ -231,7 +231,7 @@ export const getBlueprint = endpoint({
 export const deleteBlueprint = endpoint({
   method: 'DELETE',
   path: '/blueprints/{name}',
-  summary: 'Delete a blueprint, with data=true also its maps and data directories',
+  summary: 'Delete a blueprint; data=true also deletes its maps and data directories',
   right: 'administer',
   audit: { action: 'delete' },
   query: z.object({ data: Switch }),
@@ -241,7 +241,7 @@ export const deleteBlueprint = endpoint({
 export const getBlueprintHistory = endpoint({
   method: 'GET',
   path: '/blueprints/{name}/history',
-  summary: 'List the revisions that are kept',
+  summary: 'List the retained revisions',
   right: 'administer',
   response: z.object({
     versions: z.array(z.extend(Revision, { hasFailed: z.boolean(), text: z.string() })),
@@ -251,7 +251,7 @@ export const getBlueprintHistory = endpoint({
 export const restartBlueprint = endpoint({
   method: 'POST',
   path: '/blueprints/{name}/restart',
-  summary: 'Replace the instances of all slices, or of one slice, step by step',
+  summary: 'Perform a rolling restart of one slice or all slices',
   right: 'administer',
   audit: { action: 'restart' },
   body: z.strictObject({ slice: z.optional(z.string()) }),
@@ -275,7 +275,7 @@ export const scaleBlueprint = endpoint({
 export const promoteCanary = endpoint({
   method: 'POST',
   path: '/blueprints/{name}/promote',
-  summary: 'Let the canary replace the version beside it',
+  summary: 'Replace the current version with the canary',
   right: 'release',
   audit: { action: 'promote' },
   status: 202,
@@ -285,7 +285,7 @@ export const promoteCanary = endpoint({
 export const rollBackBlueprint = endpoint({
   method: 'POST',
   path: '/blueprints/{name}/rollback',
-  summary: 'Return to the previous revision, or to the one that is named',
+  summary: 'Roll back to the previous or a specified revision',
   right: 'release',
   audit: { action: 'rollback' },
   body: z.strictObject({ revision: z.optional(z.int().check(z.gte(1))) }),
@@ -300,7 +300,7 @@ export const rollBackBlueprint = endpoint({
 export const getBlueprintLog = endpoint({
   method: 'GET',
   path: '/blueprints/{name}/log',
-  summary: 'Get the last lines of all instances, with follow=true also those to come',
+  summary: 'Get the latest log lines of all instances; follow=true streams new lines',
   right: 'release',
   query: z.object({
     lines: z.optional(z.string()),

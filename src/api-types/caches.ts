@@ -19,7 +19,7 @@ const Named = z.strictObject({ name: z.string() })
 
 export const listCaches = adminSpec({
   name: 'list',
-  description: 'List all caches, and the memory that they take on this node',
+  description: 'List all caches and their memory usage on this node',
   right: 'administer',
   readOnly: true,
   input: z.object({}),

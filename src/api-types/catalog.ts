@@ -79,7 +79,7 @@ export const findArtifacts = adminSpec({
 
 export const reindex = adminSpec({
   name: 'reindex',
-  description: 'Build the search index again from the stored artifacts',
+  description: 'Rebuild the search index from the stored artifacts',
   right: 'administer',
   audit: { action: 'reindex', subject: 'search index' },
   input: z.strictObject({}),
@@ -264,7 +264,7 @@ export type PomDetails = Infer<typeof PomDetails>
 
 export const getPom = adminSpec({
   name: 'pom',
-  description: 'Show licences and dependencies from the effective POM; asks no upstream',
+  description: 'Show licences and dependencies from the effective POM, without upstream requests',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject(OfVersion),

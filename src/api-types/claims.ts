@@ -23,7 +23,7 @@ export type Claim = Immutable<z.infer<typeof Claim>>
 
 export const listClaims = adminSpec({
   name: 'claims',
-  description: 'List the artifacts and groups for which no upstream is asked',
+  description: 'List artifacts and groups that are never requested from upstreams',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({
@@ -42,7 +42,7 @@ export const listClaims = adminSpec({
 
 export const removeClaim = adminSpec({
   name: 'remove-claim',
-  description: 'End the claim on an artifact or a group',
+  description: 'Remove the claim on an artifact or group',
   right: 'administer',
   audit: { action: 'unclaim', subject: '{target}' },
   input: z.strictObject({ target: Target }),
@@ -77,7 +77,7 @@ export const unshareClaim = adminSpec({
 
 export const listStoppedCopies = adminSpec({
   name: 'stopped-copies',
-  description: 'List the fetched files that private_groups keeps from builds',
+  description: 'List cached files that private_groups hides from builds',
   right: 'administer',
   readOnly: true,
   input: z.strictObject({}),

@@ -128,7 +128,7 @@ const NodeName = z.string().check(z.minLength(1), z.maxLength(255))
 export const getCluster = endpoint({
   method: 'GET',
   path: '/cluster',
-  summary: 'Get members and partitions as this node sees them, also without a quorum',
+  summary: "Get this node's view of members and partitions, even without a quorum",
   right: 'read',
   response: ClusterStatus,
 })
@@ -136,7 +136,7 @@ export const getCluster = endpoint({
 export const addMember = endpoint({
   method: 'POST',
   path: '/cluster/members',
-  summary: 'Add a node that waits to join',
+  summary: 'Add a node that is waiting to join',
   right: 'administer',
   audit: { action: 'add', subject: 'node {id}' },
   body: z.strictObject({ id: NodeName }),
@@ -148,7 +148,7 @@ export const addMember = endpoint({
 export const removeMember = endpoint({
   method: 'DELETE',
   path: '/cluster/members/{id}',
-  summary: 'Remove a member for good, and rebuild its copies on the others',
+  summary: 'Permanently remove a member, and rebuild its replicas on other nodes',
   right: 'administer',
   audit: { action: 'remove', subject: 'node {id}' },
   query: z.object({ force: z.optional(z.stringbool()) }),
@@ -168,7 +168,7 @@ export const drainMember = endpoint({
 export const cancelDrain = endpoint({
   method: 'DELETE',
   path: '/cluster/members/{id}/drain',
-  summary: 'Keep a member that is being drained',
+  summary: 'Cancel a drain and keep the member',
   right: 'administer',
   audit: { action: 'cancel', subject: 'drain of node {id}' },
   response: ClusterStatus,
@@ -177,7 +177,7 @@ export const cancelDrain = endpoint({
 export const setReplicas = endpoint({
   method: 'PUT',
   path: '/cluster/replicas',
-  summary: 'Set the number of copies of all data',
+  summary: 'Set the replica count for all data',
   right: 'administer',
   audit: { action: 'set', subject: 'replica count {count}' },
   body: z.strictObject({ count: z.literal([3, 5]) }),
@@ -205,8 +205,7 @@ export const restartMember = endpoint({
 export const checkMemberRestart = endpoint({
   method: 'GET',
   path: '/cluster/members/{id}/restart-check',
-  summary:
-    'Check that a node would come back from a restart, and get the version that it would run',
+  summary: 'Check that a node can restart, and get the version that it would run',
   right: 'administer',
   /** Nodes up to 0.5.0 report no version, and those up to 0.4.0 prevent the check of others. */
   response: z.object({ isChecked: z.boolean(), version: z.optional(z.string()) }),
@@ -215,7 +214,7 @@ export const checkMemberRestart = endpoint({
 export const acceptLoss = endpoint({
   method: 'PUT',
   path: '/cluster/accept-loss',
-  summary: 'Let the partitions that are lost serve with what is left of their data',
+  summary: 'Resume lost partitions with their remaining data',
   right: 'administer',
   audit: { action: 'accept', subject: 'loss of partitions' },
   response: ClusterStatus,

@@ -203,7 +203,7 @@ export type Affected = Infer<typeof Affected>
 
 export const getAffected = adminSpec({
   name: 'affected',
-  description: 'List what runs, is hosted or was downloaded with a library or an advisory',
+  description: 'List running, hosted and downloaded artifacts affected by a library or advisory',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({
@@ -231,7 +231,7 @@ export type PartlyKnown = Infer<typeof PartlyKnown>
 
 export const listGaps = adminSpec({
   name: 'gaps',
-  description: 'List the hosted versions that are only partly known, worst first',
+  description: 'List hosted versions that could not be fully analysed, worst first',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({

@@ -61,7 +61,7 @@ export const listBuckets = adminSpec({
 
 export const getFileStats = adminSpec({
   name: 'stats',
-  description: 'Show how much of its quota each blueprint uses',
+  description: 'Show quota usage per blueprint',
   right: 'administer',
   readOnly: true,
   input: z.strictObject({ blueprint: z.optional(z.string()) }),
@@ -97,8 +97,7 @@ export const browseBucket = adminSpec({
 
 export const publishBucket = adminSpec({
   name: 'publish',
-  description:
-    "Let everybody read a bucket's objects with the ACL public-read, under a public name",
+  description: "Allow anonymous reads of a bucket's public-read objects, under a public name",
   right: 'administer',
   audit: { action: 'create', subject: 'public name of the bucket {bucket} of {blueprint}' },
   input: z.strictObject({

@@ -21,7 +21,7 @@ export type ListedFinding = Infer<typeof ListedFinding>
 
 export const listFindings = adminSpec({
   name: 'findings',
-  description: 'List the advisories for what runs and what is hosted, worst first',
+  description: 'List advisories for running and hosted artifacts, most severe first',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({
@@ -63,7 +63,7 @@ const CheckedArtifact = z.extend(Checked, { advisories: z.optional(SetStatus) })
 
 export const checkVersion = adminSpec({
   name: 'check-version',
-  description: 'List the advisories for a version, and for all that it contains or needs',
+  description: 'List advisories for a version, its contents and its dependencies',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({ artifact: Name, version: Name, repository: z.optional(Name) }),
@@ -76,7 +76,7 @@ export type SentInventory = Infer<typeof SentInventory>
 
 export const checkJar = adminSpec({
   name: 'check-jar',
-  description: 'The same for a jar that is not stored; the body is its inventory as JSON',
+  description: 'List advisories for a jar that is not stored; the body is its inventory as JSON',
   right: 'read:somewhere',
   readOnly: true,
   streams: 'request',

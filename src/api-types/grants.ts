@@ -69,7 +69,7 @@ export const listGrants = endpoint({
 export const addGrant = endpoint({
   method: 'POST',
   path: '/grants',
-  summary: 'Allow an action on a repository and a groupId or one artifact',
+  summary: 'Grant a permission on a repository and a groupId or artifact',
   right: 'administer',
   audit: { action: 'grant' },
   body: Grant,
@@ -89,7 +89,7 @@ export const removeGrant = endpoint({
 export const checkAccess = endpoint({
   method: 'GET',
   path: '/access',
-  summary: 'Explain whether a subject may do something',
+  summary: "Check a subject's permission and explain the result",
   right: 'administer',
   query: Grant,
   response: z.object({

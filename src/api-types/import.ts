@@ -109,7 +109,7 @@ export const MIGRATION_ENTRIES_MAX = 50
 
 export const getMigrationRecord = adminSpec({
   name: 'migration-record',
-  description: 'Get what earlier runs of aether migrate have brought from another server',
+  description: 'Get the record of what earlier runs of aether migrate copied from another server',
   right: 'administer',
   readOnly: true,
   input: z.strictObject({ source: MigrationSource }),
@@ -118,7 +118,7 @@ export const getMigrationRecord = adminSpec({
 
 export const updateMigrationRecord = adminSpec({
   name: 'update-migration-record',
-  description: 'Note what aether migrate has brought from another server; null removes an entry',
+  description: 'Record what aether migrate copied from another server; null removes an entry',
   right: 'administer',
   input: z.strictObject({
     source: MigrationSource,

@@ -4,7 +4,7 @@ import { endpoint } from './endpoint.ts'
 export const createInvitation = endpoint({
   method: 'POST',
   path: '/cluster/invitations',
-  summary: 'Make an invitation, with which one machine gets the keys and joins within an hour',
+  summary: 'Create an invitation that lets one machine get the keys and join within an hour',
   right: 'administer',
   audit: { action: 'create', subject: 'invitation for a node' },
   status: 201,

@@ -78,7 +78,7 @@ export const listTrash = adminSpec({
 
 export const restoreFromTrash = adminSpec({
   name: 'restore',
-  description: 'Undo the latest deletion of something, or a whole deletion',
+  description: "Restore a target's latest deletion, or everything that one deletion removed",
   right: 'delete:somewhere',
   audit: { action: 'restore' },
   input: z.strictObject(TrashFilter),
@@ -94,7 +94,7 @@ export const restoreFromTrash = adminSpec({
 
 export const purgeTrash = adminSpec({
   name: 'purge',
-  description: 'Delete what is in the trash for good',
+  description: 'Permanently delete items from the trash',
   right: 'delete:somewhere',
   audit: { action: 'purge' },
   input: z.strictObject({ ...TrashFilter, all: z.optional(z.boolean()) }),
@@ -103,7 +103,7 @@ export const purgeTrash = adminSpec({
 
 export const cleanUp = adminSpec({
   name: 'clean-up',
-  description: "Apply a hosted repository's clean-up rules now, or show what they would take",
+  description: "Apply a hosted repository's cleanup rules now, or preview what they would remove",
   right: 'administer',
   audit: { action: 'clean-up' },
   input: z.strictObject({
@@ -137,7 +137,7 @@ const Block = z.object({
 
 export const addBlock = adminSpec({
   name: 'block',
-  description: 'Keep versions, or a file with a checksum, from all builds',
+  description: 'Block versions, or a file by its checksum, for all builds',
   right: 'administer',
   audit: { action: 'block', subject: '{target} ({reason})' },
   input: z.strictObject({
@@ -167,7 +167,7 @@ export const listBlocks = adminSpec({
 
 export const promote = adminSpec({
   name: 'promote',
-  description: 'Make a release of one hosted repository appear in another',
+  description: 'Copy a release between hosted repositories',
   right: 'deploy:somewhere',
   audit: { action: 'promote' },
   input: z.strictObject({

@@ -40,7 +40,7 @@ export type Invitation = Infer<typeof Invitation>
 export const addUser = endpoint({
   method: 'POST',
   path: '/users',
-  summary: 'Add a local user, with a code that lets them set their password once',
+  summary: 'Add a local user, with a one-time code for setting the password',
   right: 'administer',
   audit: { action: 'add' },
   body: z.strictObject({ name: LocalUserName, groups: Groups }),
@@ -61,7 +61,7 @@ export const changeUser = endpoint({
 export const resetUser = endpoint({
   method: 'POST',
   path: '/users/{name}/reset',
-  summary: 'End the password and all tokens of a local user, and make a new code',
+  summary: "Revoke a local user's password and tokens, and create a new code",
   right: 'administer',
   audit: { action: 'reset' },
   response: Invitation,
@@ -84,7 +84,7 @@ export const setPassword = endpoint({
 export const changePassword = endpoint({
   method: 'POST',
   path: '/me/password',
-  summary: 'Change your password as a local user, which ends your other sign-ins',
+  summary: 'Change your password as a local user, and sign out your other sessions',
   right: 'user',
   audit: { action: 'change' },
   body: z.strictObject({ oldPassword: TypedPassword, password: NewPassword }),

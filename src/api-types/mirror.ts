@@ -17,7 +17,7 @@ export type Site = Infer<typeof Site>
 
 export const listSites = adminSpec({
   name: 'list-sites',
-  description: 'List the closed sites for which builds were recorded',
+  description: 'List air-gapped sites with recorded builds',
   right: 'deploy',
   readOnly: true,
   input: Nothing,
@@ -106,7 +106,7 @@ export type Examined = Infer<typeof Examined>
 
 export const examinePart = adminSpec({
   name: 'examine-part',
-  description: 'Say what a part would change; the body is a line of JSON with its manifest',
+  description: 'Preview what a part would change; the body is a line of JSON with its manifest',
   right: 'administer',
   streams: 'request',
   input: Nothing,
@@ -129,7 +129,7 @@ const MissingFile = z.object({ repository: z.string(), path: z.string(), sha256:
 
 export const listMissing = adminSpec({
   name: 'list-missing',
-  description: 'List the files that imported parts have announced and this server lacks',
+  description: 'List the files of bundle parts that have not arrived yet',
   right: 'read',
   readOnly: true,
   input: Nothing,
@@ -153,7 +153,7 @@ export const getSigningKey = adminSpec({
 
 export const listTrustedKeys = adminSpec({
   name: 'list-trusted-keys',
-  description: 'List the keys whose parts are imported',
+  description: 'List the keys that are trusted to sign imported parts',
   right: 'administer',
   readOnly: true,
   input: Nothing,
@@ -165,7 +165,7 @@ export const KEY_USAGE = 'The body has a public Ed25519 key: {"key":"MCow…","i
 
 export const trustKey = adminSpec({
   name: 'trust-key',
-  description: 'Trust a public key, or no longer',
+  description: 'Trust or stop trusting a public key',
   right: 'administer',
   audit: { action: 'trust' },
   input: z.strictObject({ key: z.string(), isTrusted: z.boolean() }),

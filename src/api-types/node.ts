@@ -12,7 +12,7 @@ export const getStatus = endpoint({
 export const stopNode = endpoint({
   method: 'POST',
   path: '/stop',
-  summary: 'Stop this node and all that it runs',
+  summary: 'Stop this node and everything it runs',
   right: 'administer',
   audit: false,
   query: z.object({

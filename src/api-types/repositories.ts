@@ -75,7 +75,7 @@ export const listRepositories = adminSpec({
 
 export const addRepository = adminSpec({
   name: 'add-repository',
-  description: 'Add a repository; further fields are its settings',
+  description: 'Add a repository; additional fields are its settings',
   right: 'administer',
   audit: { action: 'add', subject: 'repository {name}' },
   input: z
@@ -102,7 +102,7 @@ export const changeRepository = adminSpec({
 export const previewRepository = adminSpec({
   name: 'preview-repository',
   description:
-    'Tell what a repository with these settings would take over, or without any what its removal would leave',
+    'Preview what a repository with these settings would take over; without settings, preview what its removal would leave',
   right: 'administer',
   readOnly: true,
   input: z.strictObject({
@@ -124,7 +124,7 @@ export const removeRepository = adminSpec({
 
 export const evictCopies = adminSpec({
   name: 'evict-copies',
-  description: 'Delete the copies of a removed proxy, or those from one upstream, for good',
+  description: 'Permanently delete the cached files of a removed proxy or of one upstream',
   right: 'administer',
   audit: { action: 'evict' },
   input: z.strictObject({ name: RepositoryName, from: z.optional(z.string()) }),
@@ -172,7 +172,7 @@ export const setOffline = adminSpec({
 
 export const listPublicProxies = adminSpec({
   name: 'public-proxies',
-  description: 'Say which servers builds of the caller can reach through the repository public',
+  description: "List the servers that the caller's builds can reach through the public repository",
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({}),
@@ -210,7 +210,7 @@ export type ArtifactSource = Infer<typeof ArtifactSource>
 
 export const explainArtifact = adminSpec({
   name: 'explain',
-  description: 'Say where group:artifact:version comes from, and who is not asked for it',
+  description: 'Explain where group:artifact:version comes from, and which upstreams are skipped',
   right: 'read:somewhere',
   readOnly: true,
   input: z.object({
@@ -224,7 +224,7 @@ export const explainArtifact = adminSpec({
 
 export const refreshArtifact = adminSpec({
   name: 'refresh',
-  description: 'Ask the upstreams again for group:artifact with the next build',
+  description: 'Query the upstreams again for group:artifact on the next build',
   right: 'deploy:somewhere',
   audit: { action: 'refresh', subject: 'artifact {artifact}' },
   input: z.object({ artifact: z.string() }),
@@ -308,7 +308,7 @@ export type UpstreamSummaries = Infer<typeof UpstreamSummaries>
 
 export const listUpstreams = adminSpec({
   name: 'list-upstreams',
-  description: 'Show how the upstreams answer all nodes: state, hits, files, last errors',
+  description: 'Show upstream health across all nodes: state, hits, files and latest errors',
   right: 'read',
   readOnly: true,
   input: z.object({}),

@@ -36,7 +36,7 @@ export const listRoutes = endpoint({
 export const testRoute = endpoint({
   method: 'GET',
   path: '/routes/test',
-  summary: 'Show who would answer a request',
+  summary: 'Show which route would handle a request',
   right: 'administer',
   query: z.object({
     method: z.optional(z.string()),

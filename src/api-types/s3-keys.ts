@@ -8,7 +8,7 @@ const KeyChange = z.object({ blueprint: z.string(), instances: z.array(z.string(
 export const rotateS3Key = endpoint({
   method: 'POST',
   path: '/blueprints/{name}/s3-key',
-  summary: 'Give a blueprint a new S3 key; the old one stays valid until it is retired',
+  summary: "Rotate a blueprint's S3 key; the old key stays valid until it is retired",
   right: 'administer',
   audit: { action: 'rotate', subject: 'S3 key of {name}' },
   status: 201,
@@ -18,7 +18,7 @@ export const rotateS3Key = endpoint({
 export const retireS3Key = endpoint({
   method: 'DELETE',
   path: '/blueprints/{name}/s3-key/previous',
-  summary: 'End the old S3 key of a blueprint',
+  summary: "Revoke a blueprint's old S3 key",
   right: 'administer',
   audit: { action: 'retire', subject: 'old S3 key of {name}' },
   query: z.object({ force: z.optional(z.stringbool()) }),

@@ -37,7 +37,7 @@ export type Service = Infer<typeof Service>
 export const listServices = endpoint({
   method: 'GET',
   path: '/services',
-  summary: 'List the services that blueprints can require, and others that came with this node',
+  summary: "List the services that blueprints can require, and this node's other bundled services",
   right: 'administer',
   response: z.object({ services: z.array(Service), installable: z.optional(z.array(z.string())) }),
 })
@@ -45,7 +45,7 @@ export const listServices = endpoint({
 export const installService = endpoint({
   method: 'POST',
   path: '/services',
-  summary: 'Install a service that came with this node',
+  summary: 'Install a service bundled with this node',
   right: 'administer',
   audit: { action: 'install', subject: 'service {name}' },
   body: z.strictObject({ name: z.string().check(z.minLength(1)) }),
@@ -57,7 +57,7 @@ export const installService = endpoint({
 export const upgradeService = endpoint({
   method: 'PUT',
   path: '/services/{name}',
-  summary: 'Run another version of a service, on one node after the other',
+  summary: "Change a service's version, one node at a time",
   right: 'administer',
   audit: { action: 'upgrade', subject: 'service {name} to {version}' },
   body: z.strictObject({ version: z.string().check(z.minLength(1)) }),

@@ -63,7 +63,7 @@ const Named = z._default(
 
 export const openStage = adminSpec({
   name: 'open-stage',
-  description: 'Open a stage, to which a build deploys a release that is then published as a whole',
+  description: 'Open a stage, to which a build deploys a release for atomic publication',
   right: 'deploy:somewhere',
   audit: { action: 'open-stage' },
   input: z.strictObject({ repository: z._default(z.string(), DEFAULT_DESTINATION), with: Named }),
@@ -117,7 +117,7 @@ export const listStages = adminSpec({
 
 export const showStage = adminSpec({
   name: 'stage',
-  description: 'Show what a stage holds, and the faults that keep it from being published',
+  description: "Show a stage's contents and any problems that prevent publishing",
   right: 'deploy:somewhere',
   readOnly: true,
   input: z.strictObject({ id: Id, ...Checks }),
@@ -128,7 +128,7 @@ export type ShownStage = Infer<typeof showStage.output>
 
 export const publishStage = adminSpec({
   name: 'publish-stage',
-  description: 'Check a stage, and make all of it appear in its repository. May be repeated',
+  description: 'Validate a stage and publish all its files to its repository; safe to retry',
   right: 'deploy:somewhere',
   audit: { action: 'publish-stage' },
   input: z.strictObject({ id: Id, ...Checks }),
@@ -139,7 +139,7 @@ export type PublishedStage = Infer<typeof publishStage.output>
 
 export const dropStage = adminSpec({
   name: 'drop-stage',
-  description: 'Delete a stage with its files. May be repeated',
+  description: 'Delete a stage with its files; safe to retry',
   right: 'deploy:somewhere',
   audit: { action: 'drop-stage' },
   input: z.strictObject({ id: Id }),

@@ -31,7 +31,7 @@ export type StorageReport = Infer<typeof StorageReport>
 export const getStorageStatus = endpoint({
   method: 'GET',
   path: '/storage',
-  summary: 'Get how much content is in the object store, and how much on the disks',
+  summary: 'Get object store and disk usage',
   right: 'administer',
   response: z.object({
     nodes: z.array(z.extend(StorageReport, { node: z.string() })),

@@ -112,7 +112,7 @@ const CREATION_USAGE =
 export const listTokens = endpoint({
   method: 'GET',
   path: '/tokens',
-  summary: 'List the tokens of the cluster',
+  summary: 'List cluster tokens',
   right: 'administer',
   response: TokenList,
 })
@@ -120,7 +120,7 @@ export const listTokens = endpoint({
 export const createToken = endpoint({
   method: 'POST',
   path: '/tokens',
-  summary: 'Create a token, which only this answer contains',
+  summary: 'Create a token; it is returned only in this response',
   right: 'administer',
   audit: { action: 'create' },
   body: TokenRequest,
@@ -163,7 +163,7 @@ export const listOwnTokens = endpoint({
 export const createOwnToken = endpoint({
   method: 'POST',
   path: '/me/tokens',
-  summary: 'Create a personal token, which never has more rights than you',
+  summary: 'Create a personal token, limited to your own permissions',
   right: 'user',
   audit: { action: 'create' },
   body: TokenRequest,

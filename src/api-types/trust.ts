@@ -50,7 +50,7 @@ export const addTrustRule = endpoint({
 export const exchangeJobToken = endpoint({
   method: 'POST',
   path: '/trust/exchange',
-  summary: 'Exchange the OIDC token of a CI job for a token of an hour with the same rights',
+  summary: "Exchange a CI job's OIDC token for a one-hour token with the same permissions",
   right: 'authenticated',
   audit: { action: 'create' },
   response: z.object({ token: z.string(), expiresMs: z.number() }),

@@ -46,7 +46,7 @@ export const TypedPassword = z.string().check(z.maxLength(1_024))
 export const signInMethod = endpoint({
   method: 'GET',
   path: '/sign-in',
-  summary: 'Tell how people sign in here',
+  summary: 'Get the available sign-in methods',
   right: 'anyone',
   response: z.object({
     /** The kind of the identity provider. */
@@ -80,7 +80,7 @@ export const startSignIn = endpoint({
 export const signInCallback = endpoint({
   method: 'GET',
   path: '/sign-in/callback',
-  summary: 'Pass the answer of the OpenID provider on to the console or to aether login',
+  summary: "Forward the OpenID provider's response to the console or aether login",
   right: 'anyone',
   query: z.object({ state: RandomText }),
   otherStatuses: { 303: 'To the console, or to the loopback port with which `state` begins' },
@@ -90,7 +90,7 @@ export const signInCallback = endpoint({
 export const finishSignIn = endpoint({
   method: 'POST',
   path: '/sign-in/code',
-  summary: 'Sign in with the answer of the OpenID provider',
+  summary: "Sign in with the OpenID provider's response",
   right: 'anyone',
   audit: { action: 'sign in' },
   body: z.strictObject({
@@ -105,7 +105,7 @@ export const finishSignIn = endpoint({
 export const signOut = endpoint({
   method: 'POST',
   path: '/sign-out',
-  summary: 'Revoke a personal token by its text, also while it is suspended',
+  summary: 'Revoke a personal token by its value, even if it is suspended',
   right: 'anyone',
   audit: { action: 'revoke' },
   body: z.strictObject({ token: z.string().check(z.regex(PERSONAL_TOKEN)) }),
@@ -115,7 +115,7 @@ export const signOut = endpoint({
 export const whoAmI = endpoint({
   method: 'GET',
   path: '/me',
-  summary: 'Tell who the sender is, and what they may do',
+  summary: "Get the caller's identity and permissions",
   right: 'anyone',
   response: z.object({
     name: z.string(),
@@ -133,7 +133,7 @@ export const whoAmI = endpoint({
 export const listUsers = endpoint({
   method: 'GET',
   path: '/users',
-  summary: 'List the local users and those who have signed in, with their groups and tokens',
+  summary: 'List local users and users who have signed in, with their groups and tokens',
   right: 'administer',
   response: z.object({
     users: z.array(User),
@@ -172,7 +172,7 @@ export const enableUser = endpoint({
 export const unlockUser = endpoint({
   method: 'POST',
   path: '/users/{name}/unlock',
-  summary: 'Forget the failed sign-ins of a user on all nodes',
+  summary: "Reset a user's failed sign-in attempts on all nodes",
   right: 'administer',
   audit: { action: 'unlock', subject: 'user:{name}' },
   response: User,

@@ -34,7 +34,7 @@ export type Unreadable = Infer<typeof Unreadable>
 export const startVerification = endpoint({
   method: 'POST',
   path: '/cluster/verification',
-  summary: 'Have all nodes read, check and repair their data, unless they are doing so',
+  summary: 'Start verifying and repairing data on all nodes, unless already in progress',
   right: 'administer',
   audit: { action: 'verify', subject: 'stored data' },
   status: 202,
@@ -52,7 +52,7 @@ export const getVerification = endpoint({
 export const getUnreadable = endpoint({
   method: 'GET',
   path: '/cluster/unreadable',
-  summary: 'List the files of which no node that is up has a good copy',
+  summary: 'List files that have no intact replica on any running node',
   right: 'administer',
   query: z.object({ recount: z.optional(z.stringbool()) }),
   response: Unreadable,

@@ -31,7 +31,7 @@ export type WebhookStatus = Infer<typeof WebhookStatus>
 export const listWebhooks = endpoint({
   method: 'GET',
   path: '/webhooks',
-  summary: 'List the webhooks and the state of their deliveries',
+  summary: 'List webhooks and their delivery status',
   right: 'administer',
   response: z.object({ webhooks: z.array(WebhookStatus) }),
 })
@@ -39,7 +39,7 @@ export const listWebhooks = endpoint({
 export const addWebhook = endpoint({
   method: 'POST',
   path: '/webhooks',
-  summary: 'Add a webhook; only this answer contains its signing secret',
+  summary: 'Add a webhook; its signing secret is returned only in this response',
   right: 'administer',
   audit: { action: 'add', subject: 'webhook {name}' },
   body: z.strictObject({
@@ -59,7 +59,7 @@ export const addWebhook = endpoint({
 export const removeWebhook = endpoint({
   method: 'DELETE',
   path: '/webhooks/{name}',
-  summary: 'Remove a webhook and the messages that wait for it',
+  summary: 'Remove a webhook and its pending deliveries',
   right: 'administer',
   audit: { action: 'remove', subject: 'webhook {name}' },
   response: z.object({ name: z.string() }),

@@ -82,13 +82,13 @@ export type ArtifactSettings = {
 }
 
 export const ArtifactSection = z.strictObject({
-  /** Repositories that commands cannot change. The built-in ones can be declared too. */
+  /** Repositories that commands cannot change. Built-in repositories can be declared too. */
   repositories: Repositories,
   /** The largest file accepted. If it is too high, one upload can fill the disk. */
   uploadBytesMax: z._default(quantity(parseBytes, 'must be a size such as "2GB"'), 20 * GiB),
-  /** Groups, with all below them, for whose artifacts no upstream is ever asked. */
+  /** Groups, including subgroups, whose artifacts are never requested from an upstream. */
   privateGroups: z._default(listSchema(GROUP_IDS), []),
-  /** Asks no upstream for anything. */
+  /** Disables all upstream requests. */
   offline: z._default(boolean(), false),
 })
 

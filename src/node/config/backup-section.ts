@@ -17,11 +17,13 @@ export const BackupSection = z.strictObject({
     .string()
     .min(1)
     .transform((given) => (isS3Url(given) ? given : resolve(given))),
-  /** Required, so that you know where the key is and keep a copy. The first backup makes it. */
+  /** Required. The backup key file, which the first backup creates. Keep a copy of it. */
   keyFile: Path,
-  /** A backup begins when the newest one is this old. A failed one is repeated after 5 minutes. */
+  /**
+   * A backup starts when the latest backup is this old. A failed backup is retried after 5 minutes.
+   */
   every: z.prefault(Interval, '1d'),
-  /** How many backups stay in the directory. */
+  /** The number of backups to retain. */
   keep: z._default(integer(1), 7),
 })
 

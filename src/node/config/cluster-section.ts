@@ -54,7 +54,7 @@ const Peers = z.preprocess(
 
 /** The section as it is written. */
 export const ClusterSection = z.strictObject({
-  /** The cluster's name. Nodes of another name are refused. */
+  /** The cluster's name. Nodes with a different cluster name are rejected. */
   name: Name.default('aether'),
   /** This node's permanent name, which is stored in its data directory. */
   id: Name,
@@ -65,29 +65,29 @@ export const ClusterSection = z.strictObject({
   advertise: Address.optional(),
   /** A file with at least 32 bytes, the same on all nodes. */
   secretFile: z.string().min(1),
-  /** While the secret changes: the file of the old one, which is accepted too. */
+  /** A file with the previous secret, which is also accepted during rotation. */
   previousSecretFile: z.string().min(1).optional(),
   /** Waits to be added to an existing cluster instead of forming one. */
   join: z._default(boolean(), false),
   /**
-   * For nodes that all have the same `peers`: one founds the cluster if none of them knows one, and
-   * the others are added without a command. No member is ever removed or replaced by it.
+   * For nodes that all have the same `peers`: one node creates the cluster if none of them knows an
+   * existing cluster, and the others join automatically. This never removes or replaces a member.
    */
   autoJoin: z._default(boolean(), false),
   /**
    * Where other nodes connect. The default is `advertise`, its entry in `peers`, or
-   * `127.0.0.1:8090`. If that is a name that leads to loopback on this machine alone, it is all
-   * addresses.
+   * `127.0.0.1:8090`. If that is a name that resolves to loopback only on this machine, the node
+   * listens on all addresses.
    */
   listen: Address.optional(),
   /** The node's rack or site. Replicas and instances are spread over the zones. */
   zone: Zone.optional(),
-  /** How long a member may be down before its copies are rebuilt. The default is 30 minutes. */
+  /** How long a member may be down before its replicas are rebuilt. The default is 30 minutes. */
   replaceAfter: z.optional(durationWithUnit('must be a duration such as "30m"')),
   /**
    * A PEM file for mutual TLS between nodes, which otherwise encrypt with their secret. With
-   * `extendedKeyUsage` it needs `serverAuth` and `clientAuth`. A renewed one is in use within ten
-   * seconds.
+   * `extendedKeyUsage` it needs `serverAuth` and `clientAuth`. A renewed certificate is reloaded
+   * within ten seconds.
    */
   tlsCertificate: z.string().min(1).optional(),
   /** A PEM file with that certificate's key. */
@@ -95,7 +95,7 @@ export const ClusterSection = z.strictObject({
   /** A PEM file with the authority that signs the certificates of all nodes. */
   tlsAuthority: z.string().min(1).optional(),
   /**
-   * `<id> = "host:port"` of the founding nodes, or of members that a joining node asks; with
+   * `<id> = "host:port"` of the founding nodes, or of members that a joining node contacts; with
    * `auto_join`, of all nodes. As a variable: `n1=host1:8090,n2=host2:8090`. With `advertise` it
    * only helps to find members that have moved.
    */

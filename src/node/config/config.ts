@@ -65,43 +65,46 @@ const PublicKey = z.string().transform((given, { issues }) => {
 })
 
 export const Settings = z.strictObject({
-  /** The data directory. It is made when absent, and one process at a time can use it. */
+  /** The data directory. It is created if missing. Only one process at a time can use it. */
   data: z
     .string()
     .min(1)
     .default('data')
     .transform((path) => resolve(path)),
-  /** The address to listen on. Off loopback every request needs a token. */
+  /** The address to listen on. On a non-loopback address, every request needs a token. */
   host: z.string().min(1).default('127.0.0.1'),
-  /** The HTTP port; 0 takes a free one, which the log names. */
+  /** The HTTP port; 0 picks a free port and logs it. */
   port: z._default(integer(0, 65_535), 8080),
-  /** DNS names under which clients reach the node. With any, loopback needs tokens too. */
+  /** DNS names under which clients reach the node. If set, loopback needs tokens too. */
   hosts: HostNames.default([]),
   /**
    * The URL of the load balancer or proxy, which is printed instead of the node's own. Its name
    * counts as one of `hosts`.
    */
   publicUrl: PublicUrl.optional(),
-  /** Addresses and networks of the proxies whose `X-Forwarded-For` names the client in the logs. */
+  /**
+   * Addresses and networks of the proxies whose `X-Forwarded-For` header identifies the client in
+   * logs.
+   */
   trustedProxies: Texts.pipe(z.array(Network)).default([]),
-  /** The path of this node behind a proxy that leaves it in the requests. */
+  /** The node's URL path prefix, if the reverse proxy does not strip it. */
   pathPrefix: PathPrefix,
-  /** Where a token is needed, let anyone read without one. */
+  /** Allows anonymous reads on a node that otherwise requires tokens. */
   anonymousRead: z._default(boolean(), false),
   /**
-   * The realm for which the node asks for credentials. Ivy and sbt send only those that name it.
-   * That of Nexus is `Sonatype Nexus Repository Manager`.
+   * The HTTP authentication realm. Ivy and sbt send credentials only if their realm matches. Nexus
+   * uses `Sonatype Nexus Repository Manager`.
    */
   realm: Realm.default('aether'),
   /**
-   * A file with the administrator's first token, instead of one that is made and printed. It counts
-   * only while the cluster has no administrator.
+   * A file with the initial admin token, which is otherwise generated and printed. It applies only
+   * while the cluster has no administrator.
    */
   adminTokenFile: AdminTokenFile.optional(),
   /**
-   * How long a connection is kept between two requests. Must be longer than a load balancer keeps
-   * it (Google's 600 s, Oracle's 300 s, most others 60 s), or some requests are sent into a
-   * connection that is just being closed.
+   * The keep-alive timeout for idle connections. Must exceed the load balancer's timeout (Google's
+   * 600 s, Oracle's 300 s, most others 60 s), or some requests are sent on a connection that is
+   * closing.
    */
   idleSeconds: z._default(integer(120, 86_400), 620),
   /**
@@ -110,47 +113,49 @@ export const Settings = z.strictObject({
    */
   stopDelaySeconds: z.optional(integer(0, 3_600)),
   /**
-   * Writes one log line for each request. Successful health probes, scrapes of metrics and reports
-   * of instances have the level `debug`.
+   * Writes one log line for each request. Successful health probes, metrics scrapes and instance
+   * reports are logged at level `debug`.
    */
   requestLog: z._default(boolean(), true),
   /** `debug`, `info`, `warn` or `error`. */
   logLevel: z.enum(['debug', 'info', 'warn', 'error']).default('info'),
-  /** Memory for frequently read artifacts. Lower: more disk reads; higher: a larger process. */
+  /** Memory for frequently read artifacts. A higher value trades memory for fewer disk reads. */
   cacheBytesMax: z._default(quantity(parseBytes, 'must be a size such as "128MB"'), 64 * MiB),
-  /** A PEM file with the certificate chain. A renewed one is in use within ten seconds. */
+  /**
+   * A PEM file with the certificate chain. A renewed certificate is reloaded within ten seconds.
+   */
   tlsCertificate: z.string().optional(),
   /** A PEM file with the certificate's key. */
   tlsKey: z.string().optional(),
   /**
-   * The file of the key that encrypts secrets at rest: at least 32 characters, the same on all
+   * A file with the key that encrypts secrets at rest: at least 32 characters, the same on all
    * nodes, and outside the data directory.
    */
   encryptionKeyFile: z.string().min(1).optional(),
-  /** That key itself, for `AETHER_ENCRYPTION_KEY`. */
+  /** The encryption key as a value, for `AETHER_ENCRYPTION_KEY`. */
   encryptionKey: z.unknown().optional(),
-  /** While the key changes: the file of the old one. */
+  /** A file with the previous key, during key rotation. */
   previousEncryptionKeyFile: z.string().min(1).optional(),
-  /** The old key itself, for `AETHER_PREVIOUS_ENCRYPTION_KEY`. */
+  /** The previous key as a value, for `AETHER_PREVIOUS_ENCRYPTION_KEY`. */
   previousEncryptionKey: z.unknown().optional(),
-  /** The keys that sign and verify bundles for closed networks. */
+  /** The keys that sign and verify bundles for air-gapped networks. */
   mirror: z
     .strictObject({
-      /** The file of the key that signs the parts made here. */
+      /** A file with the key that signs exported bundle parts. */
       signingKey: z.string().optional(),
-      /** The public keys, one of which must have signed a part that is taken in here. */
+      /** Trusted public keys. An imported part must be signed by one of these keys. */
       trustedKeys: z.array(PublicKey).default([]),
     })
     .prefault({}),
-  /** `[services.<name>]`: the descriptor of each service says what it takes. */
+  /** `[services.<name>]`: service settings, as defined by each service's descriptor. */
   services: z.record(z.string(), z.record(z.string(), z.unknown())).default({}),
-  /** The identity provider at which people sign in. */
+  /** The identity provider for single sign-on. */
   signIn: SignInSection.optional(),
-  /** Backups on a schedule. */
+  /** Scheduled backups. */
   backup: BackupSection.optional(),
   /** An object store for the content of large files. */
   storage: StorageSection.optional(),
-  /** This node's place in a cluster. */
+  /** This node's cluster settings. */
   cluster: ClusterSection.optional(),
 })
 

@@ -19,9 +19,9 @@ const CacheSize = quantity(parseBytes, 'must be a size from "64MB" on', CACHE_BY
 export const StorageSection = z.strictObject({
   /** Required. `s3://bucket/prefix` in an existing bucket. */
   s3: Location,
-  /** How much of the store this node keeps on its disk, at least 64 MB. */
+  /** The size of this node's disk cache for the object store, at least 64 MB. */
   cache: z.prefault(CacheSize, '10GB'),
-  /** Copies all content back to the disks, so that the store can be given up. */
+  /** Copies all content back to the disks, so that you can stop using the object store. */
   moveBack: z._default(boolean(), false),
 })
 

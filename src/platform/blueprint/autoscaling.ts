@@ -39,17 +39,17 @@ const Period = Duration.check(z.refine((ms) => ms <= PERIOD_MS_MAX, 'must be at 
 const FigureName = z.string().max(FIGURE_NAME_MAX, `has at most ${FIGURE_NAME_MAX} characters`)
 
 const Range = z.strictObject({
-  /** The least number of instances. */
+  /** The minimum number of instances. */
   min: Count.default(1),
-  /** Required. The greatest number, up to 100. */
+  /** Required. The maximum number of instances, up to 100. */
   max: Count,
-  /** The target for processor use, in cores. */
+  /** The target CPU usage, in cores. */
   cpu: Target.default(DEFAULT_CPU_CORES),
   /** The target for requests in flight through routes, open streams included. */
   requests: Target.default(DEFAULT_REQUESTS),
   /** Targets for metrics that services report, such as `{ lag_messages = 1000 }`. */
   load: z.record(FigureName, Target).optional(),
-  /** A new instance's processor use does not count for this long, and no further one is added. */
+  /** How long a new instance's CPU usage is ignored. No instances are added during this time. */
   warmUp: z.prefault(Period, DEFAULT_WARM_UP),
   /** How long the load has to stay low before instances are removed. */
   coolDown: z.prefault(Period, DEFAULT_COOL_DOWN),

@@ -64,15 +64,18 @@ const DEFAULT_MIN_HEALTHY_MS = 5_000
 
 const File = z.strictObject({
   blueprint: z.strictObject({
-    /** Required. It has lowercase letters, digits and dashes. */
+    /** Required. The blueprint name, made of lowercase letters, digits and dashes. */
     name: z.string().regex(NAME, `must have ${NAME_RULE}`),
     /** Such as `"staging"`. Calls by short name reach only slices of the same environment. */
     environment: z.string().regex(NAME, `must have ${NAME_RULE}`).default(DEFAULT_ENVIRONMENT),
     /** The host of all its routes that specify none, self-registered routes included. */
     routeHost: RouteHost.optional(),
-    /** The services that it needs. `"caching@^1.2"` also demands a version. */
+    /** Required services. `"caching@^1.2"` also constrains the version. */
     requires: z.array(z.string()).default([]),
-    /** How long new instances must stay healthy before old ones leave; 5 seconds by default. */
+    /**
+     * How long new instances must stay healthy before old instances are stopped; 5 seconds by
+     * default.
+     */
     minHealthyTime: z.optional(DurationOrZero),
   }),
   slices: z.record(z.string(), SliceSettings),

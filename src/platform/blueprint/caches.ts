@@ -80,21 +80,21 @@ const Copies = z.int(COPIES_RULE).min(1, COPIES_RULE).max(5, COPIES_RULE)
 const ENTRIES_RULE = 'must be a whole number above 0'
 
 const Table = z.strictObject({
-  /** On how many nodes the entries are, up to 5. The default is 2. */
+  /** The number of nodes that store each entry, up to 5. The default is 2. */
   replicas: Copies.optional(),
-  /** How many of them must have a write before it is answered. The default is 1. */
+  /** How many replicas must store a write before it is acknowledged. The default is 1. */
   writeQuorum: Copies.optional(),
   /** The expiry of entries that are written without one. */
   defaultTtl: z.optional(quantity(parseDuration, 'must be a duration such as "10m"', 1)),
-  /** `lru`, the default; `lfu`; or `none`, with which a full cache refuses to take more. */
+  /** `lru`, the default; `lfu`; or `none`, which makes a full cache reject new data. */
   eviction: z.enum(['lru', 'lfu', 'none']).optional(),
   /** `memory`, the default, or `persistent`, which keeps the entries in files too. */
   engine: z.enum(['memory', 'persistent']).optional(),
-  /** The limit of each cache's size. */
+  /** The maximum size of each cache. */
   maxBytes: z.optional(quantity(parseBytes, 'must be an amount of memory such as "64MB"')),
   /** Spreads the keys of a slice's cache over all nodes. */
   partitioned: z.boolean('must be true or false').optional(),
-  /** The limit of each cache's entries. */
+  /** The maximum number of entries in each cache. */
   maxEntries: z.int(ENTRIES_RULE).min(1, ENTRIES_RULE).optional(),
 })
 

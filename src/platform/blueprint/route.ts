@@ -27,11 +27,11 @@ export const RouteSettings = z.preprocess(
   (given) => (typeof given === 'string' ? { slice: given } : given),
   z.strictObject(
     {
-      /** Required. The slice that answers. */
+      /** Required. The slice that handles the requests. */
       slice: z.string('must be the name of a slice'),
-      /** Passes the whole path on, for a program that lives below the prefix itself. */
+      /** Forwards the full path, for an application that expects the prefix. */
       keepPrefix: z.boolean('must be true or false').default(false),
-      /** Adds the prefix to the redirects, links and cookie paths in the headers of answers. */
+      /** Adds the prefix to the redirects, links and cookie paths in response headers. */
       rewrite: z.boolean('must be true or false').default(true),
     },
     { error: ({ code }) => (code === 'invalid_type' ? 'must be the name of a slice' : undefined) },

@@ -51,12 +51,14 @@ const Flag = z.boolean('must be true or false')
 const Settings = z.strictObject({
   /** The coordinates, if the table's key is a name, as in `[slices.worker]`. */
   artifact: z.string('must be coordinates such as "com.acme:shop:1.0"').optional(),
-  /** A number from 0 to 100, or a range for autoscaling. They are spread over zones and nodes. */
+  /**
+   * A number from 0 to 100, or a range for autoscaling. Instances are spread over zones and nodes.
+   */
   instances: z.union([Instances, z.record(z.string(), z.unknown())], INSTANCES_RULE).default(1),
-  /** The limit of one instance with its child processes, and what placement reserves for it. */
+  /** The memory limit per instance, including child processes. Placement reserves this amount. */
   memory: z.prefault(Bytes, DEFAULT_MEMORY),
   /**
-   * A path that answers 2xx or 3xx when the instance is healthy, such as `"/health"` or
+   * A path that returns 2xx or 3xx when the instance is healthy, such as `"/health"` or
    * `"admin:/health"`. Without it, an open port is enough.
    */
   health: z.string().regex(HEALTH, HEALTH_RULE).optional(),
@@ -71,11 +73,14 @@ const Settings = z.strictObject({
     .string(CLASSPATH_RULE)
     .regex(/^[\w.][\w./+-]{0,199}$/, CLASSPATH_RULE)
     .optional(),
-  /** Variables. The value `secret:<name>` stands for a secret. */
+  /** Environment variables. The value `secret:<name>` refers to a secret. */
   env: z.record(VariableName, Text).default({}),
-  /** Arguments. `{port}` and `{port:<name>}` become ports here, in `env` and in `files`. */
+  /**
+   * Arguments. `{port}` and `{port:<name>}` are replaced by port numbers here, in `env` and in
+   * `files`.
+   */
   args: z.array(Text).default([]),
-  /** Files that are written into its working directory before each start, by their paths. */
+  /** Files to write to the working directory before each start, keyed by path. */
   files: z
     .record(FilePath, z.string('must be text, and a name with a dot stands in quotes'))
     .default({}),
@@ -83,13 +88,13 @@ const Settings = z.strictObject({
   port: z
     .boolean('must be false for a program that opens no port; Aether chooses the number')
     .default(true),
-  /** The names of up to eight further ports. */
+  /** The names of up to eight additional ports. */
   ports: z.array(PortName).max(PORTS_MAX, `must be at most ${PORTS_MAX} names`).default([]),
   /** A table that a slice gets as its configuration. It can have secrets at any depth. */
   config: z.record(z.string(), z.unknown()).default({}),
-  /** Never runs two instances at a time, not even during an update or a network cut. */
+  /** Never runs two instances at a time, not even during an update or a network partition. */
   singleton: Flag.default(false),
-  /** Gives each instance a directory that outlives it, in `DATA_DIR`. */
+  /** Gives each instance a persistent directory, in `DATA_DIR`. */
   data: Flag.default(false),
   /** Keeps each client on one instance, by the cookie `aether_<blueprint>_<slice>`. */
   sticky: Flag.default(false),

@@ -57,9 +57,9 @@ const VariableName = z.string().check(z.regex(/^[A-Z_][A-Z0-9_]*$/, 'must be a n
 const BLUEPRINT_DIRECTORY = /^(?:[\w-]+\/)*\{blueprint(?:_sha256)?\}$/
 
 const File = z.strictObject({
-  /** One line on what the service is. */
+  /** A one-line description of the service. */
   description: z.optional(z.string()),
-  /** The limit of its process on each node. */
+  /** The memory limit of the service process on each node. */
   memory: z.prefault(schemaOfValue({ type: 'bytes', min: '32MB' }), '512MB'),
   /** A setting of the type `bytes` that is added to the limit, for memory outside the heap. */
   memorySetting: z.optional(SettingName),
@@ -70,17 +70,19 @@ const File = z.strictObject({
   /** An admin method whose `items` describe the contents of that directory on all nodes. */
   dataMethod: z.optional(z.string()),
   /**
-   * With `replace` the old version ends first. With `overlap` both share their sockets until the
-   * new one is healthy, which excludes fixed listeners, a data directory and a placement.
+   * With `replace` the old version stops first. With `overlap` both share their sockets until the
+   * new version is healthy, which excludes fixed listeners, a data directory and a placement.
    */
   upgrade: z._default(z.enum(['replace', 'overlap']), 'replace'),
-  /** In a cluster, stops the process 20 seconds after a majority has last heard its node. */
+  /** In a cluster, stops the process 20 seconds after its node's last contact with a majority. */
   lease: z._default(z.boolean(), true),
   /** The service's feed has a placement. */
   placement: z._default(z.boolean(), false),
-  /** Further parts of its feed: `tokens`, `routes` or `tls`. */
+  /** Additional feed sections: `tokens`, `routes` or `tls`. */
   subscribe: z._default(z.array(z.enum(['tokens', 'routes', 'tls'])), []),
-  /** For a service whose processes use `PeerLinks`. They then refuse each other in the clear. */
+  /**
+   * For a service whose processes use `PeerLinks`. They then reject unencrypted peer connections.
+   */
   links: z.optional(
     z.strictObject({
       /** What fails while a link does, for the status: `forwarded requests fail`. */
@@ -91,13 +93,15 @@ const File = z.strictObject({
   section: z.optional(Name),
   /** For bundled services only: blueprints can require it without `aether infra install`. */
   preinstalled: z._default(z.boolean(), false),
-  /** What the operator of a node may write in `[services.<name>]`. */
+  /** The settings that a node's operator may set in `[services.<name>]`. */
   settings: z.prefault(Settings, {}),
-  /** What a blueprint may write in `[services.<name>]`. */
+  /** The settings that a blueprint may set in `[services.<name>]`. */
   blueprintSettings: z.prefault(Settings, {}),
   /** The service's ports on every node, by name. */
   listeners: z._default(z.record(Name, Listener), {}),
-  /** What the instances of blueprints that require it get, unless their `env` sets it. */
+  /**
+   * Environment variables for blueprints that require the service. Their `env` takes precedence.
+   */
   variables: z._default(z.record(VariableName, z.string()), {}),
   /** Calls to the service go through the node to the `blueprintMethods` of its module. */
   blueprintMethods: z.optional(z.boolean()),
@@ -105,7 +109,7 @@ const File = z.strictObject({
   admin: z._default(z.array(z.strictObject(AdminMethodInfo.shape)), []),
   /** The service's sections in the console. */
   panels: z.optional(z.array(Panel)),
-  /** What `aether blueprint delete --data` does once the instances have ended. */
+  /** What `aether blueprint delete --data` does once the instances have stopped. */
   onDelete: z.prefault(
     z.strictObject({
       /** A path in the data directory that ends in `{blueprint}` or `{blueprint_sha256}`. */

@@ -16,7 +16,7 @@ const FieldPath = z
 const PanelField = z.strictObject({
   /** The heading. */
   label: Text,
-  /** The field in the answer, with dots for nested ones. */
+  /** The response field, with dots for nested fields. */
   field: FieldPath,
   /** `text`, `code`, `number`, `bytes`, `duration` in ms, `time`, or `percent` from 0 to 1. */
   format: z.optional(z.enum(['text', 'code', 'number', 'bytes', 'duration', 'time', 'percent'])),
@@ -25,15 +25,18 @@ export type PanelField = z.output<typeof PanelField>
 
 /** How an answer is shown. */
 const view = {
-  /** Single values of the answer. */
+  /** Single values from the response. */
   figures: z.optional(z.array(PanelField)),
-  /** The field of the answer that has the table's rows. */
+  /** The response field that contains the table's rows. */
   rows: z.optional(FieldPath),
   /** The fields of those rows. */
   columns: z.optional(z.array(PanelField)),
   /** Shown in place of a table without rows. */
   empty: z.optional(Text),
-  /** A field that lists what did not answer, such as nodes, and so is missing from the rest. */
+  /**
+   * A field that lists the sources, such as nodes, that did not respond and are missing from the
+   * results.
+   */
   missing: z.optional(FieldPath),
 }
 
@@ -42,9 +45,11 @@ const PanelAction = z.strictObject({
   label: Text,
   /** The admin method that it calls. */
   method: Text,
-  /** `{field}` in a text stands for a field of the row. A form asks for the rest of the input. */
+  /**
+   * `{field}` in a text stands for a field of the row. A form prompts for the rest of the input.
+   */
   input: z.optional(z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]))),
-  /** The question before a destructive action. */
+  /** The confirmation prompt before a destructive action. */
   confirm: z.optional(Text),
   ...view,
 })
@@ -53,7 +58,7 @@ export type PanelAction = z.output<typeof PanelAction>
 export const Panel = z.strictObject({
   /** The heading of the section. */
   title: Text,
-  /** A text below it. */
+  /** The text below the heading. */
   description: z.optional(Text),
   /** A read-only method that needs no input. */
   method: Text,

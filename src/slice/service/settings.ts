@@ -20,13 +20,13 @@ export const Setting = z.strictObject({
     'networks',
     'certificates',
   ]),
-  /** One line on what it means. */
+  /** A one-line description of the setting. */
   description: z.optional(z.string()),
   /** The value if none is given. */
   default: z.optional(z.unknown()),
-  /** The least value of an integer, a size or a duration. */
+  /** The minimum value of an integer, a size or a duration. */
   min: z.optional(Amount),
-  /** The greatest value. */
+  /** The maximum value. */
   max: z.optional(Amount),
   /** The setting reaches the process through the feed, so a change restarts nothing. */
   reload: z.optional(z.boolean()),

@@ -14,15 +14,15 @@ const LdapFilter = z.string().regex(/^\(.+\)$/, 'must be an LDAP filter in paren
 const LdapSection = z.strictObject({
   /** Required. `ldap://` is upgraded with StartTLS, except on loopback. */
   url: z.string().regex(/^ldaps?:\/\/[^/\s]+\/?$/, 'must be like ldaps://ldap.example.com'),
-  /** A PEM file, instead of the authorities that Node knows. */
+  /** A PEM file with the CAs to trust instead of Node's default CAs. */
   certificateAuthority: Path.optional(),
   /** The account that searches for people and groups. Without one the search is anonymous. */
   bindDn: Text.optional(),
   /** A file with that account's password. */
   bindPasswordFile: Path.optional(),
-  /** Required. The entry below which people are searched. */
+  /** Required. The base DN for user searches. */
   base: Text,
-  /** The attribute with the name by which people sign in. */
+  /** The attribute with the sign-in name. */
   userAttribute: z
     .string()
     .regex(/^[a-z][a-z0-9-]*$/i, 'must be an attribute such as uid or sAMAccountName')
@@ -30,8 +30,8 @@ const LdapSection = z.strictObject({
   /** Who may sign in. An account that stops matching it is suspended. */
   userFilter: LdapFilter.default('(objectClass=*)'),
   /**
-   * Where groups are searched; `base` by default. A group's name is its `cn`, so choose a place
-   * where only administrators create them.
+   * The base DN for group searches; `base` by default. A group's name is its `cn`, so choose a
+   * place where only administrators create them.
    */
   groupBase: Text.optional(),
   /** Finds the groups of `{dn}`, a user or a nested group, or of the user's `{name}`. */
@@ -52,21 +52,27 @@ export const DEFAULT_GROUPS_CLAIM = 'groups'
 const OidcSection = z.strictObject({
   /** Required. The provider's URL. */
   issuer: z.string().refine(isSecureUrl, 'must be an https URL'),
-  /** Required. The id of the application that you have registered there. */
+  /** Required. The client ID that you registered with the provider. */
   clientId: Text,
-  /** A file with its secret. A public client has none. */
+  /** A file with the client secret. A public client has none. */
   clientSecretFile: Path.optional(),
-  /** By default those of `profile`, `email`, `groups` and `offline_access` that it announces. */
+  /**
+   * The scopes to request. Defaults to whichever of `profile`, `email`, `groups` and
+   * `offline_access` the provider advertises.
+   */
   scopes: z.array(Text).optional(),
-  /** The claim with the user's name. Choose one that people cannot change themselves. */
+  /** The claim with the user's name. Choose a claim that users cannot change themselves. */
   usernameClaim: Text.default('preferred_username'),
-  /** The claim with the groups. Dots lead into objects, as in `realm_access.roles`. */
+  /** The claim with the groups. Dots select nested fields, as in `realm_access.roles`. */
   groupsClaim: Text.default(DEFAULT_GROUPS_CLAIM),
-  /** An account needs all of these, such as `["hd=example.com"]`. */
+  /** An account needs all of these claims, such as `["hd=example.com"]`. */
   requiredClaims: z.array(RequiredClaim).default([]),
   /** An account needs one of these groups. */
   requiredGroups: z.array(Text).min(1).optional(),
-  /** Sends `prompt=consent`. By default where a provider may issue no refresh token without it. */
+  /**
+   * Sends `prompt=consent`. Enabled by default for providers that may require it to issue a refresh
+   * token.
+   */
   promptConsent: z.optional(boolean()),
 })
 
@@ -80,9 +86,9 @@ const DEFAULT_RECHECK = '10m'
 /** `[sign_in]` of aether.toml. One provider only, so that a user's name means one person. */
 export const SignInSection = z
   .strictObject({
-    /** The default and the longest life of a personal token. */
+    /** The default and maximum lifetime of a personal token. */
     tokenLifetime: z.prefault(Duration, '90d'),
-    /** How often the provider is asked whether a user is still there, and in which groups. */
+    /** How often a user's account and groups are rechecked with the provider. */
     recheck: z.prefault(Duration, DEFAULT_RECHECK),
     /** Sign-in by LDAP or Active Directory. */
     ldap: LdapSection.refine(
