@@ -1,15 +1,5 @@
-import type { Schema } from './index.js'
+import type { Schema } from './index-types.js'
 import type { Result } from './ports.js'
-
-/**
- * A method of a service for its operators: `POST /api/v1/services/<service>/<name>`, or
- * `aether admin <service> <name>`. The node checks the caller's right and writes the audit entry.
- * Throw a `CallError` to refuse: `refused-input` is 400, `unknown` 404, `overloaded` 503.
- */
-export declare function defineAdminMethod<Checked = undefined>(
-  spec: AdminSpec<Checked>,
-  run: (input: Checked, call: AdminCall) => object | undefined | Promise<object | undefined>,
-): AdminMethod
 
 export type AdminSpec<Checked> = {
   readonly name: string

@@ -1,5 +1,5 @@
 /** The methods of the bundled services. Each works on the data of the calling blueprint. */
-import type { Duration, Method } from './index.js'
+import type { Duration, Method } from './index-types.js'
 
 /** `context.service<Caching<Price>>('caching')`: the same entries as `context.cache` has. */
 export type Caching<Value = unknown> = {

@@ -1,7 +1,7 @@
 /** What a node and the process of a service tell each other while it runs. All of it is JSON. */
 import type { Principal } from './admin.js'
 import type { Result, Unavailable } from './ports.js'
-import type { PreSharedKey } from './pre-shared-key.js'
+import type { PreSharedKey } from './pre-shared-key-types.js'
 
 /** `context.feed`: the cluster as a service sees it, and what the service reports back. */
 export type Feed = {

@@ -4,13 +4,18 @@ import { inspect } from 'node:util'
 import { decode, durationMs, positionOf } from './messaging-format.js'
 import { currentTransport } from './messaging-transport.js'
 
+/** @import { ConsumerSource, DeliveredMessage } from './messaging-internal.js' */
+
 const WAIT_MS = 20_000
 const RETRY_PAUSE_MS = 1_000
 
 /** A temporary subscription is deleted after a minute without a request. */
 const EXTEND_MS_MAX = 15_000
 
-/** Resolves after the first `receive`, which creates the subscription and checks the options. */
+/**
+ * Resolves after the first `receive`, which creates the subscription and checks the options.
+ * @param {ConsumerSource} source
+ */
 export async function startConsumer(source) {
   const consumer = new Consumer(source)
   await consumer.start()
@@ -23,22 +28,31 @@ class Consumer {
   #prefetch
   #transport = currentTransport()
   #stopping = new AbortController()
-  /** The receipts of the messages that it holds. */
+  /**
+   * The receipts of the messages that it holds.
+   * @type {Set<string>}
+   */
   #held = new Set()
+  /** @type {Set<Promise<void>>} */
   #running = new Set()
+  /** @type {(value?: undefined) => void} */
   #onRoom = () => {}
+  /** @type {string[] | undefined} */
   #nextAck
   #lastAck = Promise.resolve()
-  #ended
+  #ended = Promise.resolve()
 
-  /** `isOrdered`: the messages of one `receive` are handled one after the other. */
+  /**
+   * `isOrdered`: the messages of one `receive` are handled one after the other.
+   * @param {ConsumerSource} source
+   */
   constructor(source) {
     const { prefetch = 16, ackTimeout = '30s', backoff, from, ...rest } = source.options ?? {}
     this.#source = source
     this.#prefetch = prefetch
     this.#request = {
       ...rest,
-      ackTimeoutMs: durationMs(ackTimeout),
+      ackTimeoutMs: /** @type {number} */ (durationMs(ackTimeout)),
       backoffMs: durationMs(backoff),
       from: positionOf(from),
       temporary: source.isTemporary,
@@ -57,6 +71,7 @@ class Consumer {
     return this.#ended
   }
 
+  /** @param {DeliveredMessage[] | undefined} first */
   async #run(first) {
     const { signal } = this.#stopping
     const extendMs = Math.min(this.#request.ackTimeoutMs / 3, EXTEND_MS_MAX)
@@ -72,7 +87,10 @@ class Consumer {
     this.#transport.consumers.delete(this)
   }
 
-  /** Undefined once it is stopped. */
+  /**
+   * Undefined once it is stopped.
+   * @param {AbortSignal} signal
+   */
   async #next(signal) {
     while (this.#held.size >= this.#prefetch && !signal.aborted) {
       await new Promise((resolve) => {
@@ -83,17 +101,19 @@ class Consumer {
     try {
       return await this.#receive(WAIT_MS)
     } catch (cause) {
-      if (!signal.aborted) this.#report('cannot receive', cause.message)
+      if (!signal.aborted) this.#report('cannot receive', /** @type {Error} */ (cause).message)
       return sleep(RETRY_PAUSE_MS, [], { signal }).catch(() => undefined)
     }
   }
 
+  /** @param {number} waitMs */
   async #receive(waitMs) {
     const body = { ...this.#request, max: this.#prefetch - this.#held.size, waitMs }
-    const path = `${this.#source.path}/receive`
+    const path = /** @type {const} */ (`${this.#source.path}/receive`)
     return (await this.#transport.post(path, body, this.#stopping.signal)).messages
   }
 
+  /** @param {DeliveredMessage} message */
   #begin(message) {
     const running = this.#handleAlone(message).finally(() => {
       this.#running.delete(running)
@@ -103,6 +123,7 @@ class Consumer {
     this.#running.add(running)
   }
 
+  /** @param {DeliveredMessage} message */
   async #handleAlone(message) {
     const error = await this.#handle(message)
     if (this.#request.delivery === 'at-most-once') return
@@ -111,18 +132,23 @@ class Consumer {
     else await this.#tell('nack', { receipts: [message.receipt], error })
   }
 
+  /** @param {DeliveredMessage[]} messages */
   async #handleInOrder(messages) {
     let done = 0
-    while (done < messages.length && (await this.#handle(messages[done])) === undefined) {
+    for (const message of messages) {
+      if ((await this.#handle(message)) !== undefined) break
       done++
       if (this.#stopping.signal.aborted) break
     }
-    if (done > 0) await this.#tell('ack', { receipts: [messages[done - 1].receipt] })
-    if (done < messages.length) await this.#tell('nack', { receipts: [messages[done].receipt] })
+    if (done > 0) await this.#tell('ack', { receipts: [messages[done - 1]?.receipt] })
+    if (done < messages.length) await this.#tell('nack', { receipts: [messages[done]?.receipt] })
     this.#held.clear()
   }
 
-  /** Resolves with the text of the handler's error, if it has thrown one. */
+  /**
+   * Resolves with the text of the handler's error, if it has thrown one.
+   * @param {DeliveredMessage} received
+   */
   async #handle(received) {
     const { handle, format } = this.#source
     try {
@@ -138,9 +164,13 @@ class Consumer {
     }
   }
 
-  /** Acknowledgements that come during one request share the next. */
+  /**
+   * Acknowledgements that come during one request share the next.
+   * @param {string} receipt
+   */
   #ack(receipt) {
     if (this.#nextAck === undefined) {
+      /** @type {string[]} */
       const receipts = []
       this.#nextAck = receipts
       this.#lastAck = this.#lastAck.then(() => {
@@ -157,15 +187,23 @@ class Consumer {
     if (this.#held.size > 0) void this.#tell('extend', { receipts: [...this.#held], ackTimeoutMs })
   }
 
-  /** If this fails, the messages come again after their time-out. */
+  /**
+   * If this fails, the messages come again after their time-out.
+   * @param {string} operation
+   * @param {object} body
+   */
   async #tell(operation, body) {
     try {
       await this.#transport.post(`${this.#source.path}/${operation}`, body)
     } catch (cause) {
-      this.#report(`cannot ${operation}`, cause.message)
+      this.#report(`cannot ${operation}`, /** @type {Error} */ (cause).message)
     }
   }
 
+  /**
+   * @param {string} what
+   * @param {string} why
+   */
   #report(what, why) {
     process.stderr.write(`The consumer of ${this.#source.path.slice(1)}: ${what}: ${why}\n`)
   }

@@ -2,10 +2,21 @@
 import { messagingError } from './messaging-transport.js'
 import { msOf } from './quantity.js'
 
+/** @import { Duration } from './index-types.js' */
+/** @import { EncodedMessage, Format, StoredMessage } from './messaging-internal.js' */
+/** @import { Message, MessageOptions, Position } from './messaging-types.js' */
+
+/**
+ * @param {unknown} value
+ * @param {MessageOptions} options
+ * @param {Format} [format]
+ * @returns {EncodedMessage}
+ */
 export function encode(value, { key, headers }, format = 'json') {
   if (value === null) return { value, key, headers }
   if (format === 'bytes') {
     if (!(value instanceof Uint8Array)) throw refusal('a value of bytes is a Uint8Array')
+    /** @param {string | Uint8Array} field */
     const base64 = (field) => Buffer.from(field).toString('base64')
     const encoded = { key: key && base64(key), headers: headers && mapValues(headers, base64) }
     return { value: base64(value), ...encoded, encoding: 'base64' }
@@ -15,7 +26,13 @@ export function encode(value, { key, headers }, format = 'json') {
   return { value: text, key, headers }
 }
 
-/** Throws when the value is not in that format. */
+/**
+ * Throws when the value is not in that format.
+ * @template [Value=unknown]
+ * @param {StoredMessage} message
+ * @param {Format} [format]
+ * @returns {Message & { value: Value }}
+ */
 export function decode(message, format = 'json') {
   const {
     key,
@@ -27,14 +44,16 @@ export function decode(message, format = 'json') {
     timestampMs,
     attempt = 1,
   } = message
+  /** @param {string} field */
   const text = (field) => (encoding ? Buffer.from(field, encoding).toString() : field)
-  const parse = {
-    json: () => JSON.parse(text(value)),
-    text: () => text(value),
-    bytes: () => new Uint8Array(Buffer.from(value, encoding ?? 'utf8')),
-  }[format]
+  /** @type {Record<typeof format, (value: string) => unknown>} */
+  const parsers = {
+    json: (value) => JSON.parse(text(value)),
+    text: (value) => text(value),
+    bytes: (value) => new Uint8Array(Buffer.from(value, encoding ?? 'utf8')),
+  }
   return {
-    value: value === null ? null : parse(),
+    value: /** @type {Value} */ (value === null ? null : parsers[format](value)),
     key: key && text(key),
     headers: mapValues(headers, text),
     partition,
@@ -44,10 +63,12 @@ export function decode(message, format = 'json') {
   }
 }
 
+/** @param {Position | undefined} position */
 export function positionOf(position) {
   return position instanceof Date ? { timestampMs: position.getTime() } : position
 }
 
+/** @param {Duration | undefined} duration */
 export function durationMs(duration) {
   if (duration === undefined || duration === 0) return duration
   const ms = msOf(duration)
@@ -55,10 +76,15 @@ export function durationMs(duration) {
   return ms
 }
 
+/**
+ * @param {Record<string, string>} object
+ * @param {(value: string) => string} change
+ */
 function mapValues(object, change) {
   return Object.fromEntries(Object.entries(object).map(([name, value]) => [name, change(value)]))
 }
 
+/** @param {string} detail */
 function refusal(detail) {
   return messagingError({ kind: 'invalid', detail })
 }

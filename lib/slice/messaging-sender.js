@@ -1,5 +1,9 @@
 import { currentTransport, messagingError } from './messaging-transport.js'
 
+/** @import { CallError } from './index.js' */
+/** @import { EncodedMessage, MessagePosition, PendingSend } from './messaging-internal.js' */
+/** @import { SendPath } from './messaging-internal.js' */
+
 /** The service's limit for one request. */
 const MESSAGES_MAX = 1_000
 
@@ -12,14 +16,20 @@ const WAITING_LENGTH_MAX = 32 * 1_024 ** 2
 /** Sends to one destination, a request at a time. What comes meanwhile shares the next one. */
 export class Sender {
   #path
+  /** @type {PendingSend[]} */
   #waiting = []
   #waitingLength = 0
   #isSending = false
 
+  /** @param {SendPath} path */
   constructor(path) {
     this.#path = path
   }
 
+  /**
+   * @param {EncodedMessage} message
+   * @param {boolean} confirm
+   */
   send(message, confirm) {
     const stored = this.#enqueue(message, confirm)
     if (confirm) return stored
@@ -27,6 +37,11 @@ export class Sender {
     return undefined
   }
 
+  /**
+   * @param {EncodedMessage} message
+   * @param {boolean} confirm
+   * @returns {Promise<MessagePosition | undefined>}
+   */
   async #enqueue(message, confirm) {
     if (this.#waitingLength > WAITING_LENGTH_MAX) {
       throw messagingError({ kind: 'overloaded', detail: 'too many messages wait to be sent' })
@@ -59,15 +74,17 @@ export class Sender {
     return batch
   }
 
+  /** @param {PendingSend[]} batch */
   async #post(batch) {
     const messages = batch.map(({ message }) => message)
     const confirm = batch.some((it) => it.confirm)
     try {
-      const { positions } = await batch[0].transport.post(this.#path, { messages, confirm })
+      const { transport } = /** @type {PendingSend} */ (batch[0])
+      const { positions } = await transport.post(this.#path, { messages, confirm })
       for (const [at, { resolve }] of batch.entries()) resolve(positions[at])
     } catch (cause) {
       // Nothing was stored, and one message that is refused must not take the others with it.
-      if (cause.kind === 'refused-input' && batch.length > 1) {
+      if (/** @type {CallError} */ (cause).kind === 'refused-input' && batch.length > 1) {
         for (const one of batch) await this.#post([one])
       } else for (const { reject } of batch) reject(cause)
     }

@@ -3,6 +3,10 @@ import { Agent, request } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CallError } from './index.js'
 
+/** @import { AgentOptions } from 'node:http' */
+/** @import { CallErrorKind } from './index-types.js' */
+/** @import { RawTransport, ServiceError, Transport } from './messaging-internal.js' */
+
 /** Longer than a takeover or an upgrade of the service. */
 const RETRY_MS = 15_000
 const RETRY_PAUSE_MS = 100
@@ -13,20 +17,26 @@ const SENDS = /\/(send|publish|append|request)$/
 /** On `globalThis`, since a test and the slice under test may each have a copy of this file. */
 const REPLACEMENT = Symbol.for('aether.messaging.transport')
 
-const agent = new Agent({ keepAlive: true, noDelay: true })
+const globals = /** @type {{ [REPLACEMENT]?: RawTransport | undefined }} */ (globalThis)
+
+const agent = new Agent(/** @type {AgentOptions} */ ({ keepAlive: true, noDelay: true }))
 
 export function currentTransport() {
-  return globalThis[REPLACEMENT] ?? HTTP
+  return /** @type {Transport} */ (globals[REPLACEMENT] ?? HTTP)
 }
 
-/** Until the result is called. */
+/**
+ * Until the result is called.
+ * @param {RawTransport} transport
+ */
 export function replaceTransport(transport) {
-  globalThis[REPLACEMENT] = transport
+  globals[REPLACEMENT] = transport
   return () => {
-    if (globalThis[REPLACEMENT] === transport) globalThis[REPLACEMENT] = undefined
+    if (globals[REPLACEMENT] === transport) globals[REPLACEMENT] = undefined
   }
 }
 
+/** @type {RawTransport} */
 const HTTP = {
   /** The consumers that run. */
   consumers: new Set(),
@@ -37,18 +47,26 @@ const HTTP = {
     for (;;) {
       const { status, answer } = await exchange(path, json, signal)
       if (status === 200) return answer
-      const mayRepeat = status === 503 || (answer.kind === 'outcome-unknown' && !SENDS.test(path))
-      if (!mayRepeat || signal?.aborted || performance.now() > untilMs) throw messagingError(answer)
+      const error = /** @type {ServiceError} */ (answer)
+      const mayRepeat = status === 503 || (error.kind === 'outcome-unknown' && !SENDS.test(path))
+      if (!mayRepeat || signal?.aborted || performance.now() > untilMs) throw messagingError(error)
       await sleep(RETRY_PAUSE_MS)
     }
   },
 }
 
+/**
+ * @param {string} path
+ * @param {string} json
+ * @param {AbortSignal | undefined} signal
+ * @returns {Promise<{ status: number | undefined, answer: unknown }>}
+ */
 function exchange(path, json, signal) {
   const { MESSAGING_URL: url, MESSAGING_TOKEN: token } = process.env
   if (url === undefined) throw messagingError(NOT_REQUIRED)
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' }
   return new Promise((resolve) => {
+    /** @param {NodeJS.ErrnoException} error */
     const fail = ({ code, message }) => {
       const detail = `the service at ${url} does not answer: ${message}`
       if (code === 'ECONNREFUSED') resolve({ status: 503, answer: { kind: 'unavailable', detail } })
@@ -58,17 +76,19 @@ function exchange(path, json, signal) {
     const sent = request(`${url}/v1${path}`, options, (response) => {
       response
         .toArray()
-        .then((chunks) => JSON.parse(Buffer.concat(chunks)))
+        .then((chunks) => JSON.parse(Buffer.concat(chunks).toString()))
         .then((answer) => resolve({ status: response.statusCode, answer }), fail)
     })
     sent.on('error', fail).end(json)
   })
 }
 
+/** @param {ServiceError} error */
 export function messagingError({ kind, detail }) {
   return new CallError(KINDS[kind] ?? 'refused-input', detail, { method: 'messaging' })
 }
 
+/** @type {Record<string, CallErrorKind>} */
 const KINDS = {
   unavailable: 'no-instance',
   overloaded: 'overloaded',

@@ -1,17 +1,32 @@
-/** What the author of a slice imports as `aether/slice/messaging`; `messaging.d.ts` describes it. */
+/** What the author of a slice imports as `aether/slice/messaging`. */
 import { CallError } from './index.js'
 import { startConsumer } from './messaging-consumer.js'
 import { decode, durationMs, encode, positionOf } from './messaging-format.js'
 import { Sender } from './messaging-sender.js'
 import { currentTransport } from './messaging-transport.js'
 
+/** @import { Format, MessageHandler, ResponseTo, SendPath } from './messaging-internal.js' */
+/** @import { StoredMessage } from './messaging-internal.js' */
+/** @import { DeadLetter, FormatOption, Handler, Message } from './messaging-types.js' */
+/** @import { MessageOptions, Position, Queue, Send, Stream, Topic } from './messaging-types.js' */
+
+/**
+ * Gives each message to one consumer.
+ * @template [Value=unknown]
+ * @template [Reply=unknown]
+ * @param {string} name
+ * @param {FormatOption} [options]
+ * @returns {Queue<Value, Reply>}
+ */
 export function queue(name, { format } = {}) {
   const path = pathOf('queues', name)
   return {
     send: senderTo(`${path}/send`, format),
     async request(value, { timeout, ...options } = {}) {
       const body = { message: encode(value, options, format), timeoutMs: durationMs(timeout) }
-      return decode((await post(`${path}/request`, body)).message, format).value
+      return /** @type {Reply} */ (
+        decode((await post(`${path}/request`, body)).message, format).value
+      )
     },
     consume: (handler, options) => startConsumer({ path, format, handle: plain(handler), options }),
     respond: (handler, options) =>
@@ -21,8 +36,16 @@ export function queue(name, { format } = {}) {
   }
 }
 
+/**
+ * Gives each message to every subscription.
+ * @template [Value=unknown]
+ * @param {string} name
+ * @param {FormatOption} [options]
+ * @returns {Topic<Value>}
+ */
 export function topic(name, { format } = {}) {
   const path = pathOf('topics', name)
+  /** @param {string} name */
   const subscription = (name) => path + pathOf('subscriptions', name)
   return {
     publish: senderTo(`${path}/publish`, format),
@@ -44,8 +67,16 @@ export function topic(name, { format } = {}) {
   }
 }
 
+/**
+ * Keeps its messages in order, for consumer groups and for replay. It is a Kafka topic too.
+ * @template [Value=unknown]
+ * @param {string} name
+ * @param {FormatOption} [options]
+ * @returns {Stream<Value>}
+ */
 export function stream(name, { format } = {}) {
   const path = pathOf('streams', name)
+  /** @param {string} name */
   const group = (name) => path + pathOf('groups', name)
   return {
     async create({ partitions, config }) {
@@ -67,16 +98,37 @@ export function stream(name, { format } = {}) {
   }
 }
 
+/**
+ * @param {SendPath} path
+ * @param {Format} format
+ */
 function senderTo(path, format) {
   const sender = new Sender(path)
-  return async (value, { confirm = true, ...options } = {}) =>
+  /**
+   * @param {unknown} value
+   * @param {MessageOptions & { confirm?: boolean }} [options]
+   */
+  const send = async (value, { confirm = true, ...options } = {}) =>
     sender.send(encode(value, options, format), confirm)
+  return /** @type {Send<unknown>} */ (send)
 }
 
+/**
+ * @template Value
+ * @param {Handler<Value>} handler
+ * @returns {MessageHandler<Value>}
+ */
 function plain(handler) {
   return (value, message) => handler(value, message)
 }
 
+/**
+ * @template Value
+ * @param {string} path
+ * @param {Format} format
+ * @param {Handler<Value>} handler
+ * @returns {MessageHandler<Value>}
+ */
 function responder(path, format, handler) {
   return async (value, message, { replyTo, transport }) => {
     if (replyTo === undefined) return handler(value, message)
@@ -90,13 +142,21 @@ function responder(path, format, handler) {
       await transport.post(`${path}/reply`, { replyTo, error })
       if (!isAnswer) throw cause
     }
+    return undefined
   }
 }
 
+/**
+ * @template Value
+ * @param {string} path
+ * @param {Format} format
+ * @param {{ from?: Position, partition?: number }} [options]
+ * @returns {AsyncIterable<Message & { value: Value }>}
+ */
 async function* replay(path, format, { from: start = 'earliest', partition: only } = {}) {
   const { partitions } = await post(`${path}/create`, {})
   for (const partition of only === undefined ? partitions.keys() : [only]) {
-    const endOffset = partitions[partition]?.endOffset
+    const endOffset = partitions[partition]?.endOffset ?? 0
     let from = positionOf(start)
     do {
       const { messages, nextOffset } = await post(`${path}/read`, { partition, from, max: 1_000 })
@@ -106,6 +166,12 @@ async function* replay(path, format, { from: start = 'earliest', partition: only
   }
 }
 
+/**
+ * @template Value
+ * @param {string} path
+ * @param {Format} format
+ * @returns {Promise<DeadLetter<Value>[]>}
+ */
 async function deadLetters(path, format) {
   const { messages } = await post(`${path}/dead-letters`, {})
   return messages.map((message) => {
@@ -115,23 +181,40 @@ async function deadLetters(path, format) {
   })
 }
 
-/** A value that no consumer can read is a common reason for a dead letter. */
+/**
+ * A value that no consumer can read is a common reason for a dead letter.
+ * @template Value
+ * @param {StoredMessage} message
+ * @param {Format} format
+ * @returns {Value | undefined}
+ */
 function valueOrUndefined(message, format) {
   try {
-    return decode(message, format).value
+    return /** @type {Value} */ (decode(message, format).value)
   } catch {
     return undefined
   }
 }
 
+/** @param {string} path */
 async function redrive(path) {
   return (await post(`${path}/redrive`, {})).count
 }
 
+/**
+ * @template {string} Path
+ * @param {Path} path
+ * @param {object} body
+ * @returns {Promise<ResponseTo<Path>>}
+ */
 async function post(path, body) {
   return currentTransport().post(path, body)
 }
 
+/**
+ * @param {string} kind
+ * @param {string} name
+ */
 function pathOf(kind, name) {
   return `/${kind}/${encodeURIComponent(name)}`
 }

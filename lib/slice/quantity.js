@@ -1,20 +1,29 @@
 /** Times and sizes as authors write them. */
 
-/** Such as `'5m'`, or a number of milliseconds; undefined for any other value. */
+/** @import { Duration } from './index-types.js' */
+
+/**
+ * Such as `'5m'`, or a number of milliseconds; undefined for any other value.
+ * @param {Duration | undefined} duration
+ */
 export function msOf(duration) {
-  const [, digits, unit] = /^(\d+(?:\.\d+)?)\s*(ms|min|[smhdwy])$/i.exec(duration) ?? []
-  const ms =
-    typeof duration === 'number' ? duration : Number(digits) * UNITS_MS[unit?.toLowerCase()]
+  const [, digits, unit] = /^(\d+(?:\.\d+)?)\s*(ms|min|[smhdwy])$/i.exec(`${duration}`) ?? []
+  const unitMs = UNITS_MS[unit?.toLowerCase() ?? ''] ?? Number.NaN
+  const ms = typeof duration === 'number' ? duration : Number(digits) * unitMs
   return ms > 0 ? Math.ceil(ms) : undefined
 }
 
-/** Such as `'1MB'`, of 1,024 KB, or a number of bytes; undefined for any other value. */
+/**
+ * Such as `'1MB'`, of 1,024 KB, or a number of bytes; undefined for any other value.
+ * @param {number | string | undefined} size
+ */
 export function bytesOf(size) {
-  const [, digits, unit] = /^(\d+(?:\.\d+)?)\s*([kmgt]?)i?b?$/i.exec(size) ?? []
+  const [, digits, unit] = /^(\d+(?:\.\d+)?)\s*([kmgt]?)i?b?$/i.exec(`${size}`) ?? []
   const bytes = Math.round(Number(digits) * 1_024 ** ' kmgt'.indexOf(unit?.toLowerCase() || ' '))
   return bytes > 0 ? bytes : undefined
 }
 
+/** @type {Record<string, number>} */
 const UNITS_MS = {
   ms: 1,
   s: 1_000,

@@ -1,9 +1,12 @@
 /** The parts of a request that have schemas. */
 import { HttpError } from './reply.js'
 
+/** @import { PartReader, RequestPart } from './internal.js' */
+
 /** Of JSON, as for calls. */
 const JSON_BYTES_MAX = 4 * 1_024 * 1_024
 
+/** @type {Record<RequestPart, PartReader>} */
 export const READERS = {
   params: (_, { params }) => params,
   query: ({ url }) => valuesOf(new URL(url).searchParams),
@@ -12,15 +15,24 @@ export const READERS = {
   body: (request, { bodyBytesMax = JSON_BYTES_MAX }) => jsonOf(request, bodyBytesMax),
 }
 
-/** The request, with a body that fails when it has more bytes than this. */
+/**
+ * The request, with a body that fails when it has more bytes than this.
+ * @param {Request} request
+ * @param {number | undefined} bytesMax
+ * @returns {Request}
+ */
 export function bounded(request, bytesMax) {
   if (bytesMax === undefined || request.body === null) return request
   checkLength(request, bytesMax)
   return new Request(request, { body: request.body.pipeThrough(limit(bytesMax)), duplex: 'half' })
 }
 
-/** A name that is given several times has a list. */
+/**
+ * A name that is given several times has a list.
+ * @param {URLSearchParams} pairs
+ */
 function valuesOf(pairs) {
+  /** @type {Map<string, string | string[]>} */
   const values = new Map()
   for (const [name, value] of pairs) {
     const known = values.get(name)
@@ -29,7 +41,9 @@ function valuesOf(pairs) {
   return Object.fromEntries(values)
 }
 
+/** @param {string} header */
 function cookiesIn(header) {
+  /** @type {Map<string, string>} */
   const cookies = new Map()
   for (const pair of header.split(';')) {
     const at = pair.indexOf('=')
@@ -44,7 +58,10 @@ function cookiesIn(header) {
   return Object.fromEntries(cookies)
 }
 
-/** Undefined when it is wrongly encoded. */
+/**
+ * Undefined when it is wrongly encoded.
+ * @param {string} text
+ */
 export function decoded(text) {
   try {
     return decodeURIComponent(text)
@@ -53,7 +70,12 @@ export function decoded(text) {
   }
 }
 
-/** Undefined when there is none. */
+/**
+ * Undefined when there is none.
+ * @param {Request} request
+ * @param {number} bytesMax
+ * @returns {Promise<unknown>}
+ */
 async function jsonOf(request, bytesMax) {
   const { headers } = request
   const type = headers.get('content-type')
@@ -68,13 +90,17 @@ async function jsonOf(request, bytesMax) {
   try {
     return JSON.parse(text)
   } catch (cause) {
-    throw new HttpError(400, `body: it is not valid JSON: ${cause.message}`)
+    throw new HttpError(400, `body: it is not valid JSON: ${/** @type {Error} */ (cause).message}`)
   }
 }
 
 const NO_JSON =
   'The body has to be JSON without compression, with "Content-Type: application/json".'
 
+/**
+ * @param {Request} request
+ * @param {number} bytesMax
+ */
 async function textOf(request, bytesMax) {
   checkLength(request, bytesMax)
   // The server has seen to it that there is no more.
@@ -82,10 +108,18 @@ async function textOf(request, bytesMax) {
   return new Response(request.body.pipeThrough(limit(bytesMax))).text()
 }
 
+/**
+ * @param {Request} request
+ * @param {number} bytesMax
+ */
 function checkLength({ headers }, bytesMax) {
   if (Number(headers.get('content-length')) > bytesMax) throw tooLarge(bytesMax)
 }
 
+/**
+ * @param {number} bytesMax
+ * @returns {TransformStream<Uint8Array, Uint8Array>}
+ */
 function limit(bytesMax) {
   let bytes = 0
   return new TransformStream({
@@ -97,6 +131,7 @@ function limit(bytesMax) {
   })
 }
 
+/** @param {number} bytesMax */
 function tooLarge(bytesMax) {
   return new HttpError(413, `The body has more than ${bytesMax} bytes.`)
 }

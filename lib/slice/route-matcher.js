@@ -1,6 +1,8 @@
 import { problem } from './reply.js'
 import { decoded } from './request-parts.js'
 
+/** @import { Route } from './route-types.js' */
+
 /**
  * Finds the route of a request as the router does: the most specific one, in whatever order they
  * were registered.
@@ -9,6 +11,7 @@ export class RouteMatcher {
   #patterns
   #hasHosts
 
+  /** @param {readonly Route[]} routes */
   constructor(routes) {
     this.#patterns = routes.map(patternOf).sort((a, b) => (a.rank < b.rank ? -1 : 1))
     this.#hasHosts = routes.some(({ host }) => host !== undefined)
@@ -17,6 +20,9 @@ export class RouteMatcher {
   /**
    * Undefined when there is no route for the request. Never rejects: `failed` is called with errors
    * that are not for the client.
+   * @param {Request} request
+   * @param {(cause: unknown, message: string) => void} failed
+   * @returns {Promise<Response> | undefined}
    */
   answer(request, failed) {
     const { method, host, path } = partsOf(request, this.#hasHosts)
@@ -26,7 +32,11 @@ export class RouteMatcher {
     return found && answerWith(found, path, request, failed)
   }
 
-  /** For a request without a route. */
+  /**
+   * For a request without a route.
+   * @param {Request} request
+   * @returns {Response}
+   */
   refuse(request) {
     const { host, path } = partsOf(request, this.#hasHosts)
     const there = this.#patterns.filter((pattern) => matches(pattern, host, path))
@@ -39,6 +49,7 @@ export class RouteMatcher {
 
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
 
+/** @param {Route} route */
 function patternOf(route) {
   // As clients send it.
   const path = route.path.replace(/[^\x21-\x7e]+/g, encodeURIComponent)
@@ -62,7 +73,10 @@ function patternOf(route) {
   }
 }
 
-/** A host, then the longest wildcard, then any. */
+/**
+ * A host, then the longest wildcard, then any.
+ * @param {string | undefined} host
+ */
 function hostRank(host) {
   if (host === undefined) return 'c'
   return host.startsWith('*') ? `b${String(HOST_MAX - host.length).padStart(3, '0')}` : 'a'
@@ -71,11 +85,20 @@ function hostRank(host) {
 /** RFC 1035 §2.3.4 */
 const HOST_MAX = 253
 
-/** RFC 9110 §9.3.2: what answers GET answers HEAD. */
+/**
+ * RFC 9110 §9.3.2: what answers GET answers HEAD.
+ * @param {string | undefined} known
+ * @param {string} method
+ */
 function takes(known, method) {
   return known === undefined || known === method || (method === 'HEAD' && known === 'GET')
 }
 
+/**
+ * @param {ReturnType<typeof patternOf>} pattern
+ * @param {string} host
+ * @param {string} path
+ */
 function matches({ route, pattern }, host, path) {
   const isHost = route.host?.startsWith('*')
     ? host.endsWith(route.host.slice(1))
@@ -83,21 +106,35 @@ function matches({ route, pattern }, host, path) {
   return (route.host === undefined || isHost) && pattern.test(path)
 }
 
-/** The router has chosen by the header `Host`; behind a proxy the URL may name another host. */
+/**
+ * The router has chosen by the header `Host`; behind a proxy the URL may name another host.
+ * @param {Request} request
+ * @param {boolean} needsHost
+ */
 function partsOf(request, needsHost) {
   const { method, url } = request
-  const [, host, path] = /^[^/]*\/\/(?:[^@/]*@)?(\[[^\]]*\]|[^:/?#]*)[^/?#]*([^?#]*)/.exec(url)
+  const [, host = '', path] = /** @type {string[]} */ (
+    /^[^/]*\/\/(?:[^@/]*@)?(\[[^\]]*\]|[^:/?#]*)[^/?#]*([^?#]*)/.exec(url)
+  )
   const name = (needsHost && request.headers.get('host')?.replace(/:\d*$/, '')) || host
   return { method, host: name.toLowerCase().replace(/\.$/, ''), path: path || '/' }
 }
 
+/**
+ * @param {ReturnType<typeof patternOf>} pattern
+ * @param {string} path
+ * @param {Request} request
+ * @param {(cause: unknown, message: string) => void} failed
+ */
 async function answerWith({ route, names, pattern }, path, request, failed) {
-  const [, ...texts] = pattern.exec(path)
+  const [, ...texts] = /** @type {string[]} */ (pattern.exec(path))
   const values = texts.map((text = '') => decoded(text))
   if (values.includes(undefined)) {
     return problem(400, 'The path is not valid: its encoding with % is not that of UTF-8.')
   }
-  const params = Object.fromEntries(names.map((name, at) => [name, values[at]]))
+  const params = Object.fromEntries(
+    names.map((name, at) => [name, /** @type {string} */ (values[at])]),
+  )
   const response = await route.answer(request, params).catch((cause) => {
     failed(cause, `${request.method} ${route.path} has failed`)
     return problem(500, 'It has failed; its log says why.')

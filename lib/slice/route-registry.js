@@ -1,18 +1,26 @@
 import { RouteMatcher } from './route-matcher.js'
 
+/** @import { RouteKey } from './internal.js' */
+/** @import { Route } from './route-types.js' */
+
 /**
  * The routes of a running slice. `publish` takes the complete list to whoever sends requests, and
  * rejects when it is refused.
  */
 export class RouteRegistry {
   #publish
+  /** @type {readonly Route[]} */
   #routes = []
   /** What was published last. */
   #published = this.#routes
-  /** Undefined until `begin`. */
+  /**
+   * Undefined until `begin`.
+   * @type {Promise<void> | undefined}
+   */
   #publishing
   matcher = new RouteMatcher([])
 
+  /** @param {(routes: readonly Route[]) => Promise<void>} publish */
   constructor(publish) {
     this.#publish = publish
   }
@@ -21,6 +29,7 @@ export class RouteRegistry {
     return this.#routes
   }
 
+  /** @param {readonly Route[]} routes */
   async register(...routes) {
     const all = [...this.#routes, ...routes]
     const twice = all.find((it, at) => all.findIndex((other) => keyOf(it) === keyOf(other)) < at)
@@ -29,6 +38,7 @@ export class RouteRegistry {
     await this.#change()
   }
 
+  /** @param {readonly RouteKey[]} routes */
   async unregister(...routes) {
     const keys = routes.map(keyOf)
     this.#use(this.#routes.filter((route) => !keys.includes(keyOf(route))))
@@ -49,6 +59,7 @@ export class RouteRegistry {
     return this.#inTurn(() => this.#publish(this.#published))
   }
 
+  /** @param {readonly Route[]} routes */
   #use(routes) {
     this.#routes = routes
     this.matcher = new RouteMatcher(routes)
@@ -58,8 +69,9 @@ export class RouteRegistry {
     return this.#publishing && this.#inTurn(() => this.#publishAll())
   }
 
+  /** @param {() => Promise<void>} publish */
   #inTurn(publish) {
-    const publishing = this.#publishing.then(publish)
+    const publishing = /** @type {Promise<void>} */ (this.#publishing).then(publish)
     this.#publishing = publishing.catch(() => {})
     return publishing
   }
@@ -79,11 +91,15 @@ export class RouteRegistry {
   }
 }
 
-/** Equal for routes that take the same requests: the names of parameters make no difference. */
+/**
+ * Equal for routes that take the same requests: the names of parameters make no difference.
+ * @param {RouteKey} route
+ */
 export function keyOf({ method, host, path }) {
   return JSON.stringify([method, host, path.replace(/\{[^}]*\}/g, '{}')])
 }
 
+/** @param {RouteKey} route */
 export function routeName({ method, host, path }) {
   return [method, `${host ?? ''}${path}`].filter(Boolean).join(' ')
 }

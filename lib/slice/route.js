@@ -1,24 +1,51 @@
-/** What an author registers as a route; `route.d.ts` describes it. */
+/** What an author registers as a route. */
 import { domainToASCII } from 'node:url'
 import { bytesOf, msOf } from './quantity.js'
 import { HttpError, problem, refusalOf, responseOf } from './reply.js'
 import { bounded, READERS } from './request-parts.js'
 
+/** @import { Schema } from './index-types.js' */
+/** @import { RequestPart, Validation } from './internal.js' */
+/** @import { Handler, Route, RouteBuilders, RouteOptions } from './route-types.js' */
+
+/**
+ * Answers requests from outside: `route.get('/api/orders/{orderId}', ({ params }) => …)`. In a path
+ * `{name}` stands for any one part, and `/shop/*` is `/shop` with everything below it. Register
+ * routes with `context.http.register`.
+ * @type {RouteBuilders}
+ */
 export const route = {
-  get: (...given) => routeOf('GET', ...given),
-  head: (...given) => routeOf('HEAD', ...given),
-  post: (...given) => routeOf('POST', ...given),
-  put: (...given) => routeOf('PUT', ...given),
-  patch: (...given) => routeOf('PATCH', ...given),
-  delete: (...given) => routeOf('DELETE', ...given),
-  options: (...given) => routeOf('OPTIONS', ...given),
-  all: (...given) => routeOf(undefined, ...given),
+  get: builderFor('GET'),
+  head: builderFor('HEAD'),
+  post: builderFor('POST'),
+  put: builderFor('PUT'),
+  patch: builderFor('PATCH'),
+  delete: builderFor('DELETE'),
+  options: builderFor('OPTIONS'),
+  all: builderFor(undefined),
 }
 
+/**
+ * @param {string | undefined} method
+ * @returns {(path: string, ...given: unknown[]) => Route}
+ */
+function builderFor(method) {
+  return (...given) => routeOf(method, ...given)
+}
+
+/** @type {(string | undefined)[]} */
 const WITHOUT_BODY = ['GET', 'HEAD', 'OPTIONS']
 
+/**
+ * @param {string | undefined} method
+ * @param {string} givenPath
+ * @param {unknown[]} given
+ * @returns {Route}
+ */
 function routeOf(method, givenPath, ...given) {
-  const [options, handler] = given.length > 1 ? given : [{}, given[0]]
+  const [options, handler] = /** @type {[RouteOptions, Handler<object>]} */ (
+    given.length > 1 ? given : [{}, given[0]]
+  )
   const path = pathOf(givenPath)
   const { host, timeout, maxBody, ...schemas } = options
   const limits = { timeoutMs: msOf(timeout), bodyBytesMax: bytesOf(maxBody) }
@@ -33,10 +60,12 @@ function routeOf(method, givenPath, ...given) {
     schemas.body !== undefined && WITHOUT_BODY.includes(method) && `a ${method} has no body`,
   ].find(Boolean)
   if (fault) throw new TypeError(`${method ?? 'any method'} ${path}: ${fault}`)
+  /** @type {Route['answer']} */
   const run = async (request, params) => {
     const { input, errors } = await inputOf(schemas, request, params, limits.bodyBytesMax)
     return errors.length === 0 ? responseOf(await handler(input)) : refusalFor(errors)
   }
+  /** @type {Route['answer']} */
   const answer = (request, params) =>
     within(limits.timeoutMs, run(request, params)).catch(refusalOf)
   return { ...known, answer }
@@ -44,7 +73,10 @@ function routeOf(method, givenPath, ...given) {
 
 const OPTIONS = [...Object.keys(READERS), 'host', 'timeout', 'maxBody'].join(', ')
 
-/** `/orders/:id` is `/orders/{id}`, as the platform writes it. */
+/**
+ * `/orders/:id` is `/orders/{id}`, as the platform writes it.
+ * @param {string} given
+ */
 function pathOf(given) {
   const path = given.replace(/(?<=\/):(\w+)(?=\/|$)/g, '{$1}')
   const rest = path.replace(/(?<=\/)\{[A-Za-z_][\w-]*\}(?=\/|$)/g, '')
@@ -54,13 +86,21 @@ function pathOf(given) {
   throw new TypeError(`"${given}" is not the path of a route: write ${forms}`)
 }
 
-/** What the handler gets, or what the schemas refuse. */
+/**
+ * What the handler gets, or what the schemas refuse.
+ * @param {Pick<RouteOptions, RequestPart>} schemas
+ * @param {Request} request
+ * @param {Record<string, string>} params
+ * @param {number | undefined} bodyBytesMax
+ */
 async function inputOf(schemas, request, params, bodyBytesMax) {
   const isBodyRead = schemas.body !== undefined
+  /** @type {Record<string, unknown>} */
   const input = { request: isBodyRead ? request : bounded(request, bodyBytesMax), params }
   const errors = []
-  for (const [part, schema] of Object.entries(schemas)) {
+  for (const [part, schema] of /** @type {[RequestPart, Schema][]} */ (Object.entries(schemas))) {
     const given = await READERS[part](request, { params, bodyBytesMax })
+    /** @type {Validation} */
     const { value, issues = [] } = await schema['~standard'].validate(given)
     input[part] = value
     for (const { message, path = [] } of issues) {
@@ -71,14 +111,21 @@ async function inputOf(schemas, request, params, bodyBytesMax) {
   return { input, errors }
 }
 
+/** @param {{ field: string, detail: string }[]} errors */
 function refusalFor(errors) {
   const detail = errors.map(({ field, detail }) => `${field}: ${detail}`).join('; ')
   return problem(400, detail, { errors })
 }
 
+/**
+ * @param {number | undefined} timeoutMs
+ * @param {Promise<Response>} answering
+ */
 async function within(timeoutMs, answering) {
   if (timeoutMs === undefined) return answering
+  /** @type {NodeJS.Timeout | undefined} */
   let timer
+  /** @type {Promise<never>} */
   const expired = new Promise((_, reject) => {
     const refusal = new HttpError(504, `There was no answer in ${timeoutMs} ms.`)
     timer = setTimeout(reject, timeoutMs, refusal)

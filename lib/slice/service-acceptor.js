@@ -14,24 +14,41 @@ import {
 } from './service-peers.js'
 import { readStart, within } from './service-socket.js'
 
+/** @import { Socket } from 'node:net' */
+/** @import { MaybeTlsSocket } from './internal.js' */
+/** @import { ListenerOptions, ListenerView } from './service-types.js' */
+
 /** The caller of a heartbeat connection has given it up long before. */
 const ECHO_IDLE_MS = 30_000
 
 export class PeerAcceptor {
   #boot
   #options
+  /** @type {ListenerView} */
   #view = {}
+  /** @type {Set<Socket>} */
   #echoes = new Set()
-  /** The connections that were accepted without encryption. */
+  /**
+   * The connections that were accepted without encryption.
+   * @type {Set<Socket>}
+   */
   #clear = new Set()
-  /** Listens nowhere: it is handed its sockets. */
+  /**
+   * Listens nowhere: it is handed its sockets.
+   * @type {import('node:tls').Server | undefined}
+   */
   #keyServer
 
+  /**
+   * @param {string} boot
+   * @param {ListenerOptions} options
+   */
   constructor(boot, options) {
     this.#boot = boot
     this.#options = options
   }
 
+  /** @param {ListenerView} view */
   use(view) {
     this.#view = view
     if (!allowsClear(view)) for (const socket of this.#clear) socket.destroy()
@@ -44,7 +61,11 @@ export class PeerAcceptor {
     return links === undefined ? [PEER_HELLO] : [PEER_HELLO, ECHO_HELLO, KEY_HELLO]
   }
 
-  /** Takes a socket from which `hello` was read. */
+  /**
+   * Takes a socket from which `hello` was read.
+   * @param {MaybeTlsSocket} socket
+   * @param {Buffer} hello
+   */
   accept(socket, hello) {
     if (hello === KEY_HELLO) this.#startTls(socket)
     else void this.#authenticate(socket, hello, socket.authorized === true)
@@ -55,6 +76,7 @@ export class PeerAcceptor {
     for (const socket of this.#echoes) socket.destroy()
   }
 
+  /** @param {MaybeTlsSocket} socket */
   #startTls(socket) {
     if (this.#view.tls?.cluster !== undefined || socket.encrypted) return this.#refuseForm(socket)
     const keys = () => this.#view.links?.keys ?? []
@@ -68,6 +90,7 @@ export class PeerAcceptor {
     this.#keyServer.emit('connection', socket)
   }
 
+  /** @param {Socket} socket */
   async #readHello(socket) {
     socket.on('error', () => {})
     const reading = readStartOf(socket, [PEER_HELLO, ECHO_HELLO])
@@ -76,13 +99,18 @@ export class PeerAcceptor {
     else await this.#authenticate(socket, hello, true)
   }
 
+  /**
+   * @param {Socket} socket
+   * @param {Buffer} hello
+   * @param {boolean} isBound
+   */
   async #authenticate(socket, hello, isBound) {
     if (!isBound && this.#requiresTls()) return this.#refuseForm(socket)
-    const own = { secret: this.#view.peerSecret, boot: this.#boot, isBound }
+    const own = { secret: /** @type {string} */ (this.#view.peerSecret), boot: this.#boot, isBound }
     if (!(await within(HANDSHAKE_TIMEOUT_MS, socket, challengeCaller(socket, own)))) return
     socket.setKeepAlive(true, KEEP_ALIVE_MS)
     if (!isBound) keepWhileOpen(this.#clear, socket)
-    if (hello === PEER_HELLO) return this.#options.acceptPeer(socket)
+    if (hello === PEER_HELLO) return this.#options.acceptPeer?.(socket)
     keepWhileOpen(this.#echoes, socket)
     socket.setTimeout(ECHO_IDLE_MS, () => socket.destroy()).pipe(socket)
   }
@@ -92,6 +120,7 @@ export class PeerAcceptor {
     return this.#view.tls?.cluster !== undefined && !this.#options.allowsPeersWithoutTls?.()
   }
 
+  /** @param {Socket} socket */
   #refuseForm(socket) {
     const proof = this.#view.tls?.cluster === undefined ? 'key' : 'certificate'
     refuse(socket, `ERR peers need TLS with a ${proof} of the cluster`)
@@ -101,6 +130,8 @@ export class PeerAcceptor {
 /**
  * Reads one of `hellos` from a socket, if it begins with one. `first` has the bytes that have come,
  * which are otherwise unread; it is undefined when the socket has closed.
+ * @param {Socket} socket
+ * @param {Buffer[]} hellos
  */
 export async function readStartOf(socket, hellos) {
   const first = await readStart(socket, (bytes) => {
@@ -111,7 +142,11 @@ export async function readStartOf(socket, hellos) {
   return { first, hello: first && helloLike(first, hellos) }
 }
 
-/** The hello with which these bytes begin, or may yet. */
+/**
+ * The hello with which these bytes begin, or may yet.
+ * @param {Buffer} bytes
+ * @param {Buffer[]} hellos
+ */
 function helloLike(bytes, hellos) {
   return hellos.find((hello) => {
     const length = Math.min(bytes.length, hello.length)
@@ -119,6 +154,10 @@ function helloLike(bytes, hellos) {
   })
 }
 
+/**
+ * @param {Set<Socket>} sockets
+ * @param {Socket} socket
+ */
 function keepWhileOpen(sockets, socket) {
   sockets.add(socket)
   socket.on('close', () => sockets.delete(socket))

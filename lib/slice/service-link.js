@@ -4,6 +4,9 @@
  */
 import { reasonOf } from './service-peers.js'
 
+/** @import { Socket } from 'node:net' */
+/** @import { ConnectEcho, WatchedConnection } from './internal.js' */
+
 export const TICK_MS = 1_000
 
 /** Then the link is reported as failing. A process that restarts is back sooner. */
@@ -23,22 +26,34 @@ const HEARTBEAT = Buffer.alloc(2_048)
 
 export class Link {
   address
-  /** Opens a connection to the peer's echo; undefined for a peer that has none. */
+  /**
+   * Opens a connection to the peer's echo; undefined for a peer that has none.
+   * @type {ConnectEcho | undefined}
+   */
   connectEcho
-  /** By socket: `bytesRead` at the last tick, and the ticks since it has grown. */
+  /**
+   * By socket: `bytesRead` at the last tick, and the ticks since it has grown.
+   * @type {Map<Socket, WatchedConnection>}
+   */
   #connections = new Map()
+  /** @type {Socket | undefined} */
   #echo
   #awaitedBytes = 0
   #unansweredTicks = 0
   /** Since a heartbeat was answered, on whichever connection. */
   #silentTicks = 0
   #hasAnswered = false
+  /** @type {AbortController | undefined} */
   #attempt
   #ticksToProbe = 0
-  /** Why the last attempt has failed, and the ticks since the first of a row. */
+  /**
+   * Why the last attempt has failed, and the ticks since the first of a row.
+   * @type {string | undefined}
+   */
   #refusal
   #refusedTicks = 0
 
+  /** @param {string} address */
   constructor(address) {
     this.address = address
   }
@@ -52,7 +67,11 @@ export class Link {
     return this.#hasAnswered ? {} : undefined
   }
 
-  /** Closes the socket when the link, or with `answersRegularly` the socket itself, goes silent. */
+  /**
+   * Closes the socket when the link, or with `answersRegularly` the socket itself, goes silent.
+   * @param {Socket} socket
+   * @param {boolean | undefined} answersRegularly
+   */
   watch(socket, answersRegularly) {
     if (socket.destroyed) return
     this.#connections.set(socket, { answersRegularly, bytesRead: 0, quietTicks: 0 })
@@ -101,14 +120,14 @@ export class Link {
     if (!this.#hasEcho) return
     this.#awaitedBytes = HEARTBEAT.length
     this.#unansweredTicks = 0
-    this.#echo.write(HEARTBEAT)
+    this.#echo?.write(HEARTBEAT)
   }
 
   async #connect() {
     const attempt = new AbortController()
     this.#attempt = attempt
     try {
-      const { socket } = await this.connectEcho(attempt.signal)
+      const { socket } = await /** @type {ConnectEcho} */ (this.connectEcho)(attempt.signal)
       this.#refusal = undefined
       this.#refusedTicks = 0
       this.#ticksToProbe = PROBE_TICKS
@@ -116,12 +135,14 @@ export class Link {
       if (this.#hasEcho || attempt.signal.aborted) socket.destroy()
       else this.#useEcho(socket)
     } catch (thrown) {
-      if (!attempt.signal.aborted) this.#refusal = reasonOf(thrown.cause ?? thrown)
+      if (!attempt.signal.aborted)
+        this.#refusal = reasonOf(/** @type {Error} */ (thrown).cause ?? thrown)
     } finally {
       this.#attempt = undefined
     }
   }
 
+  /** @param {Socket} socket */
   #useEcho(socket) {
     this.#echo = socket.unref()
     socket.on('data', ({ length }) => {

@@ -12,6 +12,11 @@ import {
 } from './service-peers.js'
 import { within } from './service-socket.js'
 
+/** @import { AddressInfo, Socket } from 'node:net' */
+/** @import { BoundListener, NodeTls } from './feed.js' */
+/** @import { MaybeTlsSocket } from './internal.js' */
+/** @import { ListenerOptions, ListenerView } from './service-types.js' */
+
 /** For each address. Each takes a file descriptor, and two when it is forwarded. */
 const CONNECTIONS_MAX = 10_000
 
@@ -21,22 +26,45 @@ const FIRST_BYTE_TIMEOUT_MS = 60_000
 /** The first byte of a TLS handshake. */
 const TLS_HANDSHAKE = 0x16
 
+/**
+ * Accepts clients with and without TLS, and the service's own processes, on one port. Clients speak
+ * first, within a minute; a handshake may take ten seconds.
+ */
 export class ServiceListener {
+  /**
+   * The random name of this process. Report it as `status.boot`, with the listener's address.
+   * @readonly
+   */
   boot = randomBytes(16).toString('hex')
   #options
+  /** @type {import('node:net').Server[]} */
   #servers = []
-  /** Also those that have sent nothing yet, or are in a handshake. */
+  /**
+   * Also those that have sent nothing yet, or are in a handshake.
+   * @type {Set<Socket>}
+   */
   #sockets = new Set()
+  /** @type {NodeTls} */
   #tls = {}
-  /** Listens nowhere: it is handed its sockets. Undefined without a certificate. */
+  /**
+   * Listens nowhere: it is handed its sockets. Undefined without a certificate.
+   * @type {import('node:tls').Server | undefined}
+   */
   #tlsServer
   #peers
 
+  /** @param {ListenerOptions} options */
   constructor(options) {
     this.#options = options
     this.#peers = new PeerAcceptor(this.boot, options)
   }
 
+  /**
+   * Call it with each view of the feed; it counts for new connections. With `subscribe = ["tls"]`
+   * clients get the certificate of the node's HTTP server, or else that of the cluster, and in a
+   * cluster with TLS peers need it too.
+   * @param {ListenerView} view
+   */
   use(view) {
     const { tls = {} } = view
     this.#peers.use(view)
@@ -45,6 +73,10 @@ export class ServiceListener {
     this.#tls = tls
   }
 
+  /**
+   * Resolves with the last port. Rejects with the system's reason and what to do.
+   * @param {BoundListener['bind']} bind
+   */
   async listen(bind) {
     const { section, connectionsMax = CONNECTIONS_MAX } = this.#options
     for (const address of bind) {
@@ -59,15 +91,26 @@ export class ServiceListener {
       })
       this.#servers.push(server)
     }
-    return this.#servers.at(-1)?.address().port
+    return /** @type {AddressInfo | undefined} */ (this.#servers.at(-1)?.address())?.port
   }
 
+  /**
+   * For a service whose port belongs to an HTTP server, instead of `listen`: takes the socket of a
+   * request that upgrades to `LINK_PROTOCOL`. That needs a view without the cluster's certificates.
+   * @param {Socket} socket
+   */
   acceptUpgrade(socket) {
     this.#track(socket)
     if (this.#peers.hellos.includes(KEY_HELLO)) this.#peers.accept(socket, KEY_HELLO)
     else socket.end('HTTP/1.1 400 Bad Request\r\n\r\n', () => socket.destroy())
   }
 
+  /**
+   * Stops listening at once. Cuts the connections that are still open after `graceMs`, or when
+   * `finished` settles before that, and resolves when none is left.
+   * @param {number} [graceMs]
+   * @param {Promise<unknown>} [finished]
+   */
   async close(graceMs = 0, finished) {
     this.#peers.close()
     const closed = Promise.all(this.#servers.map((it) => new Promise((done) => it.close(done))))
@@ -82,11 +125,13 @@ export class ServiceListener {
     cut()
   }
 
+  /** @param {Socket} socket */
   #track(socket) {
     this.#sockets.add(socket)
     socket.on('error', () => {}).on('close', () => this.#sockets.delete(socket))
   }
 
+  /** @param {NodeTls} tls */
   #createTlsServer({ cluster, http = cluster }) {
     if (http === undefined) return undefined
     // Only where peers come: a browser that is asked for a certificate asks its user.
@@ -106,7 +151,10 @@ export class ServiceListener {
       .on('tlsClientError', (_cause, socket) => socket.destroy())
   }
 
-  /** A connection with TLS comes here twice: before its handshake, and after it. */
+  /**
+   * A connection with TLS comes here twice: before its handshake, and after it.
+   * @param {MaybeTlsSocket} socket
+   */
   async #open(socket) {
     const { accept, allowsSilence } = this.#options
     // The connection is closed then.

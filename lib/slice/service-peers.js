@@ -22,9 +22,21 @@ import { connect as connectTls, createSecureContext } from 'node:tls'
 import { preSharedClientOptions } from './pre-shared-key.js'
 import { readStart } from './service-socket.js'
 
+/** @import { Socket } from 'node:net' */
+/** @import { SecureContext, TLSSocket } from 'node:tls' */
+/** @import { NodeTls, ServiceView } from './feed.js' */
+/** @import { MaybeTlsSocket, PeerView } from './internal.js' */
+/** @import { PreSharedKey } from './pre-shared-key-types.js' */
+/** @import { ConnectOptions, LinksOptions, PeerAddress } from './service-types.js' */
+/** @import { PeerConnection } from './service-types.js' */
+
 /** With it a peer asks for the cluster's certificate. No host has this name. */
 export const PEER_SERVER_NAME = 'peer.aether.invalid'
 
+/**
+ * The value of the header `Upgrade` with which a peer begins.
+ * @type {string}
+ */
 export const LINK_PROTOCOL = 'aether-link'
 
 /** Asks for TLS with a pre-shared key. It is HTTP, so that it can share a port with HTTP alone. */
@@ -51,12 +63,16 @@ const REPLY_BYTES_MAX = 512
 /** A text or an error. */
 const REPLY = /^(?:\$\d+\r\n(.*)|-(.*))\r\n/
 
-/** Parsing the certificates takes a millisecond, and each forwarded client makes a connection. */
+/**
+ * Parsing the certificates takes a millisecond, and each forwarded client makes a connection.
+ * @type {WeakMap<object, SecureContext>}
+ */
 const contexts = new WeakMap()
 
 /** The listener has not answered `KEY_HELLO` with its keys. */
 class WithoutKeys extends Error {}
 
+/** @param {NonNullable<NodeTls['cluster']>} cluster */
 export function clusterContextOf(cluster) {
   if (!contexts.has(cluster)) {
     const { certificate: cert, key, authority: ca } = cluster
@@ -65,16 +81,36 @@ export function clusterContextOf(cluster) {
   return contexts.get(cluster)
 }
 
-/** Whether a process may take part that has no keys. */
+/**
+ * Whether a process may take part that has no keys.
+ * @param {PeerView} view
+ */
 export function allowsClear({ links }) {
   return links === undefined || links.olderNodes.length > 0
 }
 
+/**
+ * Connects to the `ServiceListener` of another process of this service, and proves the secret
+ * without sending it. The connection is encrypted with the cluster's certificates if the view has
+ * them, and else with the keys of its `links`. Nothing watches it; `PeerLinks` does.
+ *
+ * Rejects after ten seconds at the latest; the `cause` has the system's `code`, if there is one.
+ * `signal` gives up the attempt, and has no effect on the connection afterwards.
+ * @param {Pick<ServiceView, 'tls' | 'peerSecret' | 'links'>} view
+ * @param {PeerAddress} peer
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<PeerConnection>}
+ */
 export function connectToPeer(view, peer, signal) {
   return connectInBestForm(view, peer, { signal })
 }
 
-/** Encrypted, unless the peer cannot encrypt and the view allows that. */
+/**
+ * Encrypted, unless the peer cannot encrypt and the view allows that.
+ * @param {PeerView} view
+ * @param {PeerAddress} peer
+ * @param {ConnectOptions & { connectToOlder?: LinksOptions['connectToOlder'] }} options
+ */
 export async function connectInBestForm(view, peer, options) {
   const { peerSecret, tls, links } = view
   const { withoutTls, connectToOlder } = options
@@ -84,16 +120,24 @@ export async function connectInBestForm(view, peer, options) {
   try {
     return await connectOnce(view, peer, options)
   } catch (thrown) {
-    if (thrown.cause instanceof WithoutKeys && allowsClear(view)) return inTheClear()
+    if (/** @type {Error} */ (thrown).cause instanceof WithoutKeys && allowsClear(view))
+      return inTheClear()
     throw thrown
   }
 }
 
-/** With the certificates of the view, or else with its keys, or else in the clear. */
+/**
+ * With the certificates of the view, or else with its keys, or else in the clear.
+ * @param {PeerView} view
+ * @param {PeerAddress} peer
+ * @param {ConnectOptions & { hello?: Buffer }} options
+ * @returns {Promise<PeerConnection>}
+ */
 export async function connectOnce({ peerSecret, tls, links }, peer, options) {
   const { signal, hello = PEER_HELLO, connectTimeoutMs = HANDSHAKE_TIMEOUT_MS } = options
   signal?.throwIfAborted()
   let socket = dial(peer.address, tls?.cluster)
+  /** @param {string} reason */
   const fail = (reason) => socket.destroy(new Error(reason))
   const abort = () => fail('the attempt was given up')
   const timers = [
@@ -107,7 +151,10 @@ export async function connectOnce({ peerSecret, tls, links }, peer, options) {
       socket = connectTls({ socket, ...preSharedClientOptions(key) }).on('error', () => {})
       await once(socket, 'secureConnect')
     }
-    return { socket, boot: await proveToListener(socket, hello, peerSecret, peer.boot) }
+    return {
+      socket,
+      boot: await proveToListener(socket, hello, /** @type {string} */ (peerSecret), peer.boot),
+    }
   } catch (thrown) {
     const cause = socket.errored ?? thrown
     socket.destroy()
@@ -118,11 +165,22 @@ export async function connectOnce({ peerSecret, tls, links }, peer, options) {
   }
 }
 
-/** The errors of OpenSSL have a short `reason`, and those for several addresses only a `code`. */
-export function reasonOf({ reason, message, code }) {
+/**
+ * The errors of OpenSSL have a short `reason`, and those for several addresses only a `code`.
+ * @param {unknown} error
+ */
+export function reasonOf(error) {
+  const { reason, message, code } = /** @type {Error & { reason?: string, code?: string }} */ (
+    error
+  )
   return reason ?? (message || code)
 }
 
+/**
+ * @param {string} address
+ * @param {NodeTls['cluster']} cluster
+ * @returns {Socket}
+ */
 function dial(address, cluster) {
   const colon = address.lastIndexOf(':')
   const host = address.slice(0, colon).replace(/^\[|\]$/g, '')
@@ -138,7 +196,11 @@ function dial(address, cluster) {
     .on('error', () => {})
 }
 
-/** While the cluster's secret changes, the two sides may share only the previous key. */
+/**
+ * While the cluster's secret changes, the two sides may share only the previous key.
+ * @param {Socket} socket
+ * @param {readonly PreSharedKey[]} keys
+ */
 async function agreeOnKey(socket, keys) {
   const offered = await exchange(socket, KEY_HELLO).catch(({ message }) => {
     throw new WithoutKeys(`it does not encrypt: ${message}`)
@@ -148,12 +210,22 @@ async function agreeOnKey(socket, keys) {
   return key
 }
 
-/** The listener's answer to `KEY_HELLO`. */
+/**
+ * The listener's answer to `KEY_HELLO`.
+ * @param {Socket} socket
+ * @param {readonly PreSharedKey[]} keys
+ */
 export function offerKeys(socket, keys) {
   socket.write(bulk(keys.map(({ identity }) => identity).join(' ')))
 }
 
-/** The caller's side. Resolves with the boot of the listener. */
+/**
+ * The caller's side. Resolves with the boot of the listener.
+ * @param {MaybeTlsSocket} socket
+ * @param {Buffer} hello
+ * @param {string} secret
+ * @param {string} [expectedBoot]
+ */
 async function proveToListener(socket, hello, secret, expectedBoot = '') {
   const challenge = await exchange(socket, hello)
   // Signing any other text could give the listener its own proof, or one for another process.
@@ -162,15 +234,20 @@ async function proveToListener(socket, hello, secret, expectedBoot = '') {
   }
   const binding = socket.authorized ? channelBindingOf(socket) : ''
   const answer = await exchange(socket, proofRequest(secret, challenge + binding))
-  const [boot, proof] = answer.split(' ')
+  const [boot = '', proof] = answer.split(' ')
   if (socket.encrypted && proof !== hmac(secret, `server ${binding}`)) {
     throw new Error('it does not know the secret')
   }
   return boot
 }
 
+/**
+ * @param {Socket} socket
+ * @param {Buffer | string} request
+ */
 async function exchange(socket, request) {
   socket.write(request)
+  /** @param {Buffer} bytes */
   const replyIn = (bytes) => REPLY.exec(bytes.toString('latin1', 0, REPLY_BYTES_MAX))
   const received = await readStart(socket, (bytes) => {
     const mayBeReply = bytes.length < REPLY_BYTES_MAX && /[$-]/.test(bytes.toString('latin1', 0, 1))
@@ -185,6 +262,8 @@ async function exchange(socket, request) {
 /**
  * The listener's side, after the hello. `isBound`: the caller has shown a certificate or a key of
  * the cluster. Resolves with false when it has ended the socket.
+ * @param {Socket} socket
+ * @param {{ secret: string, boot: string, isBound: boolean }} listener
  */
 export async function challengeCaller(socket, { secret, boot, isBound }) {
   const binding = isBound ? channelBindingOf(socket) : ''
@@ -200,27 +279,43 @@ export async function challengeCaller(socket, { secret, boot, isBound }) {
   return true
 }
 
+/**
+ * @param {Socket} socket
+ * @param {string} reason
+ */
 export function refuse(socket, reason) {
   socket.end(`-${reason}\r\n`, () => socket.destroy())
   return false
 }
 
-/** A text that only the two ends of this TLS session know (RFC 9266). */
+/**
+ * A text that only the two ends of this TLS session know (RFC 9266).
+ * @param {Socket} socket
+ */
 function channelBindingOf(socket) {
   if (socket.destroyed) return ''
-  return socket
+  return /** @type {TLSSocket} */ (socket)
     .exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0))
     .toString('hex')
 }
 
+/**
+ * @param {string} secret
+ * @param {string} text
+ */
 function proofRequest(secret, text) {
   return `*2\r\n${bulk('aether.peer')}${bulk(hmac(secret, text))}`
 }
 
+/**
+ * @param {string} secret
+ * @param {string} text
+ */
 function hmac(secret, text) {
   return createHmac('sha256', secret).update(text).digest('hex')
 }
 
+/** @param {string} text */
 function bulk(text) {
   return `$${text.length}\r\n${text}\r\n`
 }

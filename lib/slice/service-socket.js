@@ -1,12 +1,19 @@
+/** @import { Socket } from 'node:net' */
+
 /**
  * Reads the first bytes of a socket. `lengthOf` gets all that has come, and gives the number of
  * bytes to take from the socket, or undefined to wait for more. Resolves with all that has come, or
  * with undefined when the socket closes first. The rest is for its next reader.
+ * @param {Socket} socket
+ * @param {(bytes: Buffer) => number | undefined} lengthOf
+ * @returns {Promise<Buffer | undefined>}
  */
 export function readStart(socket, lengthOf) {
   return new Promise((resolve) => {
+    /** @type {Buffer} */
     let received = Buffer.alloc(0)
     const closed = () => resolve(undefined)
+    /** @param {Buffer} chunk */
     const take = (chunk) => {
       received = received.length === 0 ? chunk : Buffer.concat([received, chunk])
       const length = lengthOf(received)
@@ -21,7 +28,13 @@ export function readStart(socket, lengthOf) {
   })
 }
 
-/** Closes the socket when `work` takes too long, which ends it. */
+/**
+ * Closes the socket when `work` takes too long, which ends it.
+ * @template T
+ * @param {number} timeoutMs
+ * @param {Socket} socket
+ * @param {Promise<T>} work
+ */
 export function within(timeoutMs, socket, work) {
   const timer = setTimeout(() => socket.destroy(), timeoutMs).unref()
   return work.finally(() => clearTimeout(timer))

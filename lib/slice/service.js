@@ -1,4 +1,4 @@
-/** What the author of a service imports as `aether/slice/service`; `service.d.ts` describes it. */
+/** What the author of a service imports as `aether/slice/service`. */
 
 export { PeerLinks } from './service-links.js'
 export { ServiceListener } from './service-listener.js'

@@ -3,15 +3,26 @@
 import { msOf } from './quantity.js'
 import { refusal } from './test-error.js'
 
+/** @import { Cache, Duration, TtlOption } from './index-types.js' */
+
+/** @implements {Cache<unknown>} */
 export class MemoryCache {
+  /** @type {Duration | undefined} */
   defaultTtl
+  /** @type {Map<string, { json: string, endMs: number }>} */
   #entries = new Map()
+  /** @type {Map<string, Promise<unknown>>} */
   #loading = new Map()
   #hits = 0
   #misses = 0
   #expirations = 0
+  /** @type {Set<{ event: string, listener: (key: string) => void }>} */
   #listeners = new Set()
 
+  /**
+   * @param {string} key
+   * @returns {Promise<unknown>}
+   */
   async get(key) {
     const json = this.#find(key)
     if (json === undefined) this.#misses++
@@ -19,6 +30,11 @@ export class MemoryCache {
     return json === undefined ? undefined : JSON.parse(json)
   }
 
+  /**
+   * @param {string} key
+   * @param {unknown} value
+   * @param {TtlOption} [options]
+   */
   async set(key, value, { ttl } = {}) {
     const json = JSON.stringify(value)
     if (json === undefined)
@@ -26,6 +42,11 @@ export class MemoryCache {
     this.#entries.set(key, { json, endMs: this.#endAfter(ttl) })
   }
 
+  /**
+   * @param {string} key
+   * @param {() => unknown} load
+   * @param {TtlOption} [options]
+   */
   getOrSet(key, load, options) {
     const known = this.#loading.get(key)
     if (known !== undefined) return known
@@ -40,10 +61,12 @@ export class MemoryCache {
     return loading
   }
 
+  /** @param {string} key */
   async has(key) {
     return this.#find(key) !== undefined
   }
 
+  /** @param {string} key */
   async delete(key) {
     return this.#find(key) !== undefined && this.#entries.delete(key)
   }
@@ -52,19 +75,29 @@ export class MemoryCache {
     this.#entries.clear()
   }
 
+  /** @param {readonly string[]} keys */
   getMany(keys) {
     return Promise.all(keys.map((key) => this.get(key)))
   }
 
+  /**
+   * @param {Iterable<readonly [string, unknown]>} entries
+   * @param {TtlOption} [options]
+   */
   async setMany(entries, options) {
     for (const [key, value] of entries) await this.set(key, value, options)
   }
 
+  /** @param {readonly string[]} keys */
   async deleteMany(keys) {
     const deleted = await Promise.all(keys.map((key) => this.delete(key)))
     return deleted.filter(Boolean).length
   }
 
+  /**
+   * @param {string} key
+   * @param {number} [by]
+   */
   async increment(key, by = 1) {
     const sum = Number(this.#find(key) ?? 0) + by
     if (!Number.isFinite(sum)) throw refusal('the value is no number')
@@ -73,12 +106,22 @@ export class MemoryCache {
     return sum
   }
 
+  /**
+   * @param {string} key
+   * @param {unknown} from
+   * @param {unknown} to
+   * @param {TtlOption} [options]
+   */
   async replace(key, from, to, options) {
     if (this.#find(key) !== JSON.stringify(from)) return false
     await this.set(key, to, options)
     return true
   }
 
+  /**
+   * @param {'evict' | 'expire'} event
+   * @param {(key: string) => void} listener
+   */
   on(event, listener) {
     const entry = { event, listener }
     this.#listeners.add(entry)
@@ -91,14 +134,24 @@ export class MemoryCache {
     return { entries: this.#entries.size, sizeBytes, evictions: 0, ...counts }
   }
 
+  /**
+   * @param {string} key
+   * @param {unknown} value
+   */
   put(key, value) {
     return this.set(key, value)
   }
 
+  /**
+   * @param {string} key
+   * @param {unknown} value
+   * @param {Duration} ttl
+   */
   putWithTtl(key, value, ttl) {
     return this.set(key, value, { ttl })
   }
 
+  /** @param {string} key */
   remove(key) {
     return this.delete(key)
   }
@@ -107,6 +160,7 @@ export class MemoryCache {
     return ttl === undefined ? Number.POSITIVE_INFINITY : Date.now() + ttlMs(ttl)
   }
 
+  /** @param {string} key */
   #find(key) {
     const entry = this.#entries.get(key)
     if (entry === undefined || entry.endMs > Date.now()) return entry?.json
@@ -117,6 +171,7 @@ export class MemoryCache {
   }
 }
 
+/** @param {Duration} ttl */
 function ttlMs(ttl) {
   const ms = msOf(ttl)
   if (ms !== undefined) return ms

@@ -5,25 +5,55 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import { messagingError } from './messaging-transport.js'
 
+/** @import { DeadMessage, DeliveredMessage, EncodedMessage } from './messaging-internal.js' */
+/** @import { EncodedPosition, RequestFields, StoredMessage } from './messaging-internal.js' */
+/** @import { Consumer } from './messaging-types.js' */
+
+/**
+ * @typedef {object} MessageLog
+ * @property {string} kind
+ * @property {StoredMessage[]} messages
+ * @property {Map<string, Reader>} readers
+ */
+
+/**
+ * @typedef {{ message: StoredMessage, attempt: number, dueMs: number, receipt?: string }} Delivery
+ */
+
 const PATH = /^\/(\w+)\/([^/]+)(?:\/\w+\/([^/]+))?\/([^/]+)$/
 const NAME = /^[\w.-]{1,249}$/
 const MESSAGE_BYTES_MAX = 1_024 ** 2
 
 export class MemoryMessaging {
+  /** @type {Set<Consumer>} */
   consumers = new Set()
-  /** By kind and name: its messages, and its subscriptions or groups. */
+  /**
+   * By kind and name: its messages, and its subscriptions or groups.
+   * @type {Map<string, MessageLog>}
+   */
   #logs = new Map()
+  /** @type {Map<string, (reply: RequestFields) => void>} */
   #replies = new Map()
+  /** @type {Set<(value?: unknown) => void>} */
   #wakers = new Set()
 
+  /**
+   * @param {string} path
+   * @param {object} given
+   * @param {AbortSignal} [signal]
+   */
   async post(path, given, signal) {
-    const [, kind, name, consumer = '', operation] = PATH.exec(path)
+    const [, kind = '', name = '', consumer = '', operation] = /** @type {string[]} */ (
+      PATH.exec(path)
+    )
     if (!NAME.test(name)) throw refusal('invalid-name', `'${name}' is no name for a ${kind}`)
     const key = `${kind}/${name}`
     if (!this.#logs.has(key)) this.#logs.set(key, { kind, messages: [], readers: new Map() })
-    const log = this.#logs.get(key)
+    const log = /** @type {MessageLog} */ (this.#logs.get(key))
+    /** @type {RequestFields} */
     const body = JSON.parse(JSON.stringify(given))
-    if (operation === 'receive') return this.#receive(readerOf(log, consumer, body), body, signal)
+    if (operation === 'receive')
+      return this.#receive(readerOf(log, consumer, body), body, /** @type {AbortSignal} */ (signal))
     const answer = this.#run(log, consumer, operation, body)
     this.#wake()
     return answer
@@ -43,6 +73,12 @@ export class MemoryMessaging {
     await Promise.all([...this.consumers].map((consumer) => consumer.stop()))
   }
 
+  /**
+   * @param {MessageLog} log
+   * @param {string} consumer
+   * @param {string | undefined} operation
+   * @param {RequestFields} body
+   */
   #run(log, consumer, operation, body) {
     const { messages, readers } = log
     switch (operation) {
@@ -78,6 +114,11 @@ export class MemoryMessaging {
     }
   }
 
+  /**
+   * @param {Reader} reader
+   * @param {RequestFields} request
+   * @param {AbortSignal} signal
+   */
   async #receive(reader, request, signal) {
     reader.waiting++
     let messages = reader.take(request, this.#replies)
@@ -98,6 +139,10 @@ export class MemoryMessaging {
     return { messages }
   }
 
+  /**
+   * @param {MessageLog} log
+   * @param {RequestFields} request
+   */
   #request(log, { message, timeoutMs = 10_000 }) {
     const replyTo = crypto.randomUUID()
     append(log, [{ ...message, replyTo }])
@@ -122,15 +167,23 @@ export class MemoryMessaging {
 class Reader {
   /** How many consumers are in `receive`. */
   waiting = 0
+  /** @type {DeadMessage[]} */
   dead = []
   #log
   #next
-  /** What is delivered, with an infinite `dueMs`, or waits to be delivered again. */
+  /**
+   * What is delivered, with an infinite `dueMs`, or waits to be delivered again.
+   * @type {Delivery[]}
+   */
   #unacked = []
-  #policy = {}
+  #policy = { maxAttempts: 0, backoffMs: 0 }
   /** Each message was taken alone, after the one before was done. A retry then keeps its turn. */
   #isInOrder = false
 
+  /**
+   * @param {MessageLog} log
+   * @param {number} next
+   */
   constructor(log, next) {
     this.#log = log
     this.#next = next
@@ -145,19 +198,26 @@ class Reader {
     return Math.min(60_000, ...this.#unacked.map(({ dueMs }) => dueMs - Date.now()))
   }
 
+  /**
+   * @param {RequestFields} request
+   * @param {ReadonlyMap<string, unknown>} replies
+   * @returns {DeliveredMessage[]}
+   */
   take({ max, delivery, maxAttempts = 5, backoffMs = 1_000 }, replies) {
     const isOrdered = this.#log.kind === 'streams'
     this.#policy = { maxAttempts: isOrdered ? Number.POSITIVE_INFINITY : maxAttempts, backoffMs }
+    /** @param {Delivery} delivery */
     const isDue = ({ dueMs }) => dueMs <= Date.now()
     if (isOrdered && !this.#unacked.every(isDue)) return []
     this.#isInOrder &&= max === 1
     if (this.#isInOrder && this.#unacked.some((it) => !isDelivered(it) && !isDue(it))) return []
     const taken = this.#unacked.filter(isDue).slice(0, max)
     while (taken.length < max && this.#next < this.#log.messages.length) {
-      const message = this.#log.messages[this.#next++]
+      const message = /** @type {StoredMessage} */ (this.#log.messages[this.#next++])
       if (message.replyTo !== undefined && !replies.has(message.replyTo)) continue
-      taken.push({ message, attempt: 0 })
-      if (delivery !== 'at-most-once') this.#unacked.push(taken.at(-1))
+      const entry = { message, attempt: 0, dueMs: 0 }
+      taken.push(entry)
+      if (delivery !== 'at-most-once') this.#unacked.push(entry)
     }
     if (taken.length > 0) this.#isInOrder = max === 1 && this.#unacked.length === 1
     return taken.map((entry) => {
@@ -167,6 +227,11 @@ class Reader {
     })
   }
 
+  /**
+   * @param {string[]} receipts
+   * @param {boolean} isDone
+   * @param {string} error
+   */
   settle(receipts, isDone, error) {
     for (const receipt of receipts) {
       const at = this.#unacked.findIndex((entry) => entry.receipt === receipt)
@@ -177,6 +242,7 @@ class Reader {
     }
   }
 
+  /** @param {number} offset */
   seek(offset) {
     this.#next = offset
     this.#unacked = []
@@ -192,8 +258,12 @@ class Reader {
     for (const entry of this.#unacked) if (!isDelivered(entry)) entry.dueMs = 0
   }
 
+  /**
+   * @param {number} at
+   * @param {string} error
+   */
   #fail(at, error) {
-    const entry = this.#unacked[at]
+    const entry = /** @type {Delivery} */ (this.#unacked[at])
     const { message, attempt } = entry
     entry.dueMs = Date.now() + this.#policy.backoffMs * 2 ** Math.min(attempt - 1, 8)
     if (this.#log.kind === 'streams') {
@@ -206,16 +276,26 @@ class Reader {
   }
 }
 
+/** @param {Delivery} delivery */
 function isDelivered({ dueMs }) {
   return dueMs === Number.POSITIVE_INFINITY
 }
 
+/**
+ * @param {MessageLog} log
+ * @param {string} name
+ * @param {RequestFields} request
+ */
 function readerOf(log, name, { from = 'earliest' }) {
   const next = () => (log.kind === 'topics' ? log.messages.length : offsetOf(log, from))
   if (!log.readers.has(name)) log.readers.set(name, new Reader(log, next()))
-  return log.readers.get(name)
+  return /** @type {Reader} */ (log.readers.get(name))
 }
 
+/**
+ * @param {MessageLog} log
+ * @param {EncodedMessage[]} messages
+ */
 function append(log, messages) {
   for (const { value, encoding, headers = {} } of messages) {
     if (Buffer.byteLength(value ?? '', encoding) > MESSAGE_BYTES_MAX) {
@@ -232,13 +312,22 @@ function append(log, messages) {
   })
 }
 
+/**
+ * @param {MessageLog} log
+ * @param {EncodedPosition} position
+ */
 function offsetOf({ messages }, position) {
   if (typeof position === 'number') return position
   if (position === 'earliest') return 0
+  if (position === 'latest') return messages.length
   const at = messages.findIndex(({ timestampMs }) => timestampMs >= position.timestampMs)
   return at < 0 ? messages.length : at
 }
 
+/**
+ * @param {string} kind
+ * @param {string} detail
+ */
 function refusal(kind, detail) {
   return messagingError({ kind, detail })
 }

@@ -1,5 +1,5 @@
 /**
- * A platform in memory for unit tests; `test.d.ts` describes it. `test/conformance` holds it to
+ * A platform in memory for unit tests. `test/conformance` holds it to
  * what nodes do.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
@@ -11,33 +11,50 @@ import { MemoryCache } from './test-cache.js'
 import { refusal } from './test-error.js'
 import { MemoryMessaging } from './test-messaging.js'
 
+/** @import { Cache, CacheOptions, Call, CallOptions, Condition } from './index-types.js' */
+/** @import { DurableMap, Entry, Method, Slice, SliceContext } from './index-types.js' */
+/** @import { RequestId } from './ports.js' */
+/** @import { Route } from './route-types.js' */
+/** @import { StandIn, StartedSlices } from './test-types.js' */
+
+/**
+ * Starts slices in this process, without a node, for unit tests: `await startSlices({
+ * 'place-order': slice })`. They call each other by these names, as on a node. A plain object of
+ * functions stands in for a slice that the test does not need.
+ * @template {Record<string, Slice | StandIn>} const S
+ * @param {S} slices
+ * @param {{ readonly configuration?: { readonly [Name in keyof S]?: object } }} [options]
+ * @returns {Promise<StartedSlices<S>>}
+ */
 export async function startSlices(slices, { configuration = {} } = {}) {
   const platform = new Platform(slices)
   const messaging = new MemoryMessaging()
   const restoreTransport = replaceTransport(messaging)
+  /** @type {Slice[]} */
   const started = []
-  for (const [name, slice] of Object.entries(slices)) {
+  for (const [name, slice] of /** @type {[string, Slice][]} */ (Object.entries(slices))) {
     const http = platform.http(name)
+    /** @type {Omit<SliceContext, 'blobs' | 'control' | 'feed' | 'environment'>} */
     const context = {
       identity: { name, artifact: `test:${name}:0`, digest: '' },
-      configuration: configuration[name] ?? {},
+      configuration: /** @type {SliceContext['configuration']} */ (configuration[name] ?? {}),
       log: SILENT,
       metrics: UNCOUNTED,
       service: (other) => platform.service(other),
-      map: Object.assign((map) => platform.map(map), { space: () => needsNode('map.space') }),
+      map: Object.assign(platform.map.bind(platform), { space: () => needsNode('map.space') }),
       cache: (cache, options) => platform.cache(cache, options),
       http: {
         register: (...routes) => http.register(...routes),
         unregister: (...routes) => http.unregister(...routes),
       },
       clock: { nowMs: () => Date.now() },
-      newRequestId: () => crypto.randomUUID(),
+      newRequestId: () => /** @type {RequestId} */ (crypto.randomUUID()),
       reportLoad() {},
     }
     for (const member of ['blobs', 'control', 'feed', 'environment']) {
       Object.defineProperty(context, member, { get: () => needsNode(member) })
     }
-    await slice.start?.(context)
+    await slice.start?.(/** @type {SliceContext} */ (context))
     await http.begin()
     started.unshift(slice)
   }
@@ -55,6 +72,10 @@ export async function startSlices(slices, { configuration = {} } = {}) {
   }
 }
 
+/**
+ * @param {string} member
+ * @returns {never}
+ */
 function needsNode(member) {
   throw refusal(`context.${member} is for services, which are tested on a node`)
 }
@@ -69,37 +90,56 @@ const UNCOUNTED = { counter: () => () => {}, gauge: () => () => {} }
 
 class Platform {
   #slices
+  /** @type {Map<string, DurableMap<unknown>>} */
   #maps = new Map()
+  /** @type {Map<string, MemoryCache>} */
   #caches = new Map()
-  /** The routes of each slice. */
+  /**
+   * The routes of each slice.
+   * @type {Map<string, readonly Route[]>}
+   */
   #routes = new Map()
+  /** @type {AsyncLocalStorage<{ call: Call | undefined }>} */
   #calls = new AsyncLocalStorage()
 
+  /** @param {Record<string, Slice | StandIn>} slices */
   constructor(slices) {
     this.#slices = slices
   }
 
+  /** @param {string} name */
   service(name) {
     return new Proxy(Object.create(null), {
       get: (_, method) =>
         typeof method === 'string' && method !== 'then'
-          ? (input, options) => this.#call(name, method, input, options)
+          ? (/** @type {unknown} */ input, /** @type {CallOptions} */ options) =>
+              this.#call(name, method, input, options)
           : undefined,
     })
   }
 
+  /**
+   * @template [Value=unknown]
+   * @param {string} name
+   */
   map(name) {
     if (!this.#maps.has(name)) this.#maps.set(name, new MemoryMap())
-    return this.#maps.get(name)
+    return /** @type {DurableMap<Value>} */ (this.#maps.get(name))
   }
 
+  /**
+   * @template Value
+   * @param {string} name
+   * @param {CacheOptions} [options]
+   */
   cache(name, { defaultTtl } = {}) {
     if (!this.#caches.has(name)) this.#caches.set(name, new MemoryCache())
-    const cache = this.#caches.get(name)
+    const cache = /** @type {MemoryCache} */ (this.#caches.get(name))
     cache.defaultTtl ??= defaultTtl
-    return cache
+    return /** @type {Cache<Value>} */ (cache)
   }
 
+  /** @param {string} name */
   http(name) {
     return new RouteRegistry(async (routes) => {
       for (const [owner, known] of this.#routes) {
@@ -111,15 +151,26 @@ class Platform {
     })
   }
 
+  /**
+   * @param {string | URL | Request} input
+   * @param {RequestInit} [init]
+   */
   async request(input, init) {
     const isRequest = input instanceof Request
     const request = isRequest ? input : new Request(new URL(input, 'http://localhost'), init)
     const matcher = new RouteMatcher([...this.#routes.values()].flat())
+    /** @type {(cause: unknown, message: string) => void} */
     // biome-ignore lint/suspicious/noConsole: on a node it is in the log.
     const failed = (cause, message) => console.error(`${message}:`, cause)
     return matcher.answer(request, failed) ?? matcher.refuse(request)
   }
 
+  /**
+   * @param {string} name
+   * @param {string} methodName
+   * @param {unknown} input
+   * @param {CallOptions} [options]
+   */
   async #call(name, methodName, input, { timeoutMs = TIMEOUT_MS } = {}) {
     const method = `${name}.${methodName}`
     const run = this.#find(name, methodName)
@@ -140,6 +191,7 @@ class Platform {
       expired.addEventListener('abort', () => reject(new CallError('timeout', text, { method })))
     })
     const sent = toJson(input)
+    /** @type {{ call: Call | undefined }} */
     const current = { call }
     const result = this.#calls
       .run(current, async () => run(sent, call))
@@ -159,6 +211,11 @@ class Platform {
     ])
   }
 
+  /**
+   * @param {string} name
+   * @param {string} method
+   * @returns {(input: unknown, call: Call) => unknown}
+   */
   #find(name, method) {
     const slice = Object.hasOwn(this.#slices, name) ? this.#slices[name] : undefined
     if (slice === undefined) {
@@ -166,9 +223,9 @@ class Platform {
       const text = `${name}.${method}: there is no slice or service '${name}'; there are ${names}`
       throw new CallError('unknown', text, { method: `${name}.${method}` })
     }
-    const methods = slice.methods ?? slice
+    const methods = /** @type {Record<string, unknown>} */ (slice.methods ?? slice)
     if (Object.hasOwn(methods, method)) {
-      const found = methods[method]
+      const found = /** @type {Method<unknown> | ((input: unknown) => unknown)} */ (methods[method])
       return typeof found === 'function' ? found : (input, call) => found.invoke(input, call)
     }
     const names = Object.keys(methods).join(', ') || 'none'
@@ -178,13 +235,21 @@ class Platform {
 }
 
 class MemoryMap {
+  /** @type {Map<string, { json: string, version: string }>} */
   #entries = new Map()
   #version = 0
 
+  /** @param {string} key */
   async get(key) {
-    return copyOf(this.#entries.get(checkedKey(key)))
+    const entry = this.#entries.get(checkedKey(key))
+    return entry && copyOf(entry)
   }
 
+  /**
+   * @param {string} key
+   * @param {unknown} value
+   * @param {Condition} [condition]
+   */
   async set(key, value, condition) {
     const json = JSON.stringify(value)
     if (json === undefined || Buffer.byteLength(json) > VALUE_BYTES_MAX) {
@@ -196,6 +261,10 @@ class MemoryMap {
     return version
   }
 
+  /**
+   * @param {string} key
+   * @param {Condition} [condition]
+   */
   async delete(key, condition) {
     if (!this.#holds(checkedKey(key), condition)) return false
     this.#entries.delete(key)
@@ -211,6 +280,10 @@ class MemoryMap {
     }
   }
 
+  /**
+   * @param {string} key
+   * @param {{ ifAbsent?: boolean, ifVersion?: string }} [condition]
+   */
   #holds(key, { ifAbsent, ifVersion } = {}) {
     const current = this.#entries.get(key)?.version
     if (ifAbsent) return current === undefined
@@ -218,15 +291,24 @@ class MemoryMap {
   }
 }
 
+/** @param {string} key */
 function checkedKey(key) {
   if (typeof key === 'string' && key !== '' && Buffer.byteLength(key) <= KEY_BYTES_MAX) return key
   throw refusal(`a key is text of 1 to ${KEY_BYTES_MAX} bytes`)
 }
 
+/**
+ * @param {{ json: string, version: string }} entry
+ * @returns {Entry<unknown>}
+ */
 function copyOf(entry) {
-  return entry && { value: JSON.parse(entry.json), version: entry.version }
+  return { value: JSON.parse(entry.json), version: entry.version }
 }
 
+/**
+ * @param {unknown} value
+ * @returns {unknown}
+ */
 function toJson(value) {
   const json = JSON.stringify(value)
   return json === undefined ? undefined : JSON.parse(json)
