@@ -3,6 +3,7 @@
  * command's token, but hides its destination from the server. So it applies only where the POMs
  * leave no doubt; any other build keeps its URLs, and the server routes it by its marker.
  */
+import { DEFAULT_DESTINATION } from '../../../api-types/stages.ts'
 import {
   REPOSITORY_PATH,
   type StageTarget,
@@ -46,6 +47,11 @@ export function planMaven(
   const other = names.find((name) => name !== target.repository)
   if (other !== undefined && target.isExplicit) {
     warnings.add(`The project names '${other}'. --repository stages it for '${target.repository}'.`)
+  }
+  if (names.length === 0 && hosts.length > 0 && !target.isExplicit) {
+    warnings.add(
+      `The project names a repository on ${hosts[0]}, but is staged for '${DEFAULT_DESTINATION}'. To choose the destination, add --repository.`,
+    )
   }
   const redirectUrl =
     other === undefined || target.isExplicit ? target.url : stageView(target.url, other)

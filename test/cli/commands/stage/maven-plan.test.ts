@@ -67,3 +67,11 @@ test.each([
     hosts.map((host) => `${name} may publish to ${host}, which the stage cannot hold back.`),
   )
 })
+
+test('replacing the repository of a project by the default destination is announced', async () => {
+  const project = { xml: to('https://alias.test/repository/private') }
+  expect((await plan(project)).warnings).toEqual([
+    expect.stringContaining("on alias.test, but is staged for 'releases'"),
+  ])
+  expect((await plan(project, 'mvn deploy', 'payroll')).warnings).toEqual([])
+})
