@@ -7,6 +7,7 @@ import {
   type StageChecks,
   type StageRun,
 } from '../../api-types/stages.ts'
+import { stageCommand } from '../../api-types/stages-text.ts'
 import { sha256Hex } from '../../base/hash.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { retryOnConflict } from '../../base/retry-on-conflict.ts'
@@ -220,7 +221,7 @@ export class Stages {
       // Another request may have published this very stage meanwhile.
       const now = await stageStore.read(stage.id)
       if (now.ok && now.value?.stage.state !== 'open') return 'conflict'
-      return err(faultsProblem(stage, faults))
+      return err(faultsProblem(stage, faults, checks))
     }
     const contents = contentsOf(stage, checked.value)
     const { files, bytes, artifact = '' } = contents
@@ -333,7 +334,7 @@ function contentsOf(stage: StageRecord, { modules, warnings }: CheckedStage): Pu
   return { ...viewOf(stage, artifacts[0]?.artifact), ...amount, artifacts, warnings }
 }
 
-function faultsProblem({ id }: StageRecord, faults: CheckedStage['faults']) {
+function faultsProblem({ id }: StageRecord, faults: CheckedStage['faults'], checks: StageChecks) {
   const isOnlySnapshots = faults.every(({ kind }) => kind === 'snapshot')
   return {
     status: 409,
@@ -342,7 +343,7 @@ function faultsProblem({ id }: StageRecord, faults: CheckedStage['faults']) {
     detail: `Nothing was published, since stage ${id} has ${showCount(faults.length, 'fault')}:`,
     faults,
     next: isOnlySnapshots
-      ? `To publish it anyway: aether stage publish ${shellWord(id)} --allow-snapshots`
+      ? `To publish it anyway: ${stageCommand('publish', id, { ...checks, allowSnapshots: true })}`
       : `It is still open. Mend these and publish it again, or drop it: aether stage drop ${shellWord(id)}`,
   }
 }

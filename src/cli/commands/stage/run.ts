@@ -6,6 +6,7 @@ import {
   type Stage,
   type StageChecks,
 } from '../../../api-types/stages.ts'
+import { stageCommand } from '../../../api-types/stages-text.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { inPrivateDirectory, runBuild } from '../../../build-tools/run-build.ts'
@@ -105,16 +106,16 @@ async function abandon(stage: Stage, ran: Result<number, Failure>, session: Sess
 /** After a build that has succeeded. A stage with faults stays open, since some can be mended. */
 async function finish(stage: Stage, flags: RunFlags, session: Session): Outcome {
   const shown = await read(stage.id, flags.hold ? flags : {}, session)
-  if (!shown.ok) return err(withStage(shown.error, stage))
+  if (!shown.ok) return err(withStage(shown.error, stage, flags))
   if (shown.value.state === 'open' && shown.value.files === 0) {
     return err({ ...NOTHING_DEPLOYED, data: await dropOrWarn(stage, session) })
   }
   const bypassing = await findBypassing(shown.value, session)
-  if (!bypassing.ok) return err(withStage(bypassing.error, stage))
-  if (bypassing.value.length > 0) return err(bypassed(shown.value, bypassing.value))
-  if (flags.hold) return ok(await reportOf(shown.value, session))
+  if (!bypassing.ok) return err(withStage(bypassing.error, stage, flags))
+  if (bypassing.value.length > 0) return err(bypassed(shown.value, bypassing.value, flags))
+  if (flags.hold) return ok(await reportOf(shown.value, flags, session))
   const published = await publish(stage.id, flags, session)
-  return published.ok ? published : err(withStage(published.error, stage))
+  return published.ok ? published : err(withStage(published.error, stage, flags))
 }
 
 const NOTHING_DEPLOYED = refused(
@@ -122,20 +123,20 @@ const NOTHING_DEPLOYED = refused(
   'Use a goal such as deploy or publish, and a version that is no SNAPSHOT. Other tools have to use the variable AETHER_TOKEN or AETHER_STAGE_URL.',
 )
 
-function bypassed(stage: ShownStage, artifacts: readonly string[]): Failure {
+function bypassed(stage: ShownStage, artifacts: readonly string[], checks: StageChecks): Failure {
   const { id, repository } = stage
   return {
     kind: 'refused',
     message: `Stage ${id} was not published, since the build went around it. These modules are in '${repository}' already:`,
     lines: artifacts,
-    next: `Let their plugin deploy to the URL in AETHER_STAGE_URL. To publish the rest: aether stage publish ${shellWord(id)}`,
+    next: `Let their plugin deploy to the URL in AETHER_STAGE_URL. To publish the rest: ${stageCommand('publish', id, checks)}`,
     data: stage,
   }
 }
 
 /** Scripts and people need the id to go on without another build. */
-function withStage(failure: Failure, { id }: Stage): Failure {
-  const next = failure.next ?? `The build need not be repeated: aether stage show ${shellWord(id)}`
+function withStage(failure: Failure, { id }: Stage, checks: StageChecks): Failure {
+  const next = failure.next ?? `The build need not be repeated: ${stageCommand('show', id, checks)}`
   return { ...failure, next, data: { id } }
 }
 

@@ -11,6 +11,7 @@ import {
   type StageChecks,
   showStage,
 } from '../../../api-types/stages.ts'
+import { stageCommand } from '../../../api-types/stages-text.ts'
 import { whoAmI } from '../../../api-types/users.ts'
 import { deployFlag } from '../../../base/build-settings/maven.ts'
 import { DEFAULT_ID } from '../../../base/build-settings/snippet.ts'
@@ -95,7 +96,7 @@ export async function list({ all }: ListFlags, session: Session) {
 /** `aether stage show 3fa9c1d07b52`. Exits with 1 if the stage has faults. */
 export async function show(stage: string, checks: StageChecks, session: Session) {
   const shown = await read(stage, checks, session)
-  return shown.ok ? ok(await reportOf(shown.value, session)) : shown
+  return shown.ok ? ok(await reportOf(shown.value, checks, session)) : shown
 }
 
 export function read(stage: string, checks: StageChecks, session: Session) {
@@ -103,13 +104,17 @@ export function read(stage: string, checks: StageChecks, session: Session) {
 }
 
 /** Also prints the warnings. */
-export async function reportOf(shown: ShownStage, session: Session): Promise<Report> {
+export async function reportOf(
+  shown: ShownStage,
+  checks: StageChecks,
+  session: Session,
+): Promise<Report> {
   const { id, repository, state, outcome, openedBy, expiresMs, faults, warnings } = shown
   for (const warning of warnings) warn(session, warning)
   const url = await stageUrl(session, shown)
   const verdict =
     faults.length === 0
-      ? [`It has no faults. To publish it: aether stage publish ${shellWord(id)}`]
+      ? [`It has no faults. To publish it: ${stageCommand('publish', id, checks)}`]
       : [`It has ${showCount(faults.length, 'fault')}:`, ...faults.map((it) => `  ${it.detail}`)]
   const details = [
     `URL: ${url}`,
@@ -130,7 +135,7 @@ export async function publish(stage: string, checks: StageChecks, session: Sessi
   let published = await call()
   for (let repeats = 0; !published.ok && isPassing(published.error); repeats++) {
     if (repeats === REPEATS_MAX) {
-      const next = `The release appears whole or not at all. To learn which, repeat: aether stage publish ${shellWord(input.id)}`
+      const next = `The release appears whole or not at all. To learn which, repeat: ${stageCommand('publish', input.id, checks)}`
       return err<Failure>({ ...published.error, next })
     }
     if (repeats === 0) warn(session, `${published.error.message}; trying again`)

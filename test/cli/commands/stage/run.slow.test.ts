@@ -84,6 +84,20 @@ test('a module that goes around the stage is named, and the others are not publi
   expect([exitCode, await statusOf('5')]).toEqual([1, 404])
 })
 
+test('the command for the remaining modules keeps the advisory gate', async () => {
+  const gate = '--fail-on high --allow-unchecked'
+  const direct = { 'com.shop.tools:cli:5.1': { parent: 'com.shop:parent:5.1' } }
+  const { stderr } = await run([gate], releaseOf('5.1'), { direct })
+  expect(stderr).toContain(`aether stage publish ${(await newestStage()).id} ${gate}`)
+})
+
+test('the command that --hold prints keeps the options of the checks', async () => {
+  const release = { 'com.shop:m1:5.2': { dependencies: ['org.other:lib:1-SNAPSHOT'] } }
+  const { stdout } = await run(['--hold', '--allow-snapshots'], release)
+  await ci.ok(/aether (stage publish .*)/.exec(stdout)[1])
+  expect(await statusOf('5.2')).toBe(200)
+})
+
 test('another project may release the same version meanwhile', async () => {
   const direct = { 'com.shop:other:6': {} }
   expect(await run([], releaseOf('6'), { direct })).toMatchObject({ exitCode: 0 })

@@ -1,0 +1,11 @@
+import { shellWord } from '../base/shell-word.ts'
+import type { StageChecks } from './stages.ts'
+
+/** Builds a suggested command with the caller's checks, because a stage does not store them. */
+export function stageCommand(verb: 'show' | 'publish', id: string, checks: StageChecks): string {
+  const words = ['aether', 'stage', verb, shellWord(id)]
+  if (checks.failOn) words.push('--fail-on', checks.failOn)
+  if (checks.allowUnchecked) words.push('--allow-unchecked')
+  if (checks.allowSnapshots) words.push('--allow-snapshots')
+  return words.join(' ')
+}
