@@ -8,7 +8,6 @@ export { takeInventory } from './advisories/archive/inventory.ts'
 export { EffectivePoms } from './dependencies/effective-poms.ts'
 export { parseArtifactList } from './dependencies/lists/list.ts'
 export { ofType, type Project, type Wanted } from './dependencies/lists/wanted.ts'
-export { isUnknown } from './dependencies/needs.ts'
 export { isValidGav } from './dependencies/pom-source.ts'
 export {
   CHECKSUM_ALGORITHMS,
