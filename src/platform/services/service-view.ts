@@ -33,9 +33,11 @@ export function clientsOf(
     const { salt, previous } = clientKeyOf(clientKeys, service, name)
     const { token, secret } = credentialsOf(key, service, name, salt)
     const previousSecret = previous && serviceSecretOf(key, service, name, previous.salt)
+    const { stable, trial } = revisionsOf(record, isClient)
+    const summaries = { stable: summaryOf(stable), ...(trial && { trial: summaryOf(trial) }) }
     const settings = {
-      ...validSettings(blueprintSettings, version.services?.[service] ?? {}),
-      ...builtInSettingsFor(version, service, revisionsOf(record, isClient)),
+      ...settingsOf(service, blueprintSettings, version, trial ? stable : version),
+      ...builtInSettingsFor(version, service, summaries),
     }
     return [[name, { tokenSha256: sha256Hex(token), secret, previousSecret, settings }] as const]
   })
@@ -43,7 +45,30 @@ export function clientsOf(
 }
 
 /**
- * Returns the revision whose cache options are in effect, and the revision that is on trial. A
+ * Returns the `[services]` settings of `version`, whose instances may need them to start. Sizes and
+ * durations keep their `stable` value unless they grow: a lower retention deletes data, which a
+ * rollback cannot restore.
+ */
+function settingsOf(
+  service: string,
+  declared: ServiceDescriptor['blueprintSettings'],
+  version: Deployment,
+  stable: Deployment,
+) {
+  const next = validSettings(declared, version.services?.[service] ?? {})
+  if (version === stable) return next
+  const previous = validSettings(declared, stable.services?.[service] ?? {})
+  const values = Object.entries(declared).map(([name, { type }]) => {
+    const isLimit = type === 'bytes' || type === 'duration'
+    // False if either value is unset, since only the service knows what that means.
+    const isRaised = Number(next[name]) > Number(previous[name])
+    return [name, isLimit && !isRaised ? previous[name] : next[name]] as const
+  })
+  return Object.fromEntries(values)
+}
+
+/**
+ * Returns the revision whose cache options and limits apply, and the revision that is on trial. A
  * change without a new build takes effect at once, since it may be what makes instances healthy.
  */
 function revisionsOf(record: BlueprintRecord, isClient: (version: Deployment) => boolean) {
@@ -52,13 +77,12 @@ function revisionsOf(record: BlueprintRecord, isClient: (version: Deployment) =>
   const hasNewBuild = latest.slices.some(({ build }) =>
     previous.slices.every((it) => it.build !== build),
   )
-  const summaryOf = ({ caches = {}, slices }: Deployment) => {
-    return { caches, digests: slices.map(({ jar }) => jar.digest) }
-  }
   const isOnTrial = isClient(previous) && (hasNewBuild || !isClient(latest))
-  return isOnTrial
-    ? { stable: summaryOf(previous), trial: summaryOf(latest) }
-    : { stable: summaryOf(latest) }
+  return isOnTrial ? { stable: previous, trial: latest } : { stable: latest }
+}
+
+function summaryOf({ caches = {}, slices }: Deployment) {
+  return { caches, digests: slices.map(({ jar }) => jar.digest) }
 }
 
 /** The variables that a service gives to the instances of a blueprint on this node. */
