@@ -127,7 +127,7 @@ function defineBlueprint(program: Command, run: Run): void {
     .description("stop a blueprint's instances and delete it")
     .option(
       '--data',
-      'also delete its maps and data directories, even if the blueprint is already deleted',
+      'also delete its maps, caches, messages, buckets and data directories, even after an earlier delete',
     )
     .action((name: string, { data = false }: { data?: boolean }) =>
       run(async (session) => (await admin()).remove(name, data, session)),
