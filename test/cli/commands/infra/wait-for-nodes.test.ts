@@ -29,7 +29,9 @@ async function upgrade(seconds: string, versions: readonly (string | undefined)[
 test('services are looked at only when all nodes run the version of the command', async () => {
   const { ran, requests } = await upgrade('20', [undefined, '0.0.1', VERSION])
   expect(ran).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('n2 does not run') })
-  expect(requests).toEqual([...Array(3).fill('GET /api/v1/cluster'), 'GET /api/v1/services'])
+  const cluster = 'GET /api/v1/cluster'
+  // The last request looks for hosts that still run an older version.
+  expect(requests).toEqual([cluster, cluster, cluster, 'GET /api/v1/services', cluster])
 })
 
 test('a node that keeps its version ends it, and no service is touched', async () => {
