@@ -65,7 +65,8 @@ export function RequireSignInButton({ onDone }: Pick<AdviceProps, 'onDone'>) {
     >
       <p>
         From now on, builds and scripts need a token, also on the server's own machine. Grants to
-        anonymous still apply.
+        anonymous still apply. Copy the build settings again afterwards: they will include
+        credentials.
       </p>
     </DialogButton>
   )

@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
 import type { findArtifacts } from '../../api-types/catalog.ts'
 import { callRepository } from '../api/client.ts'
@@ -17,9 +18,13 @@ const REFRESH_MS = 10_000
 
 export function Home() {
   const { may, isAnonymous } = useSession()
+  // Reloads the build settings, which need credentials once sign-in is required.
+  const [changeCount, setChangeCount] = useState(0)
   return (
     <Page title="Home">
-      {may('administer') && <AdministratorCards />}
+      {may('administer') && (
+        <AdministratorCards onChange={() => setChangeCount((count) => count + 1)} />
+      )}
       {isAnonymous && may('delete') && (
         <Notice>
           This server is open to everyone who can reach it. To set it up for a team,{' '}
@@ -30,7 +35,7 @@ export function Home() {
         <div class="stack">
           <Recent />
           <Card title="Use it in your builds">
-            <BuildSetup />
+            <BuildSetup key={changeCount} />
           </Card>
         </div>
         <Repositories />
@@ -39,9 +44,9 @@ export function Home() {
   )
 }
 
-function AdministratorCards() {
+function AdministratorCards({ onChange }: { readonly onChange: () => void }) {
   const pages = useLoad(() => import('../admin/pages.ts'), [])
-  return <Loaded from={pages}>{({ NextSteps }) => <NextSteps />}</Loaded>
+  return <Loaded from={pages}>{({ NextSteps }) => <NextSteps onChange={onChange} />}</Loaded>
 }
 
 function CopyUrl({ name }: { readonly name: string }) {

@@ -12,22 +12,26 @@ import { toast } from '../../components/toast.tsx'
 import { loadFacts } from './facts.ts'
 import { FirstSteps } from './first-steps.tsx'
 
+type ChangeProps = { readonly onChange: () => void }
+
 /** What Home shows to administrators: the first steps, and the findings of `aether doctor`. */
-export function NextSteps() {
+export function NextSteps({ onChange }: ChangeProps) {
   const loading = useLoad(loadFacts, [])
+  const reload = () => {
+    loading.reload()
+    onChange()
+  }
   return (
     <Loaded from={loading}>
       {(facts) => (
         <>
-          <FirstSteps facts={facts} onChange={loading.reload} />
-          <HealthChecks facts={facts} onChange={loading.reload} />
+          <FirstSteps facts={facts} onChange={reload} />
+          <HealthChecks facts={facts} onChange={reload} />
         </>
       )}
     </Loaded>
   )
 }
-
-type ChangeProps = { readonly onChange: () => void }
 
 function HealthChecks({ facts, onChange }: ChangeProps & { readonly facts: Facts }) {
   const findings = runChecklist(facts)
