@@ -79,6 +79,7 @@ function PersonalTokens({ current }: { readonly current: string }) {
               label="Tokens"
               columns={columnsOf(current, listed.reload)}
               rows={tokens}
+              isStacked
               keyOf={({ name }) => name}
             />
           </Card>
@@ -106,8 +107,8 @@ function columnsOf(current: string, onRevoked: () => void): readonly Column<Toke
       ),
     },
     { title: 'Rights', cell: rightsOf },
-    { title: 'Last used', isOptional: true, cell: ({ lastUsedMs }) => <Time ms={lastUsedMs} /> },
-    { title: 'Expires', isOptional: true, cell: ({ expiresMs }) => <Time ms={expiresMs} /> },
+    { title: 'Last used', cell: ({ lastUsedMs }) => <Time ms={lastUsedMs} /> },
+    { title: 'Expires', cell: ({ expiresMs }) => <Time ms={expiresMs} /> },
     {
       title: 'Actions',
       kind: 'actions',
