@@ -52,6 +52,10 @@ export function Grants() {
       onSubmit={add}
     >
       <GrantFields />
+      <p class="faint small">
+        Limits also apply to reading. Builds need a separate read grant for their other
+        dependencies.
+      </p>
     </DialogButton>
   )
   return (

@@ -55,7 +55,13 @@ export function Exemptions() {
     >
       <Field name="component" label="Version" required placeholder="org.lib:lib:1.0" />
       <Field name="reason" label="Reason" required maxLength={500} />
-      <Field name="until" label="Until" required defaultValue="90d" hint="A time, or YYYY-MM-DD." />
+      <Field
+        name="until"
+        label="Until"
+        required
+        defaultValue="90d"
+        hint="A duration such as 90d, or a date as YYYY-MM-DD."
+      />
     </DialogButton>
   )
   return (
