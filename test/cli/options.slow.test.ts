@@ -9,8 +9,8 @@ import { aether, problem, startServer, temporaryDirectory, writeJar } from './fi
 const PROGRAM = defineProgram({}, () => {})
 const COMMANDS = below(PROGRAM)
 
-/** Values that the parsers of mandatory options take. */
-const VALUES = { '--without': 'n2' }
+/** Values that the parsers of mandatory options and arguments take. */
+const VALUES = { '--without': 'n2', instances: '1' }
 
 function below(command) {
   const all = command.commands.flatMap((child) => [child, ...below(child)])
@@ -25,7 +25,7 @@ async function warningsOf(command, more: readonly string[]): Promise<string> {
   program.hook('preAction', () => Promise.reject(begun))
   const required = command.registeredArguments
     .filter((it) => it.required)
-    .map((it) => it.argChoices?.[0] ?? 'a')
+    .map((it) => it.argChoices?.[0] ?? VALUES[it.name()] ?? 'a')
   const mandatory = command.options
     .filter((it) => it.mandatory)
     .flatMap(({ long }) => [long, VALUES[long] ?? 'a'])

@@ -267,6 +267,7 @@ export const ADMIN_METHODS = {
   'caching/clear': ADMIN,
   'caching/purge': ADMIN,
   'caching/list': ADMIN,
+  'caching/persistent': ADMIN,
   'caching/stats': ADMIN,
   'files/browse': ADMIN,
   'files/key': ADMIN,
