@@ -2,6 +2,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { IMPOSSIBLE_PATH } from '../../src/maven/proxy/upstream-probe.ts'
 import { sendRequest } from '../fixture/cluster.ts'
 import { NODES, sharedCluster } from '../fixture/shared-cluster.ts'
 import { Upstream } from '../fixture/upstream.ts'
@@ -94,6 +95,7 @@ test('all nodes tell a missing file of a bucket from a ban', { tags: ['ci'] }, a
   for (const path of ['tool.tar.gz.sha1', 'tool.tar.gz.sha256', 'missing.zip', 'banned.zip']) {
     upstream.answer(path, { status: 403 })
   }
+  upstream.answer(IMPOSSIBLE_PATH, { status: 403 })
   expect((await at('n1', 'tool.tar.gz.sha1')).body).toBe(hex('sha1', archive))
   for (const id of NODES) {
     await expect.poll(async () => (await at(id, 'tool.tar.gz')).status).toBe(200)
