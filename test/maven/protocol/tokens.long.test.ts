@@ -54,7 +54,7 @@ describe('tokens of a node on loopback', () => {
     const revoked = await admin.send('DELETE', '/api/v1/tokens/builds')
     expect([revoked.status, jsonOf(revoked)]).toEqual([
       200,
-      { name: 'builds', role: 'deploy', createdMs: expect.any(Number) },
+      { name: 'builds', role: 'deploy', createdBy: 'admin', createdMs: expect.any(Number) },
     ])
     expect((await client.put(path, 'x')).status).toBe(401)
     expect((await client.get(path)).status).toBe(401)
@@ -68,6 +68,7 @@ describe('tokens of a node on loopback', () => {
     expect(tokens.find(({ name }) => name === 'listed')).toEqual({
       name: 'listed',
       role: 'read',
+      createdBy: 'admin',
       createdMs: expect.any(Number),
     })
     expect(tokens.map(({ name }) => name)).toContain('admin')
