@@ -57,7 +57,8 @@ function usesVariables(client: Client, env: Variables): boolean {
 function parseProxy(source: string, value: string): ProxyChoice {
   if (value === '') return { kind: 'direct' }
   const url = URL.parse(value.includes('://') ? value : `http://${value}`)
-  if (url === null) return { kind: 'invalid', reason: `${source} is not like http://proxy:3128` }
+  if (url === null)
+    return { kind: 'invalid', reason: `${source} must be a URL such as http://proxy:3128` }
   if (url.protocol !== 'http:' && url.protocol !== 'https:') {
     return { kind: 'direct', hint: `${source} is ignored: only HTTP proxies are supported` }
   }

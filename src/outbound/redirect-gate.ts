@@ -48,6 +48,6 @@ export class RedirectGate {
 
   #refuseInside(hostname: string, isInside: boolean): void {
     if (!isInside || this.#isRemoteInside === true) return
-    throw new Error(`it redirects to ${hostname}, an address of the network in here`)
+    throw new Error(`it redirects to ${hostname}, an internal network address`)
   }
 }

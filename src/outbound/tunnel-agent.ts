@@ -60,7 +60,7 @@ export class TunnelAgent extends Agent {
     }
     const socket = super.createConnection(options, finish) as Duplex
     const deadline = setTimeout(() => {
-      const message = `the HTTP proxy opened no tunnel within the timeout of ${this.#timeoutMs / 1_000} s`
+      const message = `the HTTP proxy did not open a tunnel within the timeout of ${this.#timeoutMs / 1_000} s`
       finish(new Error(message), socket)
     }, this.#timeoutMs).unref()
     return socket

@@ -360,7 +360,7 @@ function readRefusal(digest: Digest, error: unknown): Result<never, Missing | Co
   throw new AetherError(
     'disk-failed',
     `cannot read chunk ${digest}: ${code}`,
-    'check the permissions of the data directory and the limit of open files',
+    'check the permissions of the data directory and the open file limit',
     error,
   )
 }

@@ -60,7 +60,7 @@ export class DiskWatch {
     if (isStalled === this.#isStalled) return
     this.#isStalled = isStalled
     if (isStalled) report('warn', STALLED, { directory })
-    else report('info', 'the disk completes its syncs again', { directory })
+    else report('info', 'the disk is no longer stalled', { directory })
   }
 
   /** A disk that refuses the write does answer; real writes report why it refuses. */

@@ -94,7 +94,7 @@ function decodeMarks(sealed: Uint8Array): Marks {
   if (!(body instanceof Uint8Array) || body.length % MARK_BYTES !== 0) {
     throw new AetherError(
       'data-damaged',
-      'the high-water file holds no marks',
+      'the high-water file is damaged',
       'check the disk; restore this node from its peers or from a backup',
     )
   }

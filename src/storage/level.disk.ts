@@ -199,8 +199,8 @@ function openFault(directory: string, error: unknown): AetherError {
   if (errorCode(cause) === 'LEVEL_LOCKED') {
     return new AetherError(
       'data-directory-in-use',
-      `another process uses ${directory}`,
-      'stop the other process, or start this one with another data directory',
+      `another process is using ${directory}`,
+      'stop the other process, or use a different data directory',
       cause,
     )
   }
@@ -213,6 +213,7 @@ function readFault(cause: unknown): AetherError {
     const next = 'check the disk; restore this node from its peers or from a backup'
     return new AetherError('data-damaged', message, next, cause)
   }
-  const next = 'check that the disk has room and the files belong to this user and are readable'
+  const next =
+    'check that the disk has free space and the files belong to this user and are readable'
   return new AetherError('disk-failed', message, next, cause)
 }

@@ -192,7 +192,7 @@ export class LogScan {
     if (header.format > LOG_FORMAT)
       throw new AetherError(
         'data-format-newer',
-        `the consensus log has format ${header.format}, this node reads up to ${LOG_FORMAT}`,
+        `the consensus log has format ${header.format}, but this node only supports formats up to ${LOG_FORMAT}`,
         'Start the newer version that wrote it.',
       )
     // What the oldest kept frame follows was dropped, unless it is the very first.
@@ -296,7 +296,7 @@ function damaged(what: string, at?: Damage): AetherError {
     'data-damaged',
     `consensus log: ${what}`,
     'This node must not vote again: remove it from the cluster, empty its data directory and add it as a new member. ' +
-      'The log is kept as it is; nothing else has to be done while the other members are a majority.',
+      'The log was left unchanged. No other action is needed as long as the other members form a majority.',
     at && new DamagedPlace(at),
   )
 }

@@ -266,7 +266,7 @@ function broken(cause: unknown): AetherError {
   return new AetherError(
     'disk-failed',
     'the consensus log could not be read, written or synced',
-    'Check the disk (kernel log, SMART), then start the node again: it continues from what is durable.',
+    'Check the disk (kernel log, SMART), then restart the node, which recovers all synced data.',
     cause,
   )
 }

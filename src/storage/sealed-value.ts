@@ -51,7 +51,7 @@ export function openSealed(key: Uint8Array, sealed: Uint8Array): Uint8Array | Va
   if (format === FORMAT_POINTER) return openPointer(sealed)
   throw new AetherError(
     'data-format-newer',
-    `a stored value has format ${format}, this version knows up to ${FORMAT_POINTER}`,
+    `a stored value has format ${format}, but this version only supports formats up to ${FORMAT_POINTER}`,
     'start the version of Aether that wrote this data directory, or a later one',
   )
 }

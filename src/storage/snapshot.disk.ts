@@ -113,14 +113,14 @@ function unwrap(bytes: Uint8Array, path: string): Uint8Array {
   if (bytes.length < HEADER_BYTES || compareBytes(digest, digestOf(format, content)) !== 0) {
     throw new AetherError(
       'data-damaged',
-      `${path} is not what was written to it`,
-      'check the disk; restore the data directory from a backup or, as one node of several, empty it and add the node anew',
+      `${path} is damaged`,
+      'check the disk; restore the data directory from a backup or, in a cluster, empty it and add the node again',
     )
   }
   if (format[0] !== FORMAT) {
     throw new AetherError(
       'data-format-newer',
-      `${path} has format ${format[0]}, where this version of Aether knows format ${FORMAT}`,
+      `${path} has format ${format[0]}, but this version of Aether supports format ${FORMAT}`,
       'start the version of Aether that wrote this data directory, or a later one',
     )
   }

@@ -98,10 +98,11 @@ function openFault(directory: string, error: unknown): AetherError {
     return new AetherError(
       'no-space',
       message,
-      'make room on the disk of the data directory',
+      'free up space on the disk of the data directory',
       error,
     )
   }
-  const next = 'name a data directory that this user may write to, in a directory that exists'
+  const next =
+    'choose a data directory that this user can write to and whose parent directory exists'
   return new AetherError('disk-failed', message, next, error)
 }

@@ -34,7 +34,7 @@ test.each(['localhost', '127.3.2.1', '[::1]', '[::ffff:127.0.0.1]', '10.1.2.3', 
 )
 
 test.each([
-  ['http://me:secret@proxy:x', 'is not like'],
+  ['http://me:secret@proxy:x', 'must be a URL'],
   ['http://me:secret%@proxy', '%25'],
   ['socks5://me:secret@proxy', 'only HTTP proxies'],
 ])('explains the unusable proxy %s without its password', (https_proxy, explanation) => {

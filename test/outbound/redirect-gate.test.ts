@@ -7,10 +7,10 @@ const inside = new RedirectGate(new URL('http://127.0.0.1/maven2'))
 
 test.each([
   ['http://192.0.2.1/a', 'from HTTPS'],
-  ['https://127.0.0.1/a', 'network in here'],
-  ['https://[::1]/a', 'network in here'],
+  ['https://127.0.0.1/a', 'internal network'],
+  ['https://[::1]/a', 'internal network'],
   // As URLs write it, this is 127.0.0.1.
-  ['https://2130706433/a', 'network in here'],
+  ['https://2130706433/a', 'internal network'],
 ])('refuses a redirect to %s', (url, why) => {
   expect(() => outside.check(new URL(url))).toThrow(why)
 })
@@ -44,6 +44,6 @@ test.each([
   ['2001:db8::1', false],
   ['192.0.2.1', false],
   ['upstream.example', undefined],
-])('knows whether %s is an address of the network in here: %s', (address, isInside) => {
+])('knows whether %s is an address of the internal network: %s', (address, isInside) => {
   expect(isInsideAddress(address)).toBe(isInside)
 })

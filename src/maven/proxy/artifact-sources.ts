@@ -231,7 +231,7 @@ function layoutOf(text: string): Result<ArtifactPath, Refusal> {
   if (!coordinates.ok) return err(refusal('invalid', coordinates.error.detail))
   const layout = parseLayout(artifactPath(coordinates.value))
   if (layout.kind === 'artifact') return ok(layout)
-  return err(refusal('invalid', `"${text}" names no artifact.`))
+  return err(refusal('invalid', `"${text}" does not identify an artifact.`))
 }
 
 /** Any file of the version, the POM if there is one. */

@@ -62,7 +62,7 @@ export class AwaitedVersions {
         `${name} was deleted, or withdrawn by a bundle. See aether trash.`,
       )
     }
-    const detail = `No bundle has brought ${groupId}:${artifactId}:${version} yet.`
+    const detail = `${groupId}:${artifactId}:${version} has not been imported from a bundle yet.`
     const why = offline ?? refusal('withheld', detail)
     return { ...why, isAwaited: why.kind === 'withheld' }
   }

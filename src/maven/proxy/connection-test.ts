@@ -25,7 +25,7 @@ const TEST_MS_MAX = 15_000
 const CAUSES = {
   dns: {
     problem: 'The DNS lookup failed',
-    advice: 'Check the URL, or name an HTTP proxy',
+    advice: 'Check the URL, or set an HTTP proxy',
     flags: '--url <address> or --http-proxy <address>',
   },
   tls: {
@@ -45,7 +45,7 @@ const CAUSES = {
   },
   connection: {
     problem: 'The connection failed',
-    advice: 'Check the URL, or name an HTTP proxy',
+    advice: 'Check the URL, or set an HTTP proxy',
     flags: '--url <address> or --http-proxy <address>',
   },
   response: {
@@ -90,7 +90,9 @@ function judgeResponse(proxy: ProxyRepository, response: ResponseHead): Upstream
   if (isFromHttpProxy(response)) return failed(proxy, causeAtHttpProxy(response), detail)
   switch (classify(response, { proxy, path: IMPOSSIBLE_PATH, knownFile: 'unknown' })) {
     case 'not-found': {
-      const caveat = hasCredentials(proxy) ? ' Some servers also do so for a wrong password.' : ''
+      const caveat = hasCredentials(proxy)
+        ? ' Some servers also return this status for a wrong password.'
+        : ''
       const message = `${proxy.url} is reachable, and returns ${response.status} for a missing file.`
       return { result: 'reachable', message: message + caveat }
     }
@@ -100,7 +102,11 @@ function judgeResponse(proxy: ProxyRepository, response: ResponseHead): Upstream
       return { ...test, advice: `${test.advice}. ${notFoundRemedy(proxy, response.status)}` }
     }
     case 'found':
-      return failed(proxy, 'response', 'it answers 200 for a missing file, as sign-in pages do')
+      return failed(
+        proxy,
+        'response',
+        'it returned 200 for a missing file, which suggests a sign-in page',
+      )
     default:
       return failed(proxy, 'response', detail)
   }

@@ -140,7 +140,7 @@ export class DownloadReceiver {
     if (file.error.kind !== 'interrupted') return err(faultOf(file.error))
     return err({
       by: 'file',
-      reason: `the file is labelled ${encoding}, and cannot be decompressed`,
+      reason: `the file has Content-Encoding ${encoding} but cannot be decompressed`,
     })
   }
 
@@ -312,7 +312,7 @@ function offer({ arriving, answer, timeMs }: Arrived, body: SharedBody, sums: Pa
 
 /** Like a release that changes here: whoever wants the new bytes has to say so. */
 function changed({ proxy, layout }: Arriving): Refusal {
-  const detail = `${proxy.url} has other bytes for ${layout.path} than when '${proxy.name}' fetched it before. Files of releases never change, so it is not fetched again.`
+  const detail = `${layout.path} has changed at ${proxy.url} since '${proxy.name}' first fetched it. Release files must not change, so the new content was rejected.`
   return refusal('withheld', detail)
 }
 
@@ -327,7 +327,7 @@ async function hasChecksum(expectation: Arrived['expectation'], sums: Sums): Pro
 function faultOf(refusal: Refusal): Fault {
   switch (refusal.kind) {
     case 'interrupted':
-      return { by: 'upstream', reason: 'the file ended early', isSilent: true }
+      return { by: 'upstream', reason: 'the download was interrupted', isSilent: true }
     case 'invalid':
     case 'too-large':
       return { by: 'file', reason: `the file has the wrong size: ${refusal.detail}` }

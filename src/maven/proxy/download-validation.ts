@@ -75,7 +75,7 @@ export function hasKnownFormat(path: string): boolean {
  * first and last bytes.
  */
 export function formatError(path: string, start: Uint8Array, end: Uint8Array): string | undefined {
-  if (isErrorPage(path, start)) return 'it sends a web page or an error message instead of the file'
+  if (isErrorPage(path, start)) return 'it sent a web page or an error message instead of the file'
   if (ZIP.test(path) && !endsAsZip(end)) return 'the received file is not a complete zip file'
   if (XML.test(path) && !(/^\W*</.test(latin1Of(start)) && endsAsXml(path, end))) {
     return 'the received file is not a complete XML file'
@@ -90,7 +90,7 @@ export function formatError(path: string, start: Uint8Array, end: Uint8Array): s
     return 'the received file is not a complete signature'
   }
   // Plugins of protoc are called `.exe` on all systems, and some are scripts.
-  if (BINARY.test(path) && !text.startsWith('#!')) return 'it sends text instead of a binary file'
+  if (BINARY.test(path) && !text.startsWith('#!')) return 'it sent text instead of a binary file'
   return undefined
 }
 

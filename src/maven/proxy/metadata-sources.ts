@@ -38,7 +38,7 @@ export async function collectMetadata(
   return ok([])
 }
 
-export const LATE = refusal('unavailable', 'An upstream is slow to answer. Try again.')
+export const LATE = refusal('unavailable', 'An upstream is slow to respond. Try again.')
 
 /** Without any metadata a failure counts, since it must not become "not found". */
 function merge(answers: readonly ListingResult[]): Result<readonly Listing[], Refusal> {

@@ -116,7 +116,7 @@ export class Ownership {
     layout: UpstreamPath,
   ): Promise<Result<Verdict, Refusal>> {
     const trusted = proxies.filter(({ allow }) => isBelow(allow, layout))
-    const remedy = `${DEPLOY_IT} Or trust a server with this group: aether repo add <name> --url <its address> --allow <group>.`
+    const remedy = `${DEPLOY_IT} Or allow an upstream to serve this group: aether repo add <name> --url <its address> --allow <group>.`
     const found = await this.#parts.claims.find(targetsCovering(layout))
     if (!found.ok) return found
     const shared = proxies.filter((it) => found.value.some(({ entry }) => isSharedWith(entry, it)))
@@ -231,7 +231,7 @@ function claimedVerdict(
   const spared = proxies
     .filter((proxy) => !allowed.includes(proxy))
     .map((proxy) => {
-      const remedy = `${DEPLOY_IT} Or, for a library of others: ${shareCommand(name, proxy.name)}`
+      const remedy = `${DEPLOY_IT} Or, if it is a third-party library: ${shareCommand(name, proxy.name)}`
       return { proxy, reason, remedy }
     })
   return { asked: proxies.filter((it) => allowed.includes(it)), isSourceKnown: false, spared }

@@ -276,7 +276,7 @@ function withoutUpstreams(
   { path }: ArtifactPath | OtherPath,
 ): Result<FetchOutcome, Refusal> {
   if (!path.startsWith(MAVEN_HOME)) return ABSENT
-  const detail = `'${name}' has no ${path}, and no upstream to ask for it: aether repo add central.`
+  const detail = `'${name}' has no ${path}, and no upstream is configured. To add Maven Central: aether repo add central.`
   return err(refusal('not-found', detail))
 }
 
@@ -288,7 +288,7 @@ function excludedRefusal(
   // The reader may have no permission to see the other proxy.
   const isVisible = proxiesOf(repository).some(({ name }) => name === proxy.name)
   const target = isVisible ? `'${proxy.name}'` : 'another proxy'
-  const detail = `'${from.name}' redirects to the upstream of ${target}, which is not asked, since ${exclusion}.`
+  const detail = `'${from.name}' redirects to the upstream of ${target}, which is not queried because ${exclusion}.`
   return refusal(repository.type === 'proxy' ? 'withheld' : 'not-found', detail)
 }
 
@@ -300,13 +300,12 @@ function sparedRefusal(
   all: readonly Spared[],
 ): Refusal {
   const others = all.filter((it) => it.reason === reason && it.proxy !== proxy)
-  const nor = others.map((it) => `, nor '${it.proxy.name}'`).join('')
+  const nor = others.map((it) => ` (nor is '${it.proxy.name}')`).join('')
   const choose =
     others.some((it) => it.remedy !== remedy) && remedy !== ''
-      ? ' Share it only with the one that publishes it.'
+      ? ' Share it only with the upstream that publishes it.'
       : ''
-  const why =
-    `'${proxy.name}' is not asked for it${nor}, since ${reason}.${choose} ${remedy}`.trim()
+  const why = `'${proxy.name}' is not queried${nor} because ${reason}.${choose} ${remedy}`.trim()
   const refused =
     repository.type === 'proxy'
       ? refusal('withheld', why)

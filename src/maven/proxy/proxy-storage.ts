@@ -74,7 +74,7 @@ export class ProxyStorage {
       name: 'proxy-storage',
       intervalMs: POLL_INTERVAL_MS,
       run: () => this.#run(),
-      failure: 'the files of proxy repositories could not be counted or evicted',
+      failure: 'cannot count or evict cached proxy files',
       backOff: 'none',
     })
   }
@@ -205,7 +205,7 @@ export class ProxyStorage {
     let found: Cached[] = []
     for await (const directory of directoriesIn(tree, name, '')) {
       if (!directory.ok) return directory
-      if (this.#isClosed) return err(refusal('unavailable', 'The node stops.'))
+      if (this.#isClosed) return err(refusal('unavailable', 'The node is stopping.'))
       const partitionKey = partitionKeyOf(name, directory.value)
       const prefix = directory.value === '' ? '' : `${directory.value}/`
       const scanned = await store.scan(partitionKey, prefix, (entry) => {

@@ -181,7 +181,7 @@ export class SharedBody {
         }
         if (piece === undefined) {
           if (this.#fault !== undefined) throw new Error(this.#fault)
-          if (!this.#has(reader.at)) throw new Error('the beginning is gone')
+          if (!this.#has(reader.at)) throw new Error('the start of the file is no longer buffered')
           await change
           continue
         }

@@ -67,7 +67,7 @@ type Route = {
 
 export type RequestHeaders = Readonly<Record<string, string>>
 
-const BUSY: Exchange = { kind: 'busy', reason: 'no connection was free within the timeout' }
+const BUSY: Exchange = { kind: 'busy', reason: 'timeout while waiting for a free connection' }
 
 /** Sends single requests to an upstream: queue, circuit breaker, transport, classification. */
 export class UpstreamClient {
@@ -89,7 +89,8 @@ export class UpstreamClient {
     return this.#enqueue(async () => {
       const health = healthOf(this.#proxy)
       const ticket = health.admit(clock.nowMs())
-      if (ticket === undefined) return { kind: 'paused', reason: 'it is paused', by: health }
+      if (ticket === undefined)
+        return { kind: 'paused', reason: 'requests to it are paused', by: health }
       const exchange = await this.#send(path, headers)
       // An upstream that redirects works, whatever the other proxy's upstream does.
       if (showsOutage(exchange) && !exchange.redirect) health.fail(ticket, clock.nowMs())
@@ -158,7 +159,7 @@ export class UpstreamClient {
     if (exclusion !== undefined) return { stop: { kind: 'excluded', reason: exclusion, redirect } }
     const limit = this.#rateLimitOf(proxy)
     if (limit !== undefined) {
-      const reason = 'it redirects to a server that wants fewer requests'
+      const reason = 'it redirects to a server that is rate limiting requests'
       return { stop: { ...limit, reason, redirect } }
     }
     if (before.admission !== undefined) return { ...before, redirect }
@@ -195,7 +196,7 @@ export class UpstreamClient {
   #rateLimitOf(proxy: ProxyRepository): Paused | undefined {
     const health = this.#parts.healthOf(proxy)
     if (health.state(this.#parts.clock.nowMs()).kind !== 'rests') return undefined
-    return { kind: 'paused', reason: 'it wants fewer requests', by: health }
+    return { kind: 'paused', reason: 'it is rate limiting requests', by: health }
   }
 }
 

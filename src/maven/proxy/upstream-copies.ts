@@ -287,10 +287,10 @@ export class UpstreamCopies {
   }
 }
 
-const STOPPING = new Error('the node stops')
+const STOPPING = new Error('the node is stopping')
 
 /** For the server that asked: it may have the file itself. */
-const LOOPED = refusal('looped', 'This server was asked by the one that it would have to ask.')
+const LOOPED = refusal('looped', 'Proxy loop: the request came from an upstream of this server.')
 
 /** Where the copy of an upstream file is. */
 export function placeOf(

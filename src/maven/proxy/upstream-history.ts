@@ -72,7 +72,7 @@ export class UpstreamHistory {
   /** Returns why requests are paused. */
   lastFailure(): Failure {
     const [error] = this.#errors
-    if (error === undefined) return { reason: 'it wants fewer requests' }
+    if (error === undefined) return { reason: 'it is rate limiting requests' }
     return { reason: error.reason, explanation: error.explanation?.text }
   }
 }

@@ -24,14 +24,14 @@ export type Failure = {
 export function failureOf(response: ResponseHead): Failure {
   const { status, explanation } = response
   if (isFromHttpProxy(response)) return { reason: `the HTTP proxy answers ${status}`, explanation }
-  const page = status === SIGN_IN_PAGE ? ', a sign-in page that asks for a password' : ''
+  const page = status === SIGN_IN_PAGE ? ', a sign-in page that requires a password' : ''
   return { reason: `it answers ${status}${page}`, explanation }
 }
 
 /** Builds the refusal after the last attempt. The upstream gets no requests for `pauseMs`. */
 export function unavailable(proxy: ProxyRepository, failure: Failure, pauseMs = 0): Refusal {
   const { reason, explanation, remedy = 'Try again.' } = failure
-  const problem = `'${proxy.name}' cannot get this file: ${proxy.url} fails (${reason}).`
+  const problem = `'${proxy.name}' cannot fetch this file from ${proxy.url} (${reason}).`
   const retryAfterS = Math.max(RETRY_AFTER_S, Math.ceil(pauseMs / 1_000))
   return {
     ...explained(refusal('unavailable', problem), proxy, explanation, [remedy]),
@@ -48,7 +48,7 @@ export function withheld(
   response: ResponseHead,
   missingStatus: number | undefined,
 ): Refusal {
-  const problem = `${proxy.url} refuses '${proxy.name}' this file (${response.status}).`
+  const problem = `${proxy.url} denied '${proxy.name}' access to this file (${response.status}).`
   const advice = adviceOn(proxy, response, missingStatus)
   return explained(refusal('withheld', problem), proxy, response.explanation, advice)
 }
@@ -62,12 +62,12 @@ function explained(
 ): Refusal {
   if (explanation === undefined) return { kind, detail: [detail, ...advice].join(' ') }
   if (hasCredentials(proxy)) {
-    const hint = 'Administrators see its explanation in "aether repo status".'
+    const hint = 'Administrators can see the upstream message with "aether repo status".'
     return { kind, detail: [detail, hint, ...advice].join(' ') }
   }
   return {
     kind,
-    detail: [detail, `It says: "${explanation}".`, ...advice].join(' '),
+    detail: [detail, `Upstream message: "${explanation}".`, ...advice].join(' '),
     summary: `the upstream of '${proxy.name}' says: ${explanation}`,
   }
 }
@@ -76,13 +76,13 @@ function explained(
 export function versionsRemedy(proxy: ProxyRepository, status: number): string | undefined {
   if (proxy.versions !== 'any' || (status !== 400 && status !== 409)) return undefined
   const command = `aether repo set ${shellWord(proxy.name)} --versions <release or snapshot>`
-  return `If it has only one kind of version: ${command}`
+  return `If the upstream has only releases or only SNAPSHOTs: ${command}`
 }
 
 export function notFoundRemedy(proxy: ProxyRepository, status: number): string {
   const statuses = [...(proxy.notFoundStatuses ?? []), status].join(',')
   const command = `aether repo set ${shellWord(proxy.name)} --not-found-statuses ${shellWord(statuses)}`
-  return `If that is its answer for missing files: ${command}`
+  return `If the upstream returns this status for missing files: ${command}`
 }
 
 function adviceOn(
@@ -91,15 +91,16 @@ function adviceOn(
   missingStatus: number | undefined,
 ): readonly string[] {
   const { status } = response
-  if (status === 407) return ['The HTTP proxy on the way wants a user and a password.']
-  if (isFromHttpProxy(response)) return ['The HTTP proxy on the way rejects the request.']
+  if (status === 407) return ['The HTTP proxy requires a user name and password.']
+  if (isFromHttpProxy(response)) return ['The HTTP proxy rejected the request.']
   if (status === 451) return []
   const { name, username, notFoundStatuses = [] } = proxy
   const advice = hasCredentials(proxy)
     ? `Check ${username === undefined ? 'its token' : `the password of ${username}`}.`
-    : `If it wants a password: aether repo set ${shellWord(name)} --username <name> --password.`
+    : `If the upstream requires a password: aether repo set ${shellWord(name)} --username <name> --password.`
   if (status === SIGN_IN_PAGE || notFoundStatuses.includes(status)) return [advice]
-  const block = status === 403 ? ['If other files arrive, this one may be blocked there.'] : []
+  const block =
+    status === 403 ? ['If other downloads work, the upstream may be blocking this file.'] : []
   // The setting would turn a blocked file into a 404.
   if (missingStatus !== undefined && missingStatus !== status) return [advice, ...block]
   return [advice, ...block, notFoundRemedy(proxy, status)]

@@ -169,7 +169,11 @@ export class Upstream {
     if (exchange.kind === 'not-found' || exchange.kind === 'excluded') return ok(undefined)
     if (exchange.kind === 'found') {
       return startOf(exchange.response.body, CHECKSUM_FILE_BYTES_MAX).then(ok, (cause: Error) =>
-        err({ by: 'upstream', reason: `${path} ended early: ${cause.message}`, isSilent: true }),
+        err({
+          by: 'upstream',
+          reason: `the download of ${path} was interrupted: ${cause.message}`,
+          isSilent: true,
+        }),
       )
     }
     if ('reason' in exchange) {
@@ -330,7 +334,7 @@ export class Upstream {
 
   #limited({ path }: UpstreamRequest, response: ResponseHead, remedy?: string): Attempt {
     const { status, explanation } = response
-    const reason = `it wants fewer requests (${status})`
+    const reason = `it is rate limiting requests (${status})`
     const failure = this.history.fail(path, 'refused', { reason, explanation, remedy })
     return { kind: 'failed', failure, isOutage: false }
   }
@@ -356,7 +360,7 @@ export class Upstream {
       if (outcome === 'serves') this.#isSilent = false
     } else if (reason !== undefined) {
       const { name, url } = this.#proxy
-      const message = 'an upstream keeps failing and gets no requests for a while'
+      const message = 'an upstream keeps failing, so requests to it are paused'
       this.#parts.log.warn({ repository: name, url, reason }, message)
     }
   }

@@ -110,7 +110,7 @@ export async function verify(
   if (layout.kind === 'metadata') return err({ by: 'file', reason: invalid.value })
   const override = `${layout.path}=${received.content.sums.sha256}`
   const command = `aether repo set ${shellWord(proxy.name)} --checksum-overrides ${shellWord(override)}`
-  const remedy = `If you have checked that the file is right: ${command}`
+  const remedy = `To accept the file after you have verified it: ${command}`
   return err({ by: 'file', reason: invalid.value, remedy })
 }
 
@@ -148,7 +148,7 @@ async function validate(
 /** Larger files with the right checksum are not read again. */
 const PAGE_BYTES_MAX = 512 * 1_024
 
-const ERROR_PAGE = 'it sends an error page instead of the file'
+const ERROR_PAGE = 'it sent an error page instead of the file'
 
 /** Whether the upstream's answers show a text to be a page, whatever it says. */
 function isAnsweredAsPage(

@@ -65,7 +65,7 @@ export function parseNexusQuery(
     const other = given.get(name) ?? value
     if (other !== value) {
       return invalid(
-        `'${written}' is given twice, as '${other}' and '${value}'. Ask for one at a time.`,
+        `'${written}' is given twice, as '${other}' and '${value}'. Use one value per request.`,
       )
     }
     given.set(name, value)
@@ -73,16 +73,17 @@ export function parseNexusQuery(
   const unknown = [...given.keys()].find((name) => !PARAMETERS.includes(name))
   if (unknown !== undefined) {
     const known = [...PARAMETERS, ...Object.keys(ALIASES)].join(', ')
-    return invalid(`'${unknown}' is not supported here. There are ${known}.`)
+    return invalid(`'${unknown}' is not supported. Supported parameters: ${known}.`)
   }
   const text = (name: string) => given.get(name) || undefined
   const sort = SORTS.find((each) => each === text('sort'))
-  if (sort !== text('sort')) return invalid(`'sort' is one of ${SORTS.join(', ')}.`)
+  if (sort !== text('sort')) return invalid(`'sort' must be one of ${SORTS.join(', ')}.`)
   const direction = text('direction')?.toLowerCase() ?? (sort === 'version' ? 'desc' : 'asc')
-  if (!/^(?:asc|desc)$/.test(direction)) return invalid("'direction' is asc or desc.")
-  if (!/^(?:[0-9a-f]{40})?$/i.test(text('sha1') ?? '')) return invalid('A SHA-1 has 40 hex digits.')
+  if (!/^(?:asc|desc)$/.test(direction)) return invalid("'direction' must be asc or desc.")
+  if (!/^(?:[0-9a-f]{40})?$/i.test(text('sha1') ?? ''))
+    return invalid('A SHA-1 must have 40 hex digits.')
   if (!/^(?:[0-9a-f]{64})?$/i.test(text('sha256') ?? '')) {
-    return invalid('A SHA-256 has 64 hex digits.')
+    return invalid('A SHA-256 must have 64 hex digits.')
   }
   const words = (text('q') ?? '').toLowerCase().match(/[^\s*:"]+/g) ?? []
   return ok({

@@ -95,7 +95,7 @@ export class Admission {
     const denied = needsDeployRight ? checkDeploy(actor.principal, repository, layout) : undefined
     if (denied !== undefined) return err(denied)
     if (layout.kind === 'artifact' && !fitsXml(layout.path)) {
-      return invalid('Coordinates cannot have U+FFFE or U+FFFF, which XML does not allow.')
+      return invalid('Coordinates cannot contain U+FFFE or U+FFFF, which XML does not allow.')
     }
     const allowed =
       repository.type === 'hosted' ? checkVersionPolicy(repository, layout) : undefined
@@ -245,8 +245,8 @@ type Copy = {
 
 /** The name has had another type before. A proxy would evict a deployed file like a copy. */
 function ofOtherType({ name, type }: Member, { path }: LayoutPath): Refusal {
-  const what = type === 'hosted' ? "an upstream's file" : 'a deployed file'
-  return refusal('policy', `${path} is ${what}, and '${name}' is a ${type} repository.`)
+  const what = type === 'hosted' ? 'an upstream file' : 'a deployed file'
+  return refusal('policy', `${path} is ${what}, but '${name}' is a ${type} repository.`)
 }
 
 /** The module of a write's files, if a publication can have reserved it. */

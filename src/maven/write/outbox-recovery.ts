@@ -35,7 +35,7 @@ const INTERVAL_MS = 60_000
 /** A node without a majority stops after this time, and leaves its events to the next start. */
 const CLOSE_MS_MAX = 1_000
 
-const NOT_STORED = err(refusal('unavailable', 'The audit log takes no entries now.'))
+const NOT_STORED = err(refusal('unavailable', 'The audit log is temporarily unavailable.'))
 
 /**
  * Publishes the events that a crashed node or a backup has left in the outbox. Two nodes at once
@@ -60,7 +60,7 @@ export class OutboxRecovery {
         job.wake(FIRST_RUN_MS)
         return this.#setListed(this.#parts.outbox.source, true)
       },
-      failure: 'the changes of a node that has crashed reach the audit log later',
+      failure: 'audit log entries from a crashed node are delayed',
     })
     job.start(0)
   }

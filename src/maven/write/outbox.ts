@@ -71,7 +71,7 @@ export class Outbox {
     this.#job = parts.jobs.start({
       name: 'audit-outbox',
       run: (signal) => this.drain(signal),
-      failure: 'changes of artifacts reach the audit log later',
+      failure: 'audit log entries for artifact changes are delayed',
       backOff: 'none',
     })
   }
@@ -123,7 +123,7 @@ export class Outbox {
     if (this.#fences.length > 0) this.#job.wake(FENCE_MS)
     if (isDeleted && this.#undecided.size === 0) return undefined
     this.#job.wake(RETRY_MS)
-    return err({ reason: 'the disk is full, or too few nodes answer' })
+    return err({ reason: 'the disk is full, or too few nodes respond' })
   }
 
   #publish(key: OutboxKey, events: readonly StampedEvent[]): void {

@@ -246,7 +246,7 @@ export class Removal {
     if (!current.ok) return current
     const { isDeliberate } = WAYS_OUT[cause.actor.entryPoint]
     if (!isDeliberate && hasNewFile(current.value, batch.entries)) {
-      const detail = `${path} was deployed again during the clean-up. Run it again.`
+      const detail = `${path} was deployed again during the cleanup. Run the cleanup again.`
       return err(refusal('unavailable', detail))
     }
     const record = current.value.map(recordIn).find((each) => each !== undefined)

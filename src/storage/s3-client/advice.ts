@@ -22,7 +22,7 @@ export function adviceFor(failure: S3Failure): string {
     return 'Object Lock protects the object. Check the retention settings of the bucket.'
   }
   if (/quota|storage ?full/i.test(`${name} ${message}`)) {
-    return 'Make room in the store, or raise its quota.'
+    return 'Free up space in the object store, or raise its quota.'
   }
   return adviceForCode(name) ?? adviceForConnection(failure)
 }
@@ -37,19 +37,19 @@ function adviceForCode(name: string): string | undefined {
     case 'InvalidToken':
       return 'Renew the temporary credentials: AWS_SESSION_TOKEN is no longer valid.'
     case 'RequestTimeTooSkewed':
-      return 'Set the clock of this machine.'
+      return 'Correct the system clock.'
     case 'NoSuchBucket':
       return 'Create the bucket: aws s3 mb s3://<bucket>'
     case 'AccessDenied':
       return `Check the access key and its secret. ${PERMISSIONS}`
     case 'InvalidObjectState':
-      return 'Bring the object back with aws s3api restore-object, and remove the rule that archives.'
+      return 'Restore the object with aws s3api restore-object, and remove the lifecycle rule that archived it.'
     case 'AuthorizationHeaderMalformed':
     case 'PermanentRedirect':
       return 'Set AWS_REGION to the region of the bucket.'
     case 'BadDigest':
     case 'XAmzContentSHA256Mismatch':
-      return 'The bytes changed on their way. Check the proxies between this machine and the store.'
+      return 'The data was corrupted in transit. Check the proxies between this machine and the store.'
     default:
       return undefined
   }
@@ -61,10 +61,10 @@ function adviceForConnection({ name, code = '', $metadata }: S3Failure): string 
   if (status === 403) return `Check the access key and its secret. ${PERMISSIONS}`
   if (status === 429 || status >= 500) return 'The store is overloaded or failing. Try again later.'
   if (/CERT|UNABLE_TO_VERIFY/.test(code)) {
-    return "Check the store's certificate. NODE_EXTRA_CA_CERTS names the file of a private CA."
+    return "Check the store's certificate. For a private CA, set NODE_EXTRA_CA_CERTS to its certificate file."
   }
   if (/^E[A-Z_]+$/.test(code) || name === 'TimeoutError' || name === 'AbortError') {
-    return 'Check that the store runs, the network to it, and AWS_ENDPOINT_URL_S3.'
+    return 'Check that the store is running and reachable, and that AWS_ENDPOINT_URL_S3 is correct.'
   }
-  return "Check AWS_REGION, and for a server other than Amazon's AWS_ENDPOINT_URL_S3."
+  return 'Check AWS_REGION. If the store is not Amazon S3, also check AWS_ENDPOINT_URL_S3.'
 }

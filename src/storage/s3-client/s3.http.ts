@@ -95,7 +95,7 @@ class S3Store implements ObjectStore {
         } catch (cause) {
           if (cause instanceof RangeError || abortSignal.aborted) throw cause
           if (attempt < DOWNLOAD_ATTEMPTS) continue
-          const message = `the download of ${key} broke off ${attempt} times`
+          const message = `the download of ${key} was interrupted ${attempt} times`
           throw Object.assign(new Error(message, { cause }), { code: 'ECONNRESET' })
         }
       }
@@ -174,7 +174,7 @@ class S3Store implements ObjectStore {
     } catch (cause) {
       const failure = cause as S3Failure
       const isLate = call.signal.aborted && !this.#isClosed
-      const reason = isLate ? `no answer within ${CALL_MS / 1_000} s` : reasonOf(failure)
+      const reason = isLate ? `no response within ${CALL_MS / 1_000} s` : reasonOf(failure)
       const text = `cannot ${verb} ${this.url}: ${reason}`
       const Fault = failure.name === 'InvalidObjectState' ? ObjectArchived : AetherError
       throw new Fault('object-store-failed', text, adviceFor(failure), cause)
@@ -194,7 +194,7 @@ function isArchive(storageClass: string, modifiedMs: number): boolean | undefine
 /** The SDK says "UnknownError" for an answer without an error code. */
 function reasonOf({ name, message, code, $metadata }: S3Failure): string {
   const status = $metadata?.httpStatusCode
-  if (message === 'UnknownError' && status !== undefined) return `it answers ${status}`
+  if (message === 'UnknownError' && status !== undefined) return `it returned ${status}`
   return (message || code || name).replace(/\.$/, '')
 }
 

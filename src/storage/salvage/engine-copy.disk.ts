@@ -156,6 +156,6 @@ export async function commitSalvaged(
   operations: readonly EngineOperation[],
 ): Promise<void> {
   if (operations.length === 0 || (await engine.commit(operations)).ok) return
-  const next = 'Name a directory on a disk with room for all data.'
+  const next = 'Choose a directory on a disk with enough space for all data.'
   throw new AetherError('no-space', 'the disk of the new directory is full', next)
 }

@@ -58,7 +58,7 @@ describe.each([
     const proxy = await openWithKnownFile({ status: 404 })
     proxy.remotes.answer(MISSING, { status, body: 'Quarantined' })
     expect(await proxy.get(MISSING)).toBe('withheld')
-    expect(await proxy.why(MISSING)).toContain('It says: "Quarantined"')
+    expect(await proxy.why(MISSING)).toContain('Upstream message: "Quarantined"')
     expect(await proxy.why(MISSING)).not.toContain('--not-found-statuses')
   })
 

@@ -60,7 +60,7 @@ test('a restore obeys blocks, the version policy and the type of the repository'
   takeOnly('snapshot')
   expect((await restore()).detail).toMatch(/takes SNAPSHOT versions only/)
   repositories.use([{ name: 'staging', settings: { type: 'proxy' } }])
-  expect((await restore()).detail).toMatch(/is a deployed file, and 'staging' is a proxy/)
+  expect((await restore()).detail).toMatch(/is a deployed file, but 'staging' is a proxy/)
   takeOnly('release')
   await restore()
   expect(await jar('g:a:1', 'staging')).toBe('jar of g:a:1')

@@ -24,8 +24,8 @@ test('a download that breaks off is repeated, but not for ever', async () => {
   expect(BYTES.equals(await read())).toBe(true)
   provider.brokenDownloads = 3
   await expect(read()).rejects.toMatchObject({
-    message: expect.stringContaining('broke off 3 times'),
-    next: expect.stringContaining('the network'),
+    message: expect.stringContaining('was interrupted 3 times'),
+    next: expect.stringContaining('reachable'),
   })
 })
 
@@ -52,9 +52,11 @@ test('so do a refusal without a body, and a store that is stopped', async () => 
   const { provider, store, read } = await storeWithObject()
   provider.refusal = [403, 'AccessDenied', '']
   await expect(store.stat('a')).rejects.toMatchObject({
-    message: expect.stringContaining('it answers 403'),
+    message: expect.stringContaining('it returned 403'),
     next: expect.stringContaining('access key'),
   })
   provider.stop()
-  await expect(read()).rejects.toMatchObject({ next: expect.stringContaining('the store runs') })
+  await expect(read()).rejects.toMatchObject({
+    next: expect.stringContaining('the store is running'),
+  })
 })

@@ -46,7 +46,7 @@ const FILES_MAX = 1_000
 export function parseArtifact(text: string): Result<ArtifactSelector, Refusal> {
   const parsed = parseArtifactSelector(text)
   if (!parsed.ok || parsed.value.version === undefined) return parsed
-  return err(refusal('invalid', `"${text}" has a version. Write group:artifact.`))
+  return err(refusal('invalid', `"${text}" must not include a version. Use group:artifact.`))
 }
 
 export async function describeArtifact(
@@ -200,6 +200,6 @@ async function deploymentsOf(
 export function notHere(name: string): Refusal {
   return refusal(
     'not-found',
-    `${name} is not here. To look for it: aether search ${shellWord(name)}`,
+    `${name} was not found. To search for it: aether search ${shellWord(name)}`,
   )
 }

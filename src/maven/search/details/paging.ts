@@ -14,4 +14,7 @@ export function pageOf<T>(
   return ok({ items: all.slice(Number(after), end), total: all.length, next })
 }
 
-export const FOREIGN_CURSOR = refusal('invalid', "'after' takes the 'next' of the page before.")
+export const FOREIGN_CURSOR = refusal(
+  'invalid',
+  "'after' must be the 'next' value of the previous page.",
+)

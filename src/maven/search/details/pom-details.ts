@@ -94,7 +94,9 @@ function problemOf({ faults, dependencies, licences }: EffectivePom): string | u
     ...cut(licences, LICENCES_MAX, 'licences'),
     ...faults,
   ]
-  return clauses.length === 0 ? undefined : proseOf(`This is incomplete: ${clauses.join('; ')}.`)
+  return clauses.length === 0
+    ? undefined
+    : proseOf(`These details are incomplete: ${clauses.join('; ')}.`)
 }
 
 function proseOf(text: string | undefined): string | undefined {

@@ -16,7 +16,7 @@ export function announcedSums(headers: Headers): Result<AnnouncedSums, Refusal> 
   const sums: Partial<Record<ChecksumAlgorithm, string>> = {}
   for (const { header, algorithm, sum } of claimsIn(headers)) {
     if (sum?.length !== HEX_DIGITS[algorithm]) {
-      return invalid(`${header} has no ${algorithm.toUpperCase()}, or a malformed one.`)
+      return invalid(`${header} does not contain a valid ${algorithm.toUpperCase()}.`)
     }
     if ((sums[algorithm] ?? sum) !== sum) {
       return invalid(`The headers have two different checksums (${algorithm.toUpperCase()}).`)
@@ -58,7 +58,7 @@ export class CheckedBody implements AsyncIterableIterator<Uint8Array, undefined>
       const actual = hash.digest('hex')
       if (actual === announced) continue
       const name = algorithm.toUpperCase()
-      const detail = `The ${name} of the body is ${actual}, not ${announced} as announced. Nothing was stored.`
+      const detail = `The ${name} of the body is ${actual}, but the request header says ${announced}. Nothing was stored.`
       this.refusal = refusal('invalid', detail)
       throw new Error(detail)
     }

@@ -93,7 +93,7 @@ export class BundledLibrary {
       by: publisher,
       action: 'deploy',
       subject: `${REPOSITORY}/${directory}/${this.#parts.library.version}`,
-      detail: 'the Java library of this node was asked for, and was missing',
+      detail: 'the bundled Java library was missing when a build requested it',
     })
   }
 

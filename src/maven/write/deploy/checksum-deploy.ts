@@ -14,7 +14,7 @@ type Known = {
 /** Also the answer when the stored bytes are damaged, since the upload repairs them. */
 export const SEND_THE_FILE = refusal(
   'not-found',
-  'The server does not have these bytes yet. Send the file.',
+  'The server has no file with this checksum. Upload the file.',
 )
 
 /**

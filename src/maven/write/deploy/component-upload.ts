@@ -67,19 +67,21 @@ export class ComponentUpload {
 
   /** Every field is applied or refused, never ignored. */
   field(name: string, value: string): Result<void, Refusal> {
-    if (FILE.test(name)) return invalid(`${name} must be a file; curl wants an @ for that.`)
-    if (!FIELD.test(name)) return invalid(`There is no field '${name}'. ${FIELDS}`)
+    if (FILE.test(name))
+      return invalid(`${name} must be a file. With curl, put @ before the file name.`)
+    if (!FIELD.test(name)) return invalid(`Unknown field '${name}'. ${FIELDS}`)
     // Web forms send empty texts for fields that were left out.
     if (value === '') return ok(undefined)
     const other = this.#fields.get(name) ?? value
-    if (other !== value) return invalid(`${name} is ${other}, and then ${value}.`)
+    if (other !== value) return invalid(`${name} is given twice, as ${other} and ${value}.`)
     this.#fields.set(name, value)
     return ok(undefined)
   }
 
   async file(name: string, body: AsyncIterable<Uint8Array>): Promise<Result<void, Refusal>> {
-    if (!FILE.test(name)) return invalid(`There is no file '${name}'. ${FIELDS}`)
-    if (this.#files.has(name)) return invalid(`There are two files '${name}'. Number them.`)
+    if (!FILE.test(name)) return invalid(`Unknown file field '${name}'. ${FIELDS}`)
+    if (this.#files.has(name))
+      return invalid(`Two files use the field '${name}'. Give each file its own number.`)
     const allowed = this.#checkVersion()
     if (!allowed.ok) return allowed
     const content = await this.#parts.deployer.receiveBody(body)
@@ -172,7 +174,8 @@ export class ComponentUpload {
       const path = pathOf({ ...project.value, ...kind })
       if (!path.ok) return err(about(name, path.error))
       const other = assets.get(path.value)?.name
-      if (other !== undefined) return invalid(`${other} and ${name} are both ${path.value}.`)
+      if (other !== undefined)
+        return invalid(`${other} and ${name} have the same path, ${path.value}.`)
       assets.set(path.value, { name, content, kind })
     }
     return ok(assets)
@@ -183,14 +186,15 @@ export class ComponentUpload {
     for (const field of this.#fields.keys()) {
       const [, name] = OF_FILE.exec(field) ?? []
       if (name !== undefined && !this.#files.has(name)) {
-        return invalid(`The form has ${field}, and no file ${name}.`)
+        return invalid(`The form has ${field}, but no file ${name}.`)
       }
     }
     const files: Asset[] = []
     for (const [name, content] of this.#files) {
       const extension = this.#fields.get(`${name}.extension`)
       const classifier = this.#fields.get(`${name}.classifier`)
-      if (extension === undefined) return invalid(`${name}.extension is missing, such as jar.`)
+      if (extension === undefined)
+        return invalid(`${name}.extension is missing (for example, jar).`)
       files.push({ name, content, kind: { extension, classifier } })
     }
     return ok(files)
@@ -204,11 +208,11 @@ export class ComponentUpload {
       const given = this.#fields.get(`maven2.${key}`)
       const read = facts?.[key]
       if (given !== undefined && read !== undefined && given !== read) {
-        return invalid(`maven2.${key} is ${given}, and the POM says ${read}.`)
+        return invalid(`maven2.${key} is ${given}, but the POM says ${read}.`)
       }
       const value = given ?? read
       if (value === undefined) {
-        return invalid(`maven2.${key} is missing, and there is no POM that tells it.`)
+        return invalid(`maven2.${key} is missing. Set it, or upload a POM that contains it.`)
       }
       project[key] = value
     }
@@ -245,7 +249,7 @@ const FIELD =
   /^maven2\.(?:groupId|artifactId|version|generate-pom|packaging|asset\d*\.(?:extension|classifier))$/
 
 const FIELDS =
-  'There are maven2.groupId, .artifactId, .version, .generate-pom and .packaging, and for each file maven2.asset1, ' +
+  'Valid fields are maven2.groupId, .artifactId, .version, .generate-pom and .packaging, and for each file maven2.asset1, ' +
   'maven2.asset1.extension and maven2.asset1.classifier.'
 
 function isPom({ kind: { extension, classifier } }: Asset): boolean {
@@ -275,5 +279,5 @@ function pathOf(coordinates: Project & FileKind): Result<string, Refusal> {
   const layout = parseLayout(path)
   const { kind } = layout.kind === 'checksum' ? layout.target : layout
   if (kind === 'artifact' && !extension.startsWith('.')) return ok(path)
-  return invalid(`"${extension}" is not an extension. Write it like jar or tar.gz.`)
+  return invalid(`"${extension}" is not a valid extension. Examples: jar, tar.gz.`)
 }

@@ -28,17 +28,15 @@ export async function checkFileName(
   const [name = '', artifactId] = path.split('/').reverse()
   if (artifactId !== undefined && VERSION.test(name)) {
     const example = `${path}/${artifactId}-${name}.jar`
-    return refuse(`${path} is the directory of a version. Add the name of the file: ${example}.`)
+    return refuse(`${path} is a version directory. Add the file name: ${example}.`)
   }
   const taken = await isDirectory(parts, repository, path)
   if (!taken.ok) return taken
-  if (taken.value) return refuse(`${path} is a directory. Add a slash and the name of the file.`)
+  if (taken.value) return refuse(`${path} is a directory. Add a slash and the file name.`)
   const above = await parts.store.file(recordKeyOf(repository.name, parseLayout(artifactDirectory)))
   if (!above.ok) return above
   if (above.value === undefined) return ok(undefined)
-  return refuse(
-    `${artifactDirectory} is a file, and nothing can be below it. Choose another directory.`,
-  )
+  return refuse(`${artifactDirectory} is a file, not a directory. Choose another directory.`)
 }
 
 function refuse(detail: string): Result<never, Refusal> {

@@ -12,8 +12,8 @@ type Headers = Readonly<Record<string, string | readonly string[] | undefined>>
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/
 
 const USAGE =
-  'Aether-Deployed takes a time such as 2019-03-01T12:00:00Z. With it, Aether-Last-Download takes ' +
-  'such a time or "never", and Aether-Deployed-By a percent-encoded name.'
+  'Aether-Deployed must be a time such as 2019-03-01T12:00:00Z. The optional Aether-Last-Download must be ' +
+  'a time or "never", and Aether-Deployed-By a percent-encoded name. Both require Aether-Deployed.'
 
 /**
  * The history that an upload announces; undefined for an ordinary deploy. Only administrators may

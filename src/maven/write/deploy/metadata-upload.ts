@@ -187,7 +187,7 @@ export class MetadataUpload implements Upload {
     return err(
       refusal(
         'invalid',
-        `This metadata is of ${named}, which does not belong at ${this.#request.path}.`,
+        `This metadata describes ${named} and does not belong at ${this.#request.path}.`,
       ),
     )
   }

@@ -120,7 +120,7 @@ export function isRecent(
   return nowMs - lastMs < PAUSE_MS_MAX && nowMs - file.timeMs < DEPLOY_MS_MAX
 }
 
-const BUILD = 'builds of a SNAPSHOT never change'
+const BUILD = 'SNAPSHOT builds never change'
 const COMPLETE = 'releases never change once they are complete'
 const OF_ANOTHER = 'only its publisher may replace it'
 
@@ -142,9 +142,9 @@ export function existsRefusal(
       : shellWord(parentOf(layout.path))
   const advice =
     why === BUILD
-      ? 'Deploy it again, which makes a new one.'
-      : `Deploy a new version. If nobody uses this one, an administrator can delete it: aether delete ${quotedTarget} --repository ${shellWord(name)}`
-  const detail = `'${name}' has ${layout.path} with other bytes, and ${why}. ${advice}`
+      ? 'Deploy it again to create a new build.'
+      : `Deploy a new version. If nobody uses this version, an administrator can delete it: aether delete ${quotedTarget} --repository ${shellWord(name)}`
+  const detail = `'${name}' already has ${layout.path} with different content, and ${why}. ${advice}`
   const summary =
     why === BUILD
       ? 'deploy it again'

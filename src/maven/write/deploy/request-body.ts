@@ -66,7 +66,7 @@ export async function readBody(
 }
 
 export function tooLarge(maxBytes: number): Refusal {
-  return refusal('too-large', `At most ${maxBytes} bytes are accepted here.`)
+  return refusal('too-large', `The size limit is ${maxBytes} bytes.`)
 }
 
 async function takeFrom(
@@ -145,9 +145,12 @@ async function* rejoin(
 /** The client has disconnected, or its body ended too early. */
 export function interrupted(cause: unknown): Refusal {
   const reason = errorMessage(cause)
-  return refusal('interrupted', `The upload ended early (${reason}); nothing was stored.`)
+  return refusal('interrupted', `The upload was interrupted (${reason}); nothing was stored.`)
 }
 
 function sizeMismatch(actual: number): Refusal {
-  return refusal('invalid', `The body has ${actual} bytes, not as many as announced.`)
+  return refusal(
+    'invalid',
+    `The body has ${actual} bytes, which does not match its declared length.`,
+  )
 }

@@ -100,7 +100,7 @@ async function onlyHolderOf(
   }
   const [only] = names
   if (only === undefined) {
-    const next = "For the copy of an upstream's file, name its repository with --repository."
+    const next = 'To delete a cached upstream file, specify its proxy repository with --repository.'
     return err(refusal('not-found', `No hosted repository has ${selector.path}. ${next}`))
   }
   if (names.length === 1) return ok(only)

@@ -65,7 +65,8 @@ export class Remover {
   ): Promise<Result<Removed, Refusal>> {
     const layout = parseLayout(path)
     if (layout.kind === 'metadata' || layout.kind === 'checksum') {
-      const made = 'The server makes this file from the artifacts; delete those.'
+      const made =
+        'The server generates this file from the artifacts. Delete the artifacts instead.'
       return err(refusal('read-only', made))
     }
     const { store } = this.#parts
@@ -89,7 +90,7 @@ export class Remover {
       )
     }
     if (!isStoredAsNamed(layout)) {
-      const detail = `${path} stands for the newest build. Delete that by its own name, or the directory with all builds.`
+      const detail = `${path} is an alias for the newest build. Delete that build by its timestamped name, or delete the directory to remove all builds.`
       return err(refusal('read-only', detail))
     }
     return orNotFound(await this.#removeDirectory(repository, path, options), repository, path)

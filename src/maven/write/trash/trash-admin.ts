@@ -115,7 +115,7 @@ async function list(parts: Parts, input: z.output<typeof listTrash.input>, call:
 
 async function restore(parts: Parts, input: Filter, { principal, progress, from }: AdminCall) {
   if ((input.target ?? input.deletion) === undefined) {
-    return err(refusal('invalid', 'Name what to restore, or a deletion: see aether trash.'))
+    return err(refusal('invalid', 'Specify what to restore, or a deletion ID. See aether trash.'))
   }
   const matches = filterOf(parts, input, principal, 'delete')
   if (!matches.ok) return matches
@@ -144,7 +144,7 @@ async function purge(
 ) {
   const isNamed = (input.target ?? input.deletion) !== undefined
   if (isNamed === (input.all === true)) {
-    return err(refusal('invalid', 'Name either what to purge, or all of the trash (--all).'))
+    return err(refusal('invalid', 'Specify either what to purge, or --all to empty the trash.'))
   }
   const matches = filterOf(parts, input, principal, 'delete')
   if (!matches.ok) return matches
@@ -192,6 +192,6 @@ function subjectOf({ target, repository, deletion }: Filter): string {
 }
 
 function notInTrash(input: Filter): Refusal {
-  const detail = `The trash has no ${subjectOf(input)} that you may change. See aether trash.`
+  const detail = `Nothing in the trash matches ${subjectOf(input)}, or you do not have permission to change it. See aether trash.`
   return refusal('not-found', detail)
 }

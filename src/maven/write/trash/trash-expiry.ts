@@ -41,15 +41,15 @@ const USEFUL_BYTES = 64 * 1_024 * 1_024
 const USEFUL_SHARE = 0.01
 
 const BY_AGE = `after ${TRASH_DAYS} days`
-const FOR_SPACE = 'since disk space is short'
+const FOR_SPACE = 'because disk space is low'
 
 /** The items that an entry of the audit log names. */
 const NAMED_MAX = 10
 
-const PURGED = 'disk space is short: purged the oldest trash'
-const EVICTED = 'disk space is short: evicted the oldest entries of the build caches'
+const PURGED = 'disk space is low: purged the oldest trash'
+const EVICTED = 'disk space is low: evicted the oldest build cache entries'
 const CANNOT_HELP =
-  'disk space is short, and the trash stays since it would free too little; free space by other means, or see aether trash purge'
+  'disk space is low, but purging the trash would not free enough, so it was kept; free up other space, or see aether trash purge'
 
 /** Purges what has been in the trash for too long, and the oldest items when disks are short. */
 export class TrashExpiry {

@@ -266,7 +266,7 @@ export class Trash {
       if (present !== undefined && present.sums.sha256 !== recordIn(entry)?.sums.sha256) {
         // Without the id, the second attempt would bring back the file that has made way.
         const restore = `aether trash restore ${shellWord(itemName(item))} --deletion ${shellWord(item.deletion.id)}`
-        const detail = `'${item.repository}' has ${sortKey} again, with other bytes: delete that first, and then: ${restore}`
+        const detail = `'${item.repository}' now has ${sortKey} with different content. Delete that file first, then run: ${restore}`
         return err(refusal('exists', detail))
       }
       moves.push({ entry, to: found.value === undefined ? sortKey : undefined })

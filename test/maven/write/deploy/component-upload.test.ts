@@ -123,7 +123,7 @@ describe('a form', () => {
       ['app-1.0.pom', POM],
     ])
     expect(await send([['maven2.version', '1.1'], ...pom, ...JAR])).toBe(
-      'invalid: maven2.version is 1.1, and the POM says 1.0.',
+      'invalid: maven2.version is 1.1, but the POM says 1.0.',
     )
   })
 
@@ -138,7 +138,7 @@ describe('a form', () => {
     await opened.put('com/acme/app/1.0/app-1.0-sources.jar', 'others')
     await opened.nameVersion('1.0')
     expect(await send([...PROJECT, ...JAR, ...SOURCES])).toMatch(
-      /^exists: maven2\.asset2: 'r' has com\/acme\/app\/1\.0\/app-1\.0-sources\.jar with other bytes/,
+      /^exists: maven2\.asset2: 'r' already has com\/acme\/app\/1\.0\/app-1\.0-sources\.jar with different content/,
     )
     expect(await stored()).toEqual([['app-1.0-sources.jar', 'others']])
   })
@@ -212,26 +212,30 @@ describe('a form', () => {
     ['no file', PROJECT, /no file: add maven2\.asset1/],
     ['no version', [...PROJECT.slice(0, 2), ...JAR], /maven2\.version is missing/],
     ['no extension', [...PROJECT, ['maven2.asset1', '@jar']], /maven2\.asset1\.extension is/],
-    ['text for a file', [...PROJECT, ['maven2.asset1', 'app.jar']], /wants an @/],
-    ['a file for text', [['maven2.version', '@1.0']], /no file 'maven2\.version'/],
-    ['an unknown field', [['maven2.tag', 'x']], /no field 'maven2\.tag'\. There are maven2\.gr/],
-    ['a field of no file', [...PROJECT, ...JAR, SOURCES[1]!], /and no file maven2\.asset2/],
-    ['one file twice', [...PROJECT, ...JAR, JAR[0]!], /two files 'maven2\.asset1'/],
+    ['text for a file', [...PROJECT, ['maven2.asset1', 'app.jar']], /put @ before/],
+    ['a file for text', [['maven2.version', '@1.0']], /Unknown file field 'maven2\.version'/],
+    [
+      'an unknown field',
+      [['maven2.tag', 'x']],
+      /Unknown field 'maven2\.tag'\. Valid fields are maven2\.gr/,
+    ],
+    ['a field of no file', [...PROJECT, ...JAR, SOURCES[1]!], /but no file maven2\.asset2/],
+    ['one file twice', [...PROJECT, ...JAR, JAR[0]!], /Two files use the field 'maven2\.asset1'/],
     [
       'two files for one path',
       [...PROJECT, ...JAR, ['maven2.asset2', '@x'], ['maven2.asset2.extension', 'jar']],
-      /^invalid: maven2\.asset1 and maven2\.asset2 are both com\/acme\/app\/1\.0\/app-1\.0\.jar/,
+      /^invalid: maven2\.asset1 and maven2\.asset2 have the same path, com\/acme\/app\/1\.0\/app-1\.0\.jar/,
     ],
     [
       'two versions',
       [...PROJECT, ['maven2.version', '1.1'], ...JAR],
-      /version is 1\.0, and then 1\.1/,
+      /version is given twice, as 1\.0 and 1\.1/,
     ],
-    ['an extension with its dot', withExtension('.jar'), /"\.jar" is not an extension/],
+    ['an extension with its dot', withExtension('.jar'), /"\.jar" is not a valid extension/],
     [
       'an extension with a part of the version',
       withExtension('0.jar'),
-      /"0\.jar" is not an extension/,
+      /"0\.jar" is not a valid extension/,
     ],
     ['a path for a group', [['maven2.groupId', '../x'], ...PROJECT.slice(1), ...JAR], /groupId/],
     ['colons', [['maven2.groupId', 'a:b'], ...PROJECT.slice(1), ...JAR], /is not valid/],

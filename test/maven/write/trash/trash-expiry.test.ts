@@ -77,7 +77,7 @@ describe('when disk space is short', () => {
     const { left, space, pass, audited } = await open()
     space.freeBytes = 5 * GiB - 100_000
     expect(await left()).toEqual(['g:a:3'])
-    expect(audited).toEqual(['trash: 4 files, 137 KB, since disk space is short: g:a:1, g:a:2'])
+    expect(audited).toEqual(['trash: 4 files, 137 KB, because disk space is low: g:a:1, g:a:2'])
     // The chunks have not left the disk yet.
     pass(1)
     space.freeBytes -= 10_000
@@ -90,7 +90,7 @@ describe('when disk space is short', () => {
     expect(await left()).toEqual(ALL)
     pass(2)
     expect(await left()).toEqual(ALL)
-    expect(warnings).toEqual([expect.stringContaining('would free too little')])
+    expect(warnings).toEqual([expect.stringContaining('would not free enough')])
   })
 
   test('a trash that lets uploads go on goes, although the shortage stays', async () => {
