@@ -56,7 +56,7 @@ export async function resolveClassPath(
     jars: files.filter(({ file }) => file.extension === 'jar'),
     warnings: nodes
       .flatMap((node) => (needsPom(node) && node.descriptor.warning) || [])
-      .map((warning) => `${warning}, so it is taken without dependencies, as by Maven`),
+      .map((warning) => `${warning}, so its dependencies are ignored, as in Maven`),
   })
 }
 
@@ -84,7 +84,7 @@ function describeRanges(nodes: readonly TreeNode[]): string {
   const ranges = nodes.flatMap((node) =>
     node.range ? node.range + describeWay(namesAbove(node)) : [],
   )
-  return `no version of ${groupId}:${artifactId} that may be used lies in ${ranges.join(' and in ')}`
+  return `no available version of ${groupId}:${artifactId} matches ${ranges.join(' and ')}`
 }
 
 /** Whether anything that its POM declares could be on the class path. */

@@ -152,7 +152,7 @@ class Walk {
       isEligible: version !== undefined || isCircle,
       isScopeManaged,
       formerKeys: moved.map(conflictKey),
-      descriptor: isCircle ? { ...NO_POM, fault: 'its relocations form a circle' } : descriptor,
+      descriptor: isCircle ? { ...NO_POM, fault: 'its relocations form a cycle' } : descriptor,
     }
     return [node, ...relocated]
   }
@@ -203,7 +203,7 @@ class Walk {
 
 type Declaration = Pick<TreeNode, 'dependency' | 'parent' | 'position'>
 
-const TOO_MANY = `it has more than ${ARTIFACTS_MAX} dependencies, or ${DECLARATIONS_MAX} declarations of them`
+const TOO_MANY = `it has more than ${ARTIFACTS_MAX} dependencies or ${DECLARATIONS_MAX} dependency declarations`
 
 function declarationsBelow(parent: TreeNode): readonly Declaration[] {
   if (includesDependencies(parent.dependency)) return []

@@ -282,7 +282,7 @@ export class EffectivePoms {
     if (!isValidGav(gav)) return { pom: describeInvalid(name), sizeBytes: 0 }
     const found = bytes ?? (await this.#source.pom(gav))
     if (found === undefined || 'reason' in found) {
-      return { pom: found && `${name} is refused: ${found.reason}`, sizeBytes: 0 }
+      return { pom: found && `${name} cannot be downloaded: ${found.reason}`, sizeBytes: 0 }
     }
     const parsed = parseDeclaredPom(found)
     const pom = parsed.ok

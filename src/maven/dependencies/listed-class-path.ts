@@ -65,7 +65,7 @@ function entriesOf(
     const versions = [...new Set(same.map(({ version }) => version))]
     if (versions.length === 1) continue
     return refuse(
-      `${name} has ${artifact} in the versions ${versions.join(' and ')}: list only the runtime class path of this one project`,
+      `${name} lists multiple versions of ${artifact} (${versions.join(' and ')}): list only this project's runtime class path`,
     )
   }
   return ok(entries)
@@ -88,9 +88,9 @@ async function compareWithPom(project: Gav, listed: readonly Wanted[], poms: Eff
         modules.push({ groupId, artifactId, version })
         unread.push(dependency)
       } else if (owner === project && taken === undefined) {
-        differences.push(`lacks ${nameOf(dependency)}, which the POM declares`)
+        differences.push(`is missing ${nameOf(dependency)}, which the POM declares`)
       } else if (owner === project && taken !== undefined && isBelow(taken, dependency)) {
-        differences.push(`has ${nameOf(dependency)}:${taken}, and the POM declares ${version}`)
+        differences.push(`has ${nameOf(dependency)}:${taken}, but the POM declares ${version}`)
       }
     }
   }

@@ -18,11 +18,12 @@ export type Withheld = { readonly reason: string }
 export function describeInvalid(name: string): string {
   const property = /\$\{[^}]*\}/.exec(name)?.[0]
   if (property !== undefined) {
-    return `${name} uses ${property}, which no POM defines: only a build knows it. Write its value, or deploy the POM with flatten-maven-plugin`
+    return `${name} uses ${property}, which no POM defines. Replace the property with its value, or deploy the POM with flatten-maven-plugin`
   }
   if (name.endsWith(':')) return `${name.slice(0, -1)} has no version`
-  if (/:(?:LATEST|RELEASE)$/.test(name)) return `${name} names no version: write one, or a range`
-  return `${name} are no valid coordinates`
+  if (/:(?:LATEST|RELEASE)$/.test(name))
+    return `${name} has no fixed version: specify a version or a range`
+  return `the coordinates ${name} are invalid`
 }
 
 /** Whether these are the coordinates of one version. */

@@ -120,7 +120,7 @@ class RepositorySource implements JarSource {
           why.kind,
           why.kind === 'not-found'
             ? `no repository has ${name}${way}. ${this.hint()}`
-            : `${name}${way} is refused: ${clauseOf(why)}`,
+            : `${name}${way} cannot be downloaded: ${clauseOf(why)}`,
         ),
       )
     const found = await this.#find(file, this.#repositoryFor(file), true)
@@ -135,7 +135,8 @@ class RepositorySource implements JarSource {
 
   /** What helps when no repository has a file. */
   hint(): string {
-    if (!this.#query.caller.may('read')) return 'Only what this token may read counts'
+    if (!this.#query.caller.may('read'))
+      return 'Only artifacts that this token can read were searched'
     const hasUpstream = this.#parts.repositories.proxies().length > 0
     return hasUpstream ? 'Deploy it' : 'Deploy it, or add an upstream: aether repo add central'
   }
@@ -160,7 +161,8 @@ class RepositorySource implements JarSource {
     isDownload = false,
   ): Promise<Result<FoundFile, Refusal>> {
     const layout = parseLayout(artifactPath(file))
-    if (layout.kind !== 'artifact') return err(refusal('not-found', 'It names no file.'))
+    if (layout.kind !== 'artifact')
+      return err(refusal('not-found', 'The coordinates do not identify a file.'))
     const { caller } = this.#query
     const use = { principal: caller, isDownload }
     const found = await this.#parts.reader.file(repository, { ...layout, coordinates: file }, use)

@@ -67,6 +67,6 @@ async function repositoryOf(
     return found.ok ? ok(found.value.repository) : found
   }
   return request.repository === undefined
-    ? err(refusal('invalid', 'With * in the artifactId, name the repository with --repository.'))
+    ? err(refusal('invalid', '--repository is required when the artifactId contains *.'))
     : findDeletable(parts.repositories, principal, request.repository)
 }

@@ -139,7 +139,7 @@ test.each([
 test.each([
   [{}, 'g:app:1 has no POM'],
   [{ 'g:app:1': ['g:a'] }, 'g:a has no version'],
-  [{ 'g:app:1': ['g:a:LATEST'] }, 'g:a:LATEST names no version'],
+  [{ 'g:app:1': ['g:a:LATEST'] }, 'g:a:LATEST has no fixed version'],
   [{ 'g:app:1': ['g:a:1 classifier=${os.detected.classifier}'] }, 'uses ${os.detected.classifier}'],
   [{ 'g:app:1': ['g:a:1'], 'g:a:1': ['g:b:${v}'] }, /uses \$\{v\}.* \(needed by g:a:1\)/],
   [{ 'g:app:1': ['g:a:1'], 'g:a:1': '<project>' }, 'the POM of g:a:1 cannot be read'],
@@ -149,7 +149,7 @@ test.each([
   ],
   [
     { 'g:app:1': ['g:c:[1]', 'g:a:1'], 'g:a:1': ['g:c:[2,)'], 'g:c:1': [], 'g:c:2': [] },
-    'no version of g:c that may be used lies in [1] and in [2,) (needed by g:a:1)',
+    'no available version of g:c matches [1] and [2,) (needed by g:a:1)',
   ],
   [
     {
@@ -157,7 +157,7 @@ test.each([
       'g:a:1': { xml: relocationTo('g:b') },
       'g:b:1': { xml: relocationTo('g:a') },
     },
-    'its relocations form a circle',
+    'its relocations form a cycle',
   ],
   [{ 'g:app:1': Array.from({ length: 2_001 }, (_, at) => `g:a${at}:1`) }, 'more than 2000'],
 ])('refuses by name: %#', async (projects, refusal) => {
@@ -170,7 +170,7 @@ test('takes an artifact with a missing or invalid POM alone, and warns as Maven 
   expect(value.jars).toHaveLength(2)
   expect(value.warnings).toEqual([
     expect.stringContaining('g:a:1 has no POM'),
-    expect.stringContaining('the POM of g:b:1 is invalid at its dependency g:d'),
+    expect.stringContaining('the POM of g:b:1 has an invalid dependency on g:d'),
   ])
 })
 

@@ -101,7 +101,7 @@ test.each([
   ['the parent g:app:1 inherits from itself', { parent: 'g:app:1' }],
   ['the BOM g:app:1 imports itself', { imports: ['g:app:1'] }],
   ['g:parent:${revision} uses ${revision}, which no POM', { parent: 'g:parent:${revision}' }],
-  ['g:parent:../1 are no valid coordinates', { parent: 'g:parent:../1' }],
+  ['the coordinates g:parent:../1 are invalid', { parent: 'g:parent:../1' }],
 ])('says %s, and has the rest', async (fault, project) => {
   const pom = await effective({ 'g:app:1': { ...project, dependencies: ['g:a:1'] } })
   expect(pom.faults).toEqual([expect.stringContaining(fault)])

@@ -60,23 +60,23 @@ test('warns of a list that is older than the POM', async () => {
   const projects = { 'com.acme:app:7': { dependencies: ['org.x:lang:3', 'org.x:new:1'] } }
   expect(await classPathOf(locked('org.x:lang:2'), projects)).toEqual([
     'org.x:lang:2',
-    'gradle.lockfile has org.x:lang:2, and the POM declares 3: is it out of date?',
-    'gradle.lockfile lacks org.x:new, which the POM declares: is it out of date?',
+    'gradle.lockfile has org.x:lang:2, but the POM declares 3: is it out of date?',
+    'gradle.lockfile is missing org.x:new, which the POM declares: is it out of date?',
   ])
 })
 
 test.each([
-  [locked('org.x:lang:1', 'org.x:lang:2'), 'has org.x:lang in the versions 1 and 2'],
+  [locked('org.x:lang:1', 'org.x:lang:2'), 'multiple versions of org.x:lang (1 and 2)'],
   ['\n', 'gradle.lockfile is empty'],
-  ['org.x:lang:1=compileClasspath', 'has no configuration runtimeClasspath'],
+  ['org.x:lang:1=compileClasspath', 'has no runtimeClasspath configuration'],
   ['org.x:lang:1\nlang-2.jar', 'gradle.lockfile, line 2'],
 ])('refuses %j', async (list, reason) => {
   expect(await classPathOf(list)).toContain(reason)
 })
 
 test.each([
-  ['com.acme:app:7', true, /^Gradle has built it.*classpath = "gradle.lockfile"$/],
-  ['org.x:http:5', false, /^Gradle has other metadata than the POM of org.x:http:5/],
+  ['com.acme:app:7', true, /^it was built by Gradle.*classpath = "gradle.lockfile"$/],
+  ['org.x:http:5', false, /^Gradle reads module metadata instead of the POM for org.x:http:5/],
   ['org.x:http:5', true, /^$/],
 ])("warns of Gradle's metadata for %s; Maven has packed it: %s", async (name, isOfMaven, text) => {
   const xml = '<!-- do_not_remove: published-with-gradle-metadata -->'

@@ -34,7 +34,7 @@ export function parseLines(list: string, isRuntimeOnly: boolean): Result<Listing
   const texts = lines.map(({ text }) => text)
   const isKept = isRuntimeOnly ? runtimeLines(texts, (text) => BRANCH.test(text)) : []
   if (isKept === undefined) {
-    return err({ kind: 'no-coordinates', detail: 'it has no configuration runtimeClasspath' })
+    return err({ kind: 'no-coordinates', detail: 'it has no runtimeClasspath configuration' })
   }
   const wanted: Wanted[] = []
   const projects: Project[] = []

@@ -18,7 +18,7 @@ export function parseSbom(
   if (!parts.ok) return parts
   const wanted = [...new Set(purlsIn(parts.value.components))].flatMap((purl) => {
     const named = wantedBy(purl)
-    if (named === undefined) notice(`${purl} is left out: it names no version of an artifact`)
+    if (named === undefined) notice(`${purl} was skipped: it does not identify an artifact version`)
     return named ?? []
   })
   const projects = purlsIn(parts.value.subject).flatMap((purl) => wantedBy(purl) ?? [])
@@ -62,7 +62,7 @@ function partsOfJson(text: string, isRuntimeOnly: boolean): Result<Parts, ListRe
     )
     return ok({ subject: JSON.stringify(subject), components })
   } catch (cause) {
-    const detail = `it begins like JSON, and is none: ${errorMessage(cause)}`
+    const detail = `it is not valid JSON: ${errorMessage(cause)}`
     return err({ kind: 'no-coordinates', detail })
   }
 }

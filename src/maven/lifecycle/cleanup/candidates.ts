@@ -88,9 +88,14 @@ export class Candidates {
   }
 
   get warnings(): readonly string[] {
-    const warnings = this.#isFull ? [`One run takes at most ${VERSIONS_MAX} versions.`] : []
+    const warnings = this.#isFull
+      ? [`One run removes at most ${VERSIONS_MAX} versions. The next run continues with the rest.`]
+      : []
     if (this.#fault === undefined) return warnings
-    return [...warnings, `Not all that the kept versions need is known. ${this.#fault}.`]
+    return [
+      ...warnings,
+      `Some dependencies of the kept versions could not be determined. ${this.#fault}.`,
+    ]
   }
 
   /**

@@ -17,13 +17,23 @@ export function cleanupMethod(
   return defineAdminMethod(cleanUp, async (input, { principal, signal, progress, from }) => {
     const { repository: name, dryRun = false, settings } = input
     if (settings !== undefined && !dryRun) {
-      return err(refusal('invalid', 'Settings are only tried in a dry run: aether repo set them.'))
+      return err(
+        refusal(
+          'invalid',
+          'Settings can only be passed to a dry run. To save them, use aether repo set.',
+        ),
+      )
     }
     const repository = await registry().preview(name, settings ?? {})
     if (!repository.ok) return repository
     if (!hasRules(repository.value)) {
       const next = `aether repo set ${shellWord(name)} --keep-versions 5 --keep-used 90d --dry-run`
-      return err(refusal('invalid', `'${name}' has no clean-up rules. Try some: ${next}`))
+      return err(
+        refusal(
+          'invalid',
+          `'${name}' has no cleanup rules. To preview example rules, run: ${next}`,
+        ),
+      )
     }
     const actor = clientActor('cleanup', principal, from)
     const cause = dryRun ? undefined : newRemovalCause(parts().store, actor)

@@ -30,7 +30,7 @@ export function cleanupFeature(core: Parts) {
     name: 'clean-up',
     intervalMs: INTERVAL_MS,
     run: (signal) => schedule.poll(() => signal.aborted),
-    failure: 'a clean-up has stopped; it goes on within an hour',
+    failure: 'cleanup failed and will be retried within an hour',
     backOff: 'none',
   })
   return { parts, open: () => job.start() }

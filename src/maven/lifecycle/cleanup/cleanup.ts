@@ -57,7 +57,7 @@ const LISTED_MAX = 1_000
  */
 const TAKEN_AT_ONCE = 32
 
-const INTERRUPTED = refusal('unavailable', 'The clean-up was interrupted.')
+const INTERRUPTED = refusal('unavailable', 'The cleanup was interrupted.')
 
 /** An artifact with the number of its versions, and those that no rule keeps. */
 type Examined = {
@@ -161,7 +161,7 @@ export class Cleanup {
       if (isCancelled()) return err(INTERRUPTED)
       if (!kept.ok) return kept
       done += 1
-      onProgress?.({ message: 'reading the POMs of versions that stay', done })
+      onProgress?.({ message: 'checking the dependencies of kept versions', done })
     }
     return ok(undefined)
   }
@@ -218,7 +218,7 @@ export class Cleanup {
       if (!goes.ok) return yield goes
       if (!goes.value) continue
       this.#count(artifactDirectory, version, summary.value.amount)
-      this.#options.onProgress?.({ message: 'taking versions', done: this.#versions })
+      this.#options.onProgress?.({ message: 'removing versions', done: this.#versions })
       yield found
     }
   }

@@ -73,4 +73,4 @@ export async function checkLimits(
   return limits.warnings
 }
 
-const UNCHECKED = 'Whether cleanup-include and cleanup-exclude match any artifact was not checked.'
+const UNCHECKED = 'Could not check whether cleanup-include and cleanup-exclude match any artifact.'

@@ -38,7 +38,8 @@ export async function findBuild(
   const selector = parseArtifactSelector(hasStar ? text.replace('*', '_') : text)
   if (!selector.ok) return selector
   const { artifactDirectory, version, artifactId } = selector.value
-  if (version === undefined) return err(refusal('invalid', `Name a version: ${text}:1.0`))
+  if (version === undefined)
+    return err(refusal('invalid', `Specify a version, for example ${text}:1.0`))
   if (!hasStar && !withModules) return ok({ version, artifactDirectories: [artifactDirectory] })
   const all = await artifactsWith(parts, repository, parentOf(artifactDirectory), version)
   if (!all.ok) return all

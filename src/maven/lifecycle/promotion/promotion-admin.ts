@@ -122,7 +122,7 @@ async function run(
 function warningsOn({ version, unknownModules = [] }: Build, from: string): readonly string[] {
   return unknownModules.map(({ artifactDirectory, modules }) => {
     const which = `Not all modules of ${versionName(artifactDirectory, version)} were found in '${from}'`
-    return `${which}: ${modules.join(', ')}. Promote those of another name, group or version by their coordinates.`
+    return `${which}: ${modules.join(', ')}. If a module has a different name, group or version, promote it separately by its coordinates.`
   })
 }
 
@@ -130,6 +130,6 @@ function hosted(repositories: Repositories, name: string): Result<HostedReposito
   const found = repositories.find(name)
   if (!found.ok) return found
   if (found.value.type === 'hosted') return ok(found.value)
-  const detail = `'${name}' is a ${found.value.type} repository. Promote between hosted ones.`
+  const detail = `'${name}' is a ${found.value.type} repository. Promotion only works between hosted repositories.`
   return err(refusal('invalid', detail))
 }

@@ -60,7 +60,7 @@ export class Promotion {
   async promote(request: PromotionRequest): Promise<Result<readonly Promoted[], Refusal>> {
     const { version, artifactDirectories, to, isDryRun } = request
     if (isSnapshot(version)) {
-      return err(refusal('policy', `Only releases are promoted, and ${version} is a SNAPSHOT.`))
+      return err(refusal('policy', `Only releases can be promoted, and ${version} is a SNAPSHOT.`))
     }
     return retryOnConflict(CONTENDED, async () => {
       const planned = await mapModules(artifactDirectories, (each) => this.#plan(request, each))
@@ -91,7 +91,12 @@ export class Promotion {
     const [first, ...rest] = partsOfVersion(artifactDirectory, { version, files: found.value })
     if (first === undefined) {
       const see = `aether versions ${shellWord(artifact.slice(0, -version.length - 1))} --repository ${shellWord(from.name)}`
-      return err(refusal('not-found', `'${from.name}' has no ${artifact}. See what it has: ${see}`))
+      return err(
+        refusal(
+          'not-found',
+          `'${from.name}' has no ${artifact}. List the available versions: ${see}`,
+        ),
+      )
     }
     const own = await this.#check(request, first)
     if (!own.ok) return own

@@ -17,7 +17,7 @@ export type CompletionParts = ModuleStepsParts & {
 
 type Done = Promise<Result<unknown, Refusal>>
 
-const RESTORING = refusal('unavailable', 'A backup is being restored. Try again when that is done.')
+const RESTORING = refusal('unavailable', 'A backup is being restored. Try again after the restore.')
 
 /**
  * Carries out what was decided on a publication. Each write has a condition, so several nodes at
@@ -129,9 +129,9 @@ export class Completion {
     if (publication.state === 'undone')
       return inTurn('removing the files', levels.reverse(), (it) => steps.undo(it))
     if (publication.state === 'aborted')
-      return inTurn('releasing the versions', [ascending], (it) => steps.release(it))
+      return inTurn('cancelling the version reservations', [ascending], (it) => steps.release(it))
     const served = await inTurn('publishing the files', levels, (it) => steps.serve(it))
-    return served.ok ? inTurn('listing the versions', levels, (it) => steps.list(it)) : served
+    return served.ok ? inTurn('updating the version lists', levels, (it) => steps.list(it)) : served
   }
 
   async #tellStage({ id, stage, state, actor }: Publication): Done {
@@ -141,7 +141,8 @@ export class Completion {
       if (now.publication?.id !== id) return undefined
       const endedMs = store.nowMs()
       if (state === 'undone') {
-        const outcome = 'it was published during the backup that was restored, which has a part'
+        const outcome =
+          'the restored backup was taken during its publication and contains only part of it'
         return { state: 'dropped', endedMs, outcome }
       }
       if (now.state !== 'publishing') return undefined

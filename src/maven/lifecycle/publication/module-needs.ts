@@ -52,7 +52,7 @@ export async function needsOfRelease(
     const { needs, fault } = found.value
     // It is usual that nobody has fetched a parent of an upstream.
     if (fault !== undefined && !isMissingPom(fault))
-      unread.push(`${nameOf(user)} may need more than is named: ${fault}.`)
+      unread.push(`${nameOf(user)} may have more dependencies than listed: ${fault}.`)
     const needed = new Set<string>()
     edges.set(nameOf(user), needed)
     for (const need of needs) {

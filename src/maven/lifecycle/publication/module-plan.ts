@@ -173,5 +173,8 @@ function notComplete({ name }: HostedRepository, module: SourceModule): Refusal 
 }
 
 function hasOtherBytes({ name }: HostedRepository, path: string): Refusal {
-  return refusal('exists', `'${name}' has ${path} with other bytes. Releases never change.`)
+  return refusal(
+    'exists',
+    `'${name}' already has ${path} with different content. Releases cannot be overwritten.`,
+  )
 }

@@ -34,9 +34,15 @@ const FILES_PER_WRITE = 20
 const WAIT_MS_MAX = 60_000
 const POLL_MS = 50
 
-const OUTDATED = refusal('precondition', 'The repository has changed since the plan was made.')
+const OUTDATED = refusal(
+  'precondition',
+  'The repository changed while the release was being prepared.',
+)
 
-const BUSY = refusal('unavailable', 'Another publication of this release is under way. Try again.')
+const BUSY = refusal(
+  'unavailable',
+  'Another publication of this release is in progress. Try again.',
+)
 
 /**
  * Makes several modules appear together. It reserves each and copies its files to hidden keys of
@@ -205,6 +211,6 @@ export class Publisher {
 const DONE = ok(undefined)
 
 function unfinished({ detail }: Refusal): Refusal {
-  const rest = 'The release is decided, and appears as soon as the nodes can write again.'
-  return refusal('outcome-unknown', `${rest} They could not: ${detail}`)
+  const rest = 'The release is committed and will appear as soon as the nodes can write again.'
+  return refusal('outcome-unknown', `${rest} The write failed: ${detail}`)
 }

@@ -155,7 +155,7 @@ test('says which package URLs name no file', () => {
 
 test.each([
   ['[INFO]    org.lib:lib:jar:1.0:compile\n[INFO] BUILD FAILURE', 'may be incomplete'],
-  [`{"components":[{"purl":"${PURL}"`, 'begins like JSON'],
+  [`{"components":[{"purl":"${PURL}"`, 'not valid JSON'],
 ])('refuses a list that has not come to its end: %j', (text, why) => {
   expect(parseArtifactList(text)).toMatchObject({ error: { detail: expect.stringContaining(why) } })
 })

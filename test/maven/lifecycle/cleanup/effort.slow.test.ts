@@ -81,7 +81,7 @@ test.each(['g:a', 'g:z'])(
         isScheduled: false,
         isCancelled: () => false,
         onProgress({ message }) {
-          if (!message.includes('POMs')) return
+          if (!message.includes('dependencies')) return
           inUse = ['g:m:1']
           pass(1)
         },

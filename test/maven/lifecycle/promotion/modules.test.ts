@@ -68,7 +68,9 @@ test('warns when it cannot tell all that a version needs', async () => {
   const { warnings } = await promoted({
     'g:crm-parent:2': { packaging: 'pom', xml: '<modules>' },
   })
-  expect(warnings).toEqual([expect.stringMatching(/^g:crm-parent:2 may need more than is named: /)])
+  expect(warnings).toEqual([
+    expect.stringMatching(/^g:crm-parent:2 may have more dependencies than listed: /),
+  ])
 })
 
 test('does not name what the caller may not read', async () => {
