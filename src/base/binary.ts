@@ -114,7 +114,7 @@ export class BinaryWriter {
 
   #number(value: number, size: number): this {
     const isInRange = Number.isInteger(value) && value >= 0 && value < 2 ** (8 * size)
-    assert(isInRange, 'not a number of so many bytes')
+    assert(isInRange, 'the number does not fit in the given byte count')
     this.#reserve(size)
     let rest = value
     for (let at = this.size + size - 1; at >= this.size; at--) {

@@ -7,7 +7,7 @@ const ATTEMPTS_MAX = 64
 /** The `contended` result for callers that refuse with `Unavailable`. */
 export const CONTENDED = {
   ok: false,
-  error: { kind: 'unavailable', reason: 'many others are changing it at the same time' },
+  error: { kind: 'unavailable', reason: 'too many concurrent changes' },
 } as const
 
 /**

@@ -87,8 +87,11 @@ export function formatToml(table: Readonly<Record<string, unknown>>): string {
 
 /** What is mostly behind an error of the parser. */
 const HINTS = [
-  ['invalid value', ': text stands in quotes'],
-  ['unrecognised escape sequence', ": a path with \\ stands in single quotes, 'C:\\data'"],
+  ['invalid value', ': put text in quotes'],
+  [
+    'unrecognised escape sequence',
+    ": put a path that contains \\ in single quotes, such as 'C:\\data'",
+  ],
 ] as const
 
 const COMMENT = '#[^\\n]*'

@@ -16,8 +16,9 @@ export function findUnexpanded(value: unknown, path: readonly PropertyKey[] = []
   }
   if (typeof value !== 'string') return []
   const name = snakeCase(String(path.findLast((key) => !/^\d+$/.test(String(key)))))
-  const taken = `${name} is taken as it is written`
-  if (VARIABLE.test(value)) return [{ path, sentence: `${taken}: no variable is replaced in it` }]
-  if (value.startsWith('~/')) return [{ path, sentence: `${taken}: ~ is not the home directory` }]
+  const taken = `${name} is used literally`
+  if (VARIABLE.test(value)) return [{ path, sentence: `${taken}: variables are not expanded` }]
+  if (value.startsWith('~/'))
+    return [{ path, sentence: `${taken}: ~ is not expanded to the home directory` }]
   return []
 }

@@ -35,7 +35,7 @@ test('encodings grow beyond the first memory and do not run into each other', ()
     writer.text('b')
   })
   expect(outer).toEqual(utf8('ab'))
-  expect(() => encodeBinary((writer) => writer.uint8(1).uint8(256))).toThrow('not a number')
+  expect(() => encodeBinary((writer) => writer.uint8(1).uint8(256))).toThrow('does not fit')
   expect(encodeBinary((writer) => writer.uint8(2))).toEqual(Uint8Array.of(2))
 })
 

@@ -46,7 +46,7 @@ test.each<[string, string | Uint8Array]>([
 })
 
 test.each<[string, string | Uint8Array, RegExp]>([
-  ['text without quotes', 'a = 1\nhost = localhost', /^2: .*invalid value: text stands in quotes/],
+  ['text without quotes', 'a = 1\nhost = localhost', /^2: .*invalid value: put text in quotes/],
   ['a path of Windows', 'data = "C:\\data"', /^1: .*escape sequence.*single quotes/],
   ['a value in a code page', Buffer.from('a = 1\nb = "\xf6"', 'latin1'), /^2: .*save .* as UTF-8/],
 ])('refuses %s with its line and the remedy', (_, content, message) => {
