@@ -175,7 +175,7 @@ function createWrites(parts: Stores & Rules) {
 function createReads(parts: Stores & Rules & Writes) {
   const count = parts.metrics.counter(
     'aether_remote_requests_total',
-    'Requests to the servers of proxy repositories, by what became of them.',
+    'Upstream requests made by proxy repositories, by outcome.',
     ['repository', 'outcome'],
   )
   const proxies = new ProxyCache({ ...parts, count })

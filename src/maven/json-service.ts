@@ -74,7 +74,9 @@ export class JsonService {
     if (!resolved.ok) return resolved
     const { sizeBytes, sha256, bytes } = resolved.value
     if (sizeBytes > CONTENT_BYTES_MAX) {
-      const detail = `${artifact} has ${sizeBytes} bytes, too many for a call: read it from /repository/${repository}/.`
+      const detail =
+        `${artifact} is too large for a call (${sizeBytes} bytes): ` +
+        `read it from /repository/${repository}/.`
       return err(refusal('too-large', detail))
     }
     const pieces: Uint8Array[] = []

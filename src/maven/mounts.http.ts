@@ -43,7 +43,11 @@ export function mountAll(core: Core, { catalog, mirror, caches }: Features): voi
 function readOnly(answer: (exchange: Exchange) => Promise<Refusal | undefined>): HttpHandler {
   return async (exchange) => {
     if (exchange.request.method !== 'GET' && exchange.request.method !== 'HEAD') {
-      const problem = { status: 405, title: 'Method not allowed', detail: 'This can only be read.' }
+      const problem = {
+        status: 405,
+        title: 'Method not allowed',
+        detail: 'This resource is read-only.',
+      }
       return exchange.refuse(problem, { Allow: 'GET, HEAD' })
     }
     const refused = await answer(exchange)

@@ -162,5 +162,5 @@ function pathOf(text: string): Result<ArtifactPath, Refusal> {
   const coordinates: Coordinates = parsed.value
   const layout = parseLayout(artifactPath(coordinates))
   if (layout.kind === 'artifact') return ok({ ...layout, coordinates })
-  return err(refusal('invalid', `'${text}' names no artifact's file.`))
+  return err(refusal('invalid', `'${text}' does not identify an artifact file.`))
 }

@@ -67,7 +67,7 @@ export class BundleKeys {
 
   async distrust(publicKey: string): Promise<Result<void, AdminRefusal>> {
     if (this.#parts.context.bundleKeys.trustedKeys.includes(publicKey)) {
-      const detail = 'This key is one of trusted_keys in [mirror] of aether.toml.'
+      const detail = 'This key is listed in trusted_keys in [mirror] of aether.toml.'
       return err({ kind: 'read-only', detail, next: 'Remove it there, and restart the nodes.' })
     }
     const trusted = await this.trusted()
@@ -75,7 +75,7 @@ export class BundleKeys {
     if (trusted.value.includes(publicKey)) {
       return this.#write({ kind: 'delete', key: TRUSTED + publicKey })
     }
-    const detail = 'This key is not trusted. See those that are: aether mirror trust'
+    const detail = 'This key is not trusted. List the trusted keys: aether mirror trust'
     return err({ kind: 'not-found', detail })
   }
 
@@ -97,18 +97,18 @@ export class BundleKeys {
 /** The cluster keeps no keys before all its nodes know them. */
 export const NO_CLUSTER_KEYS: AdminRefusal = {
   kind: 'unavailable',
-  detail: 'Some nodes have yet to be updated, or are down.',
-  next: 'Until then, name the keys in [mirror] of aether.toml.',
+  detail: 'Some nodes are down or have not been upgraded yet.',
+  next: 'In the meantime, list the keys in [mirror] of aether.toml.',
 }
 
 function unanswered({ kind, reason }: Unavailable | OutcomeUnknown): AdminRefusal {
   const detail =
-    kind === 'unavailable' ? reason : `It is not known whether this was done: ${reason}`
+    kind === 'unavailable' ? reason : `The operation may or may not have completed: ${reason}`
   return { kind, detail: `${detail}.`, next: 'Try again.' }
 }
 
 function unusable(name: string, why: string, path: string): AdminRefusal {
   const detail = `The node cannot sign with ${name}: ${why}.`
-  const next = `Make a key for signing_key in [mirror]: aether mirror key ${shellWord(path)}`
+  const next = `Create a key for signing_key in [mirror]: aether mirror key ${shellWord(path)}`
   return { status: 500, title: 'Signing key unusable', detail, next }
 }

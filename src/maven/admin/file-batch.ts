@@ -53,7 +53,9 @@ export function fileBatchMethod(parts: () => FileBatchParts): AdminMethod {
   let batches = 0
   return defineAdminMethod(importFiles, async (_, call) => {
     if (batches >= BATCHES_MAX) {
-      return err(refusal('unavailable', `${BATCHES_MAX} batches are under way already. Try again.`))
+      return err(
+        refusal('unavailable', `${BATCHES_MAX} batches are already in progress. Try again.`),
+      )
     }
     batches += 1
     try {
@@ -72,12 +74,12 @@ async function receive({ body }: AdminCall): Promise<Result<Received[], Refusal>
   const line = await frame?.head(HEAD_BYTES_MAX).catch(() => undefined)
   const head = line?.ok ? BatchHead.safeParse(line.value).data : undefined
   if (frame === undefined || head === undefined) {
-    return invalid('The body begins with a line of JSON that lists its files.')
+    return invalid('The request body must begin with a line of JSON that lists its files.')
   }
   const received: Received[] = []
   for (const file of head.files) {
     const bytes = await readBody(frame.file(file.sizeBytes), file.sizeBytes)
-    if (!bytes.ok) return invalid('The body ends before its last file. Nothing was stored.')
+    if (!bytes.ok) return invalid('The request body is truncated. Nothing was stored.')
     received.push({ file, bytes: bytes.value })
   }
   await frame.close()

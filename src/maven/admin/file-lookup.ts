@@ -50,7 +50,9 @@ async function lookUp(parts: FileLookupParts, files: readonly Asked[]) {
   const latest = new Map(ascending.map((use) => [sortKeyOf(use), use]))
   const unwritten = await parts.downloads.add([...latest.values()])
   if (unwritten.length > 0) {
-    return err(refusal('unavailable', 'The last downloads cannot be written now. Try again.'))
+    return err(
+      refusal('unavailable', 'The last download times cannot be saved right now. Try again.'),
+    )
   }
   const sha1s = records.map((record) => record?.sums.sha1 ?? null)
   const details = await detailsOf(parts, files, records)

@@ -69,12 +69,14 @@ function proxyOf(
     return err(
       refusal(
         'invalid',
-        `'${name}' is a ${found.value.type} repository. Only proxies have copies.`,
+        `'${name}' is a ${found.value.type} repository. Only proxies have cached files.`,
       ),
     )
   }
   if (from !== undefined) return ok(found.value)
-  const detail = `'${name}' is in use. Name the upstream whose copies are to go: aether repo evict ${shellWord(name)} --from <url>`
+  const detail =
+    `'${name}' is in use. Specify the upstream whose cached files you want to evict: ` +
+    `aether repo evict ${shellWord(name)} --from <url>`
   return err(refusal('invalid', detail))
 }
 

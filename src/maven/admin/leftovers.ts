@@ -82,13 +82,19 @@ function faultOf(
   }
   if (before !== undefined) return undefined
   if (after?.type === 'hosted' && file.kind === 'copy') {
-    const detail = `The removed proxy '${name}' has left copies from ${file.url}, which would pass for your own files.`
-    const next = `Choose another name, or delete them for good: aether repo evict ${shellWord(name)}`
+    const detail =
+      `The removed proxy '${name}' still has cached files from ${file.url}, ` +
+      'which would be mistaken for your own files.'
+    const next = `Choose another name, or delete the files permanently: aether repo evict ${shellWord(name)}`
     return { kind: 'exists', detail, next }
   }
   if (after?.type === 'proxy' && file.kind === 'deployed') {
-    const detail = `The removed repository '${name}' has left deployed files, such as ${file.path}, which would pass for copies.`
-    const next = `Choose another name, or get at them: aether repo add ${shellWord(name)} --type hosted --no-public`
+    const detail =
+      `The removed repository '${name}' still has deployed files, such as ${file.path}, ` +
+      'which would be mistaken for cached files.'
+    const next =
+      'Choose another name, or recreate the repository to access the files: ' +
+      `aether repo add ${shellWord(name)} --type hosted --no-public`
     return { kind: 'exists', detail, next }
   }
   return undefined
@@ -97,20 +103,23 @@ function faultOf(
 function fileWarnings({ name, before, after }: RepositoryChange, file: SampleFile): string[] {
   if (file.kind === 'deployed') {
     return [
-      `It has the deployed files of an earlier repository of this name, such as ${file.path}. To delete them: aether delete <path> --repository ${shellWord(name)}`,
+      'It contains files deployed to an earlier repository with this name, ' +
+        `such as ${file.path}. To delete them: ` +
+        `aether delete <path> --repository ${shellWord(name)}`,
     ]
   }
-  const evict = `To delete them for good: aether repo evict ${shellWord(name)}`
+  const evict = `To delete them permanently: aether repo evict ${shellWord(name)}`
   if (after?.type !== 'proxy') {
-    return [`Its copies stay, and a proxy of this name would serve them again. ${evict}`]
+    return [
+      `Its cached files are kept, and a new proxy with this name would serve them again. ${evict}`,
+    ]
   }
   const urls =
     before?.type === 'proxy'
       ? [before.url, file.url].filter((url) => url !== after.url)
       : [file.url]
   return [...new Set(urls)].map(
-    (url) =>
-      `It serves the copies that were fetched from ${url}. ${evict} --from ${shellWord(url)}`,
+    (url) => `It serves the files that were cached from ${url}. ${evict} --from ${shellWord(url)}`,
   )
 }
 
@@ -120,7 +129,9 @@ async function trashWarnings({ trash }: LeftoverParts, name: string): Promise<Wa
   const { files } = listed.value.total
   if (files === 0) return ok([])
   return ok([
-    `The trash has ${showCount(files, 'file')} that can be restored to a repository of this name and its former type. To delete them for good: aether trash purge --all --repository ${shellWord(name)}`,
+    `The trash has ${showCount(files, 'file')} that can be restored to a repository with the ` +
+      'same name and type. To delete them permanently: ' +
+      `aether trash purge --all --repository ${shellWord(name)}`,
   ])
 }
 
@@ -129,17 +140,17 @@ async function rightWarnings(
   { name, after }: RepositoryChange,
 ): Promise<Warnings> {
   if (context.rightsOn === undefined) {
-    return ok(['Earlier grants on this name, if any, still hold. See them: aether access list'])
+    return ok(['Any earlier grants on this name still apply. List them: aether access list'])
   }
   const rights = await context.rightsOn(name)
   if (!rights.ok) return err(refusal('unavailable', rights.error.detail))
   const holds =
-    after === undefined ? 'would hold for the next repository of this name' : 'still holds'
+    after === undefined ? 'would apply to a new repository with this name' : 'still applies'
   const shown = rights.value
     .slice(0, RIGHTS_SHOWN_MAX)
     .map(
       ({ description, revokeCommand }) =>
-        `The ${description} ${holds}. To end it: ${revokeCommand}`,
+        `The ${description} ${holds}. To revoke it: ${revokeCommand}`,
     )
   const hidden = rights.value.length - shown.length
   const others = `The same goes for ${hidden} more. See aether access list, aether token list and aether trust list.`

@@ -100,12 +100,14 @@ async function receive(call: AdminCall, check: (head: Head) => Promise<Signers>)
   const line = await frame?.head().catch(() => undefined)
   const head = line?.ok ? Head.safeParse(line.value).data : undefined
   if (frame === undefined || head === undefined) {
-    return invalid('The body begins with a line of JSON that has a part’s manifest.')
+    return invalid(
+      'The request body must begin with a line of JSON that contains the part’s manifest.',
+    )
   }
   const signers = await check(head)
   if (!signers.ok) return signers
   const manifest = parseManifest(utf8(head.manifest))
-  if (!manifest.ok) return invalid(`This is no part: ${manifest.error.detail}.`)
+  if (!manifest.ok) return invalid(`This is not a valid bundle part: ${manifest.error.detail}.`)
   return ok({ ...head, manifest: manifest.value, signers: signers.value, frame })
 }
 
@@ -128,9 +130,11 @@ function untrusted(signers: readonly string[], trusted: readonly string[]): Admi
   const detail = `The part is ${by}; this server trusts ${trusted.join(', ') || 'no key yet'}.`
   const remedy =
     signer === undefined
-      ? 'Write it anew outside: aether mirror export --for <site> --again -o <directory>'
-      : `If aether mirror key prints this key outside: aether mirror trust ${shellWord(signer)}`
-  const next = `${remedy} (or take this part in as it is, with --allow-untrusted)`
+      ? 'Export it again on the connected server: ' +
+        'aether mirror export --for <site> --again -o <directory>'
+      : 'If aether mirror key prints this key on the connected server, trust it: ' +
+        `aether mirror trust ${shellWord(signer)}`
+  const next = `${remedy} (or import this part anyway with --allow-untrusted)`
   return { status: 403, title: 'Not signed by a trusted key', kind: 'untrusted', detail, next }
 }
 

@@ -10,7 +10,7 @@ export type AdminParts = {
   readonly context: Pick<InlineContext, 'cluster' | 'recordings' | 'clock' | 'map' | 'newRequestId'>
 }
 
-const SEE_REPOSITORIES = 'See what there is now: aether repo list'
+const SEE_REPOSITORIES = 'List the current repositories: aether repo list'
 
 type Refused = { readonly kind: string; readonly detail: string; readonly next?: string }
 
@@ -37,6 +37,6 @@ export function explained<T>(result: Result<T, Refused>): Result<T, AdminRefusal
 /** Nothing is stored that an older node would ignore, and then answer with "no such file". */
 export const MIXED_CLUSTER = err({
   kind: 'unavailable',
-  detail: 'Some nodes have yet to be updated to an Aether that knows this, or are down.',
-  next: 'See which: aether cluster status',
+  detail: 'Some nodes are down, or run an Aether version that does not support this.',
+  next: 'Check the nodes: aether cluster status',
 })

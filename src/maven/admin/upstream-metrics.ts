@@ -12,24 +12,26 @@ type Gauge = {
 const GAUGES: readonly Gauge[] = [
   {
     name: 'aether_remote_up',
-    help: 'Whether a server is asked for files: 0 while it is blocked, rests or is offline.',
+    help: 'Whether requests are sent to an upstream: 0 while it is blocked, paused or offline.',
     measure: ({ state }) => (state === 'ok' ? 1 : 0),
   },
   {
     name: 'aether_remote_hits',
-    help: 'Files of a server that clients got from this node without a request to the server, since its start.',
+    help:
+      'Files that this node served from the proxy cache without an upstream request, ' +
+      'since it started.',
     isTotal: true,
     measure: ({ hits }) => hits,
   },
   {
     name: 'aether_remote_misses',
-    help: 'Files that this node had to fetch for clients, since its start.',
+    help: 'Files that this node fetched from the upstream for clients, since it started.',
     isTotal: true,
     measure: ({ misses }) => misses,
   },
   {
     name: 'aether_remote_stored_bytes',
-    help: 'What the files of a server take up, counted once for all nodes.',
+    help: 'Size of the files cached from an upstream, counted once for all nodes.',
     measure: ({ stored }) => stored.bytes,
   },
 ]

@@ -113,7 +113,10 @@ function adviceOn(
   const [newest] = upstream.errors
   const set = `aether repo set ${shellWord(name)}`
   if (state === 'offline') {
-    return `It is set offline. To ask it again: ${set} --no-offline, or --all for all repositories.`
+    return (
+      `It is set offline. To bring it back online: ${set} --no-offline, ` +
+      'or --all for all repositories.'
+    )
   }
   const isRecent = newest !== undefined && nowMs - newest.timeMs < RECENT_MS
   if (newest === undefined || (state === 'ok' && !isFailing && !isRecent)) return undefined
@@ -121,7 +124,8 @@ function adviceOn(
   if (found !== undefined) return found.remedy(set)
   return state === 'ok'
     ? undefined
-    : `It is tried again by itself, or at once after: aether repo reset ${shellWord(name)}. To do without it: ${set} --offline`
+    : `It is retried automatically. To retry now: aether repo reset ${shellWord(name)}. ` +
+        `To serve only cached files: ${set} --offline`
 }
 
 type Remedy = { readonly reason: RegExp; readonly remedy: (set: string) => string }
@@ -131,12 +135,13 @@ const REMEDIES: readonly Remedy[] = [
   {
     reason: /certificate/i,
     remedy: (set) =>
-      `Name the authority that signed its certificate: ${set} --certificate-authority <file>`,
+      'Specify the certificate authority that signed its certificate: ' +
+      `${set} --certificate-authority <file>`,
   },
   {
     reason: /answers 407|HTTP proxy answers 403|tunnel with status 403|\(407\)/,
     remedy: (set) =>
-      `The HTTP proxy refuses the request. To name another one: ${set} --http-proxy <address>`,
+      `The HTTP proxy rejected the request. To use another proxy: ${set} --http-proxy <address>`,
   },
   {
     reason: /answers 40[13]|\(403\)|password/,
@@ -146,11 +151,12 @@ const REMEDIES: readonly Remedy[] = [
   {
     reason: /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|EHOSTUNREACH|ENETUNREACH/,
     remedy: (set) =>
-      `Check its address, or name the HTTP proxy on the way there: ${set} --url <address> or --http-proxy <address>`,
+      'Check its address, or configure an HTTP proxy to reach it: ' +
+      `${set} --url <address> or --http-proxy <address>`,
   },
   {
     reason: /time(?:d ?)?out/i,
-    remedy: (set) => `If it is only slow, wait longer for it: ${set} --timeout-seconds 30`,
+    remedy: (set) => `If it is just slow, increase the timeout: ${set} --timeout-seconds 30`,
   },
 ]
 

@@ -32,7 +32,9 @@ const ACTIONS: Readonly<Record<string, Action>> = {
 const MISS = refusal('not-found', 'The build cache has no such entry.')
 
 const NO_ENTRY =
-  'This is a build cache, which has only the entries of Gradle (<key>) and of the Maven extension (v1.1/<groupId>/<artifactId>/<hash>/<file>). Artifacts belong in a hosted repository.'
+  'This is a build cache, which stores only Gradle entries (<key>) and Maven extension ' +
+  'entries (v1.1/<groupId>/<artifactId>/<hash>/<file>). ' +
+  'Artifacts belong in a hosted repository.'
 
 export class BuildCacheHttp {
   readonly #parts: BuildCacheHttpParts
@@ -104,7 +106,8 @@ export class BuildCacheHttp {
     const { caches } = this.#parts
     const { request, response } = exchange
     const { 'content-length': length, 'content-range': range } = request.headers
-    if (range !== undefined) return refusal('invalid', 'Send the whole file: no Content-Range.')
+    if (range !== undefined)
+      return refusal('invalid', 'Content-Range is not supported. Send the whole file.')
     exchange.acceptBody()
     const sizeBytes = length === undefined ? undefined : Number(length)
     const stored = await caches.store(cache, path, { sizeBytes, open: () => bodyOf(request) })

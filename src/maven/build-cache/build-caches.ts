@@ -59,7 +59,7 @@ export class BuildCaches {
     this.eviction = new Eviction({ entries, counts, repositories, clock: store, hosting, metrics })
     metrics.gauge?.(
       'aether_build_cache_stored_bytes',
-      'What the entries of a build cache take up, counted once for all nodes.',
+      'Size of the entries in a build cache, counted once for all nodes.',
       ['repository'],
       async () =>
         [...repositories.caches.keys()].flatMap((repository) => {
@@ -84,7 +84,7 @@ export class BuildCaches {
         this.#isUnavailable = !polled.ok
         return polled
       },
-      failure: 'the build caches cannot be read, and answer with misses meanwhile',
+      failure: 'the build caches cannot be read; requests are treated as cache misses for now',
       backOff: { firstMs: POLL_INTERVAL_MS, maxMs: 2 * POLL_INTERVAL_MS },
     })
   }
@@ -182,6 +182,6 @@ export class BuildCaches {
   }
 }
 
-const NO_ROOM = refusal('no-space', 'Disk space is short, or the cache is far above its size.')
-const UNAVAILABLE = refusal('unavailable', 'Too few nodes answer.')
-const BUSY = refusal('unavailable', `${UPLOADS_MAX} uploads to build caches are under way already.`)
+const NO_ROOM = refusal('no-space', 'Disk space is low, or the cache is far above its size limit.')
+const UNAVAILABLE = refusal('unavailable', 'Too few nodes are responding.')
+const BUSY = refusal('unavailable', `${UPLOADS_MAX} build cache uploads are already in progress.`)

@@ -217,7 +217,8 @@ type Read<T> = { readonly value: T | undefined; readonly condition: Condition }
 
 const INCOMPLETE = refusal(
   'invalid',
-  `The entry lacks a file that this one names, or has ${FILES_MAX} files already.`,
+  'The cache entry is missing a file that this upload refers to, ' +
+    `or already has ${FILES_MAX} files.`,
 )
 
 function entryOperations(

@@ -51,7 +51,7 @@ export class Eviction {
     this.#parts = parts
     this.#countEvicted = parts.metrics.counter(
       'aether_build_cache_evictions_total',
-      'Entries of build caches that this node has removed to make room.',
+      'Build cache entries that this node has evicted to free space.',
       ['repository'],
     )
   }

@@ -39,7 +39,7 @@ export class BundledAdvisories {
     const isSent = await answers.hasAdvisories(site, round, archive.digest)
     if (!isSent.ok) return isSent
     if (isSent.value) return ok(undefined)
-    const origin = `${ADVISORIES} has records in the format of OSV, unchanged from ${source}.`
+    const origin = `${ADVISORIES} contains records in OSV format, unchanged from ${source}.`
     const notice = `${[origin, ...attribution].join('\n\n')}\n`
     const { digest: sha256, sizeBytes } = archive
     return ok({ sha256, sizeBytes, records, checkedMs, newestMs, notice })
@@ -75,6 +75,6 @@ export class BundledAdvisories {
     const given = { bytes, digest: sha256, checkedMs, source, force: true }
     const updated = await this.#options.update.replace(given, {})
     if (updated.ok) return updated
-    return err(refusal(updated.error.kind, `${ADVISORIES} was not taken. ${updated.error.detail}`))
+    return err(refusal(updated.error.kind, `${ADVISORIES} was not loaded. ${updated.error.detail}`))
   }
 }

@@ -209,7 +209,7 @@ export class PartImport {
     const wanted = file.origin === undefined ? 'hosted' : 'proxy'
     if (found.value.type !== wanted) {
       const is = `'${file.repository}' is a ${found.value.type} repository here`
-      return refuse('policy', `${is}, and the file is from a ${wanted} one.`)
+      return refuse('policy', `${is}, but the file is from a ${wanted} repository.`)
     }
     const layout = parseLayout(file.path)
     const allowed = admission.check(
@@ -231,7 +231,8 @@ export class PartImport {
       const remove = `aether delete ${shellWord(file.path)} --repository ${shellWord(file.repository)}`
       return refuse(
         'exists',
-        `It exists here with other bytes. To take the bundle's, first: ${remove}`,
+        "The file already exists with different content. To import the bundle's copy, " +
+          `first run: ${remove}`,
       )
     }
     const isOlder = origin !== undefined && (file.origin?.checkedMs ?? 0) <= origin.checkedMs
@@ -265,7 +266,7 @@ export class PartImport {
     if (!content.ok) return content
     if (content.value.sums.sha256 !== sha256) {
       await store.release(content.value)
-      return refuse('mismatch', `${path} has arrived damaged.`)
+      return refuse('mismatch', `${path} was damaged in transit.`)
     }
     const actor = serverActor('bundle', BUNDLE_PUBLISHER + site)
     const history = keepsDates ? { deployedMs: file.timeMs } : undefined

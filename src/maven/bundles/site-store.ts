@@ -68,7 +68,9 @@ export class SiteStore {
     const known = await this.read(site)
     if (!known.ok || known.value.wanted.length < SITE_FILES_MAX)
       return known.ok ? ok(undefined) : known
-    const detail = `The site '${site}' has ${known.value.wanted.length} files, and ${SITE_FILES_MAX} at most. Record for another name.`
+    const detail =
+      `The site '${site}' has ${known.value.wanted.length} files, ` +
+      `and the limit is ${SITE_FILES_MAX}. Record under another site name.`
     return err(refusal('policy', detail))
   }
 
@@ -182,7 +184,8 @@ export class SiteStore {
 
   async #unknown(site: string): Promise<Result<never, Refusal>> {
     const names = await this.names()
-    const known = names.ok && names.value.length > 0 ? `There are ${names.value.join(', ')}. ` : ''
+    const known =
+      names.ok && names.value.length > 0 ? `Known sites: ${names.value.join(', ')}. ` : ''
     const detail = `There is no site '${site}'. ${known}Record a build for it: aether mirror record ${shellWord(site)} -- mvn verify`
     return err(refusal('not-found', detail))
   }

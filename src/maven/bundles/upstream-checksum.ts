@@ -34,7 +34,7 @@ export async function upstreamChecksum(
   const proxy = found.value
   const layout = checkPath(path).ok ? parseLayout(path) : undefined
   if (proxy.type !== 'proxy' || layout?.kind !== 'artifact') {
-    return err(refusal('invalid', "Name a proxy repository and the path of an artifact's file."))
+    return err(refusal('invalid', 'Specify a proxy repository and the path of an artifact file.'))
   }
   if (isBelow(privateGroups, layout) || reasonNotToAsk(proxy, layout)) return ok(undefined)
   if (proxy.offline) return err(refusal('unavailable', `'${proxy.name}' is offline.`))
@@ -67,7 +67,7 @@ async function read(
   try {
     const kind = classify(answer, { proxy, path, knownFile: 'unknown' })
     if (kind === 'not-found') return ok(false)
-    if (kind !== 'found') return failed(`it answered ${answer.status}`)
+    if (kind !== 'found') return failed(`it responded with status ${answer.status}`)
     let sizeBytes = 0
     for await (const piece of answer.body) {
       sizeBytes += piece.length
@@ -76,7 +76,7 @@ async function read(
     }
     return ok(true)
   } catch {
-    return failed('its answer ended early')
+    return failed('its response was truncated')
   } finally {
     answer.discard()
   }

@@ -33,7 +33,7 @@ export function parseChecksumFile(
   if (text.length > CHECKSUM_FILE_BYTES_MAX) {
     return err({
       kind: 'too-large',
-      detail: `A checksum file holds one digest and is at most ${CHECKSUM_FILE_BYTES_MAX} bytes.`,
+      detail: `A checksum file must contain one digest and be at most ${CHECKSUM_FILE_BYTES_MAX} bytes.`,
     })
   }
   const digest = findDigest(text.trim())?.replace(/\s+/g, '').toLowerCase()

@@ -52,16 +52,19 @@ export function parseCoordinates(text: string): Result<Coordinates, CoordinatesR
   }
   const { version, classifier = '', extension } = coordinates
   if (ASKS_FOR_OTHERS.test(version)) {
-    return refuse(`Maven replaces ${version} by another version. Name that one.`)
+    return refuse(`Maven resolves ${version} dynamically. Specify an exact version.`)
   }
   if (version === '' || [version, classifier, extension].some((part) => part.includes('/'))) {
     return refuse(
-      `The version "${version}" must not be empty, and no slash may be in it, in a classifier or in an extension.`,
+      `The version "${version}" must not be empty, and the version, ` +
+        'classifier and extension must not contain a slash.',
     )
   }
   // Everything else is left to the path rules, so that every stored file can be named.
   const path = checkPath(artifactPath(coordinates))
-  return path.ok ? ok(coordinates) : refuse(`"${text}" names no file. ${path.error.detail}`)
+  return path.ok
+    ? ok(coordinates)
+    : refuse(`"${text}" does not identify a file. ${path.error.detail}`)
 }
 
 /** The shortest of Maven's forms. `parseCoordinates` gives the same coordinates back. */

@@ -143,7 +143,8 @@ function parseUncommonUrl(rawUrl: string): Result<RequestPath, PathRefusal> {
   if (!/^[A-Za-z0-9][\w.-]*$/.test(repository) || repository.length > REPOSITORY_NAME_LENGTH_MAX) {
     return refuse(
       'repository-name',
-      `A repository's name is 1 to ${REPOSITORY_NAME_LENGTH_MAX} letters, digits, ".", "_" or "-", and begins with a letter or digit.`,
+      `A repository name must be 1 to ${REPOSITORY_NAME_LENGTH_MAX} letters, digits, ".", ` +
+        '"_" or "-", and begin with a letter or digit.',
     )
   }
   const path = names.join('/')
@@ -179,10 +180,10 @@ function resolve(rawPath: string): Result<Resolved, PathRefusal> {
   // No slash was encoded, so both have the same segments.
   for (const [index, segment] of decoded.value.split('/').entries()) {
     if (sent[index] === '..') {
-      if (segments.length < 2) return refuse('outside', 'The path leads out of the repository.')
+      if (segments.length < 2) return refuse('outside', 'The path points outside the repository.')
       segments.pop()
     } else if (isDots(segment) && sent[index] !== segment) {
-      return refuse('dot-segment', `The path contains the segment "${segment}", encoded.`)
+      return refuse('dot-segment', `The path contains the encoded segment "${segment}".`)
     } else if (segment !== '' && segment !== '.') segments.push(segment)
   }
   const last = sent.at(-1) ?? ''
@@ -260,7 +261,9 @@ function checkSegment(segment: string, index: number): PathRefusal | undefined {
   if (segment.startsWith('.') && !(index === 0 && HIDDEN_ROOTS.includes(segment))) {
     return {
       kind: 'hidden-segment',
-      detail: `"${segment}" begins with a dot; only ${HIDDEN_ROOTS.join(' and ')} at the root of the repository may.`,
+      detail:
+        `"${segment}" begins with a dot, ` +
+        `which is only allowed for ${HIDDEN_ROOTS.join(' and ')} at the repository root.`,
     }
   }
   if (utf8(segment).length > SEGMENT_BYTES_MAX) {

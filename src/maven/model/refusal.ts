@@ -67,7 +67,11 @@ export function refusal(kind: RefusalKind, detail: string): Refusal {
 
 /** The answer depends on the principal: see `refuse`. */
 export function forbidden(needed?: Permission): Refusal {
-  return { kind: 'forbidden', detail: 'This needs a token that allows it.', needed }
+  return {
+    kind: 'forbidden',
+    detail: 'This requires a token with the necessary permission.',
+    needed,
+  }
 }
 
 /**
@@ -81,12 +85,12 @@ export function storeRefusal(
     case 'no-space':
       return refusal(
         'no-space',
-        'The disk of the server is full; nothing was stored. Try again after space was freed.',
+        "The server's disk is full; nothing was stored. Try again after freeing space.",
       )
     case 'outcome-unknown':
       return refusal(
         'outcome-unknown',
-        `It is not known whether this was stored: ${error.reason}. Send it again.`,
+        `This may or may not have been stored: ${error.reason}. Send it again.`,
       )
     case 'unavailable':
       return refusal('unavailable', `${error.reason}. Try again.`)
@@ -97,7 +101,7 @@ export function storeRefusal(
 
 /** After too many conflicts with other writes of the same file. */
 export const FILE_CONTENDED = err(
-  refusal('unavailable', 'Many requests are changing this file. Try again.'),
+  refusal('unavailable', 'Too many requests are changing this file. Try again.'),
 )
 
 export function invalid(detail: string): Result<never, Refusal> {

@@ -43,7 +43,7 @@ export function parseArtifactSelector(text: string): Result<ArtifactSelector, Re
   const checked = parseCoordinates(`${groupId}:${artifactId}:jar::${version ?? '1'}`)
   if (!checked.ok) return err(refusal('invalid', checked.error.detail))
   if (version !== undefined && baseVersionOf(version) !== version) {
-    const detail = `${version} is one build. Name its version, ${baseVersionOf(version)}.`
+    const detail = `${version} is a single SNAPSHOT build. Specify its version, ${baseVersionOf(version)}.`
     return err(refusal('invalid', detail))
   }
   const artifactDirectory = `${groupId.replaceAll('.', '/')}/${artifactId}`
@@ -73,5 +73,5 @@ export function parentOf(path: string): string {
 
 function notASelector(text: string): Refusal {
   const forms = 'group, group:artifact, group:artifact:version, or a path such as com/acme/a.txt'
-  return refusal('invalid', `"${text}" names nothing. Write ${forms}.`)
+  return refusal('invalid', `"${text}" is not a valid target. Use ${forms}.`)
 }

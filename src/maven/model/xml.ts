@@ -15,7 +15,7 @@ export function parseXml(
     return refuse('too-large', `The document has ${bytes.length} bytes; ${bytesMax} are allowed.`)
   }
   const source = decodeXml(bytes)
-  if (source === undefined) return malformed('says that it is in UTF-16, and is not')
+  if (source === undefined) return malformed('declares UTF-16 but uses another encoding')
   const pruned = prune(source, elementsMax, children)
   if (!pruned.ok) return pruned
   const element = parse(pruned.value)
@@ -104,7 +104,7 @@ function parse(source: string): Result<XmlElement, XmlRefusal> {
 }
 
 const UNKNOWN_ENTITY =
-  'uses an entity (&…;) that Maven does not know: it takes none from a document type'
+  'uses an entity (&…;) that Maven does not know: Maven ignores entities declared in a DOCTYPE'
 
 type OpenElement = {
   readonly name: string
@@ -132,13 +132,13 @@ function prune(
   let end = 0
   for (let start = source.indexOf('<'); start >= 0; start = source.indexOf('<', end)) {
     const kind = kindAt(source, start)
-    if (kind === 'declaration') return malformed('has a <!… at a wrong place')
+    if (kind === 'declaration') return malformed('has a misplaced <!…')
     end = endOfMarkup(source, start, kind)
     if (end < 0) return malformed('ends inside markup')
     if (depth === 0 && hasText(source, textStart, start)) return malformed(TEXT_OUTSIDE)
     textStart = end
     if (kind === 'document-type') {
-      if (elements > 0) return malformed('has a document type after the begin of its root element')
+      if (elements > 0) return malformed('has a DOCTYPE after the start of its root element')
       pruned += source.slice(keptFrom, start)
       keptFrom = end
     } else if (kind === 'open') {
@@ -153,7 +153,7 @@ function prune(
       if (!isEmpty) depth++
     } else if (kind === 'close') {
       depth--
-      if (depth < 0) return malformed('closes more than it opens')
+      if (depth < 0) return malformed('has an unmatched closing tag')
       if (depth === 1 && isSkipping) {
         keptFrom = end
         isSkipping = false

@@ -71,7 +71,7 @@ export class MinimumAge {
     )
     if (!this.#isFresh(proxy, sinceMs)) return undefined
     const from = new Date(sinceMs + minAgeMs(proxy)).toISOString().slice(0, 16).replace('T', ' ')
-    const rule = `'${proxy.name}' serves only versions that are ${proxy.minAge} old`
+    const rule = `'${proxy.name}' serves only versions that are at least ${proxy.minAge} old`
     const name = versionName(artifactDirectory, baseVersion)
     const next = `For an urgent fix: aether repo set ${shellWord(proxy.name)} --min-age-exempt ${shellWord(name)}`
     const detail = `Too new: ${rule}. ${name} is served from ${from} UTC. ${next}`

@@ -164,7 +164,7 @@ export class Quotas {
       if (!artifactDirectory.ok) return artifactDirectory
       for await (const version of versionsIn(store, name, artifactDirectory.value)) {
         if (!version.ok) return version
-        if (this.#isClosed) return err(refusal('unavailable', 'The node stops.'))
+        if (this.#isClosed) return err(refusal('unavailable', 'The node is stopping.'))
         for (const { value } of version.value.files) {
           const { publication, sizeBytes } = decodeRecord(value)
           bytes.set(publication, (bytes.get(publication) ?? 0) + sizeBytes)
@@ -191,7 +191,9 @@ function overQuota(
   bytes: number,
 ): Refusal {
   const state = `'${name}' holds ${showBytes(usedBytes)} of its quota of ${showBytes(quota)}`
-  const next = `Delete versions (aether delete) or stages (aether stage list), or raise it: aether repo set ${shellWord(name)} --quota <size>`
+  const next =
+    'Delete versions (aether delete) or stages (aether stage list), or raise the quota: ' +
+    `aether repo set ${shellWord(name)} --quota <size>`
   const detail = `${state}, and ${showBytes(bytes)} more do not fit. ${next}`
   return { kind: 'quota', detail, summary: state }
 }

@@ -169,7 +169,7 @@ export class RepositoryRegistry {
     if (given?.ok === false) return given
     const settings = given && complete(given.value)
     if (settings?.type === 'hosted') return ok({ name, ...settings })
-    const detail = `'${name}' is a ${found.value.type} repository. Only hosted ones are cleaned up.`
+    const detail = `'${name}' is a ${found.value.type} repository. Cleanup applies only to hosted repositories.`
     return err(refusal('invalid', detail))
   }
 
@@ -369,7 +369,7 @@ export class RepositoryRegistry {
 }
 
 const JUST_CHANGED = err(
-  refusal('exists', 'Somebody else has just changed it. Look at it, and try again.'),
+  refusal('exists', 'Someone else has just changed the repository. Review it, and try again.'),
 )
 
 function taken(name: string): Refusal {
@@ -378,11 +378,13 @@ function taken(name: string): Refusal {
 
 function faultOfChange(now: Given, next: GivenRepository, changes: Given): string | undefined {
   if (next.type !== now['type'])
-    return `It is a ${now['type']} repository, and cannot become another.`
+    return `It is a ${now['type']} repository, and its type cannot be changed.`
   if (next.type !== 'proxy' || next.password === undefined || 'password' in changes)
     return undefined
   const isSame = originOf(next.url) === originOf(String(now['url']))
-  return isSame ? undefined : 'The password was meant for another server: name it again.'
+  return isSame
+    ? undefined
+    : 'The stored password belongs to a different server: provide the password again.'
 }
 
 function originOf(url: string): string | undefined {

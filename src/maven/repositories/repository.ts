@@ -220,7 +220,7 @@ export class Repositories {
     return err(
       refusal(
         'not-found',
-        `There is no repository '${name}'. There are ${this.names().join(', ')}.`,
+        `There is no repository '${name}'. Available repositories: ${this.names().join(', ')}.`,
       ),
     )
   }
@@ -245,7 +245,7 @@ export class Repositories {
     const [only] = own
     if (only !== undefined && own.length === 1) return ok(only)
     const hosted = own.length > 0 ? own : this.hosted()
-    const what = repository.type === 'proxy' ? `a copy of ${repository.url}` : 'a group'
+    const what = repository.type === 'proxy' ? `a proxy of ${repository.url}` : 'a group'
     const names = hosted.map((member) => member.name).join(' or ')
     const summary = `deploy to ${names}`
     return err({ ...refusal('read-only', `'${name}' is ${what}: ${summary}.`), summary })
@@ -352,9 +352,9 @@ export function checkVersionPolicy(
   if (isSnapshot(version) === (repository.versions === 'snapshot')) return ok(undefined)
   const wanted = repository.versions === 'snapshot' ? 'SNAPSHOT versions' : 'release versions'
   const other = repository.versions === 'snapshot' ? 'releases' : 'snapshots'
-  const detail = `'${repository.name}' takes ${wanted} only, and ${version} is not one.`
+  const detail = `'${repository.name}' accepts ${wanted} only, and ${version} is not one.`
   const advice = repository.name === other ? 'another repository' : `a repository such as ${other}`
-  const summary = `it takes ${wanted} only, so deploy to ${advice}`
+  const summary = `it accepts ${wanted} only, so deploy to ${advice}`
   return err({ ...refusal('policy', detail), summary })
 }
 

@@ -43,7 +43,8 @@ export function listSchema(format: SettingDeclaration['format']) {
 const RemoteUrl = z.string().check(
   z.regex(
     /^https?:\/\/[^/?#@\s]+(?:\/[^?#\s]*)?$/i,
-    'must be the address of a Maven repository, http:// or https://, without user, password and query',
+    'must be the http:// or https:// URL of a Maven repository, without a username, ' +
+      'password or query',
   ),
   z.overwrite((url) => url.replace(/\/+$/, '')),
 )
@@ -69,7 +70,7 @@ const SizeOrZero = quantity(
   'must be a size such as "50GB", or 0 for no limit',
 )
 
-const DURATION = 'must be a time with its unit, such as "12h", "90d", "4w" or "1y"'
+const DURATION = 'must be a duration with a unit, such as "12h", "90d", "4w" or "1y"'
 const DurationText = z
   .string({ error: DURATION })
   .check(z.refine((text) => parseDuration(text) !== undefined, { error: DURATION }))

@@ -56,7 +56,8 @@ const RepositoryName = z
   .check(
     z.regex(
       /^[a-z0-9][a-z0-9_-]{0,62}$/,
-      'a name has only lowercase letters, digits, - and _, at most 63, and begins with neither - nor _',
+      'a name must have at most 63 lowercase letters, digits, - and _, ' +
+        'and must not begin with - or _',
     ),
   )
 
@@ -174,7 +175,10 @@ function refuseGroup(
   const stranger = members.find((member) => all[member] === undefined)
   if (stranger !== undefined) {
     const others = Object.keys(all).filter((each) => each !== name)
-    return `the group ${name} has the member ${stranger}, which is no repository; there are ${others.join(', ')}`
+    return (
+      `the group ${name} has the member ${stranger}, which does not exist; ` +
+      `available repositories: ${others.join(', ')}`
+    )
   }
   const cache = members.find((member) => all[member]?.type === 'cache')
   if (cache !== undefined) {
@@ -197,7 +201,8 @@ function refuseCredentials(
 ): string | undefined {
   const passwords = [password, passwordFile, passwordVariable].filter((each) => each !== undefined)
   const ways = [username, bearer || undefined, header].filter((each) => each !== undefined)
-  if (ways.length > 1) return `the repository ${name} takes only one of username, bearer and header`
+  if (ways.length > 1)
+    return `the repository ${name} accepts only one of username, bearer and header`
   if (passwords.length === ways.length) return undefined
   const needed =
     ways.length === 1 && username === undefined ? 'its token in' : 'a username together with'

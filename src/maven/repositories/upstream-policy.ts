@@ -12,11 +12,11 @@ export function reasonNotToAsk(
 ): string | undefined {
   const kind = versionKindOf(layout)
   if (kind !== undefined && proxy.versions !== 'any' && proxy.versions !== kind) {
-    return `it is there for ${proxy.versions} versions only`
+    return `it serves ${proxy.versions} versions only`
   }
-  if (isBelow(proxy.deny, layout)) return 'its deny names this group'
+  if (isBelow(proxy.deny, layout)) return 'its deny list includes this group'
   const isAllowed = proxy.allow.length === 0 || isBelow(proxy.allow, layout)
-  return isAllowed ? undefined : 'its allow does not name this group'
+  return isAllowed ? undefined : 'its allow list does not include this group'
 }
 
 /** Undefined for what belongs to no version, or to all. */

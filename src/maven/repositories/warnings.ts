@@ -28,11 +28,13 @@ export function warningsOn(
 }
 
 const NO_SNAPSHOTS =
-  'snapshot-builds-max and drop-released-snapshots are for SNAPSHOT versions, which this repository does not take.'
+  'snapshot-builds-max and drop-released-snapshots are for SNAPSHOT versions, ' +
+  'which this repository does not accept.'
 
 const NO_MIN_AGE = 'min-age-exempt has no effect without min-age.'
 
-const NO_ADVISORIES = 'refuse has no effect until advisories are loaded: aether advisories update'
+const NO_ADVISORIES =
+  'The refuse setting has no effect until advisories are loaded: aether advisories update'
 
 const NO_RULES =
   'cleanup-include and cleanup-exclude have no effect without a rule such as keep-versions.'

@@ -39,7 +39,9 @@ type GateRequest = Copying &
 type Verdict = { readonly faults: readonly string[]; readonly warnings: readonly string[] }
 
 const HOW_TO_CHECK =
-  "What could not be checked does not pass --fail-on. Build with an empty cache through 'public' to fetch missing dependencies, use a token that may read private ones, or accept the gaps with --allow-unchecked."
+  '--fail-on rejects anything that could not be checked. ' +
+  "Build with an empty cache through 'public' to fetch missing dependencies, " +
+  'use a token that can read private dependencies, or accept the gaps with --allow-unchecked.'
 
 /** Without `failOn` findings are warnings, which neither fail a publication nor delay it long. */
 export async function checkAdvisories(
@@ -54,7 +56,7 @@ export async function checkAdvisories(
     parts.sleep(WARNING_WAIT_MS_MAX).then(() => undefined),
   ])
   deadline.aborted = true
-  const skipped = 'The check against advisories did not finish. With --fail-on it has to.'
+  const skipped = 'The advisory check did not finish, and --fail-on requires a complete check.'
   return ok({ faults: [], warnings: verdict?.ok ? verdict.value.warnings : [skipped] })
 }
 

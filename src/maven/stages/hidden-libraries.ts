@@ -56,6 +56,8 @@ async function warningFor(
     )
   }
   return ok(
-    `Publishing claims new names in ${ids.groupId}, which hides any versions that upstreams have. Only if this is a patched third-party library, run after publishing: ${shareCommand(ids.groupId, visible[0]?.name)}`,
+    `Publishing claims new names in ${ids.groupId}, which hides any upstream versions. ` +
+      'If this is a patched third-party library (and only then), run after publishing: ' +
+      `${shareCommand(ids.groupId, visible[0]?.name)}`,
   )
 }

@@ -26,7 +26,8 @@ function staleSignatures(files: Files): readonly string[] {
     if (signature === undefined || !file.redeployed?.isChanged) return []
     const isStale = countOf(signature) < countOf(file) && lastUploadMs(signature) <= file.timeMs
     return isStale
-      ? `${path}.asc is left over from an earlier run, and signs other bytes. Deploy it again.`
+      ? `${path}.asc is left over from an earlier run, and does not match the current file. ` +
+          'Deploy it again.'
       : []
   })
 }

@@ -18,8 +18,10 @@ export function mayManage(principal: Principal, stage: StageRecord): boolean {
 export function notNamed({ name }: Principal, { id, openedBy }: StageRecord): Refusal {
   return {
     kind: 'forbidden',
-    detail: `Stage ${id} is for '${openedBy}', who has opened it, for those whom it names, and for administrators. To let '${name}' in, open a stage with --with.`,
-    summary: `stage ${id} does not name '${name}', which needs --with`,
+    detail:
+      `Stage ${id} is restricted to its creator '${openedBy}', anyone added with --with, ` +
+      `and administrators. To give '${name}' access, open a stage with --with.`,
+    summary: `stage ${id} is not shared with '${name}', which needs --with`,
   }
 }
 
@@ -48,7 +50,9 @@ export function inStage(principal: Principal, { name, destination }: HostedRepos
 }
 
 export function noSuchStage(id: string): Result<never, Refusal> {
-  const detail = `There is no stage ${id}. A stage is forgotten a day after it was published or dropped. See: aether stage list --all`
+  const detail =
+    `There is no stage ${id}. A stage is removed one day after it is published or dropped. See: ` +
+    'aether stage list --all'
   return err({ ...refusal('not-found', detail), summary: 'there is no such stage' })
 }
 

@@ -66,7 +66,7 @@ export class StageExpiry {
         continue
       }
       const outcome = isRestored
-        ? 'it comes from a backup, which may have only a part of its files'
+        ? 'it was restored from a backup and may be incomplete'
         : `it was not published within ${OPEN_DAYS} days`
       let isByUs = false
       const dropped = await stageStore.update(stage.id, ({ state }) => {

@@ -28,13 +28,13 @@ export function stageFeature(parts: Omit<StagesParts, 'onEnded'> & { readonly jo
     name: 'stage-expiry',
     intervalMs: EXPIRY_INTERVAL_MS,
     run: (signal) => new StageExpiry(parts).run(signal),
-    failure: 'the files of stages that have ended keep their space for now',
+    failure: 'the files of finished stages could not be deleted; will retry',
   })
   const recovery = jobs.add({
     name: 'publication-recovery',
     intervalMs: RECOVERY_INTERVAL_MS,
     run: (signal) => new Completion(parts).recover(signal),
-    failure: 'a release that another node was publishing is finished later',
+    failure: 'a release that another node started publishing could not be completed; will retry',
     backOff: 'none',
   })
   return {

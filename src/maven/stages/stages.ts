@@ -65,7 +65,10 @@ const RUNS_UNSUPPORTED = {
 }
 
 const CONTENDED = err(
-  refusal('unavailable', 'A build is still deploying to this stage. Try again when it has ended.'),
+  refusal(
+    'unavailable',
+    'A build is still deploying to this stage. Try again when it has finished.',
+  ),
 )
 
 /** Each is a whole check, which an upload or another publication has outdated. */
@@ -116,7 +119,9 @@ export class Stages {
     if (!destination.ok) return destination
     const { name, versions } = destination.value
     if (versions !== 'snapshot') return ok(name)
-    return err(refusal('policy', `'${name}' takes only SNAPSHOTs, and a stage only releases.`))
+    return err(
+      refusal('policy', `'${name}' accepts only SNAPSHOTs, but a stage accepts only releases.`),
+    )
   }
 
   async #add(
@@ -129,7 +134,7 @@ export class Stages {
     const all = await stageStore.all()
     if (!all.ok) return all
     if (all.value.filter(isUnderWay).length >= UNDER_WAY_MAX) {
-      const next = 'Drop those that were forgotten: aether stage list'
+      const next = 'Drop any abandoned stages. To list them: aether stage list'
       return err({ kind: 'policy', detail: `${UNDER_WAY_MAX} stages are open already.`, next })
     }
     const restoreState = await new Completion(this.#parts).restoreState()
@@ -338,13 +343,14 @@ function faultsProblem({ id }: StageRecord, faults: CheckedStage['faults'], chec
   const isOnlySnapshots = faults.every(({ kind }) => kind === 'snapshot')
   return {
     status: 409,
-    title: 'Stage has faults',
+    title: 'Stage has errors',
     kind: 'stage-faults',
-    detail: `Nothing was published, since stage ${id} has ${showCount(faults.length, 'fault')}:`,
+    detail: `Nothing was published, since stage ${id} has ${showCount(faults.length, 'error')}:`,
     faults,
     next: isOnlySnapshots
       ? `To publish it anyway: ${stageCommand('publish', id, { ...checks, allowSnapshots: true })}`
-      : `It is still open. Mend these and publish it again, or drop it: aether stage drop ${shellWord(id)}`,
+      : 'The stage is still open. Fix these errors and publish it again, or drop it: ' +
+        `aether stage drop ${shellWord(id)}`,
   }
 }
 

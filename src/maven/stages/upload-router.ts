@@ -109,7 +109,7 @@ export class UploadRouter {
 
 function rejectUnlessOpen(stage: StageRecord): Refusal | undefined {
   if (stage.state === 'open') return undefined
-  const detail = `The ${notOpen(stage)}. Deploy to a new one: aether stage open`
+  const detail = `The ${notOpen(stage)}. Deploy to a new stage: aether stage open`
   return { ...refusal('read-only', detail), summary: notOpen(stage) }
 }
 

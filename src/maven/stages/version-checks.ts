@@ -83,7 +83,8 @@ function unresolvedVersion(module: SourceModule, pom: XmlElement): readonly stri
   const ofParent = textOf(parent, 'version')
   if (ofParent?.includes('${')) {
     return [
-      `${name} names its parent's version as ${ofParent}, which consumers cannot resolve. ${FLATTEN}`,
+      `${name} declares its parent's version as ${ofParent}, which consumers cannot resolve. ` +
+        `${FLATTEN}`,
     ]
   }
   const written = textOf(pom, 'version')
@@ -97,7 +98,8 @@ function unresolvedVersion(module: SourceModule, pom: XmlElement): readonly stri
     resolved.includes('${') && (parent !== undefined || resolved !== written)
   if (resolved === module.version || mayBeDefinedElsewhere) return []
   return [
-    `The POM of ${name} has the version ${written}, which is not ${module.version} for consumers. ${FLATTEN}`,
+    `The POM of ${name} has the version ${written}, ` +
+      `which consumers will not resolve to ${module.version}. ${FLATTEN}`,
   ]
 }
 

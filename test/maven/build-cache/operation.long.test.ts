@@ -85,7 +85,7 @@ test('without a quorum reads miss, and uploads are discarded', async () => {
   const answers = await Promise.all([first.get(entry('b')), first.send('PUT', entry('c'), 'x')])
   expect(answers.map(({ status }) => status)).toEqual([404, 202])
   const discarded = async () => (await first.send('PUT', entry('c'), 'x')).text
-  await expect.poll(discarded, SOON).toBe('Discarded. Too few nodes answer.\n')
+  await expect.poll(discarded, SOON).toBe('Discarded. Too few nodes are responding.\n')
   await cluster.node('n2').start()
   await expect.poll(() => first.status(entry('a')), SOON).toBe(200)
 })
@@ -93,7 +93,7 @@ test('without a quorum reads miss, and uploads are discarded', async () => {
 test('no cache is added while a node of 0.3.0 is a member', async () => {
   const old = join(unpackReleased030Program(temporaryDirectory()), 'bin/aether.mjs')
   const { admins } = await startCluster((id) => (id === 'n3' ? old : LAUNCHER))
-  expect((await admins[0].run(ADD)).stderr).toContain('have yet to be updated')
+  expect((await admins[0].run(ADD)).stderr).toContain('does not support this')
   expect((await admins[2].run(ADD)).exitCode).not.toBe(0)
   expect(await admins[0].ok('repo list')).not.toContain('outputs')
 })

@@ -158,8 +158,8 @@ describe('parseXml', () => {
   })
 
   it.each([
-    ['<?xml version="1.0" encoding="UTF-16"?><a/>', 'says that it is in UTF-16, and is not'],
-    ['<!DOCTYPE a [<!ENTITY x "1">]><a>&x;</a>', 'takes none from a document type'],
+    ['<?xml version="1.0" encoding="UTF-16"?><a/>', 'declares UTF-16 but uses another encoding'],
+    ['<!DOCTYPE a [<!ENTITY x "1">]><a>&x;</a>', 'ignores entities declared in a DOCTYPE'],
   ])('says what is wrong with %s', (source, reason) => {
     const result = parse(source)
     expect(!result.ok && result.error.detail).toContain(reason)

@@ -120,7 +120,7 @@ describe('the form of Nexus', () => {
     const answer = await refused.answer()
     expect([answer?.status, detailOf(answer as Answer)]).toEqual([
       400,
-      expect.stringContaining('takes release versions only'),
+      expect.stringContaining('accepts release versions only'),
     ])
     // A client that sends all before it reads can do so.
     for (let sent = 0; sent < 512; sent++) {

@@ -22,10 +22,14 @@ test.each([
   [
     'releases',
     'com.bank:app:1.0',
-    /^403 .*'shop' lacks the right to deploy this groupId in this repo/,
+    /^403 .*'shop' has no permission to deploy this groupId in this repo/,
   ],
-  ['releases', 'com.shop:app:1-SNAPSHOT', /^400 .*takes release versions only.*such as snapshots/],
-  ['snapshots', 'com.shop:app:1', /^400 .*takes SNAPSHOT versions only.*such as releases/],
+  [
+    'releases',
+    'com.shop:app:1-SNAPSHOT',
+    /^400 .*accepts release versions only.*such as snapshots/,
+  ],
+  ['snapshots', 'com.shop:app:1', /^400 .*accepts SNAPSHOT versions only.*such as releases/],
 ])('an upload to %s of %s says what to change', async (repository, coordinates, line) => {
   expect(await upload(shop, `${repository}/${pomPath(coordinates)}`)).toMatch(line)
 })

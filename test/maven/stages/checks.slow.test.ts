@@ -33,8 +33,11 @@ test.each([
   ['main file a-1.jar is missing', [pom(), file('-sources.jar'), METADATA]],
   ['main file a-1.war is missing', [pom({ packaging: 'war' }), file('-osx.jar')]],
   ['POM a-1.pom is missing', [JAR]],
-  ["names its parent's version as", [JAR, pom({ parent: `com.acme:parent:${REVISION}` })]],
-  ['not 1 for consumers', [JAR, pom({ properties: { revision: '0-SNAPSHOT' } }, REVISION)]],
+  ["declares its parent's version as", [JAR, pom({ parent: `com.acme:parent:${REVISION}` })]],
+  [
+    'consumers will not resolve to 1',
+    [JAR, pom({ properties: { revision: '0-SNAPSHOT' } }, REVISION)],
+  ],
   ['no POM defines that property', [JAR, pom({ dependencies: [`com.acme:b:${REVISION}`] })]],
   ['a-1.jar.asc is left over', [...SIGNED, file('.jar', 'second')]],
 ])('"%s" is a fault', async (text, uploads) => {

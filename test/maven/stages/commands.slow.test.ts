@@ -111,7 +111,9 @@ test('only the opener, those whom it names and administrators fill, publish and 
   expect(await get('tester', 'com.acme.rights:a:1')).toBe(403)
   expect(await get(undefined, 'com.acme.rights.open:b:1')).toBe(401)
   for (const command of ['show', 'publish', 'drop'])
-    expect((await stage('stranger', command, id)).stderr).toContain(`Stage ${id} is for 'ci'`)
+    expect((await stage('stranger', command, id)).stderr).toContain(
+      `Stage ${id} is restricted to its creator 'ci'`,
+    )
   expect((await stage('stranger', 'list')).stdout).not.toContain(id)
   expect((await stage('ci', 'publish', id)).stderr).toContain(
     'right to deploy org.other in releases',
@@ -136,7 +138,7 @@ test('publishing names all faults at once, and the stage can be mended', async (
   const { exitCode, stderr } = await stage('ci', 'publish', id)
   expect(exitCode).toBe(1)
   for (const fault of [
-    `Nothing was published, since stage ${id} has 7 faults`,
+    `Nothing was published, since stage ${id} has 7 errors`,
     'CVE-1',
     `com.acme.f:cut:1 is not complete in 'stage ${id}'`,
     "'releases' has com.acme.f:taken:1 already",

@@ -124,7 +124,8 @@ export class ArchiveFacts {
 
   #addPom(entry: string, bytes: Uint8Array): void {
     this.#pomsBytes += entry.length + bytes.length
-    if (this.#pomsBytes > POMS_BYTES_MAX) throw new Unreadable('is one POM too many')
+    if (this.#pomsBytes > POMS_BYTES_MAX)
+      throw new Unreadable('exceeds the total size limit for POMs')
     const pom = decodeXml(bytes)
     if (pom) this.#poms.set(POM.exec(entry)?.[1] ?? '', pom)
   }
@@ -143,7 +144,7 @@ export function listedIn(sbom: Uint8Array): { listed: Gav[]; fault?: string } {
   const listed = all
     .map(({ groupId, artifactId, version }) => ({ groupId, artifactId, version }))
     .filter(isIndexable)
-  if (!parsed.ok || !isWhole) return { listed, fault: 'is damaged, or no SBOM' }
+  if (!parsed.ok || !isWhole) return { listed, fault: 'is damaged or is not an SBOM' }
   unusable += all.length - listed.length
   if (unusable === 0) return { listed }
   return { listed, fault: `lists ${showCount(unusable, 'component')} without usable coordinates` }
@@ -165,6 +166,6 @@ function gavIn(properties: Uint8Array): Gav {
     (key) => new RegExp(`^[ \\t]*${key}[ \\t]*[=:](.*)$`, 'm').exec(text)?.[1]?.trim(),
   )
   const gav = { groupId, artifactId, version }
-  if (!isIndexable(gav)) throw new Unreadable('names no version of a library')
+  if (!isIndexable(gav)) throw new Unreadable('does not specify a library version')
   return gav
 }

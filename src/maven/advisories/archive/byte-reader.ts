@@ -14,7 +14,7 @@ export type Inflate = (packed: Pieces, format: 'deflate' | 'gzip') => Pieces
 export class Unreadable extends Error {}
 
 export const DAMAGED = 'is damaged'
-export const CUT_OFF = 'is cut off or damaged'
+export const CUT_OFF = 'is truncated or damaged'
 
 export class ByteReader {
   readonly #pieces: AsyncIterator<Uint8Array>

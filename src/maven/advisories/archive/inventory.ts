@@ -170,13 +170,16 @@ class Scan {
       position <= head.length && !head.subarray(JMOD_PREFIX_BYTES, position).includes(0)
     if (hasZip && isText) return this.#readZip(reader, path)
     if (hasZip) {
-      this.#gap(path, 'is read only in part: it has a zip file among data of an unknown format')
+      this.#gap(
+        path,
+        'was only partly read: it has a zip file embedded in data of an unknown format',
+      )
       return this.#orGap(path, () => this.#readZip(reader, path))
     }
     if (!isText && formatOf(head).kind === 'script') {
       this.#gap(path, 'is not opened: it is a script with binary data')
     } else if (promisesArchive(name)) {
-      this.#gap(path, 'is no zip or tar file')
+      this.#gap(path, 'is not a zip or tar file')
     } else if (parent !== undefined) {
       this.#note(parent, (facts) => facts.addEntry(name, head))
     }
@@ -260,8 +263,8 @@ class Scan {
 
   async #spend(bytes: number): Promise<void> {
     this.#unpackedBytes += bytes
-    if (this.#unpackedBytes > this.#bytesMax) throw new LimitReached('unpacks to too many bytes')
-    if (this.#nameCount > NAMES_MAX) throw new LimitReached('names too many libraries and packages')
+    if (this.#unpackedBytes > this.#bytesMax) throw new LimitReached('is too large when unpacked')
+    if (this.#nameCount > NAMES_MAX) throw new LimitReached('lists too many libraries and packages')
     if (this.#unpackedBytes - this.#pausedAtBytes < BYTES_PER_TURN) return
     this.#pausedAtBytes = this.#unpackedBytes
     await this.#parts.pause(this.#unpackedBytes)

@@ -178,7 +178,8 @@ class EntryData {
 
   async *unpacked(inflate: Inflate): Pieces {
     const { method } = this.entry
-    if (method === 'other') throw new Unreadable('is encrypted, or compressed as no jar is')
+    if (method === 'other')
+      throw new Unreadable('is encrypted or uses an unsupported compression method')
     let sum = 0
     for await (const piece of method === 'stored'
       ? this.stored()

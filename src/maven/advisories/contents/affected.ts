@@ -33,7 +33,7 @@ export async function parseWanted(
 ): Promise<Result<Wanted[], Refusal>> {
   const target = parseBlockTarget(text)
   if (!target.ok) {
-    const start = "is no library, and no advisory's id such as CVE-2021-44228"
+    const start = 'is neither a library nor an advisory ID such as CVE-2021-44228'
     return err(refusal('invalid', target.error.detail.replace('cannot be blocked', start)))
   }
   if (target.value.kind === 'versions') {
@@ -43,7 +43,9 @@ export async function parseWanted(
   const found = await withChecksum(space, scope, target.value.hex)
   if (!found.ok) return found
   if (found.value.length === 0) {
-    return err(refusal('not-found', 'No stored file has this checksum. Name the library instead.'))
+    return err(
+      refusal('not-found', 'No stored file has this checksum. Specify the library instead.'),
+    )
   }
   const byArtifact = Map.groupBy(found.value, ({ artifactDirectory }) => artifactDirectory)
   return ok(

@@ -181,8 +181,8 @@ class Analyser {
     const names = firstOf(dependencies.map(({ file }) => formatGav(file)))
     const text =
       dependencies.length === 1
-        ? `the jar of ${names} is not here, so what is packed into it is not known`
-        : `the jars of ${names} are not here, so what is packed into them is not known`
+        ? `the jar of ${names} is not here, so its bundled libraries are unknown`
+        : `the jars of ${names} are not here, so their bundled libraries are unknown`
     this.#draft.addGap({ text, places: joinPlaces(...dependencies.map(({ places }) => places)) })
   }
 

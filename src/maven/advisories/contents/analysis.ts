@@ -80,7 +80,9 @@ export function visibleTo(principal: Principal, analysis: Analysis): Contents {
   const hidden = all - components.length - unidentified.length - gaps.length
   if (hidden > 0) {
     const entries = showCount(hidden, 'entry', 'entries')
-    gaps.push({ text: `${entries} would tell of POMs that you may not read` })
+    gaps.push({
+      text: `${entries} hidden because you do not have permission to read the POMs involved`,
+    })
   }
   const rank = (it: Component) => `${it.evidence === 'itself' ? 0 : 1}${formatGav(it)}`
   components.sort((a, b) => (rank(a) < rank(b) ? -1 : 1))

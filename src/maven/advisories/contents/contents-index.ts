@@ -121,7 +121,7 @@ export class ContentsIndex {
       name: 'contents-index',
       intervalMs: CHECK_INTERVAL_MS,
       run: () => orRefusal(this.#addOutdated()),
-      failure: 'the index of contents cannot be compared with the artifacts',
+      failure: 'the contents index cannot be compared with the stored artifacts',
     })
   }
 

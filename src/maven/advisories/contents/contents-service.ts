@@ -252,7 +252,7 @@ export class ContentsService {
   ) {
     const done = await this.#turns.take(() => work(libraries))
     if (done !== undefined) return done
-    throw new ReadFailure(refusal('unavailable', 'Many jars are being analysed. Try again.'))
+    throw new ReadFailure(refusal('unavailable', 'Too many jars are being analysed. Try again.'))
   }
 
   /** As on an artifact's page, where it runs is shown to those who may deploy it. */

@@ -122,7 +122,9 @@ function fitting(list: Analysis): Analysis[] {
   const { components, unidentified, gaps, awaited, inputs = [] } = list
   const libraries = [...Map.groupBy(components, formatGav).values()]
   if ([libraries, unidentified, gaps, awaited, inputs].every(({ length }) => length <= 1)) {
-    return [{ ...EMPTY, gaps: [{ text: 'the chain to one of its libraries is too long' }] }]
+    return [
+      { ...EMPTY, gaps: [{ text: 'the dependency path to one of its libraries is too long' }] },
+    ]
   }
   return [0, 1].flatMap((side) =>
     fitting({

@@ -72,7 +72,7 @@ function differenceOf(request: ModuleRequest, chosen: readonly Gav[]): string | 
     return `Gradle enforces the platform ${name}, and may have chosen other versions`
   const [ours] = chosen
   if (ours === undefined)
-    return kind === 'dependency' ? `Gradle also takes ${name}, which no POM names` : undefined
+    return kind === 'dependency' ? `Gradle also uses ${name}, which no POM declares` : undefined
   if (version === '' || chosen.some((it) => it.version === version)) return undefined
   const mayDiffer = isStrict || (isIndexable(request) && compareVersions(version, ours.version) > 0)
   return mayDiffer

@@ -71,7 +71,7 @@ export class Inventories {
     const read = async () => this.#known.get(key) ?? this.#scans.take(() => this.#scan(archive))
     const inventory = await this.#reading.of(key, read)
     if (inventory !== undefined) return inventory
-    throw new ReadFailure(refusal('unavailable', 'Many jars are being read. Try again.'))
+    throw new ReadFailure(refusal('unavailable', 'Too many jars are being read. Try again.'))
   }
 
   async #scan({ name, digest, sizeBytes, source }: StoredArchive): Promise<Inventory> {

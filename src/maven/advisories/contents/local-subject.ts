@@ -46,7 +46,7 @@ export async function localSubjectOf(
   const own = copy ? parseGav(formatGav(copy)) : stated
   const hasOwnPom = pom !== undefined && parseGav(pom.artifact).artifactId === own?.artifactId
   if (described.pom === undefined && !hasOwnPom && archives.length === 1) {
-    gaps.push({ text: `${name} has no POM in it that says what it needs` })
+    gaps.push({ text: `${name} contains no POM that declares its dependencies` })
   }
   if (format < CONTENTS_FORMAT) {
     gaps.push({ text: `${name} was read by an older aether command, which skips some entries` })

@@ -39,7 +39,7 @@ export class PomFetcher {
     this.#job = parts.jobs.start({
       name: 'missing-poms',
       run: (signal) => this.#run(signal),
-      failure: 'the POMs of dependencies cannot be fetched, so contents stay incomplete',
+      failure: 'dependency POMs cannot be fetched, so the contents index remains incomplete',
     })
   }
 

@@ -55,7 +55,7 @@ export async function subjectOf(
     })
   }
   if (others.length > FILES_MAX)
-    gaps.push({ text: `only ${FILES_MAX} of its files without Maven names were read` })
+    gaps.push({ text: `only ${FILES_MAX} of its files with non-Maven names were read` })
   const hasInnerPom = [...scanned.values()].some(({ pom }) =>
     pom?.artifact.includes(`:${own?.artifactId}:`),
   )
@@ -94,7 +94,7 @@ export async function descriptionsOf(
   return { pom, gradle, sboms, gaps }
 }
 
-const ONE_TOO_MANY = { listed: [], fault: 'is one SBOM too many' }
+const ONE_TOO_MANY = { listed: [], fault: 'exceeds the limit on the number of SBOMs' }
 
 async function readSbom(store: ArtifactStore, { sizeBytes, source }: StoredArchive) {
   if (sizeBytes > METADATA_BYTES_MAX) return { listed: [], fault: 'is too large' }

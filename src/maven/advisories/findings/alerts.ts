@@ -44,7 +44,7 @@ const SERVER = createPrincipal({
   permissions: [{ action: 'administer' }],
 })
 
-const NOT_MINE = refusal('precondition', 'Another node announces the new advisories.')
+const NOT_MINE = refusal('precondition', 'Another node is announcing the new advisories.')
 
 /** An alert is sent at least once. The first set announces nothing, since all of it is new. */
 export class Alerts {
@@ -62,11 +62,12 @@ export class Alerts {
       name: 'advisories-alerts',
       intervalMs: INTERVAL_MS,
       run: (signal) => orRefusal(this.#run(signal)),
-      failure: 'the advisories could not be held against what runs and what was released',
+      failure: 'running applications and releases could not be checked against the advisories',
     })
     this.#countAlert = metrics.counter(
       'aether_advisory_alerts_total',
-      'New advisories that hit something running or released within 30 days. One node counts each.',
+      'New advisories that affect a running application or a release from the last 30 days. ' +
+        'Each advisory is counted by one node.',
       ['severity'],
     )
     metrics.gauge?.(

@@ -67,5 +67,5 @@ export function describeFindings(artifact: string, open: readonly Finding[]): st
   const fix = worst.fixedIn === undefined ? 'without a fix' : `fixed in ${worst.fixedIn}`
   const first = `${commonName(worst.advisory)} ${worst.isProbable ? 'probably in' : 'in'} ${worst.component}, ${fix}`
   const total = showCount(open.length, 'finding')
-  return `${artifact} has ${total} (${counts.join(', ')}), the worst ${first}.`
+  return `${artifact} has ${total} (${counts.join(', ')}); the worst is ${first}.`
 }

@@ -40,7 +40,7 @@ const INVENTORY_BYTES_MAX = 16 * 1_024 * 1_024
 const LISTINGS_AT_ONCE = 1
 const LISTINGS_WAITING_MAX = 16
 
-const BUSY = refusal('unavailable', 'Many are listing the findings. Try again.')
+const BUSY = refusal('unavailable', 'Too many requests are listing findings. Try again.')
 
 const NOT_CHECKED = { findings: [], components: 0, doubts: [] }
 
@@ -126,7 +126,10 @@ const RUNNING = ['running'] as const
 const HOSTED = ['hosted'] as const
 const BOTH = ['running', 'hosted'] as const
 
-const RUNS_IN_NO_REPOSITORY = refusal('invalid', 'Ask for what runs or for a repository, not both.')
+const RUNS_IN_NO_REPOSITORY = refusal(
+  'invalid',
+  'Request findings for either running applications or a repository, not both.',
+)
 
 function checked(matcher: Matcher, contents: Result<Contents, Refusal>) {
   return contents.ok ? ok(check(matcher, contents.value)) : contents
@@ -139,14 +142,17 @@ async function inventoryIn({ body }: AdminCall): Answer<api.SentInventory> {
     for await (const piece of body?.() ?? []) {
       sizeBytes += piece.length
       if (sizeBytes > INVENTORY_BYTES_MAX) {
-        return err(refusal('too-large', 'The jar has too many others in it to be checked.'))
+        return err(refusal('too-large', 'The jar contains too many nested jars to be checked.'))
       }
       pieces.push(new Uint8Array(piece))
     }
     return ok(api.SentInventory.parse(JSON.parse(text(concat(pieces)))))
   } catch {
     return err(
-      refusal('invalid', 'The body is the inventory of a jar: aether advisories check <jar>'),
+      refusal(
+        'invalid',
+        'The request body must be a jar inventory, as sent by: aether advisories check <jar>',
+      ),
     )
   }
 }

@@ -22,7 +22,7 @@ export const WARNING_WAIT_MS_MAX = 15_000
 /** The modules of one build mostly have the same findings. */
 const WARNINGS_MAX = 10
 
-const TOO_SLOW = refusal('unavailable', 'It takes too long.')
+const TOO_SLOW = refusal('unavailable', 'It timed out.')
 
 type Subject = {
   readonly artifact: string
@@ -68,7 +68,7 @@ export class FindingWarnings {
     })
     const warnings = await Promise.race([this.#check(subjects, reader, deadline), timedOut])
     if (warnings.ok) return warnings.value
-    return [`The check against advisories was left out. ${warnings.error.detail}`]
+    return [`The advisory check was skipped. ${warnings.error.detail}`]
   }
 
   async #check(

@@ -59,7 +59,9 @@ export function advisoryMethods(
       const found = repositories.find(repository)
       if (!found.ok) return found
       if (found.value.type !== 'proxy') {
-        const detail = `'${repository}' is no proxy repository. Only those refuse by advisory.`
+        const detail =
+          `'${repository}' is not a proxy repository. ` +
+          'Only proxies can block downloads by advisory.'
         return err(refusal('invalid', detail))
       }
       const matcher = await advisories.current()
@@ -87,7 +89,8 @@ function updateMethods(options: () => Options, updates: () => AdvisoryUpdates): 
     ),
 
     defineAdminMethod(api.uploadAdvisories, async ({ name, force }, call) => {
-      if (call.body === undefined) return err(refusal('invalid', 'The body is a zip file.'))
+      if (call.body === undefined)
+        return err(refusal('invalid', 'The request body must be a zip file.'))
       const given = { bytes: call.body(), source: name, force }
       return finish(await updates().update.replace(given, call), name, call)
     }),
@@ -109,6 +112,6 @@ function updateMethods(options: () => Options, updates: () => AdvisoryUpdates): 
 
 function failedUpdate({ kind, detail }: Refusal, source: string, hasSet: boolean): AdminRefusal {
   if (kind === 'outcome-unknown') return { kind, detail }
-  const next = hasSet ? 'The previous advisories stay in force.' : 'No advisories are loaded.'
-  return { kind, detail: `${source} was not taken. ${detail}`, next }
+  const next = hasSet ? 'The previous advisories remain in use.' : 'No advisories are loaded.'
+  return { kind, detail: `${source} was not loaded. ${detail}`, next }
 }

@@ -28,8 +28,9 @@ const FIX_STEPS_MAX = 100
 const LOADING: Refusal = {
   kind: 'unavailable',
   detail:
-    'This repository refuses by advisory, and this node has not loaded the advisories yet. ' +
-    'Try again. If it lasts: aether advisories status',
+    'This repository blocks downloads by advisory, ' +
+    'and this node has not loaded the advisories yet. Try again. If the problem persists: ' +
+    'aether advisories status',
 }
 
 export class AdvisoryPolicy {
@@ -131,7 +132,7 @@ function refusalOf(
   return {
     kind: 'blocked',
     detail:
-      `'${repository}' refuses ${name} for ${shown.join(', ')}; ${fix}. ` +
+      `'${repository}' refuses ${name} because of ${shown.join(', ')}; ${fix}. ` +
       `An administrator can make an exception: ${exception} --reason <why> --until 30d`,
     summary: `${names[0]}${others}, ${fix}`,
   }

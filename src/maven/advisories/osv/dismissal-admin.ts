@@ -56,7 +56,7 @@ export function dismissalMethods(options: () => DismissalOptions): AdminMethod[]
       const nowMs = options().store.wallMs()
       const inForce = visible.value.filter(({ untilMs }) => nowMs < untilMs)
       // OpenVEX asks for at least one statement.
-      if (inForce.length === 0) return err(refusal('not-found', 'No dismissal is in force.'))
+      if (inForce.length === 0) return err(refusal('not-found', 'There are no active dismissals.'))
       return ok(renderVex(inForce, matcher.value.set, { author: author ?? principal.name, nowMs }))
     }),
   ]
@@ -94,8 +94,8 @@ async function dismiss(
   const { all } = matcher.value.dismissals
   if (all.length >= DISMISSALS_MAX && !all.some((other) => dismissalKey(other) === key)) {
     const detail =
-      `There are ${DISMISSALS_MAX} dismissals already. ` +
-      `Take back some that have ended: aether advisories dismissals`
+      `The limit of ${DISMISSALS_MAX} dismissals has been reached. Remove expired dismissals. ` +
+      'To list them: aether advisories dismissals'
     return err(refusal('policy', detail))
   }
   const { groupId, artifactId } = artifact.value
@@ -130,8 +130,8 @@ async function undismiss(
   )
   if (taken.length === 0) {
     const detail =
-      `${advisory} is not dismissed for exactly ${artifact}. ` +
-      `See what is: aether advisories dismissals`
+      `${advisory} is not dismissed for exactly ${artifact}. List the dismissals: ` +
+      'aether advisories dismissals'
     return err(refusal('not-found', detail))
   }
   const written = await advisories.write(
@@ -148,7 +148,7 @@ function subjectOf({ advisory, artifact }: Dismissal): string {
 
 const NO_RANGES = refusal(
   'invalid',
-  'A dismissal is for one version, group:artifact:1.0, or for all of them, group:artifact.',
+  'A dismissal applies to one version (group:artifact:1.0) or to all versions (group:artifact).',
 )
 
 /** A day is included. */
@@ -159,8 +159,8 @@ export function endOf(until: string, nowMs: number): Result<number, Refusal> {
   if (endMs > nowMs && endMs - nowMs <= TERM_MS_MAX) return ok(endMs)
   const example = new Date(nowMs + 90 * DAY_MS).toISOString().slice(0, 10)
   const detail =
-    `"${until}" is no end within the next five years. ` +
-    `Write a time such as 90d, or a last day such as ${example}.`
+    `"${until}" is not a valid expiry within the next five years. Use a duration such as 90d, ` +
+    `or an end date such as ${example}.`
   return err(refusal('invalid', detail))
 }
 
@@ -179,7 +179,7 @@ async function warningsOn(
     const has = await tree.has(member.name, artifactDirectory)
     if (!has.ok || has.value) return has.ok ? ok([]) : has
   }
-  return ok([`The advisory does not name ${name}, and no repository has that artifact.`])
+  return ok([`The advisory does not list ${name}, and no repository has that artifact.`])
 }
 
 /** A dismissal names an artifact and gives a reason, as a block does. */

@@ -26,7 +26,7 @@ export function exemptionMethods(options: () => DismissalOptions): AdminMethod[]
         return err(
           refusal(
             'not-found',
-            `${component} is not exempt. See what is: aether advisories exemptions`,
+            `${component} is not exempt. List the exemptions: aether advisories exemptions`,
           ),
         )
       }
@@ -62,7 +62,7 @@ async function exempt(
   const components = [...new Set(input.components)]
   const odd = components.find((name) => !isOneVersion(name))
   if (odd !== undefined) {
-    return err(refusal('invalid', `"${odd}" is not one version. Write group:artifact:version.`))
+    return err(refusal('invalid', `"${odd}" is not a single version. Use group:artifact:version.`))
   }
   const timeMs = store.wallMs()
   const untilMs = endOf(input.until, timeMs)
@@ -71,7 +71,9 @@ async function exempt(
   if (!matcher.ok) return matcher
   const others = advisories.records.exemptions.filter((it) => !components.includes(it.component))
   if (others.length + components.length > EXEMPTIONS_MAX) {
-    const detail = `There may be ${EXEMPTIONS_MAX} exemptions. Take some back: aether advisories exemptions`
+    const detail =
+      `At most ${EXEMPTIONS_MAX} exemptions are allowed. Remove some first. To list them: ` +
+      'aether advisories exemptions'
     return err(refusal('policy', detail))
   }
   const reason = input.reason.replace(/[\s\p{Cc}]+/gu, ' ')
@@ -100,6 +102,6 @@ function warningsOn(matcher: Matcher, component: string): string[] {
   const [worst] = matcher.findings([parseGav(component)])
   if (worst === undefined) return [`No advisory affects ${component}.`]
   return worst.advisory.severity === 'malicious'
-    ? [`${component} is malicious, and stays refused.`]
+    ? [`${component} is malicious and remains blocked.`]
     : []
 }

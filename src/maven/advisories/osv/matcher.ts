@@ -47,9 +47,9 @@ export class Matcher {
     if (named.length > 0) return err(refusal('not-found', `${name} was withdrawn by its authors.`))
     const day = new Date(this.status.newestMs).toISOString().slice(0, 10)
     const detail =
-      `None of the ${this.status.records} advisories is called ${name}. ` +
-      `The newest is of ${day}; get later ones: aether advisories update. ` +
-      'OSV lacks the CVEs that nobody has reviewed yet: for those, ask by the library.'
+      `None of the ${this.status.records} advisories has the ID ${name}. ` +
+      `The newest is dated ${day}; to get newer advisories: aether advisories update. ` +
+      'OSV does not include unreviewed CVEs, so search for those by library.'
     return err(refusal('not-found', detail))
   }
 

@@ -94,7 +94,7 @@ const DAMAGED = 'A file in it is damaged or encrypted'
 const TOO_MANY = `It has more than ${RECORDS_MAX} records, or more than 2 GB of them`
 
 const FAULTS: Readonly<Record<ZipFault, string>> = {
-  'no-zip': 'It is cut off, or no zip file',
+  'no-zip': 'It is truncated or is not a zip file',
   'too-many': TOO_MANY,
   damaged: 'Its list of files is damaged',
 }

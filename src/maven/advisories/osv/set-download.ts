@@ -100,11 +100,13 @@ export class SetDownload {
     const { origin, pathname, search } = new URL(url)
     run.progress?.({ message: 'downloading advisories' })
     const answer = await remotes.get({ url: origin }, pathname.slice(1) + search, headers)
-    if (!answer.ok) return err(refusal('unavailable', `It gave no answer: ${answer.error.reason}.`))
+    if (!answer.ok)
+      return err(refusal('unavailable', `The server did not respond: ${answer.error.reason}.`))
     const { status, body, discard } = answer.value
     try {
       if (status === 304 && known !== undefined) return await update.confirm(known.archive.digest)
-      if (status !== 200) return err(refusal('invalid', `It answered with status ${status}.`))
+      if (status !== 200)
+        return err(refusal('invalid', `The server responded with status ${status}.`))
       const { etag } = answer.value.headers
       const bytes = this.#untilDeadline(body, run)
       const from = etag === undefined ? undefined : { url, etag }
@@ -119,7 +121,7 @@ export class SetDownload {
     const deadlineMs = nowMs() + DOWNLOAD_MS_MAX
     for await (const piece of body) {
       if (signal?.aborted) throw new Error('the update was interrupted')
-      if (nowMs() > deadlineMs) throw new Error('the download takes more than 30 minutes')
+      if (nowMs() > deadlineMs) throw new Error('the download took more than 30 minutes')
       yield piece
     }
   }
@@ -145,9 +147,10 @@ export class SetDownload {
   }
 }
 
-const BUSY = refusal('unavailable', 'Others are changing where advisories come from. Try again.')
+const BUSY = refusal('unavailable', 'Another request is changing the advisory source. Try again.')
 
 const WITH_CREDENTIALS = refusal(
   'invalid',
-  'Its URL has a user or a password. Download the file yourself, and name that.',
+  'The URL contains a username or password. Download the file yourself, ' +
+    'and pass its path instead.',
 )

@@ -119,7 +119,7 @@ export class SetUpdate {
       if (before !== undefined && !given.force && records < before.records * SHRINK_SHARE_MAX) {
         const detail =
           `It has only ${showCount(records, 'advisory', 'advisories')}, ` +
-          `and the current set has ${before.records}. To take it anyway, add --force.`
+          `and the current set has ${before.records}. To load it anyway, add --force.`
         return err(refusal('policy', detail))
       }
       const isSame = before?.archive.digest === archive.value.digest
@@ -161,12 +161,12 @@ export class SetUpdate {
     }
     switch (put.error.kind) {
       case 'too-large':
-        return err(refusal('too-large', `It has more than ${showBytes(EXPORT_BYTES_MAX)}.`))
+        return err(refusal('too-large', `It is larger than ${showBytes(EXPORT_BYTES_MAX)}.`))
       case 'interrupted':
-        return err(refusal('invalid', `It is cut off: ${put.error.reason}.`))
+        return err(refusal('invalid', `It is truncated: ${put.error.reason}.`))
       case 'digest-mismatch':
       case 'size-mismatch':
-        return err(refusal('invalid', 'It has arrived damaged.'))
+        return err(refusal('invalid', 'It was damaged in transit.'))
       case 'outcome-unknown':
         return err(storeRefusal({ kind: 'unavailable', reason: put.error.reason }))
       default:
@@ -177,7 +177,7 @@ export class SetUpdate {
 
 type Change = { readonly before: SetRecord | undefined; readonly after: SetRecord }
 
-const BUSY = refusal('unavailable', 'Another update of the advisories is under way. Try again.')
+const BUSY = refusal('unavailable', 'Another advisory update is in progress. Try again.')
 
 function withoutRecords({ unreadable }: BuiltIndex): Refusal {
   const others = unreadable === 0 ? '' : `, and ${showCount(unreadable, 'file')} of another format`

@@ -53,7 +53,9 @@ export class BlockStore {
     const target = parseBlockTarget(given.target)
     if (!target.ok) return target
     if (this.#parts.blocks.all.length >= BLOCKS_MAX) {
-      const detail = `There are ${BLOCKS_MAX} blocks already. Join some into ranges, or lift some.`
+      const detail =
+        `The limit of ${BLOCKS_MAX} blocks has been reached. Merge some into ranges, ` +
+        'or remove some.'
       return err(refusal('policy', detail))
     }
     const block = { ...given, target: target.value.text }
@@ -70,7 +72,7 @@ export class BlockStore {
     if (!all.ok) return all
     const block = all.value.find((each) => each.target === target.value.text)
     if (block === undefined) {
-      const detail = `There is no block on exactly ${text}. See those that exist: aether block list`
+      const detail = `There is no block on exactly ${text}. List the blocks: aether block list`
       return err(refusal('not-found', detail))
     }
     const written = await this.#write({ kind: 'delete', key: keyOf(block.target) })

@@ -44,7 +44,8 @@ export function parseBlockTarget(given: string): Result<BlockTarget, Refusal> {
   const artifact = parseArtifactSelector(`${groupId}:${artifactId}`)
   if (!artifact.ok) return artifact
   const includes = version === undefined ? () => true : parseVersions(version)
-  if (includes === undefined) return invalid(`"${version}" is no version and no range. ${FORMS}`)
+  if (includes === undefined)
+    return invalid(`"${version}" is not a version or version range. ${FORMS}`)
   const text = given.replaceAll(' ', '')
   return ok({
     kind: 'versions',

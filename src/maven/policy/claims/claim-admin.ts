@@ -66,7 +66,7 @@ async function unshare(parts: ClaimParts, sharing: Sharing) {
   if (!found.ok) return found
   const { target, own } = found.value
   if (!own?.sharedWith.some(({ name }) => name === upstream)) {
-    return notFound(target.name, `is not itself shared with '${upstream}'`)
+    return notFound(target.name, `is not directly shared with '${upstream}'`)
   }
   const written = await parts.claimStore
     .entry(target)
@@ -94,17 +94,19 @@ function findSupplier(
 ): Result<ProxyRepository, Refusal> {
   const proxy = repositories.proxies().find((each) => each.name === upstream)
   if (proxy === undefined) {
-    return err(refusal('not-found', `'${upstream}' is no proxy repository. See aether repo list.`))
+    return err(
+      refusal('not-found', `'${upstream}' is not a proxy repository. See aether repo list.`),
+    )
   }
   const group = coveringGroup(privateGroups, artifactDirectory)
   if (group !== undefined) {
-    const detail = `No upstream supplies ${name} while ${group} is in the setting private_groups.`
+    const detail = `${name} cannot be fetched from any upstream while ${group} is listed in private_groups.`
     return err(refusal('policy', detail))
   }
   const isAllowed = proxy.allow.length === 0 || coveringGroup(proxy.allow, artifactDirectory)
   if (isAllowed && !coveringGroup(proxy.deny, artifactDirectory)) return ok(proxy)
   const next = `aether repo set ${shellWord(upstream)} ${isAllowed ? '--deny' : '--allow'} <groups>`
-  return err(refusal('policy', `The settings of '${upstream}' rule out ${name}. First: ${next}`))
+  return err(refusal('policy', `The settings of '${upstream}' exclude ${name}. First run: ${next}`))
 }
 
 function notFound(name: string, clause: string): Result<never, Refusal> {

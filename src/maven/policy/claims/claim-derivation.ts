@@ -42,7 +42,8 @@ export class ClaimDerivation {
       name: 'claim-derivation',
       intervalMs: INTERVAL_MS,
       run: (signal) => this.run(signal),
-      failure: 'the claims of older deploys hold, but are listed later',
+      failure:
+        'claims for earlier deploys could not be listed yet, but are still enforced; will retry',
     })
   }
 

@@ -20,7 +20,7 @@ export class FirstDownloads {
     this.#job = jobs.start({
       name: 'first-downloads',
       run: (signal) => this.flush(signal),
-      failure: 'a release that was downloaded becomes complete later',
+      failure: 'a downloaded release could not be marked as complete; will retry',
     })
   }
 

@@ -7,7 +7,7 @@ type Parts = { readonly counter: DownloadCounter; readonly jobs: Jobs }
 /** The counts of this long are lost in a crash, and are not yet seen on other nodes. */
 const FLUSH_INTERVAL_MS = 10_000
 
-const NOT_WRITTEN = err({ reason: 'the disk is full, or too few nodes answer' })
+const NOT_WRITTEN = err({ reason: 'the disk is full, or too few nodes are responding' })
 
 /** Writes the download counts now and then, and at the end. */
 export function usageFeature({ counter, jobs }: Parts) {
@@ -15,7 +15,7 @@ export function usageFeature({ counter, jobs }: Parts) {
     name: 'download-counts',
     intervalMs: FLUSH_INTERVAL_MS,
     run: async () => ((await counter.flush()) ? undefined : NOT_WRITTEN),
-    failure: 'the counts of downloads are written later',
+    failure: 'download counts could not be saved; will retry',
     backOff: { firstMs: FLUSH_INTERVAL_MS, maxMs: 3 * FLUSH_INTERVAL_MS },
   })
   return { open: () => job.start(), close: () => counter.flush() }

@@ -70,9 +70,9 @@ test('names what it cannot read, and reads the rest', async () => {
   const { archives, gaps } = await inventoryOf(jar)
   expect(gaps).toEqual([
     `app.jar → deep.jar${' → a.jar'.repeat(8)} is nested more than 8 levels deep`,
-    'app.jar → text.jar is no zip or tar file',
-    'app.jar → empty.jar is no zip or tar file',
-    'app.jar → META-INF/maven/a/b/pom.properties names no version of a library',
+    'app.jar → text.jar is not a zip or tar file',
+    'app.jar → empty.jar is not a zip or tar file',
+    'app.jar → META-INF/maven/a/b/pom.properties does not specify a library version',
   ])
   expect(archives.flatMap(({ declared }) => declared)).toEqual(['a:good:1'])
 })
@@ -151,7 +151,7 @@ test('a file that breaks off aborts its scan, and a nested one only leaves a gap
     const nested = await inventoryOf(packZip({ cut, jar }))
     expect(nested).toMatchObject({
       isAborted: undefined,
-      gaps: ['app.jar → cut is cut off or damaged'],
+      gaps: ['app.jar → cut is truncated or damaged'],
     })
     expect(nested.archives.at(-1).path).toEqual(['jar'])
   }
@@ -161,7 +161,7 @@ test('a zip file does not stand for what lies before or behind it', async () => 
   const [plain, hidden] = [packZip({ a: '' }), gzipSync(await libraryOf('a:c:1'))]
   const read = (...parts) => inventoryOf(Buffer.concat(parts.map((part) => Buffer.from(part))))
   expect((await read(plain, hidden)).archives[1].declared).toEqual(['a:c:1'])
-  expect((await read('#!/bin/sh\n', hidden, plain)).gaps[0]).toContain('is read only in part')
+  expect((await read('#!/bin/sh\n', hidden, plain)).gaps[0]).toContain('was only partly read')
   expect((await read('JM\x01\0', plain)).gaps).toEqual([])
   expect((await read(packZip({}))).gaps).toEqual([])
 })

@@ -47,7 +47,7 @@ test('unpacks a gibibyte and 32 times the file, and no more', async () => {
   // The file's own bytes count too.
   const most = Math.floor((1_024 * MIB) / (MIB - 31 * member.length))
   const read = (count) => readCapped(Buffer.concat(Array(count).fill(member)))
-  expect(await read(most + 1)).toMatchObject(abortedFor('unpacks to too many bytes'))
+  expect(await read(most + 1)).toMatchObject(abortedFor('is too large when unpacked'))
   const tar = Buffer.concat([gzipSync(packTar({ a: '' })), ...Array(most).fill(member)])
   expect(await readCapped(tar)).toMatchObject(WHOLE)
 })
@@ -67,7 +67,7 @@ test('keeps 200,000 names of libraries and packages, and no more', async () => {
   const jars = filesOf(10, () => jar)
   expect(await readCapped(packZip(jars))).toMatchObject(WHOLE)
   expect(await readCapped(packZip({ ...jars, more: classOf('a/B') }))).toMatchObject(
-    abortedFor('names too many libraries and packages'),
+    abortedFor('lists too many libraries and packages'),
   )
 })
 

@@ -112,7 +112,7 @@ describe('affected', () => {
   test('takes a checksum, and refuses what names no library', async () => {
     expect(await hostedWith(admin, hash('sha1', logJar))).toEqual(await hostedWith(admin, LOG))
     expect((await admin.run('affected org.log:log-core:2.+')).stderr).toContain(
-      'no version and no range',
+      'not a version or version range',
     )
     expect((await admin.run(`affected ${'0'.repeat(40)}`)).stderr).toContain('No stored file')
   })
@@ -124,7 +124,9 @@ describe('affected', () => {
     expect({ downloads, isLimited }).toEqual({ downloads: [], isLimited: true })
     const thin = await contentsOf(reader, 'com.acme:thin', '1.9')
     expect(JSON.stringify(thin)).not.toContain('log-core')
-    expect(thin.gaps).toEqual(['1 entry would tell of POMs that you may not read'])
+    expect(thin.gaps).toEqual([
+      '1 entry hidden because you do not have permission to read the POMs involved',
+    ])
     const stranger = await admin.createToken('stranger --role read --group org.other')
     expect(await affected(stranger, LOG)).toMatchObject({ hosted: [], coverage: { versions: 0 } })
     expect((await stranger.run('sbom com.acme:thin:1.9')).stderr).toContain('is not here')
@@ -201,7 +203,7 @@ describe('with advisories', () => {
     expect(answer).toEqual(await affected(admin, RANGE))
     const text = await admin.ok('affected CVE-2021-1')
     expect(text).toMatch(/^GHSA-aaaa, CVE-2021-1 \(critical\): Summary.*\n1 advisory from/s)
-    expect((await admin.run('affected CVE-1999-1')).stderr).toContain('is called CVE-1999-1')
+    expect((await admin.run('affected CVE-1999-1')).stderr).toContain('has the ID CVE-1999-1')
   })
 
   test('an SBOM has the findings, with the dismissals of its version', async () => {
@@ -285,7 +287,7 @@ describe('the index', () => {
     await publish(admin, 'com.acme:customer:1', { repository, needs: [sdk] })
     expect(await hostedWith(admin, 'org.packed:flawed')).toEqual([])
     expect((await contentsOf(admin, 'com.acme:customer', '1')).gaps).toEqual([
-      `the jar of ${sdk} is not here, so what is packed into it is not known`,
+      `the jar of ${sdk} is not here, so its bundled libraries are unknown`,
     ])
 
     await admin.get(`public/${stemOf(sdk)}.jar`)

@@ -99,7 +99,7 @@ test('a dismissal for one version leaves the others reported', async () => {
 })
 
 test('apply and promote warn, and go on', async () => {
-  const warning = `${SHOP} has 2 findings (1 critical, 1 moderate), the worst CVE-2021-44228 in ${LOG4J}:2.14.1, fixed in 2.15.0.`
+  const warning = `${SHOP} has 2 findings (1 critical, 1 moderate); the worst is CVE-2021-44228 in ${LOG4J}:2.14.1, fixed in 2.15.0.`
   await node.json('repo', 'add', 'approved', '--type', 'hosted')
   const promote = ['promote', SHOP, '--from', 'releases', '--to', 'approved', '--dry-run']
   for (const { exitCode, stderr } of [await apply(), await node.run(...promote)]) {

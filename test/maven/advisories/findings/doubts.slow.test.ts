@@ -251,7 +251,7 @@ test("reads Gradle's metadata, and says where Gradle may have chosen otherwise",
   expect((await built(moduleOf(platform), ['g:lib:1', 'g:top:1'])).doubts).toEqual([
     'Gradle enforces the platform g:bom:1, and may have chosen other versions',
     "Gradle may have chosen g:lib:2, where Maven's rules give 1",
-    'Gradle also takes g:extra:1, which no POM names',
+    'Gradle also uses g:extra:1, which no POM declares',
   ])
 })
 
@@ -274,7 +274,7 @@ test('the exemption that the preview offers keeps builds working, and hides no f
   await node.json('advisories', 'unexempt', used)
   expect(await statuses(used)).toEqual([403])
   expect((await node.run('advisories', 'exempt', LOG4J, ...TERMS)).stderr).toContain(
-    'is not one version',
+    'is not a single version',
   )
 })
 

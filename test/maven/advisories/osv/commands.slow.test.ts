@@ -51,8 +51,8 @@ describe('an update', () => {
   })
 
   test.each([
-    ['cut off', async (zip) => zip.subarray(0, zip.length - 30), /cut off, or no zip/],
-    ['a page of HTML', async () => Buffer.from('<html>Sign in</html>'), /no zip file/],
+    ['cut off', async (zip) => zip.subarray(0, zip.length - 30), /truncated or is not a zip/],
+    ['a page of HTML', async () => Buffer.from('<html>Sign in</html>'), /not a zip file/],
     ['empty', () => exportOf([]), /no advisory for Maven/],
     ['of other files', () => exportOf(['{"a":1}']), /1 file of another format/],
     ['much smaller', () => exportOf(others(1)), /only 1 advisory.*--force/],
@@ -71,7 +71,7 @@ describe('an update', () => {
     const file = await spoil(await exportOf([LOG4SHELL, ...others(5)], false))
     const { exitCode, stderr } = await node.run('advisories', 'update', node.write('bad.zip', file))
     expect(stderr).toMatch(why)
-    expect(stderr).toMatch(/The previous advisories stay in force/)
+    expect(stderr).toMatch(/The previous advisories remain in use/)
     expect([exitCode, await status()]).toEqual([1, before])
   })
 
@@ -90,7 +90,7 @@ describe('an update', () => {
     expect(upstream.requests.at(-1).headers['if-none-match']).toBe('"1"')
 
     upstream.answer(path, { body, fault: 'cut' })
-    expect((await update()).stderr).toMatch(/It is cut off/)
+    expect((await update()).stderr).toMatch(/It is truncated/)
     upstream.answer(path, { status: 404 })
     expect((await update()).stderr).toMatch(/status 404/)
     expect(await status()).toMatchObject({ records: 10, isDaily: true, failure: {} })
@@ -139,7 +139,9 @@ describe('a repository that refuses', () => {
       statusText: 'Blocked: CVE-2021-44228 (critical), fixed in 2.15.0',
     })
     expect((await node.send('GET', fileOf('central', OLD))).status).toBe(403)
-    expect((await node.run('why', OLD)).stdout).toMatch(/'central' refuses .* for CVE-2021-44228/)
+    expect((await node.run('why', OLD)).stdout).toMatch(
+      /'central' refuses .* because of CVE-2021-44228/,
+    )
     expect((await get('evil:lib:1')).statusText).toMatch(/MAL-1 \(malicious\), no fixed version/)
     expect(central.upstream.requests.filter(({ path }) => path.startsWith('evil'))).toEqual([])
     const served = [await get(OLD, '.pom'), await get(`${LOG4J}:2.15.0`), await get('g:low:1')]
@@ -196,7 +198,9 @@ describe('a repository that refuses', () => {
         'no JNDI',
         ...more,
       )
-    expect((await dismiss(OLD, '--until', '2001-01-01')).stderr).toMatch(/no end within/)
+    expect((await dismiss(OLD, '--until', '2001-01-01')).stderr).toMatch(
+      /not a valid expiry within/,
+    )
     expect((await dismiss(`${LOG4J}:[2,3)`, '--until', '1d')).stderr).toMatch(/one version/)
     expect((await dismiss('com.acme:shopp', '--until', '1d')).stderr).toMatch(/no repository has/)
     expect((await get(OLD)).status).toBe(403)

@@ -55,7 +55,10 @@ test('one node downloads each day once that is switched on, and hourly after a f
     1, 0, 1,
   ])
   const { status } = (await nodes[1].advisories.current()).value
-  expect(status).toMatchObject({ records: 1, failure: { detail: 'It answered with status 500.' } })
+  expect(status).toMatchObject({
+    records: 1,
+    failure: { detail: 'The server responded with status 500.' },
+  })
   await nodes[2].download.stopDaily()
   expect(await requestsAfter(48)).toBe(0)
 })
