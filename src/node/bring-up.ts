@@ -202,11 +202,13 @@ export class BringUp {
 }
 
 const TOKEN_FILE_UNUSED =
-  'the token in admin_token_file is not valid, since the cluster has an administrator already; make a token with `aether token create`, and put that into the file'
+  'the token in admin_token_file is not valid because the cluster already has an ' +
+  'administrator; create a token with `aether token create`, and put it in the file'
 const SURVIVES =
   'this node has no quorum: it serves its status, metrics and complete releases from its last state'
 const SURVIVES_WITHOUT_RELEASES =
-  'this node has no quorum: it serves its status and metrics, and no releases, since it has had none within the last day'
+  'this node has no quorum: it serves its status and metrics, but no releases, ' +
+  'because it has not had a quorum within the last day'
 
 /** Some conditions depend on time, or on connections that end. */
 const RECHECK_MS = 250

@@ -15,7 +15,7 @@ export function withDamageAdvice(fault: unknown, { data, cluster }: Config): unk
       ? salvage
       : [replacement(cluster.id), 'If this node is the only member:', ...salvage]
   const next = [
-    'Starting again does not help. Check the disk, and end the instances that still run:',
+    'Restarting will not help. Check the disk, and stop any instances that are still running:',
     `  aether stop --data ${shellWord(data)}`,
     ...steps,
   ].join('\n')

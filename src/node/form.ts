@@ -43,25 +43,29 @@ export async function formWithout(
   }
   throw new AetherError(
     'data-directory-foreign',
-    `no node with the data directory ${data} waits for other founders`,
-    'Start the node first. If it runs, its /health/ready says whether it waits, and for what.',
+    `no node with the data directory ${data} is waiting for other founders`,
+    'Start the node first. If it is running, /health/ready shows what it is waiting for.',
   )
 }
 
 function checkFounders(peering: Peering | undefined, absent: readonly NodeId[]): Peering {
   if (peering?.autoJoin) {
-    const next = 'Start the missing node, or take it out of the peers of all nodes.'
+    const next = 'Start the missing node, or remove it from the peers of all nodes.'
     throw new AetherError('settings-refused', 'with auto_join no founder can be left out', next)
   }
   if (peering === undefined || peering.join || peering.needsEnrollment) {
-    const next = 'Name the file with which a waiting founder was started: --config <file>'
-    throw new AetherError('settings-refused', 'these are not the settings of a founder', next)
+    const next = 'Specify the configuration file of a waiting founder: --config <file>'
+    throw new AetherError(
+      'settings-refused',
+      'this configuration does not belong to a founder',
+      next,
+    )
   }
   const { id: self, peers } = peering
   const others = [...peers.keys()].filter((id) => id !== self)
   const unknown = absent.find((id) => !others.includes(id))
   if (unknown !== undefined) {
-    const next = `Besides ${self}, [cluster.peers] names: ${others.join(', ') || 'none'}.`
+    const next = `Besides ${self}, [cluster.peers] lists: ${others.join(', ') || 'none'}.`
     throw new AetherError('settings-refused', `${unknown} is not one of the other founders`, next)
   }
   const needed = quorum(peers.size)
@@ -69,6 +73,6 @@ function checkFounders(peering: Peering | undefined, absent: readonly NodeId[]):
   throw new AetherError(
     'settings-refused',
     `a cluster of ${peers.size} founders needs ${needed} of them`,
-    'Start more of them.',
+    'Start more founders.',
   )
 }

@@ -44,7 +44,7 @@ export function showObjectStorage(registry: Registry, cluster: Cluster): void {
   if (cluster.offloadStatus() === undefined) return
   new Gauge({
     name: 'aether_storage_bytes',
-    help: 'Content of large files in the partitions that this node leads, and in its cache.',
+    help: 'Size of large files in the partitions that this node leads, and in its cache.',
     labelNames: ['place'],
     registers: [registry],
     collect() {

@@ -15,6 +15,6 @@ export function reasonNotReady(
   const reason = cluster.unavailableReason() ?? cluster.catchUpReason() ?? slices.notReadyReason()
   if (reason !== undefined) return reason
   return bringUp.isOutdated
-    ? 'catches up with what the others have decided'
+    ? 'catching up with the other nodes'
     : cluster.readiness.newcomerReason()
 }

@@ -27,7 +27,7 @@ export async function recoverNode(options: RecoverOptions): Promise<boolean> {
   if (!config.ok) throw new AetherError('settings-refused', config.error.detail, '')
   const { data: directory, cluster: peering } = config.value
   if (peering === undefined) {
-    const next = 'Name the file with which the survivor was started: --config <file>'
+    const next = 'Specify the configuration file of the surviving node: --config <file>'
     throw new AetherError('settings-refused', 'the settings have no [cluster]', next)
   }
   return asOwner(ownerOf(`${directory}/engine`), () =>
@@ -47,8 +47,9 @@ async function confirm(plan: RecoveryPlan, options: RecoverOptions): Promise<boo
   if (running === undefined) return true
   throw new AetherError(
     'data-directory-in-use',
-    `${running.id} is not off: something answers at ${running.address}`,
-    'If a majority runs, start this node instead. Otherwise stop that one, and run this again.',
+    `${running.id} may still be running: a process responds at ${running.address}`,
+    'If a majority of the nodes is running, start this node instead. ' +
+      'Otherwise stop that node, and run this command again.',
   )
 }
 

@@ -48,7 +48,7 @@ export function repositoryHost({
         ? rights
         : err({
             kind: 'unavailable',
-            detail: `The rights on '${repository}' cannot be read now. Try again.`,
+            detail: `The permissions on '${repository}' cannot be read right now. Try again.`,
           })
     },
     recordings: recordingsIn(access.tokens, cluster),
@@ -78,7 +78,10 @@ function recordingsIn(
       const created = await tokens.create({ name, role: 'read', records: site, expiresMs })
       if (created.ok) return ok(created.value.token)
       if (created.error.kind !== 'name-taken') return retry(created.error)
-      return retry({ kind: 'unavailable', reason: 'Others record too' })
+      return retry({
+        kind: 'unavailable',
+        reason: 'Other recordings are starting at the same time',
+      })
     },
     async revokeToken(name) {
       const known = await tokens.list()

@@ -100,14 +100,20 @@ async function earlierRelease({ program, env }: Restart): Promise<NodeIdentity['
 /** Settings that are valid, but with which the node would lose its data or its cluster. */
 export function changeProblem(running: RunningNode, next: NodeIdentity): string | undefined {
   const { data, id, secrets, encryptionKey, hasPeers } = running
-  if (next.data !== data) return `its data is in ${data}, but its settings name ${next.data}`
+  if (next.data !== data) return `its data is in ${data}, but its settings specify ${next.data}`
   if (encryptionKey !== undefined && !next.encryptionKeys.includes(encryptionKey)) {
-    return `its settings lack the encryption key ${encryptionKey}, which is in use: name that in previous_encryption_key_file`
+    return (
+      `its settings are missing the encryption key ${encryptionKey}, which is in use: ` +
+      'provide it in previous_encryption_key_file'
+    )
   }
   if (!hasPeers) return undefined
   if (next.id !== id) return `it is the member ${id}, but its settings have another cluster.id`
   if (next.secrets.some((secret) => secrets.includes(secret))) return undefined
-  return 'its settings lack the secret that the other nodes know: name that in cluster.previous_secret_file'
+  return (
+    'its settings are missing the secret that the other nodes use: ' +
+    'provide it in cluster.previous_secret_file'
+  )
 }
 
 /** Runs `aether start --check`. The identity is undefined if the program does not tell it. */
@@ -125,7 +131,7 @@ async function checkedBySuccessor({
     return ok(NodeIdentity.safeParse(parseJson(stdout)).data)
   } catch (cause) {
     const { killed, stderr = '', message } = cause as ExecFileException
-    if (killed) return err(`its check has not ended within ${CHECK_MS / 1_000} s`)
+    if (killed) return err(`its check did not finish within ${CHECK_MS / 1_000} s`)
     // Releases up to 0.4.0, to which an operator may go back, have no check.
     if (stderr.includes("unknown option '--check'")) return ok(undefined)
     const lastMessage = `${stderr}`.split(/^aether: /m).at(-1) ?? ''

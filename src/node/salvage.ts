@@ -65,24 +65,25 @@ export function startOfDivergedCopy(directory: string): string {
 
 async function checkSource(from: string): Promise<void> {
   if (!(await localDisk.exists(join(from, 'engine')))) {
-    const next = 'Name the damaged directory with --data, or the settings with --config.'
-    throw new AetherError('data-directory-foreign', `${from} is no data directory`, next)
+    const next =
+      'Specify the damaged directory with --data, or the configuration file with --config.'
+    throw new AetherError('data-directory-foreign', `${from} is not a data directory`, next)
   }
   const node = readNode(from)
   if (node === undefined) return
   if (await isRunning(node)) {
     const next = `Stop it first: aether stop --data ${shellWord(from)}`
-    throw new AetherError('data-directory-in-use', `a node runs on ${from}`, next)
+    throw new AetherError('data-directory-in-use', `a node is running on ${from}`, next)
   }
   // They would write while their files are copied, and keep their ports from the new node.
   if (await hasRunningInstances(from)) {
     const next = `Stop them first: aether stop --data ${shellWord(from)}`
-    throw new AetherError('data-directory-in-use', `instances still run on ${from}`, next)
+    throw new AetherError('data-directory-in-use', `instances are still running on ${from}`, next)
   }
 }
 
 async function checkTarget(to: string, from: string): Promise<void> {
-  const next = 'Name a new directory, best on another disk.'
+  const next = 'Specify a new directory, preferably on another disk.'
   const real = await realpath(to).catch(async () => join(await realpath(dirname(to)), basename(to)))
   if ((real + sep).startsWith((await realpath(from)) + sep)) {
     throw new AetherError('data-directory-foreign', `${to} is inside the damaged directory`, next)

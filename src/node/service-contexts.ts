@@ -36,7 +36,7 @@ export function serveContexts(parts: ServiceContextParts): ServiceConnections {
   http.mount(CONTEXT_MOUNT, (exchange) => connections.serve(exchange))
   new Gauge({
     name: 'aether_service_load',
-    help: 'Figures by which a blueprint can be scaled, as a service on this node reports them.',
+    help: 'Autoscaling metrics for a blueprint, as reported by a service on this node.',
     labelNames: ['service', 'blueprint', 'figure'],
     registers: [registry],
     collect() {

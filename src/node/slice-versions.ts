@@ -85,7 +85,8 @@ export class SliceVersions {
     const { good, trial } = loaded.recall(name)
     const count = trial?.digest === digest ? trial.count : 0
     try {
-      if (count >= TRIALS_MAX) throw new Error(`the node has ended ${count} times while it started`)
+      if (count >= TRIALS_MAX)
+        throw new Error(`the node exited ${count} times while starting this version`)
       // A version may end the whole process, or hang until somebody kills it.
       loaded.remember(name, { good, trial: { digest, count: count + 1 } })
       await this.#run(slice, digest, platform)
@@ -166,9 +167,9 @@ export class SliceVersions {
 }
 
 const TAKEN_BACK =
-  'the next version of a service does not start here; the node returns to the one before'
-const NOT_THERE = 'the jar of a service is not here yet'
-const NOT_STORED = 'the services that came with this program could not be stored in the repository'
+  'the new version of a service failed to start on this node; reverting to the previous version'
+const NOT_THERE = 'a service jar is not available on this node yet'
+const NOT_STORED = 'the bundled services could not be stored in the repository'
 
 /** Somebody may have killed the node in the middle of a start for another reason. */
 const TRIALS_MAX = 2

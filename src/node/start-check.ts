@@ -84,6 +84,6 @@ function checkClusterTls({ cluster }: Config): void {
       throw new Error(`expired on ${validToDate.toISOString()}`)
   } catch (cause) {
     const fault = `cluster.tls_certificate and cluster.tls_key cannot be used: ${errorMessage(cause)}`
-    throw new AetherError('tls-refused', fault, 'Name a valid certificate and its key.', cause)
+    throw new AetherError('tls-refused', fault, 'Specify a valid certificate and its key.', cause)
   }
 }

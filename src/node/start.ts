@@ -137,7 +137,7 @@ async function check(
     await checkStart(config, slices)
     const path = resolve(config.given.path)
     const source = existsSync(path) ? `in ${path}` : `without a file (there is no ${path})`
-    const words = `the settings ${source}, and the files that they name, are in order`
+    const words = `the settings ${source}, and the files that they refer to, are valid`
     stdout.write(`${json ? JSON.stringify(identityOf(config)) : words}\n`)
     return 0
   } catch (cause) {
@@ -182,8 +182,8 @@ async function greet(
   stdout.write(words, (error) => {
     if (!error) return
     const next =
-      freshToken === undefined ? '' : '; start with --new-admin-token for a token that is shown'
-    logger.warn({ reason: error.message }, `the start page could not be written${next}`)
+      freshToken === undefined ? '' : '; start with --new-admin-token to print a new token'
+    logger.warn({ reason: error.message }, `the startup message could not be written${next}`)
   })
 }
 
@@ -283,5 +283,5 @@ const ADVICE: Readonly<Record<string, string>> = {
   'listen EACCES': 'Choose a port above 1023 with --port.',
   listen: 'Choose an address of this machine with --host.',
   getaddrinfo: 'Choose an address of this machine with --host.',
-  mkdir: 'Choose a directory that can be made and written to with --data.',
+  mkdir: 'Use --data to choose a directory that can be created and written to.',
 }

@@ -190,7 +190,8 @@ test('a node says at its start that other users may read the secret', async () =
     chmodSync(secret, mode)
     await node.start()
     await node.stop()
-    const said = node.logTail(Number.POSITIVE_INFINITY).match(/"warn".*may read the secret/g) ?? []
+    const said =
+      node.logTail(Number.POSITIVE_INFINITY).match(/"warn".*can read the cluster secret/g) ?? []
     expect(said).toHaveLength(count)
   }
 })
@@ -224,11 +225,11 @@ test('two of three founders wait, and print the command that lets them begin', a
   await until(async () => (await ask(cluster, 'n1', '/health/ready')).body.includes(command))
   await until(async () => cluster.node('n1').logTail().includes(command))
   expect((await ask(cluster, 'n1', '/repository/releases/a/b/1/b-1.pom')).status).toBe(503)
-  expect((await form('n4')).stderr).toContain('[cluster.peers] names: n2, n3')
+  expect((await form('n4')).stderr).toContain('[cluster.peers] lists: n2, n3')
   expect((await form('n2', 'n3')).stderr).toContain('a cluster of 3 founders needs 2 of them')
   expect((await form('n3')).exitCode).toBe(0)
   await Promise.all(['n1', 'n2'].map((id) => cluster.node(id).ready()))
-  expect((await form('n3')).stderr).toContain('waits for other founders')
+  expect((await form('n3')).stderr).toContain('is waiting for other founders')
   expect(readdirSync(join(data, 'consensus')).join()).not.toContain('form')
   await run(cluster, 'n3')
 })

@@ -100,7 +100,7 @@ test.skipIf(process.platform !== 'linux')(
     })
     await expect
       .poll(() => said, { timeout: 20_000 })
-      .toContain('the start page could not be written')
+      .toContain('the startup message could not be written')
     expect((await fetch(`http://127.0.0.1:${port}/health/ready`)).status).toBe(200)
     child.kill('SIGTERM')
     expect(await exited).toEqual([0, null])

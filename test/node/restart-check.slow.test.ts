@@ -35,7 +35,7 @@ test('a node without peers may get an id and a secret', () => {
 })
 
 test.each([
-  ['', 0, 'aether.toml, and the files that they name, are in order'],
+  ['', 0, 'aether.toml, and the files that they refer to, are valid'],
   ['tls_certificate = "absent.pem"\ntls_key = "absent.pem"', 1, 'absent.pem'],
   ['[routing]\nprot = 1', 2, 'prot'],
 ])('aether start --check with the settings %j exits with %d', (settings, status, words) => {

@@ -244,20 +244,21 @@ const ANONYMOUS = { name: 'anonymous', isAnonymous: true }
 
 const NOBODY = createPrincipal(ANONYMOUS)
 
-const ASK_ADMINISTRATOR = 'An administrator makes a new one with aether token create.'
+const ASK_ADMINISTRATOR = 'An administrator can create a new token with aether token create.'
 
 /** The token may be valid, but cannot be checked yet. */
 const NOT_READY: Problem = {
   status: 503,
   title: 'Not ready',
-  detail: 'This node does not know the tokens yet; /health/ready tells what it waits for.',
+  detail: 'This node has not loaded the tokens yet; see /health/ready for the reason.',
 }
 
 const NO_QUORUM: Problem = {
   status: 503,
   title: 'Not ready',
   detail:
-    'This node does not know this token, and cannot ask the others; /health/ready tells what it waits for.',
+    'This node does not know this token and cannot reach the other nodes to check it; ' +
+    'see /health/ready for the reason.',
 }
 
 function tooManyFailures(waitMs: number): Problem {

@@ -52,7 +52,7 @@ export class Guard {
     if (this.#isOwnOrigin(origin, host)) return undefined
     return {
       kind: 'foreign-origin',
-      detail: `Pages of '${origin}' may not change anything here. ${ADD_ORIGIN}`,
+      detail: `Cross-origin write requests from '${origin}' are not allowed. ${ADD_ORIGIN}`,
     }
   }
 

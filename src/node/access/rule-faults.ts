@@ -24,17 +24,18 @@ export function faultOfTrustRule(rule: TrustRule): string | undefined {
 }
 
 const NOT_BOUND =
-  'A token with the role release, and no other, names the blueprint that it may update: ' +
-  '"blueprint":"shop".'
+  'A token with the role release must specify the blueprint that it may update: ' +
+  '"blueprint":"shop". Other roles cannot specify a blueprint.'
 
 const ADMIN_IS_GLOBAL =
-  'An administrator may do everything everywhere. To allow deleting in a repository or a group: ' +
+  'Administrator permissions cannot be restricted. ' +
+  'To allow deleting in a repository or a group: ' +
   'aether grant <who> delete --repository <name> --group <groupId>'
 
 const ONLY_PEOPLE =
-  'Only user:<name> and group:<name> become administrators by a grant. For a token: ' +
+  'Only user:<name> and group:<name> can be granted administrator permissions. For a token: ' +
   'aether token create <name> --role admin'
 
 const NO_HTTPS =
   'The issuer must be an https URL, since its keys are fetched from there. ' +
-  'Otherwise give them with --keys.'
+  'Otherwise provide the keys with --keys.'

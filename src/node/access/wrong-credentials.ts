@@ -22,8 +22,8 @@ export function wrongCredentials(
     ...(open === '' ? [] : [`none are needed to ${open}`]),
   ]
   const detail = isUnset
-    ? 'Instead of a token there is the name of a variable, or nothing. ' +
-      'Set it where the client runs; mostly it is AETHER_TOKEN.'
+    ? 'The token is empty or is an unexpanded variable name. ' +
+      'Set the variable (usually AETHER_TOKEN) where the client runs.'
     : isPassword
       ? NO_PASSWORDS
       : UNKNOWN_TOKEN
@@ -35,11 +35,11 @@ export function wrongCredentials(
 }
 
 const UNKNOWN_TOKEN =
-  'The token is not known. Send it as `Bearer <token>` or as the password of Basic.'
+  'The token is not known. Send it as `Bearer <token>` or as the Basic authentication password.'
 
 const NO_PASSWORDS =
-  'This is no token, and the password of an account does not work here. ' +
-  'Run aether login, which offers to put a token into the settings of Maven and Gradle.'
+  'This is not a token, and account passwords do not work here. Run aether login, ' +
+  'which offers to add a token to your Maven and Gradle settings.'
 
 /**
  * What clients send for an unset variable: nothing, its name (Maven, Ivy, quotes in a shell,

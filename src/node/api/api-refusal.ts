@@ -22,7 +22,11 @@ export function notFound(detail: string): ApiRefusal {
 
 /** `methods` as in the header Allow. */
 export function methodNotAllowed(methods: string): ApiRefusal {
-  const problem = { status: 405, title: 'Method not allowed', detail: `This takes ${methods}.` }
+  const problem = {
+    status: 405,
+    title: 'Method not allowed',
+    detail: `This endpoint accepts ${methods}.`,
+  }
   return { problem, headers: { Allow: methods } }
 }
 
@@ -40,6 +44,6 @@ export function unanswered(
     const problem = { status: 503, title: 'Unavailable', detail: `${reason}.`, kind, next }
     return { problem, headers: RETRY_SOON }
   }
-  const detail = `It is not known whether this was done: ${reason}.`
+  const detail = `The operation may or may not have completed: ${reason}.`
   return { problem: { status: 504, title: 'Outcome unknown', detail, kind, next } }
 }

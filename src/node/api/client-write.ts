@@ -20,7 +20,9 @@ export function conditionOf<V>(
   const tag = /^"([\d.]*)"$/.exec(match ?? '')?.[1]
   const version = tag === undefined ? undefined : parse(tag)
   if (noneMatch === undefined && version !== undefined) return ok(version)
-  return err(badRequest('A write takes If-None-Match: *, or If-Match with one ETag of this key.'))
+  return err(
+    badRequest('A write accepts If-None-Match: *, or If-Match with a single ETag for this key.'),
+  )
 }
 
 /** The client's own key, or a new one. It identifies repetitions of a write. */
@@ -32,7 +34,9 @@ export function idempotencyKeyOf(
   if (key === undefined) return ok(newRequestId())
   if (typeof key === 'string' && IDEMPOTENCY_KEY.test(key)) return ok(key)
   return err(
-    badRequest('Idempotency-Key is 1 to 120 visible ASCII characters, new for each write.'),
+    badRequest(
+      'Idempotency-Key must be 1 to 120 visible ASCII characters, and unique for each write.',
+    ),
   )
 }
 
@@ -47,7 +51,7 @@ export function clientRequestId(idempotencyKey: string): RequestId {
 /** `etag` is the key's current one, with quotes; undefined if it has no value. */
 export function preconditionFailed(etag: string | undefined): ApiRefusal {
   const state = etag === undefined ? 'no value' : `the revision ${etag.slice(1, -1)}`
-  const detail = `The key has ${state}; nothing was written. Read it and decide again.`
+  const detail = `The key has ${state}; nothing was written. Read the key again before retrying.`
   const problem = { status: 412, title: 'Precondition failed', detail, kind: 'conflict' }
   return etag === undefined ? { problem } : { problem, headers: { ETag: etag } }
 }
@@ -71,8 +75,8 @@ export function writeRefusal(error: WriteFailure, idempotencyKey: string): ApiRe
       return { problem: { status: 507, title: 'Full', detail: error.detail, kind: error.kind } }
     case 'outcome-unknown': {
       const detail =
-        `It is not known whether this was written: ${error.reason}. ` +
-        `Repeat it with Idempotency-Key: ${idempotencyKey}, and it takes effect once.`
+        `The write may or may not have succeeded: ${error.reason}. ` +
+        `Retry with Idempotency-Key: ${idempotencyKey} to apply it exactly once.`
       // Not 503, which would mean that nothing has happened, and which programs retry blindly.
       const problem = { status: 504, title: 'Outcome unknown', detail, kind: error.kind }
       return { problem, headers: { 'Idempotency-Key': idempotencyKey } }

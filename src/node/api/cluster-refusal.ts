@@ -15,15 +15,15 @@ export function addRefusal(id: NodeId, refusal: AddRefusal): ApiRefusal {
   switch (refusal.kind) {
     case 'not-waiting': {
       const waiting = refusal.waiting.join(', ') || 'none'
-      const next = `Start ${id} with join = true, and add it at a member that is among its peers.`
+      const next = `Start ${id} with join = true, and send this request to a member listed in its peers.`
       return conflict(
         refusal.kind,
-        `${id} does not ask this node to join; waiting: ${waiting}.`,
+        `${id} has not sent a join request to this node; waiting: ${waiting}.`,
         next,
       )
     }
     case 'already-member': {
-      const next = `If it has lost its disk: aether cluster remove ${shellWord(id)}, and add it then.`
+      const next = `If it has lost its disk, run aether cluster remove ${shellWord(id)}, then add it again.`
       return conflict(refusal.kind, `${id} is a member already.`, next)
     }
     default:
@@ -38,24 +38,32 @@ export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
       return notAMember(id, refusal.members)
     case 'last-voter': {
       const next = 'Add another node first: aether cluster add <node>.'
-      return conflict(refusal.kind, `${id} is the last voter; without it nothing is decided.`, next)
+      return conflict(
+        refusal.kind,
+        `${id} is the last voter; the cluster cannot operate without it.`,
+        next,
+      )
     }
     case 'would-lose-quorum': {
       const reachable = refusal.reachable.join(', ') || 'none'
-      const detail = `Without ${id} the voters that can be reached are no quorum: ${reachable}.`
+      const detail = `Without ${id}, the reachable voters would not form a quorum: ${reachable}.`
       const next = 'Start the voters that are down, or add a node, and try again.'
       return conflict(refusal.kind, detail, next)
     }
     case 'would-lose-chunks': {
       const detail = `${id} may have the last copy of ${refusal.chunks} chunks.`
       const next =
-        `Keep ${id} running, or start it, until aether cluster status shows further copies. ` +
-        `If its disk is gone for good: aether cluster remove ${shellWord(id)} --force.`
+        `Start ${id} if needed, ` +
+        'and keep it running until aether cluster status shows more copies. ' +
+        `If its disk is permanently lost: aether cluster remove ${shellWord(id)} --force.`
       return conflict(refusal.kind, detail, next)
     }
     case 'would-lose-data': {
       const detail = `Without ${id}, ${refusal.partitions} partitions would have too few good copies to serve or be rebuilt.`
-      const next = `Start the members that are down and let them catch up, or move the data first: aether cluster drain ${shellWord(id)}. If their disks are gone for good: aether cluster remove ${shellWord(id)} --force.`
+      const next =
+        'Start the members that are down and let them catch up, or move the data first: ' +
+        `aether cluster drain ${shellWord(id)}. If their disks are permanently lost: ` +
+        `aether cluster remove ${shellWord(id)} --force.`
       return conflict(refusal.kind, detail, next)
     }
     default:
@@ -80,7 +88,8 @@ export function drainRefusal(id: NodeId, refusal: DrainRefusal): ApiRefusal {
 /** The answer to a change that would move partitions. */
 export function moveRefusal(refusal: MoveRefusal): ApiRefusal {
   if (refusal.kind !== 'older-members') return changeRefusal(refusal)
-  const detail = 'Partitions move only once all members have run this release together.'
+  const detail =
+    'Partitions cannot move until all members have been running this release at the same time.'
   const next = 'Start the members that are down, and upgrade all: aether cluster rolling-restart.'
   return conflict(refusal.kind, detail, next)
 }
@@ -103,8 +112,9 @@ export function restartRefusal(
       return conflict(refusal.kind, `${id} is down.`, `Start it: aether start --config …`)
     case 'would-not-start': {
       const { kind, reason } = refusal
-      const detail = `${id} goes on running, since it would not start again: ${reason}`
-      const next = 'Mend that on its machine, where aether start --check tests it, and try again.'
+      const detail = `${id} was left running because it would not start again: ${reason}`
+      const next =
+        'Fix the problem on that machine, verify with aether start --check, and try again.'
       // Clients wait for a 409 to pass.
       return { problem: { status: 422, title: 'Unprocessable content', detail, kind, next } }
     }
@@ -128,5 +138,9 @@ function changeRefusal(
 ): ApiRefusal {
   const next = 'See the current state: aether cluster status.'
   if (refusal.kind !== 'other-change') return unanswered(refusal, next)
-  return conflict(refusal.kind, 'Somebody else has changed the members meanwhile.', next)
+  return conflict(
+    refusal.kind,
+    'Someone else changed the cluster membership in the meantime.',
+    next,
+  )
 }

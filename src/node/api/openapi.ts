@@ -47,7 +47,7 @@ export function openApiDocument(endpoints: readonly Endpoint[], version: string)
 }
 
 const DESCRIPTION =
-  'An operation needs one of the rights in `x-aether-right`. ' +
+  'An operation requires one of the permissions in `x-aether-right`. ' +
   '`x-aether-audit` is its action in the audit log.'
 
 const REFUSAL = {

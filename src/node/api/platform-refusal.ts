@@ -12,7 +12,7 @@ const STATUS: Readonly<Record<PlatformRefusal['kind'], readonly [number, string]
   'outcome-unknown': [504, 'Outcome unknown'],
 }
 
-const WHO_ANSWERS = 'aether cluster status shows which nodes answer.'
+const WHO_ANSWERS = 'aether cluster status shows which nodes are responding.'
 
 export function platformRefusal({ kind, detail, faults, ...more }: PlatformRefusal): ApiRefusal {
   const [status, title] = STATUS[kind]

@@ -35,7 +35,7 @@ export function checkParams(
     return badRequest('The key is not percent-encoded UTF-8.')
   }
   const fits = Object.values(params).every((value) => Buffer.byteLength(value) <= KEY_BYTES_MAX)
-  return fits ? undefined : badRequest(`A key has at most ${KEY_BYTES_MAX} bytes in UTF-8.`)
+  return fits ? undefined : badRequest(`A key can be at most ${KEY_BYTES_MAX} bytes in UTF-8.`)
 }
 
 export function parseQuery(exchange: Exchange, endpoint: Endpoint): Result<unknown, ApiRefusal> {
@@ -87,10 +87,10 @@ export function acceptStream(exchange: Exchange): AsyncIterable<Uint8Array> {
 }
 
 /** Nobody reads this refusal: the client has disconnected. */
-const CUT_OFF = badRequest('The body was cut off.')
+const CUT_OFF = badRequest('The request body was truncated.')
 
 function bodyTooLarge(bytesMax: number): ApiRefusal {
-  return badRequest(`This takes at most ${bytesMax / 1_024} KiB.`)
+  return badRequest(`The request body can be at most ${bytesMax / 1_024} KiB.`)
 }
 
 function validate(

@@ -86,14 +86,17 @@ export function routeTable(parts: ApiParts): Route[] {
 const START_WAIT_MS = 2_000
 
 const STARTING = unanswered(
-  { kind: 'unavailable', reason: 'This node is starting, and does not know the blueprints yet' },
+  { kind: 'unavailable', reason: 'This node is starting, and has not loaded the blueprints yet' },
   'Try again in a moment.',
 )
 
 /** For routes that answer from the blueprints in memory: before those are read, none would exist. */
 function onceCurrent(routes: readonly Route[], { isOutdated, platform }: ApiParts): Route[] {
-  const reason = 'This node has started without a quorum, and does not know the blueprints yet'
-  const refusal = unanswered({ kind: 'unavailable', reason }, 'aether cluster status says more.')
+  const reason = 'This node has started without a quorum, and has not loaded the blueprints yet'
+  const refusal = unanswered(
+    { kind: 'unavailable', reason },
+    'See aether cluster status for details.',
+  )
   return routes.map(({ endpoint, serve }) => ({
     endpoint,
     async serve(request) {

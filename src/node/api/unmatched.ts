@@ -41,7 +41,7 @@ export function createExplainer(
       .filter((endpoint) => !endpoint.isInternal || usable(endpoint))
       .map((endpoint) => segmentsOf(endpoint).slice(0, Math.max(depth, ROOT_DEPTH) + 1))
       .map((segments) => segments.join('/').replace(PATH_PARAMETER, '<$1>'))
-    return notFound(`There are ${[...new Set(paths)].sort().join(', ')}.`)
+    return notFound(`Available paths: ${[...new Set(paths)].sort().join(', ')}.`)
   }
 }
 

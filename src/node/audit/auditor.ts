@@ -137,7 +137,7 @@ export class Auditor implements AuditRecorder {
     if (reachedMs === 0) return undefined
     const { count, failure } = await this.log.deleteExpired(reachedMs, signal)
     if (count === 0) return failure
-    const detail = `${count} entries, for their age`
+    const detail = `${count} expired entries`
     this.enqueue({ by: 'aether', action: 'purge', subject: 'audit log', detail })
     return failure
   }

@@ -41,7 +41,7 @@ export class BatchWriter {
     this.#job = options.jobs.start({
       name: 'audit-write',
       run: () => this.flush(),
-      failure: 'entries of the audit log or of webhooks are written later',
+      failure: 'audit log or webhook entries could not be written; will retry',
       backOff: 'none',
     })
   }
@@ -77,7 +77,7 @@ export class BatchWriter {
     this.#pending = [...left.flat(), ...this.#pending]
     if (left.every((entries) => entries.length === 0)) return undefined
     this.#job.wake(RETRY_DELAY_MS)
-    return err({ reason: 'the map does not take the entries of the audit log and the webhooks' })
+    return err({ reason: 'audit log and webhook entries cannot be stored' })
   }
 
   /** Writes the entries of one partition key in order; resolves with those that are left. */

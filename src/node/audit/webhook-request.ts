@@ -40,5 +40,5 @@ export async function deliver(
 
 function outcomeOf(status: number): Result<void, DeliveryFailure> {
   if (status >= 200 && status < 300) return ok(undefined)
-  return err({ reason: `it answers ${status}`, isFinal: FINAL_STATUSES.has(status) })
+  return err({ reason: `it responded with status ${status}`, isFinal: FINAL_STATUSES.has(status) })
 }

@@ -23,7 +23,7 @@ const BACK_OFF = { firstMs: 1_000, maxMs: 5 * 60_000 }
 const EXPIRY_MS = 3 * 24 * 60 * 60_000
 
 const FAILED = 'a webhook was not delivered'
-const DROPPED = 'messages of a webhook were dropped: its receiver has not taken them in three days'
+const DROPPED = 'webhook messages were dropped: the receiver did not accept them within three days'
 
 /** Sends a webhook's messages in order and at least once, until the job is closed. */
 export function startSender(options: WebhookSenderOptions): Job {
@@ -65,5 +65,5 @@ async function sendPage(
   const isSettled =
     (done.length > 0 || attempt !== undefined) && (await queue.settle(done, attempt))
   if (isSettled && done.length === page.length) return ok(undefined)
-  return err({ reason: attempt?.error ?? 'this node cannot work on the queue now' })
+  return err({ reason: attempt?.error ?? 'this node cannot process the queue right now' })
 }

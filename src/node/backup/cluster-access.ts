@@ -66,14 +66,14 @@ export function unwrap<T>(result: Result<T, { kind: string; reason?: string }>):
   if (result.ok) return result.value
   const { kind, reason = kind } = result.error
   if (kind === 'no-space') {
-    throw new BackupRefusal(kind, 'The disk of a node is full.', `Make room. ${AGAIN}`)
+    throw new BackupRefusal(kind, 'The disk of a node is full.', `Free some disk space. ${AGAIN}`)
   }
   if (kind === 'invalid' || kind === 'digest-mismatch' || kind === 'too-large') {
     const next = 'Check the backup: aether backup verify <directory>'
     throw new BackupRefusal('invalid', `The data cannot be restored: ${reason}.`, next)
   }
   const next = `See aether cluster status. ${AGAIN}`
-  throw new BackupRefusal('unavailable', `The cluster cannot answer: ${reason}.`, next)
+  throw new BackupRefusal('unavailable', `The cluster is unavailable: ${reason}.`, next)
 }
 
 /** Older nodes cannot export partitions, and would delete blobs during a backup. */
@@ -81,7 +81,7 @@ export function requireFeature({ isKnownByAll }: BackupParts): void {
   if (isKnownByAll('backup')) return
   throw new BackupRefusal(
     'unavailable',
-    'Backups need all nodes of the cluster to run a version that has them.',
+    'All nodes of the cluster must run a version that supports backups.',
     'Upgrade the nodes, and try again when aether cluster status shows all of them up.',
   )
 }
@@ -94,4 +94,4 @@ export async function readRestore({ control }: BackupParts) {
   return { backup, isFinished: state === 'finished' }
 }
 
-const AGAIN = 'Then run this again: it continues where it has stopped.'
+const AGAIN = 'Then run this command again: it continues where it stopped.'

@@ -38,7 +38,7 @@ export class ClusterSource implements BackupSource {
     if (restore?.isFinished === false) {
       throw new BackupRefusal(
         'conflict',
-        `This server has only a part of its data: the restore of ${restore.backup} is unfinished.`,
+        `This server's data is incomplete: the restore of ${restore.backup} is unfinished.`,
         `Finish it: aether backup restore <directory> ${shellWord(restore.backup)}`,
       )
     }

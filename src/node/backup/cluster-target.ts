@@ -84,7 +84,7 @@ export class ClusterTarget implements RestoreTarget {
     await this.#requireRunning(backup)
     const entries = decodePage(page)
     if (entries === undefined || entries.some(({ space }) => internalSpaces.includes(space))) {
-      return unwrap(err({ kind: 'invalid', reason: 'it is no page of records' }))
+      return unwrap(err({ kind: 'invalid', reason: 'it is not a valid page of records' }))
     }
     await concurrently(
       byPartitionKey(entries.map(restoredEntry)),
@@ -127,8 +127,9 @@ export class ClusterTarget implements RestoreTarget {
     if (restore.backup === backup) return
     throw new BackupRefusal(
       'conflict',
-      `This server has a part of another backup, ${restore.backup}.`,
-      `Finish that one: aether backup restore <directory> ${shellWord(restore.backup)}. Or: ${NEW_SERVER}`,
+      `This server has an unfinished restore of another backup, ${restore.backup}.`,
+      `Finish that restore: aether backup restore <directory> ${shellWord(restore.backup)}. ` +
+        `Or: ${NEW_SERVER}`,
     )
   }
 

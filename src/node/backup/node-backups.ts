@@ -80,7 +80,7 @@ export class NodeBackups {
     const { parts, registry, audit, log, jobs } = this.#options
     const failures = new Counter({
       name: 'aether_backup_failures_total',
-      help: 'Scheduled backups of this node that have failed or lack damaged files, since its start.',
+      help: 'Scheduled backups that failed or skipped damaged files since this node started.',
       registers: [registry],
     })
     const { startSchedule } = await import('./schedule.ts')

@@ -27,7 +27,9 @@ export async function requireOutsideStore(
   if (!secrets.includes(secretAccessKey)) return
   throw new AetherError(
     'object-store-failed',
-    `${store.url} is in this cluster's own service files (the access key is that of the blueprint ${blueprint}), and would be lost with the cluster`,
-    'Set AWS_ENDPOINT_URL_S3, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to a store outside of it.',
+    `${store.url} is stored in this cluster's own files service (the access key belongs to ` +
+      `the blueprint ${blueprint}), and would be lost with the cluster`,
+    'Set AWS_ENDPOINT_URL_S3, ' +
+      'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to a store outside the cluster.',
   )
 }

@@ -59,7 +59,7 @@ export function startSchedule(options: ScheduleOptions): Job {
       const next = error instanceof AetherError ? error.next : undefined
       const detail = { directory: schedule.directory, reason: errorMessage(error), next }
       if (error instanceof DirectoryBusy) {
-        log.info(detail, 'the scheduled backup waits')
+        log.info(detail, 'the scheduled backup is waiting because its directory is in use')
         return
       }
       requests.handled = made
@@ -134,9 +134,11 @@ async function newestAgeMs(directory: BackupDirectory, nowMs: number): Promise<n
   return Infinity
 }
 
-const LACKS_FILES = 'the backup lacks files that are damaged on the server'
+const LACKS_FILES = 'the backup skipped files that are damaged on the server'
 const NEW_KEY =
-  'a key for backups was made: keep a copy on another machine, since secrets cannot be restored without it'
+  'a backup key was created: keep a copy on another machine, ' +
+  'since secrets cannot be restored without it'
 const ARCHIVED =
-  'files of backups were in an archive such as Glacier; remove the rule that archives them, since it can make any backup unrestorable'
+  'backup files were found in archive storage such as Glacier; ' +
+  'remove the rule that archives them, since it can make any backup unrestorable'
 const OLD_DAMAGE = 'an older backup is damaged, so no space was freed; run aether backup verify'

@@ -8,7 +8,7 @@ const Path = z
   .min(1)
   .transform((path) => resolve(path))
 
-const Interval = durationWithUnit('must be a time such as "6h" or "1d"', 1_000)
+const Interval = durationWithUnit('must be a duration such as "6h" or "1d"', 1_000)
 
 /** Backups that this node takes by itself. */
 export const BackupSection = z.strictObject({

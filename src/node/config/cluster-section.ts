@@ -24,7 +24,7 @@ export type ClusterConfig = Peering & {
 /** Short enough for every log line and key, and the same on every file system and in every tool. */
 export const Name = z
   .string()
-  .regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'lowercase letters, digits and -, at most 63')
+  .regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'must be at most 63 lowercase letters, digits and -')
 
 export const Address = z.string().refine((text) => isAddress(text), 'must be host:port')
 
@@ -45,7 +45,7 @@ const Peers = z.preprocess(
     const peers = Object.fromEntries(entries)
     const isEachOnce = Object.keys(peers).length === entries.length
     if (isEachOnce && entries.every(({ length }) => length === 2)) return peers
-    const message = 'must name each node once, like "n1=host1:8090,n2=host2:8090"'
+    const message = 'must list each node once, like "n1=host1:8090,n2=host2:8090"'
     issues.push({ code: 'custom', message, input: given })
     return z.NEVER
   },
@@ -117,7 +117,8 @@ export function readClusterConfig(
   const { name, advertise, join, autoJoin, zone, replaceAfter } = section
   if (section.peers === undefined && (advertise === undefined || autoJoin)) {
     return err(
-      'cluster.peers is missing: name the nodes there, or remove [cluster] and run aether cluster init or join',
+      'cluster.peers is missing: list the nodes there, ' +
+        'or remove [cluster] and run aether cluster init or join',
     )
   }
   const id = section.id as NodeId
@@ -171,18 +172,27 @@ type PeerSettings = Pick<
 function problemOf(settings: PeerSettings): string | undefined {
   const { id, join, autoJoin, needsEnrollment, peers, address } = settings
   if (autoJoin && !peers.has(id)) {
-    return `cluster.peers has no entry for this node, ${id}; with auto_join the peers of every node have to name all nodes`
+    return (
+      `cluster.peers has no entry for this node, ${id}; with auto_join, ` +
+      'every node must list all nodes as peers'
+    )
   }
   if (!join && !peers.has(id)) {
-    return `cluster.peers has no entry for this node, ${id} = "host:port"; a node that joins an existing cluster says join = true`
+    return (
+      `cluster.peers has no entry for this node, ${id} = "host:port"; ` +
+      'to join an existing cluster, set join = true'
+    )
   }
   if (join && [...peers.keys()].every((peer) => peer === id)) {
-    return 'cluster.peers names no other node: with join = true at least one member of the cluster'
+    return 'cluster.peers lists no other node: join = true requires at least one cluster member'
   }
   if (!join && !autoJoin && !needsEnrollment && peers.size > FOUNDERS_MAX) {
-    return `cluster.peers has ${peers.size} nodes; a cluster is formed by at most ${FOUNDERS_MAX}, further ones join`
+    return (
+      `cluster.peers has ${peers.size} nodes; at most ${FOUNDERS_MAX} can form a cluster, ` +
+      'and the rest must join later'
+    )
   }
-  if (new Set(peers.values()).size < peers.size) return 'cluster.peers has an address twice'
+  if (new Set(peers.values()).size < peers.size) return 'cluster.peers has a duplicate address'
   if (isWildcard(parseAddress(address)?.host ?? '')) {
     const needs = needsEnrollment ? 'cluster.advertise needs' : `cluster.peers needs ${id} =`
     return `the other nodes cannot reach ${address}: ${needs} "host:port" with an address of this machine`
@@ -232,7 +242,9 @@ function readTls(
   const given = [tlsCertificate, tlsKey, tlsAuthority].filter((path) => path !== undefined)
   if (given.length === 0) return ok(undefined)
   if (tlsCertificate === undefined || tlsKey === undefined || tlsAuthority === undefined) {
-    return err('cluster.tls_certificate, cluster.tls_key and cluster.tls_authority go together')
+    return err(
+      'cluster.tls_certificate, cluster.tls_key and cluster.tls_authority must be set together',
+    )
   }
   const files = { certificate: tlsCertificate, key: tlsKey, authority: tlsAuthority }
   return ClusterCertificates.read({ ...files, directory })

@@ -52,7 +52,9 @@ function readKey(
   } catch (cause) {
     return err({ setting, detail: `${setting}: ${errorMessage(cause)}` })
   }
-  const detail = `${setting}: ${file} is in the data directory, so every copy of that would have the key: move it elsewhere`
+  const detail =
+    `${setting}: ${file} is in the data directory, ` +
+    'so every copy of the directory would contain the key: move it elsewhere'
   return err({ setting, detail })
 }
 
@@ -64,7 +66,9 @@ function keyOf(setting: string, given: unknown): Result<Uint8Array, Refusal> {
     .replace(/^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)/, '')
     .replace(/[\0\t\n\r ]/g, '')
   if (key.length >= KEY_CHARACTERS_MIN) return ok(Buffer.from(key, 'latin1'))
-  const detail = `${setting}: the key must be a text of at least ${KEY_CHARACTERS_MIN} characters; make one with \`openssl rand -hex 32\``
+  const detail =
+    `${setting}: the key must have at least ${KEY_CHARACTERS_MIN} characters; ` +
+    'make one with `openssl rand -hex 32`'
   return err({ setting, detail })
 }
 

@@ -75,7 +75,7 @@ export class GivenSettings {
       const known = `settings are ${names.join(', ')}${suggestion(key, names)}`
       return variable === undefined
         ? `${placeOf([key])}: unknown key ${key}; ${known}`
-        : `the variable ${variable} names no setting; ${known}`
+        : `the variable ${variable} does not match any setting; ${known}`
     })
   }
 

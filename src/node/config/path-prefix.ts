@@ -10,9 +10,9 @@ const PATH = /^(?:\/(?!\.{1,2}(?:\/|$))[\w.~-]+)*$/
 export const PathPrefix = z
   .string()
   .transform((path) => path.replace(/^\/*(?=[^/])/, '/').replace(/\/+$/, ''))
-  .refine((path) => PATH.test(path), 'a path such as /maven, of letters, digits and . _ ~ -')
   .refine(
-    (path) => !OWN_PATH.test(path),
-    'begins like a path of the node itself; choose another one',
+    (path) => PATH.test(path),
+    'must be a path such as /maven, using letters, digits and . _ ~ -',
   )
+  .refine((path) => !OWN_PATH.test(path), 'conflicts with a built-in path; choose another prefix')
   .default('')

@@ -6,7 +6,7 @@ export const PublicUrl = z
   .string()
   .refine(
     (text) => /^https?:\/\/[\w.:[\]-]+(?:\/[\w.~-]+)*\/?$/i.test(text) && URL.canParse(text),
-    'a URL like "https://repo.example.com"',
+    'must be a URL like "https://repo.example.com"',
   )
   .transform((text) => new URL(text).href.replace(/\/$/, ''))
 

@@ -13,7 +13,7 @@ const Location = z.string().transform((given, { issues }) => {
   return z.NEVER
 })
 
-const CacheSize = quantity(parseBytes, 'must be a size from "64MB" on', CACHE_BYTES_MIN)
+const CacheSize = quantity(parseBytes, 'must be a size of at least "64MB"', CACHE_BYTES_MIN)
 
 /** An object store for the content of large files. */
 export const StorageSection = z.strictObject({

@@ -41,7 +41,7 @@ export function adoptUnit(given: LocalNode): LocalNode {
   if (path !== config && (hasOwnSettings || isOtherData)) return given
   if (isOtherData) {
     const message = `${UNIT_FILE} runs this node on ${unitData}, not on ${data}`
-    const next = 'Leave --data out, or change AETHER_DATA with: systemctl edit aether'
+    const next = 'Omit --data, or change AETHER_DATA with: systemctl edit aether'
     throw new AetherError('settings-refused', message, next)
   }
   const unitUser = lookUp(unit.user)

@@ -25,15 +25,16 @@ export function parseAdvertised(text: string, config: Pick<Config, 'port'>): Add
   if (address === undefined || address.port === 0 || isWildcard(address.host)) {
     throw new AetherError(
       'settings-refused',
-      `the other nodes cannot reach this one at "${text}"`,
+      `the other nodes cannot reach this node at "${text}"`,
       'Give --advertise a name or an IP address of this machine, such as a.example.com or 10.0.0.1:8090.',
     )
   }
   if (address.port === config.port) {
     throw new AetherError(
       'settings-refused',
-      `${address.port} is the HTTP port of this node, and the other nodes connect to a port of their own`,
-      `Leave the port out of --advertise, which takes ${port}.`,
+      `${address.port} is the HTTP port of this node, ` +
+        'but cluster connections use a separate port',
+      `Omit the port from --advertise to use ${port}.`,
     )
   }
   return { host: address.host.toLowerCase(), port: address.port }

@@ -38,12 +38,15 @@ export function settingWarnings(
   const files = filesNamedIn(sharedSettingsOf(written)).filter(({ path }) => !existsSync(path))
   return [
     ...differing.map(
-      ({ name }) => `${name} differs from ${inviter}, and was kept: make it the same on all nodes`,
+      ({ name }) =>
+        `${name} differs from the value on ${inviter}, and was kept: make it the same on all nodes`,
     ),
-    ...uncopied.map((name) => `${inviter} is too old to send ${name}: copy it before the start`),
+    ...uncopied.map(
+      (name) => `${inviter} is too old to send ${name}: copy it before starting this node`,
+    ),
     ...files.map(
       ({ key, path }) =>
-        `${resolve(path)} (${key}) is missing: copy it from ${inviter} before the start`,
+        `${resolve(path)} (${key}) is missing: copy it from ${inviter} before starting this node`,
     ),
   ]
 }

@@ -46,16 +46,16 @@ export async function initCluster(
     throw new AetherError(
       'settings-refused',
       `${file.path} has [cluster] already, for the node ${self}, and ${config.data} belongs to a cluster`,
-      'Start that node as usual. To found a new cluster, stop it and move that directory away.',
+      'Start that node as usual. To create a new cluster, stop it and move that directory away.',
     )
   }
   if (hasData && id !== self) {
     const message = `${config.data} holds the data of a single node, whose name is ${self}`
-    throw new AetherError('settings-refused', message, 'Leave --id out.')
+    throw new AetherError('settings-refused', message, 'Omit --id.')
   }
   if (advertise === undefined) {
-    const next = 'Name this machine: aether cluster init --advertise a.example.com'
-    throw new AetherError('settings-refused', 'the other nodes need the address of this one', next)
+    const next = "Specify this machine's address: aether cluster init --advertise a.example.com"
+    throw new AetherError('settings-refused', "the other nodes need this node's address", next)
   }
   const address = parseAdvertised(advertise, config)
   const listen = await listenAddressFor(address, config)
@@ -64,7 +64,10 @@ export async function initCluster(
   })
   listener.close()
   if ((await addressesOf(address.host)).length === 0) {
-    options.warn(`the name ${address.host} is unknown on this machine; the other nodes need it`)
+    options.warn(
+      `the name ${address.host} does not resolve on this machine; ` +
+        'the other nodes must be able to resolve it',
+    )
   }
   const written = await file.write({
     cluster,

@@ -41,7 +41,10 @@ export function redeem(
   members: readonly Node[],
 ): Result<InvitationList, JoinRefusal> {
   if (list.open.every((it) => it.seed !== seed)) {
-    return err({ message: 'the invitation was used meanwhile, or has expired', next: INVITE_AGAIN })
+    return err({
+      message: 'the invitation has already been used or has expired',
+      next: INVITE_AGAIN,
+    })
   }
   const member = members.find((it) => it.id === wanted || it.address === address)
   if (member !== undefined) {
@@ -59,7 +62,7 @@ export function redeem(
   })
 }
 
-export const INVITE_AGAIN = 'Make another one on a member: aether cluster invite'
+export const INVITE_AGAIN = 'Create a new invitation on a member: aether cluster invite'
 
 function freeName(nodes: readonly Node[]): string {
   // The first node of a cluster has the number 1.

@@ -77,7 +77,7 @@ export class Invitations implements InvitationListener {
       name: 'invited-nodes',
       intervalMs: ADD_INTERVAL_MS,
       run: () => this.#addExpected(running),
-      failure: 'an invited node could not be added; this is tried again',
+      failure: 'an invited node could not be added; will retry',
       backOff: 'none',
     })
   }
@@ -177,7 +177,7 @@ export class Invitations implements InvitationListener {
     )
     if (!written.ok) {
       if ('next' in written.error) return { refusal: written.error }
-      const message = `the cluster cannot take a node now: ${written.error.reason}`
+      const message = `the cluster cannot add a node right now: ${written.error.reason}`
       const next = `Try again when aether cluster status shows a quorum. ${INVITE_AGAIN}`
       return { refusal: { message, next } }
     }
@@ -203,7 +203,9 @@ export class Invitations implements InvitationListener {
     const removed = await cluster.members.remove(member.id)
     if (!removed.ok) {
       const message = `the member ${id} cannot be replaced now (${removed.error.kind})`
-      const next = `This explains it: aether cluster remove ${shellWord(member.id)}. The invitation is still good.`
+      const next =
+        `To see why, run: aether cluster remove ${shellWord(member.id)}. ` +
+        'The invitation is still valid.'
       return err({ message, next })
     }
     await audit.record({ by: 'aether', action: 'remove', subject: `node ${id}` })
@@ -254,7 +256,7 @@ export class Invitations implements InvitationListener {
   }
 }
 
-const FAILED = 'an invited machine could not be answered'
+const FAILED = 'could not respond to an invited machine'
 
 function appliedList({ control }: Cluster): InvitationList {
   return readList(control.applied.get(INVITATIONS_KEY)?.value, Date.now())

@@ -59,14 +59,15 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   const invitation = parseInvitation(options.invitation)
   if (invitation === undefined) {
     const next = 'Copy the whole line that aether cluster invite prints on a member.'
-    throw new AetherError('settings-refused', 'this is no invitation, or only a part of one', next)
+    throw new AetherError('settings-refused', 'the invitation is invalid or incomplete', next)
   }
   const file = new SettingsFile(options)
   const { config } = file
   if (holdsData(config)) {
     throw refusal(
-      `${config.data} holds the data of a node, and only an empty one can join`,
-      `Stop that node, and move the directory away. To let a node with data grow, run aether cluster init there instead. ${STILL_GOOD}`,
+      `${config.data} holds the data of a node, but joining requires an empty data directory`,
+      'Stop that node, and move the directory away. To turn a node with data into a cluster, ' +
+        `run aether cluster init on it instead. ${STILL_GOOD}`,
     )
   }
   const { advertise = config.cluster?.address } = options
@@ -128,7 +129,7 @@ async function connect({ address, secret }: Invitation): Promise<TLSSocket> {
     }
     throw refusal(
       `the member at ${member} cannot be reached: ${errorMessage(cause)}`,
-      `Check that it runs, and that its port ${address.port} is open to this machine.`,
+      `Check that it is running, and that its port ${address.port} is open to this machine.`,
     )
   }
 }
@@ -136,8 +137,8 @@ async function connect({ address, secret }: Invitation): Promise<TLSSocket> {
 async function receive<T>(conversation: Conversation, schema: z.ZodType<T>): Promise<T> {
   const message = await conversation.receive(schema)
   if (message !== undefined) return message
-  const next = 'Check that it runs, with the version of this program, and try again.'
-  throw refusal('the member has broken the connection off', next)
+  const next = 'Check that it is running the same Aether version, and try again.'
+  throw refusal('the member closed the connection', next)
 }
 
 function checkOffer(offer: Offer, file: SettingsFile, { version, warn }: JoinOptions): void {
@@ -146,18 +147,19 @@ function checkOffer(offer: Offer, file: SettingsFile, { version, warn }: JoinOpt
   if (Math.abs(aheadMs) > CLOCK_OFFSET_MAX_MS) {
     const offset = `${Math.round(Math.abs(aheadMs) / 1_000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'}`
     throw refusal(
-      `the clock of this machine is ${offset} that of ${offer.self}`,
-      `Set both clocks by NTP. ${STILL_GOOD}`,
+      `the clock of this machine is ${offset} the clock of ${offer.self}`,
+      `Synchronize both clocks with NTP. ${STILL_GOOD}`,
     )
   }
   const ownKey = config.encryptionKeys && fingerprintOf(config.encryptionKeys.current)
   if (ownKey !== undefined && ownKey !== offer.encryptionKeyId && !hasReplaceableKey) {
     throw refusal(
       `the settings of this node have an encryption key that ${offer.self} does not have`,
-      `Take it out: the node gets the keys of the cluster. ${STILL_GOOD}`,
+      `Remove the key: the node receives the cluster's keys when it joins. ${STILL_GOOD}`,
     )
   }
-  if (offer.version !== version) warn(`${offer.self} runs ${offer.version}, and this is ${version}`)
+  if (offer.version !== version)
+    warn(`${offer.self} runs ${offer.version}, but this machine runs ${version}`)
 }
 
 /** Where the member may reach this machine, best first: a name outlasts a change of address. */
@@ -217,7 +219,8 @@ async function checkOwnPorts({
       const tried = candidates.map(formatAddress).map((it) => `${it} (${failures[it]})`)
       throw refusal(
         `${offer.self} cannot reach this machine at ${tried.join(' or ')}`,
-        `Open the port ${listen.port} to the other nodes, or name another address with --advertise. ${STILL_GOOD}`,
+        `Open the port ${listen.port} to the other nodes, ` +
+          `or specify another address with --advertise. ${STILL_GOOD}`,
       )
     }
     for (const port of servicePorts) {
@@ -238,7 +241,7 @@ async function checkHttpPort(address: Address): Promise<void> {
     if (cause.code !== 'EADDRINUSE') return undefined
     throw refusal(
       `this node could not listen for clients on ${formatAddress(address)}: ${errorMessage(cause)}`,
-      `Stop the program that does, or name another port with --port. ${STILL_GOOD}`,
+      `Stop the program that uses this port, or choose another port with --port. ${STILL_GOOD}`,
     )
   })
   listener?.close()
@@ -267,7 +270,7 @@ function hostsFor({ host }: Address, { address }: Invitation, { hosts }: Offer):
   return [...new Set([...hosts.flatMap((name) => (name === address.host ? own : name)), ...own])]
 }
 
-const STILL_GOOD = 'The invitation is still good.'
+const STILL_GOOD = 'The invitation is still valid.'
 
 function refusal(message: string, next: string): AetherError {
   return new AetherError('join-refused', message, next)

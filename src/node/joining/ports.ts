@@ -21,8 +21,9 @@ export async function answerProbes(address: Address, word: string): Promise<Serv
 export function portTaken(address: Address, cause: unknown): AetherError {
   return new AetherError(
     'listen-refused',
-    `this node could not listen for the others on ${formatAddress(address)}: ${errorMessage(cause)}`,
-    'Stop the program that does, or name another port: --advertise <host>:<port>',
+    `this node could not listen for cluster connections on ${formatAddress(address)}: ` +
+      `${errorMessage(cause)}`,
+    'Stop the program that uses this port, or choose another port: --advertise <host>:<port>',
   )
 }
 
@@ -32,7 +33,7 @@ export function portTaken(address: Address, cause: unknown): AetherError {
  */
 export async function probe(address: string, word?: string): Promise<string | undefined> {
   const target = parseAddress(address)
-  if (target === undefined || target.port === 0) return 'it is no host:port'
+  if (target === undefined || target.port === 0) return 'it is not in host:port format'
   const socket = connect(target).on('error', () => {})
   const signal = AbortSignal.timeout(PROBE_MS)
   try {
@@ -47,8 +48,8 @@ export async function probe(address: string, word?: string): Promise<string | un
   }
 }
 
-const OTHER_PROGRAM = 'another program or machine answers there'
-const NO_ANSWER = 'no answer, as behind a firewall'
+const OTHER_PROGRAM = 'another program or machine responds at that address'
+const NO_ANSWER = 'no response, possibly because of a firewall'
 
 const REASONS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'the connection is refused',

@@ -137,20 +137,25 @@ export class SettingsFile {
     const variable = variables.find((name) => this.#node.env[name])
     if (variable !== undefined) {
       const message = `${variable} would override what this command writes`
-      throw new AetherError('settings-refused', message, 'Remove that variable, also for the node.')
+      throw new AetherError(
+        'settings-refused',
+        message,
+        "Unset that variable, both here and in the node's environment.",
+      )
     }
     for (const [name, value] of Object.entries(this.#flags)) {
       const written = this.#file.table[name]
       if (value === undefined || written === undefined) continue
       if (value === (name === 'data' ? resolve(`${written}`) : written)) continue
       const message = `${this.path} has ${name} = ${JSON.stringify(written)}`
-      throw new AetherError('settings-refused', message, `Change it there, or leave --${name} out.`)
+      throw new AetherError('settings-refused', message, `Change it there, or omit --${name}.`)
     }
     if (this.path.startsWith(data + sep)) {
       throw new AetherError(
         'settings-refused',
-        `the keys would be written beside ${this.path}, and so be in every copy of the data directory`,
-        'Name settings outside the data directory with --config.',
+        `the keys would be written next to ${this.path}, ` +
+          'so they would be in every copy of the data directory',
+        'Use --config to specify a configuration file outside the data directory.',
       )
     }
     accessSync(dirname(this.path), constants.F_OK)
@@ -215,7 +220,7 @@ function checkWritable(path: string): void {
   try {
     accessSync(existing, constants.W_OK)
   } catch (cause) {
-    const next = 'Run this with sudo: the new files then belong to the user of the node.'
+    const next = "Run this with sudo: the new files will be owned by the node's user."
     throw new AetherError('disk-failed', `this user cannot write to ${existing}`, next, cause)
   }
 }

@@ -7,7 +7,7 @@ type CertificateExpiries = ReadonlyMap<string, number>
 export function showCertificates(registry: Registry, expiries: () => CertificateExpiries): void {
   new Gauge({
     name: 'aether_certificate_expiry_timestamp_seconds',
-    help: 'When a certificate that this node uses expires; the label is its setting or its file.',
+    help: 'Expiry time of a certificate that this node uses, labelled by setting or file.',
     labelNames: ['certificate'],
     registers: [registry],
     collect() {

@@ -16,7 +16,7 @@ export function showClocks(registry: Registry, status: () => ClockStatus): void 
   })
   new Gauge({
     name: 'aether_clock_known',
-    help: '0 when too few voters report their time: this node then deletes nothing for its age.',
+    help: '0 when too few voters report their time, which suspends age-based deletion on this node.',
     registers,
     collect() {
       this.set(status().isKnown ? 1 : 0)

@@ -8,35 +8,35 @@ export function consensusMeter(registry: Registry): ConsensusMeter {
   const registers = [registry]
   const slots = new Counter({
     name: 'aether_consensus_slots_total',
-    help: 'Slots of the log that this node has applied.',
+    help: 'Consensus log slots that this node has applied.',
     registers,
   })
   const forfeited = new Counter({
     name: 'aether_consensus_forfeited_slots_total',
-    help: 'Applied slots in which the voters agreed on no batch.',
+    help: 'Applied consensus slots that were decided without a batch.',
     registers,
   })
   const phases = new Histogram({
     name: 'aether_consensus_phases_per_slot',
-    help: 'Phases that a slot took, of slots that this node has decided itself.',
+    help: 'Consensus phases per slot, for slots that this node decided itself.',
     buckets: [1, 2, 3, 4, 6, 8, 16],
     registers,
   })
   const requests = new Histogram({
     name: 'aether_consensus_requests_per_batch',
-    help: 'Requests in a batch that was decided on.',
+    help: 'Requests per decided consensus batch.',
     buckets: [1, 2, 4, 8, 16, 32, 64, 128, 256, 512],
     registers,
   })
   const syncs = new Histogram({
     name: 'aether_consensus_sync_duration_seconds',
-    help: 'From handing records to the consensus log until they were durable.',
+    help: 'Time taken to write records durably to the consensus log.',
     buckets: [0.000_1, 0.000_3, 0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3],
     registers,
   })
   const snapshots = new Counter({
     name: 'aether_consensus_snapshots_total',
-    help: 'Snapshots of the control state made durable, own and received ones.',
+    help: 'Control state snapshots saved to disk, whether created locally or received.',
     registers,
   })
   return {
@@ -55,7 +55,7 @@ export function consensusMeter(registry: Registry): ConsensusMeter {
 export function syncMeter(registry: Registry): (durationMs: number) => void {
   const syncs = new Histogram({
     name: 'aether_disk_sync_duration_seconds',
-    help: 'The time of completed syncs in the data directory.',
+    help: 'Duration of completed disk syncs in the data directory.',
     buckets: [0.000_3, 0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30],
     registers: [registry],
   })
@@ -77,7 +77,9 @@ export function showCluster(registry: Registry, cluster: ShownCluster): void {
   })
   new Gauge({
     name: 'aether_cluster_has_quorum',
-    help: '0 when this node reaches too few voters: it can then neither write nor tell that something is absent.',
+    help:
+      '0 when this node reaches too few voters to accept writes or confirm that an item does ' +
+      'not exist.',
     registers,
     collect() {
       this.set(cluster.status().hasQuorum ? 1 : 0)
@@ -89,7 +91,7 @@ export function showCluster(registry: Registry, cluster: ShownCluster): void {
   showPartitions(registry, cluster)
   new Counter({
     name: 'aether_cluster_frames_dropped_total',
-    help: 'Frames between nodes that were not delivered, by the reason.',
+    help: 'Undelivered frames between nodes, by reason.',
     labelNames: ['reason'],
     registers,
     collect() {
@@ -148,7 +150,9 @@ function showPartitions(registry: Registry, { status, partitions }: ShownCluster
   })
   new Counter({
     name: 'aether_failovers_total',
-    help: 'Members that were down and whose partitions this node has given to others; the sum over all nodes counts each once.',
+    help:
+      'Failed members whose partitions this node has reassigned. ' +
+      'Each member is counted by one node.',
     registers,
     collect() {
       this.reset()
@@ -170,7 +174,11 @@ function showDisk(registry: Registry, status: () => ClusterStatus): void {
       },
     })
   }
-  show('aether_disk_free_bytes', 'Free on the file system of the data directory.', 'diskFreeBytes')
+  show(
+    'aether_disk_free_bytes',
+    'Free space on the file system of the data directory.',
+    'diskFreeBytes',
+  )
   show(
     'aether_disk_total_bytes',
     'Size of the file system of the data directory.',

@@ -40,23 +40,23 @@ type Shown = {
 const SHOWN: readonly Shown[] = [
   {
     name: 'healthy',
-    help: 'Whether an instance on this node can take requests: 1 or 0.',
+    help: 'Whether an instance on this node can accept requests: 1 or 0.',
     measure: ({ state }) => (state === 'healthy' ? 1 : 0),
   },
   {
     name: 'memory_bytes',
-    help: 'Memory of an instance on this node, with all processes that it has started.',
+    help: 'Memory used by an instance on this node, including its child processes.',
     measure: ({ memoryBytes }) => memoryBytes,
   },
   {
     name: 'cpu_seconds',
-    help: 'Processor time that an instance on this node has used since it was started last.',
+    help: 'CPU time used by an instance on this node since its last start.',
     isTotal: true,
     measure: ({ cpuMs }) => cpuMs / 1_000,
   },
   {
     name: 'restarts',
-    help: 'How often an instance on this node has ended by itself and was started again.',
+    help: 'Number of times an instance on this node exited on its own and was restarted.',
     isTotal: true,
     measure: ({ restarts }) => restarts,
   },

@@ -17,13 +17,13 @@ export function showJobs(registry: Registry, statuses: () => readonly JobStatus[
   new Gauge({
     ...shared,
     name: 'aether_job_last_run_timestamp_seconds',
-    help: 'When the last run of a background job ended; absent before its first.',
+    help: 'When the last run of a background job finished; absent before the first run.',
     collect: collecting(({ lastRunMs }) => lastRunMs && lastRunMs / 1_000),
   })
   new Gauge({
     ...shared,
     name: 'aether_job_last_success_timestamp_seconds',
-    help: 'When the last successful run of a background job ended; absent before its first.',
+    help: 'When the last successful run of a background job finished; absent until a run succeeds.',
     collect: collecting(({ lastSuccessMs }) => lastSuccessMs && lastSuccessMs / 1_000),
   })
   new Counter({

@@ -7,7 +7,9 @@ const LABELS = ['service', 'from', 'to', 'address'] as const
 export function showLinks(registry: Registry, links: () => readonly Link[]): void {
   new Gauge({
     name: 'aether_link_up',
-    help: 'Whether the heartbeats from one member to another are answered: 1 or 0. Absent while unchecked.',
+    help:
+      'Whether heartbeats from one member to another are acknowledged: 1 or 0. ' +
+      'Absent while unchecked.',
     labelNames: LABELS,
     registers: [registry],
     collect() {
@@ -19,7 +21,7 @@ export function showLinks(registry: Registry, links: () => readonly Link[]): voi
   })
   new Gauge({
     name: 'aether_link_encrypted',
-    help: 'Whether what one member sends another is encrypted: 1 or 0.',
+    help: 'Whether traffic from one member to another is encrypted: 1 or 0.',
     labelNames: LABELS,
     registers: [registry],
     collect() {

@@ -32,21 +32,23 @@ export class NodeMetrics {
     })
     new Gauge({
       name: 'aether_build_info',
-      help: 'Always 1; the label tells the version.',
+      help: 'Always 1; the label contains the version.',
       labelNames: ['version'],
       registers,
     }).set({ version }, 1)
     showJobs(this.#registry, () => this.jobs())
     this.#requests = new Counter({
       name: 'aether_http_requests_total',
-      help: 'HTTP requests answered, by method and status; status 0: the client left first.',
+      help:
+        'Completed HTTP requests, by method and status. ' +
+        'Status 0 means that the client disconnected first.',
       labelNames: ['method', 'status'],
       registers,
       collect: () => this.#report(),
     })
     this.#durations = new Histogram({
       name: 'aether_http_request_duration_seconds',
-      help: 'From the request head to the end of the answer, by method.',
+      help: 'Time from receiving the request headers to the end of the response, by method.',
       labelNames: ['method'],
       buckets: [0.001, 0.005, 0.02, 0.1, 0.5, 2, 10, 60],
       registers,

@@ -7,7 +7,7 @@ export function showReplication(registry: Registry, health: () => ReplicationHea
   const registers = [registry]
   new Gauge({
     name: 'aether_replicas_lagging',
-    help: 'Partitions led by this node in which the member lacks writes for more than a moment.',
+    help: 'Partitions led by this node in which the member is persistently behind on writes.',
     labelNames: ['member'],
     registers,
     collect() {
@@ -23,7 +23,7 @@ export function showReplication(registry: Registry, health: () => ReplicationHea
       now: () => health().replicas.takingOver,
     },
   )
-  gauge('aether_chunks_missing', 'Chunks of blobs that this node should have and lacks.', {
+  gauge('aether_chunks_missing', 'Blob chunks that are missing from this node.', {
     registers,
     now: () => health().chunks.missing,
   })
@@ -33,12 +33,12 @@ export function showReplication(registry: Registry, health: () => ReplicationHea
   })
   counter(
     'aether_fenced_requests_total',
-    'Requests of former primaries that this node has refused.',
+    'Requests from former primaries that this node has rejected.',
     { registers, now: () => health().replicas.fenced },
   )
   counter(
     'aether_quorum_refusals_total',
-    'Requests that this node could not answer as a primary, because too few replicas answered.',
+    'Requests that this node could not serve as primary because too few replicas responded.',
     { registers, now: () => health().replicas.quorumRefusals },
   )
   counter(
@@ -60,7 +60,8 @@ export function showReplication(registry: Registry, health: () => ReplicationHea
   })
   gauge(
     'aether_scrub_finished_timestamp_seconds',
-    'When the weekly scrub last finished reading all data of this node; 0 before it has.',
+    'When the weekly scrub last finished reading all data on this node; ' +
+      '0 before the first scrub.',
     { registers, now: () => (health().scrubbedMs ?? 0) / 1_000 },
   )
 }
@@ -71,7 +72,7 @@ export function showCopies(registry: Registry, status: () => ClusterStatus): voi
   for (const what of ['partitions', 'chunks'] as const) {
     new Gauge({
       name: `aether_${what}_lacking_copies`,
-      help: `The cluster's ${what} with too few good copies, by the number that they have.`,
+      help: `The cluster's ${what} with too few good copies, by number of copies.`,
       labelNames: ['copies'],
       registers,
       collect() {
@@ -82,18 +83,26 @@ export function showCopies(registry: Registry, status: () => ClusterStatus): voi
       },
     })
   }
-  gauge('aether_chunks_count_age_seconds', 'Age of the count of chunks that lack copies, or 0.', {
-    registers,
-    now: () => (status().copies.chunksAgeMs ?? 0) / 1_000,
-  })
-  gauge('aether_chunks_counted', '0 while the copies of chunks are not counted, in an upgrade.', {
+  gauge(
+    'aether_chunks_count_age_seconds',
+    'Time since under-replicated chunks were last counted, or 0.',
+    {
+      registers,
+      now: () => (status().copies.chunksAgeMs ?? 0) / 1_000,
+    },
+  )
+  gauge('aether_chunks_counted', '0 while chunk copies are not being counted during an upgrade.', {
     registers,
     now: () => Number(status().copies.isCounted),
   })
-  gauge('aether_blobs_unreferenced_bytes', 'Size of old files whose space never comes back.', {
-    registers,
-    now: () => status().copies.unreferencedBytes,
-  })
+  gauge(
+    'aether_blobs_unreferenced_bytes',
+    'Size of old, unreferenced files whose space cannot be reclaimed.',
+    {
+      registers,
+      now: () => status().copies.unreferencedBytes,
+    },
+  )
 }
 
 type Shown = { readonly registers: Registry[]; readonly now: () => number }

@@ -119,14 +119,14 @@ const FAMILIES: readonly Family[] = [
   {
     name: 'aether_route_requests_total',
     type: 'counter',
-    help: 'Requests that the router of this node has taken from clients, by route and the first digit of the status.',
+    help: "Client requests received by this node's router, by route and the first digit of the status.",
     values: ({ requests }) =>
       requests.flatMap((value, at) => (at === 0 ? [] : { label: `,status="${at}xx"`, value })),
   },
   {
     name: 'aether_route_request_duration_seconds',
     type: 'histogram',
-    help: 'From the head of a request to the end of its answer.',
+    help: 'Time from receiving the request headers to the end of the response.',
     values: ({ durations, seconds }) => {
       let count = 0
       const buckets = durations.map((each, at) => {
@@ -139,29 +139,29 @@ const FAMILIES: readonly Family[] = [
   {
     name: 'aether_route_received_bytes_total',
     type: 'counter',
-    help: 'Bytes of requests, with their heads.',
+    help: 'Request bytes, including headers.',
     values: ({ receivedBytes }) => [{ value: receivedBytes }],
   },
   {
     name: 'aether_route_sent_bytes_total',
     type: 'counter',
-    help: 'Bytes of answers, with their heads.',
+    help: 'Response bytes, including headers.',
     values: ({ sentBytes }) => [{ value: sentBytes }],
   },
   {
     name: 'aether_route_retries_total',
     type: 'counter',
-    help: 'How often a further instance was asked, or one once more.',
+    help: 'Request retries, on the same instance or another instance.',
     values: ({ retries }) => [{ value: retries }],
   },
   {
     name: 'aether_route_requests_under_way',
     type: 'gauge',
-    help: 'Requests that have no answer yet, and open WebSockets.',
+    help: 'Requests awaiting a response, and open WebSockets.',
     values: ({ underWay }) => [{ value: underWay }],
   },
 ]
 
-const EJECTED = `# HELP aether_router_ejected_programs Instances, and routers of other nodes, that get no requests since they fail.
+const EJECTED = `# HELP aether_router_ejected_programs Failing instances and peer routers that receive no requests.
 # TYPE aether_router_ejected_programs gauge
 aether_router_ejected_programs`

@@ -5,7 +5,7 @@ import type { ServiceServing } from '../../platform/services/services.driver.ts'
 export function showServices(registry: Registry, serving: () => readonly ServiceServing[]): void {
   new Gauge({
     name: 'aether_service_up',
-    help: 'Whether a service that is to run serves on the member: 1 or 0.',
+    help: 'Whether a required service is available on the member: 1 or 0.',
     labelNames: ['service', 'member'],
     registers: [registry],
     collect() {

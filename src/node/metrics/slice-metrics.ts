@@ -16,7 +16,7 @@ export const ReportedMetrics = z
       name: z
         .string()
         .regex(NAME)
-        .refine((name) => !OWN.test(name), 'is a name of the node'),
+        .refine((name) => !OWN.test(name), 'is reserved for node metrics'),
       help: z.string().max(500).default(''),
       type: z.enum(['counter', 'gauge']),
       values: z.array(

@@ -166,7 +166,7 @@ const ICON = `data:image/svg+xml,${encodeURIComponent(
 const READ_ONLY: Problem = {
   status: 405,
   title: 'Method not allowed',
-  detail: 'The console only has pages. Changes go to /api/v1/….',
+  detail: 'The console only serves pages. Send changes to /api/v1/….',
 }
 
 const NO_ASSET: Problem = {

@@ -25,7 +25,7 @@ export function greeting(given: Greeting): string {
   ]
   return [
     `Aether is up at ${baseUrl}`,
-    'A browser shows its console there.',
+    'Open that URL in a browser to use the console.',
     ...(anonymous.may('deploy') ? [OPEN_TO_THIS_MACHINE] : []),
     ...(freshToken === undefined ? [] : ['', ADMIN_TOKEN, `    ${freshToken}`]),
     '',

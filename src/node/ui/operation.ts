@@ -70,5 +70,6 @@ const NOT_FOUND = {
   status: 404,
   title: 'Not found',
   detail:
-    'There are /repository/<name>/…, /api/v1/…, /console/, /health/live, /health/ready and /metrics.',
+    'Available paths: /repository/<name>/…, /api/v1/…, /console/, /health/live, ' +
+    '/health/ready and /metrics.',
 }

@@ -36,7 +36,10 @@ export function welcome({ baseUrl, anonymous, proxies = NO_PROXIES }: Welcome): 
 function setupCommand(url: string): string {
   const tools = 'also for gradle, gradle-kotlin and sbt; with --write it changes your files'
   const quotedServer = url === DEFAULT_SERVER ? '' : ` --server ${shellWord(url)}`
-  return `All settings, with those for plugins and wrappers (${tools}):\n    aether setup maven${quotedServer}`
+  return (
+    'Full configuration, ' +
+    `including plugins and wrappers (${tools}):\n    aether setup maven${quotedServer}`
+  )
 }
 
 function uploadCommand(baseUrl: string, needsToken: boolean): string {

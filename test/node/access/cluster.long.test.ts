@@ -101,7 +101,7 @@ test('beside nodes and an artifact-repo of 0.2.0 a limited token gets less, neve
     'token create a --expires 1d',
     'grant group:a read',
   ]) {
-    expect((await admin.run(command)).stderr, command).toContain('have yet to be updated')
+    expect((await admin.run(command)).stderr, command).toContain('does not support this')
   }
   const plain = await admin.createToken('plain --role deploy')
   await expect.poll(() => plain.at(nodes[1].origin).deploy('com.acme.shop:cart:1.1')).toBe(201)

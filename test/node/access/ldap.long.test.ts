@@ -60,7 +60,9 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
     expect(await narrow.deploy('com.acme.alice:app:2.0')).toBe(403)
     expect(await reader.deploy('com.acme.alice:app:2.0')).toBe(403)
     expect((await wide.run('token create child')).stderr).toContain('aether login')
-    expect((await alice.run('token create long --expires 91d')).stderr).toContain('after 90d')
+    expect((await alice.run('token create long --expires 91d')).stderr).toContain(
+      'personal token is 90d',
+    )
     expect(await alice.ok('token list')).toMatch(
       /narrow +deploy com.acme.alice.web .* \d{4}-\d\d-\d\d\n/,
     )
@@ -91,7 +93,7 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
       .toEqual(
         expect.arrayContaining([
           'aether change groups of user:bob to []',
-          expect.stringMatching(/^aether suspend user:bob .*no such entry/),
+          expect.stringMatching(/^aether suspend user:bob .*no entry for this user/),
         ]),
       )
   })
@@ -153,7 +155,7 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
     expect(await warningOf('group:team-karin')).not.toContain('nobody')
     expect((await admin.run('user remove karni')).stderr).toContain('did you mean karin?')
     expect((await karin.run('token create a --repository public')).stderr).toContain(
-      'allows nothing',
+      'gives no access',
     )
   })
 

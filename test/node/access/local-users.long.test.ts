@@ -25,7 +25,7 @@ test('local users wait for the last node of 0.4.0, and then hold on all nodes an
   await Promise.all(nodes.map((node) => node.ready(90_000)))
   await cluster.authorize()
   const admin = new Actor(n1.origin, cluster.credentials.Authorization.replace('Bearer ', ''))
-  expect((await admin.run('user add ann')).stderr).toContain('have yet to be updated')
+  expect((await admin.run('user add ann')).stderr).toContain('does not support this')
 
   await n3.stop()
   rmSync(launcher('n3'))

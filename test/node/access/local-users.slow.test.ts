@@ -35,7 +35,9 @@ test('a new user sets a password once, signs in, and builds with a token of her 
   const builds = await ann.createToken('builds --role deploy')
   expect(await builds.deploy('com.acme:app:1.0')).toBe(201)
   expect(await builds.deploy('org.other:app:1.0')).toBe(403)
-  expect((await ann.run('token create long --expires 31d')).stderr).toContain('after 30d')
+  expect((await ann.run('token create long --expires 31d')).stderr).toContain(
+    'personal token is 30d',
+  )
   expect((await ann.run('user add eve')).exitCode).not.toBe(0)
 
   const Authorization = `Basic ${Buffer.from('ann:Grüße aus Köln').toString('base64')}`

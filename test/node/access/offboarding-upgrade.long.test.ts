@@ -42,7 +42,7 @@ test('offboarding works beside nodes of 0.5.0, and on all nodes after the upgrad
   const ann = await addLocalUser(admin.at(nodes[1].origin), 'ann')
   const build = await ann.createToken('build')
   for (const command of ['user disable ann', 'access require-tokens']) {
-    expect((await admin.run(command)).stderr).toContain('have yet to be updated')
+    expect((await admin.run(command)).stderr).toContain('does not support this')
   }
 
   await upgrade(nodes[1])

@@ -80,11 +80,11 @@ test('nobody takes over a user by changing their own name', async () => {
 test('a local user and a user of the provider never share a name', async () => {
   await buildsOf('fred')
   for (const command of ['add fred', 'reset fred', 'set fred --member-of ops']) {
-    expect((await admin.run(`user ${command}`)).stderr).toContain('user of an identity provider')
+    expect((await admin.run(`user ${command}`)).stderr).toContain('managed by an identity provider')
   }
   await addLocalUser(admin, 'gina', 'her password')
   provider.accounts.set('local', { preferred_username: 'Gina' })
-  expect((await login(new Actor(admin.url), 'local')).output).toContain('A local user has')
+  expect((await login(new Actor(admin.url), 'local')).output).toContain('A local user already has')
   const gina = new Actor(admin.url)
   await gina.ok('login --user gina', 'her password')
   const { refreshes } = provider

@@ -58,7 +58,7 @@ test('beside nodes, an artifact-repo and commands of 0.3.0 nobody gets more', as
   expect((await admin.run('trust list')).stderr).toMatch(/^warning: the rule open trusts .*\n$/)
   const share = 'grant authenticated read --artifact com.acme:parent'
   for (const refused of [await admin.run(share), await job.run('token exchange')]) {
-    expect(refused.stderr).toContain('have yet to be updated')
+    expect(refused.stderr).toContain('does not support this')
   }
   await upgrade(nodes[1])
   dex.accounts.clear()

@@ -21,7 +21,7 @@ test.each([
 ])('says that a variable is not set: %s', (authorization) => {
   const { title, detail } = refusedWith(authorization)
   expect(title).toBe('Wrong credentials - the variable for the token is not set')
-  expect(detail).toContain('Set it where the client runs')
+  expect(detail).toContain('Set the variable (usually AETHER_TOKEN) where the client runs')
 })
 
 test.each([basic('aether_other'), basic('$ecret'), 'Bearer x', 'Digest username="a"'])(

@@ -192,7 +192,7 @@ describe('aether admin', () => {
   })
 
   test.each([
-    [['nothing'], "There is no service 'nothing'; there are artifact-repo"],
+    [['nothing'], "There is no service 'nothing'; available services: artifact-repo"],
     [['artifact-repo', 'eccho'], 'Did you mean echo?'],
     [['artifact-repo', 'echo', 'name'], 'Usage: aether admin artifact-repo echo name=<string>'],
     [['artifact-repo', 'echo', '--input', '[]'], '--input is not a JSON object'],

@@ -120,9 +120,9 @@ describe('the OpenAPI document', () => {
 describe('a request that fits no route', () => {
   test.each([
     ['GET /api/v1/nothing', 404, '/api/v1/cluster, '],
-    ['GET /api/v1/mirror/nothing', 404, 'There are /api/v1/mirror/checksums, '],
-    ['DELETE /api/v1/status', 405, 'This takes GET, HEAD.'],
-    ['PUT /api/v1/repositories', 405, 'This takes GET, HEAD, POST, PATCH.'],
+    ['GET /api/v1/mirror/nothing', 404, 'Available paths: /api/v1/mirror/checksums, '],
+    ['DELETE /api/v1/status', 405, 'This endpoint accepts GET, HEAD.'],
+    ['PUT /api/v1/repositories', 405, 'This endpoint accepts GET, HEAD, POST, PATCH.'],
     ['DELETE /api/v1/repositories/%ff', 400, 'not percent-encoded'],
     ['GET /api/v1/backup/page?group=none', 400, 'group: '],
   ])('%s is answered with %i and what would fit', async (line, status, detail) => {

@@ -175,7 +175,9 @@ test('messages wait for a receiver that fails, through a restart, and keep order
   const secret = await addWebhook('slow', receiver.url)
   for (const version of ['1', '2', '3']) await deploy('org/retried', version)
   await until(async () => {
-    expect((await run('webhook', 'list')).stdout).toMatch(/slow .* 3 .*failed: it answers 503/)
+    expect((await run('webhook', 'list')).stdout).toMatch(
+      /slow .* 3 .*failed: it responded with status 503/,
+    )
   })
   expect(await run('webhook', 'test', 'slow')).toMatchObject({ exitCode: 1 })
   await node.close(true)
@@ -207,7 +209,10 @@ test('a failing job shows in the metrics and the API, beside those of the reposi
   expect(await sample('last_success_timestamp_seconds')).toBeGreaterThan(failedAt)
   const { jobs } = JSON.parse(await read('/api/v1/cluster/jobs'))
   const byName = Object.fromEntries(jobs.map((job) => [job.name, job]))
-  expect(byName['webhook/flaky']).toMatchObject({ node: 'node-1', lastError: 'it answers 503' })
+  expect(byName['webhook/flaky']).toMatchObject({
+    node: 'node-1',
+    lastError: 'it responded with status 503',
+  })
   expect(byName['trash-expiry']).toMatchObject({ failures: 0 })
 })
 
@@ -236,5 +241,5 @@ test('wrong names and addresses are refused with what to do', async () => {
   const stderrOf = async (...args) => (await run('webhook', ...args)).stderr
   expect(await stderrOf('add', 'taken', 'http://127.0.0.1:1/')).toContain('webhook remove taken')
   expect(await stderrOf('add', 'file', 'file:///tmp/x')).toContain('http or https URL')
-  expect(await stderrOf('remove', 'other')).toContain('there are taken')
+  expect(await stderrOf('remove', 'other')).toContain('existing webhooks: taken')
 })

@@ -18,7 +18,7 @@ test("refuses the access key of the cluster's own files, but not that of another
     const state = { [INSTANCE_KEY]: key, [BLUEPRINTS + blueprint]: '{}' }
     return requireOutsideStore(store, async (name) => state[name])
   }
-  await expect(check(KEY, 'shop')).rejects.toThrow("this cluster's own service files")
+  await expect(check(KEY, 'shop')).rejects.toThrow("this cluster's own files service")
   await expect(check('cd'.repeat(32), 'shop')).resolves.toBeUndefined()
   await expect(check(KEY, 'other')).resolves.toBeUndefined()
 })

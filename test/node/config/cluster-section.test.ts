@@ -88,16 +88,20 @@ test('a node that joins need not be among the peers', () => {
 
 test.each([
   [['id = "n9"', 'secret_file = "good.secret"'], PEERS, 'join = true'],
-  [['id = "N1"', 'secret_file = "good.secret"'], PEERS, 'cluster.id: lowercase letters'],
+  [
+    ['id = "N1"', 'secret_file = "good.secret"'],
+    PEERS,
+    'cluster.id: must be at most 63 lowercase letters',
+  ],
   [['id = "n1"'], PEERS, 'cluster.secret_file: '],
   [['id = "n1"', 'secret_file = "short.secret"'], PEERS, 'has 31 bytes and needs 32'],
   [['id = "n1"', 'secret_file = "none.secret"'], PEERS, 'cluster.secret_file: ENOENT'],
-  [[...FOUNDER, 'tls_key = "good.secret"'], PEERS, 'go together'],
+  [[...FOUNDER, 'tls_key = "good.secret"'], PEERS, 'must be set together'],
   [[...FOUNDER, 'lissten = "10.0.0.1:8090"'], PEERS, 'unknown key lissten; in cluster'],
   [[...FOUNDER, 'listen = "10.0.0.1"'], PEERS, 'cluster.listen: must be host:port'],
   [FOUNDER, '[cluster.peers]\nn1 = "10.0.0.1:0"', 'cluster.peers.n1: must be host:port'],
   [FOUNDER, '[cluster.peers]\nn1 = "0.0.0.0:8090"', 'cannot reach 0.0.0.0:8090'],
-  [FOUNDER, '[cluster.peers]\nn1 = "a:1"\nn2 = "a:1"', 'an address twice'],
+  [FOUNDER, '[cluster.peers]\nn1 = "a:1"\nn2 = "a:1"', 'a duplicate address'],
   [FOUNDER, '[cluster.peers]\nn1 = "a:1"\nn_2 = "a:2"', 'cluster.peers.n_2: '],
   [
     FOUNDER,
@@ -107,7 +111,7 @@ test.each([
   [
     ['id = "n4"', 'join = true', 'secret_file = "good.secret"'],
     '[cluster.peers]\nn4 = "a:4"',
-    'names no other node',
+    'lists no other node',
   ],
 ])('%j with %j is refused with what is wrong', (lines, peers, detail) => {
   expect(read(lines, peers)).toMatchObject({
@@ -160,13 +164,13 @@ test('a variable overrides its key of the section, and leaves the others', () =>
 })
 
 test.each([
-  [{ AETHER_CLUSTER_PEERS: 'n1:8090' }, 'AETHER_CLUSTER_PEERS: cluster.peers: must name each'],
-  [{ AETHER_CLUSTER_PEERS: 'n2=a:1,n2=b:1' }, 'must name each node once'],
+  [{ AETHER_CLUSTER_PEERS: 'n1:8090' }, 'AETHER_CLUSTER_PEERS: cluster.peers: must list each'],
+  [{ AETHER_CLUSTER_PEERS: 'n2=a:1,n2=b:1' }, 'must list each node once'],
   [{ AETHER_CLUSTER_PEERS: 'n2=a' }, 'AETHER_CLUSTER_PEERS: cluster.peers.n2: must be host:port'],
   [{ AETHER_CLUSTER_JOIN: 'yes' }, 'AETHER_CLUSTER_JOIN: cluster.join: must be true or false'],
   [{ AETHER_CLUSTER_ZOEN: 'a' }, 'AETHER_CLUSTER_ZOEN: unknown key zoen'],
   [{ AETHER_CLUSTER_ID: '' }, 'AETHER_CLUSTER_*: cluster.id'],
-  [{ AETHER_CLUSTER_ID: 'n3', AETHER_CLUSTER_AUTO_JOIN: 'true' }, 'have to name all nodes'],
+  [{ AETHER_CLUSTER_ID: 'n3', AETHER_CLUSTER_AUTO_JOIN: 'true' }, 'must list all nodes'],
 ])('the variables %j are refused by name', (variables, detail) => {
   expect(readConfig({}, { ...VARIABLES, ...variables }).error.detail).toContain(detail)
 })

@@ -23,7 +23,10 @@ test.each([
 })
 
 test.each([
-  [{ AETHER_ENCRYPTION_KEY: 'hunter2' }, 'AETHER_ENCRYPTION_KEY: encryption_key: the key must be'],
+  [
+    { AETHER_ENCRYPTION_KEY: 'hunter2' },
+    'AETHER_ENCRYPTION_KEY: encryption_key: the key must have',
+  ],
   [{ AETHER_ENCRYPTION_KEY: '' }, 'at least 32 characters'],
   [{ AETHER_ENCRYPTION_KEY: KEY, AETHER_ENCRYPTION_KEY_FILE: 'key' }, 'not both'],
   [{ AETHER_ENCRYPTION_KEY_FILE: '/no/such/key' }, 'encryption_key_file: ENOENT'],

@@ -128,6 +128,6 @@ test('a node starts with sizes from its file and from a variable, and warns of a
   expect([(await put(1_024)).status, (await put(1_025)).status]).toEqual([201, 413])
   await server.stop()
   expect(server.output.stdout + server.output.stderr).toContain(
-    'aether.toml:3: signing_key is taken as it is written',
+    'aether.toml:3: signing_key is used literally',
   )
 })

@@ -37,19 +37,21 @@ test.each([
     '[repositories.g]\nmembers = ["b", "a"]',
   ],
 ])('a difference in %s gets a warning', (name, inviter, own) => {
-  expect(warningsFor(inviter, own)).toEqual([expect.stringContaining(`${name} differs from n1`)])
+  expect(warningsFor(inviter, own)).toEqual([
+    expect.stringContaining(`${name} differs from the value on n1`),
+  ])
 })
 
 test('a file may have another path, and is named when it is missing', () => {
   const settings = (path) => `[repositories.vendor]\npassword_file = "${path}"`
   expect(warningsFor(settings('/theirs'), settings('/absent'))).toEqual([
-    '/absent (repositories.vendor.password_file) is missing: copy it from n1 before the start',
+    '/absent (repositories.vendor.password_file) is missing: copy it from n1 before starting this node',
   ])
 })
 
 test('a rule that an older member cannot send gets a warning', () => {
   const offer = { self: 'n1', settings: ['port', 'private_groups'] }
   expect(settingWarnings(configOf(''), offer, undefined)).toEqual([
-    'n1 is too old to send private_groups: copy it before the start',
+    'n1 is too old to send private_groups: copy it before starting this node',
   ])
 })

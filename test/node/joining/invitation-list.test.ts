@@ -9,7 +9,9 @@ const invited = (...seeds: string[]) =>
 test('an invitation is good once', () => {
   const used = redeem(invited('x'), 'x', { address: 'b:8090' }, MEMBERS).value
   expect(used).toEqual({ open: [], expected: [{ id: 'node-2', address: 'b:8090' }] })
-  expect(redeem(used, 'x', { address: 'c:8090' }, MEMBERS).error.message).toContain('was used')
+  expect(redeem(used, 'x', { address: 'c:8090' }, MEMBERS).error.message).toContain(
+    'already been used',
+  )
 })
 
 test('an invitation expires', () => {

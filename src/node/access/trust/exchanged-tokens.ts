@@ -82,5 +82,5 @@ const EXCHANGE_ANOTHER = 'Have the job request a new token from its issuer, and 
 const RULE_REMOVED: Problem = {
   status: 401,
   title: 'No trust rule matches this job',
-  detail: 'The trust rule by which the job got this token has been removed.',
+  detail: 'The trust rule under which this token was issued has been removed.',
 }

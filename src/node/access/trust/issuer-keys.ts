@@ -54,7 +54,8 @@ export class IssuerKeys {
     try {
       const url = `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`
       const discovery = await fetchJson(url, Discovery)
-      if (discovery.issuer !== issuer) throw new Error(`it calls itself ${discovery.issuer}`)
+      if (discovery.issuer !== issuer)
+        throw new Error(`it reports its issuer as ${discovery.issuer}`)
       this.#keys = (await fetchJson(discovery.jwks_uri, KeySet)).keys
       this.#fetchedMs = Date.now()
       this.#failure = undefined
@@ -81,8 +82,8 @@ async function fetchJson<T>(url: string, schema: z.ZodMiniType<T>): Promise<T> {
     if (sizeBytes > DOCUMENT_BYTES_MAX) throw new Error(`${url} is too large`)
     pieces.push(piece)
   }
-  if (!response.ok) throw new Error(`${url} answers with ${response.status}`)
+  if (!response.ok) throw new Error(`${url} responded with status ${response.status}`)
   const parsed = schema.safeParse(JSON.parse(Buffer.concat(pieces).toString()))
-  if (!parsed.success) throw new Error(`${url} is not a document of OpenID Connect`)
+  if (!parsed.success) throw new Error(`${url} is not an OpenID Connect document`)
   return parsed.data
 }

@@ -114,7 +114,7 @@ export class JobTokens implements TokenVerifier {
   }
 }
 
-const EXCHANGE_IT = 'Have the job exchange it for one of an hour first: aether token exchange'
+const EXCHANGE_IT = 'Have the job exchange it for a one-hour token first: aether token exchange'
 
 /** Undefined for a text that is no JSON Web Token. */
 async function decode(token: string) {
@@ -130,6 +130,6 @@ async function decode(token: string) {
 function noRuleFor(claims: Claims, isIssuerKnown: boolean): Problem {
   const show = (name: string) => `${name} ${JSON.stringify(valuesOf(claims, name).join(' '))}`
   const what = isIssuerKnown ? `matches ${show('aud')} and ${show('sub')}` : `has ${show('iss')}`
-  const detail = `No trust rule ${what}. An administrator sees the rules with aether trust list.`
+  const detail = `No trust rule ${what}. An administrator can list the rules with aether trust list.`
   return { status: 401, title: 'No trust rule matches this job', detail }
 }

@@ -115,8 +115,9 @@ export function whyOpenToStrangers({ issuer, claims }: TrustRule): string | unde
     ? shellWord(known.example)
     : 'repository=acme/shop (GitHub) or project_path=acme/shop (GitLab)'
   return (
-    'every job of the issuer with such claims, perhaps of strangers. Add a claim that names your ' +
-    `project or its owner in full, such as --claim ${quotedExample}`
+    "every job of the issuer with these claims, possibly including other people's jobs. " +
+    'Add a claim with the full name of your project or its owner, ' +
+    `such as --claim ${quotedExample}`
   )
 }
 

@@ -213,6 +213,6 @@ async function loadProvider({
 }: AccountsOptions): Promise<LdapProvider | OidcProvider> {
   const { ldap, oidc } = settings
   if (ldap !== undefined) return new (await import('./ldap.ts')).LdapProvider(ldap)
-  assert(oidc !== undefined, 'the settings name no identity provider')
+  assert(oidc !== undefined, 'no identity provider is configured')
   return new (await import('./oidc.ts')).OidcProvider(oidc, cipher)
 }

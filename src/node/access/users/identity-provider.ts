@@ -34,7 +34,7 @@ export type AccountStatus = Pick<Account, 'refreshToken'> &
 
 export const OTHER_PROVIDER: AccountStatus = {
   kind: 'refused',
-  reason: 'the account is one of another identity provider',
+  reason: 'the account belongs to another identity provider',
 }
 
 export type IdentityProvider = {

@@ -31,7 +31,7 @@ const WRONG_PASSWORD = { kind: 'rejected', reason: 'the name or the password is 
 
 /** A directory hides the entries that one may not read, so the three cannot be told apart. */
 const NOT_FOUND =
-  'the directory has no such entry that matches user_filter and that bind_dn may read'
+  'the directory has no entry for this user that matches user_filter and is readable by bind_dn'
 
 /** Signs people in at an LDAP directory or Active Directory, with a connection for each time. */
 export class LdapProvider implements IdentityProvider {
@@ -112,7 +112,7 @@ export class LdapProvider implements IdentityProvider {
       if (protocol === 'ldap:' && wantsTls) await startTls(client, tlsOptions)
       if (bindDn !== undefined && bindPasswordFile !== undefined) {
         const isBound = await canBind(client, bindDn, await readSecretFile(bindPasswordFile))
-        if (!isBound) throw new Error('the directory refuses bind_dn and its password')
+        if (!isBound) throw new Error('the directory rejected bind_dn or its password')
       }
       return await work(client)
     } finally {
@@ -150,7 +150,7 @@ async function tlsOptionsFor(hostname: string, authority?: string): Promise<Conn
 async function startTls(client: Client, options: ConnectionOptions): Promise<void> {
   const started = client.startTLS(options).then(() => true)
   const isStarted = await Promise.race([started, sleep(PROVIDER_TIMEOUT_MS, false, { ref: false })])
-  if (!isStarted) throw new Error('StartTLS takes too long')
+  if (!isStarted) throw new Error('StartTLS timed out')
 }
 
 async function canBind(client: Client, dn: string, password: string): Promise<boolean> {

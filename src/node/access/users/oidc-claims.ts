@@ -17,7 +17,7 @@ export function nameIn(claims: Claims, { usernameClaim }: OidcSettings): Result<
   const name = typeof claim === 'string' ? normalUserName(claim) : ''
   if (!isPrintableName(name)) {
     const remedy = `set username_claim to one of ${namesOf(claims)}`
-    return err(`the claim ${usernameClaim} has no name; ${remedy}`)
+    return err(`the claim ${usernameClaim} contains no username; ${remedy}`)
   }
   return usernameClaim === 'email' && isUnverified(claims) ? err(UNVERIFIED) : ok(name)
 }
@@ -28,7 +28,7 @@ export function admit(claims: Claims, settings: OidcSettings): Result<Membership
   for (const { name, pattern } of requiredClaims) {
     if (name === 'email' && isUnverified(claims)) return err(UNVERIFIED)
     if (!hasClaim(claims, name, pattern)) {
-      return err(`the claim ${name} of this account is not as required_claims demands`)
+      return err(`the claim ${name} of this account does not match required_claims`)
     }
   }
   const groups = valuesOf(claims, groupsClaim)
@@ -55,17 +55,19 @@ function whyNoGroups(claims: Claims, groupsClaim: string): string | undefined {
   const claim = claimAt(claims, groupsClaim)
   if (claim === undefined || claim === null) {
     if (groupsClaim === DEFAULT_GROUPS_CLAIM) return undefined
-    const remedy = 'if this account has groups, have it put them into the ID token'
+    const remedy =
+      'if this account has groups, configure the provider to include them in the ID token'
     return `the provider has sent no claim ${groupsClaim}, only ${namesOf(claims)}; ${remedy}`
   }
   if (![claim].flat().some((value) => typeof value === 'object')) return undefined
-  const remedy = 'groups_claim has to name one, such as realm_access.roles'
-  return `the claim ${groupsClaim} is no list of names; ${remedy}`
+  const remedy = 'set groups_claim to a claim that is a list, such as realm_access.roles'
+  return `the claim ${groupsClaim} is not a list of names; ${remedy}`
 }
 
 const OVERAGE =
-  'the provider has left out the groups, as Entra ID does above 200 (overage); have it send ' +
-  'only the groups assigned to the application, or use app roles with groups_claim = "roles"'
+  'the provider omitted the groups, as Entra ID does above 200 (overage); ' +
+  'configure it to send only the groups assigned to the application, ' +
+  'or use app roles with groups_claim = "roles"'
 
 function namesOf(claims: Claims): string {
   return Object.keys(claims).sort().join(', ')

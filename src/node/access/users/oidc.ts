@@ -156,7 +156,7 @@ export class OidcProvider implements IdentityProvider {
 }
 
 const OTHER_KEY = 'the refresh token was encrypted with a key that this cluster does not have'
-const OTHER_ACCOUNT = 'the provider answers for another account'
+const OTHER_ACCOUNT = 'the provider returned a different account'
 
 const ENTRA = /^https:\/\/(?:login\.microsoftonline\.\w+|sts\.windows\.net)\//
 

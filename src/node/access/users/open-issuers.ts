@@ -24,5 +24,5 @@ export function whyOpenToAnyone(settings: OidcSettings): string | undefined {
     requiredClaims.some(({ name, pattern }) => !COMMON_CLAIMS.includes(name) && /\w/.test(pattern))
   if (open === undefined || isLimited) return undefined
   const remedy = `add ${open.example} to [sign_in.oidc] in aether.toml`
-  return `nothing keeps strangers with an account at ${issuer} from signing in; ${remedy}`
+  return `anyone with an account at ${issuer} can sign in; ${remedy}`
 }

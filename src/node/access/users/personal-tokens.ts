@@ -106,7 +106,7 @@ export class PersonalTokens implements TokenVerifier {
   }
 }
 
-const SIGN_IN_AGAIN = 'Get a new one with aether login.'
+const SIGN_IN_AGAIN = 'Get a new token with aether login.'
 
 function suspended(reason: string): Problem {
   return {
@@ -134,11 +134,13 @@ const ENDED: Problem = {
 const PROVIDER_GONE: Problem = {
   status: 401,
   title: 'Wrong credentials',
-  detail: 'The token is of a user of an identity provider, and this node has none.',
+  detail:
+    'The token belongs to an identity provider user, ' +
+    'but this node has no identity provider configured.',
 }
 
 const UNAVAILABLE: Problem = {
   status: 503,
   title: 'Unavailable',
-  detail: 'This node cannot reach enough others to check a personal token. Try again.',
+  detail: 'This node cannot reach enough other nodes to check a personal token. Try again.',
 }

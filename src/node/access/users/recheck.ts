@@ -166,4 +166,4 @@ export class Recheck {
 }
 
 const PROVIDER_DOWN =
-  'the identity provider does not answer; users keep their tokens and groups for seven days'
+  'the identity provider is not responding; users keep their tokens and groups for seven days'

@@ -7,7 +7,7 @@ const Text = z.string().min(1)
 
 const Path = Text.transform((path) => resolve(path))
 
-const Duration = durationWithUnit('must be a time such as "10m" or "90d"')
+const Duration = durationWithUnit('must be a duration such as "10m" or "90d"')
 
 const LdapFilter = z.string().regex(/^\(.+\)$/, 'must be an LDAP filter in parentheses')
 
@@ -100,7 +100,7 @@ export const SignInSection = z
   })
   .refine(
     ({ ldap, oidc }) => ldap === undefined || oidc === undefined,
-    ofValidSection('takes either [sign_in.oidc] or [sign_in.ldap], not both'),
+    ofValidSection('accepts either [sign_in.oidc] or [sign_in.ldap], not both'),
   )
   .refine(
     ({ ldap, oidc, recheck }) =>

@@ -44,7 +44,7 @@ export function adminRoutes(services: readonly AdminService[], stopping: AbortSi
     const found = services.find((service) => service.name === name)
     if (found !== undefined) return ok({ methods: infos, panels: found.panels })
     const names = services.map((service) => service.name).join(', ')
-    return err(notFound(`There is no service '${name}'; there are ${names}.`))
+    return err(notFound(`There is no service '${name}'; available services: ${names}.`))
   })
   return [list, ...routes]
 }
@@ -118,7 +118,7 @@ async function inputOf(
   if (!read.ok) return read
   const body = bodyField === undefined ? (read.value ?? {}) : { [bodyField]: read.value }
   if (typeof body !== 'object' || Array.isArray(body)) {
-    return err(badRequest(endpoint.usage ?? 'The body is a JSON object.'))
+    return err(badRequest(endpoint.usage ?? 'The request body must be a JSON object.'))
   }
   // Beside a body, unknown parameters are ignored: an open schema would take them for input.
   const isTaken = (name: string) => endpoint.query || Object.hasOwn(propertiesOf(schema), name)

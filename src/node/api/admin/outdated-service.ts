@@ -30,7 +30,7 @@ export function withUnknownPathAdvice(
   if (named !== undefined && problem.status === 404) {
     const { name, running, bundled } = named
     const detail = `${name} ${running} has no method ${path.slice(prefixOf(name).length)}.`
-    const next = `${bundled} came with the nodes. To run it: aether infra upgrade ${shellWord(name)}`
+    const next = `${bundled} is bundled with the nodes. To run it: aether infra upgrade ${shellWord(name)}`
     return { problem: { ...problem, detail, next } }
   }
   const isOfService = path.startsWith(`${API_ROOT}/services/`)
@@ -49,6 +49,8 @@ function withAdvice(refusal: ApiRefusal, service: OutdatedService | undefined): 
   const { problem } = refusal
   if (service === undefined || problem.next !== undefined) return refusal
   const { name, running, bundled } = service
-  const next = `${name} still runs ${running}. If this is new in ${bundled}: aether infra upgrade ${shellWord(name)}`
+  const next =
+    `${name} still runs ${running}. If this feature is new in ${bundled}, run: ` +
+    `aether infra upgrade ${shellWord(name)}`
   return { ...refusal, problem: { ...problem, next } }
 }

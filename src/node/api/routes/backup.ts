@@ -70,7 +70,7 @@ function sourceRoutes(source: ClusterSource, partitionCount: number): Route[] {
 function requireWhole(page: SourcePage | undefined): void {
   const damaged = page?.unreadableRecords?.[0] ?? page?.unreadableBlobs?.[0]
   if (damaged === undefined) return
-  const next = 'Use the command line of this version, which backs up everything else.'
+  const next = 'Use the same CLI version as the server, which can back up all undamaged data.'
   throw new AetherError('data-damaged', `${damaged} is damaged`, next)
 }
 
@@ -94,7 +94,11 @@ function blobRoute(source: ClusterSource): Route {
       return true
     })
     if (isSent) return undefined
-    throw new BackupRefusal('unavailable', 'Too many backups read from this node.', 'Try again.')
+    throw new BackupRefusal(
+      'unavailable',
+      'Too many backups are reading from this node.',
+      'Try again.',
+    )
   })
 }
 

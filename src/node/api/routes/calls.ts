@@ -51,7 +51,9 @@ function tooLarge(bytesMax: number): ApiRefusal {
   return refused({ kind: 'refused-input', detail: `the input has more than ${bytesMax} bytes` })
 }
 
-const NO_METHOD = notFound('Name the service and the method: POST /api/v1/call/<service>/<method>.')
+const NO_METHOD = notFound(
+  'Specify the service and the method: POST /api/v1/call/<service>/<method>.',
+)
 
 const NOT_OPEN = refused({ kind: 'no-instance', detail: 'This node is starting or stopping.' })
 
@@ -59,6 +61,6 @@ const NO_UPGRADE: ApiRefusal = {
   problem: {
     status: 426,
     title: 'Upgrade required',
-    detail: 'docs/extend/slice-protocol.md has more.',
+    detail: 'See docs/extend/slice-protocol.md for details.',
   },
 }

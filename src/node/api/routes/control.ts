@@ -18,7 +18,9 @@ const USER_KEYS = 'user/'
 /** The largest value that a `ControlStore` takes, since every node holds all values in memory. */
 const VALUE_BYTES_MAX = 64 * 1_024
 
-const NOT_TEXT = badRequest('A value is text in UTF-8: encode other bytes, for instance as Base64.')
+const NOT_TEXT = badRequest(
+  'A value must be UTF-8 text: encode binary data, for example as Base64.',
+)
 
 /** The control state's values are text, and its versions revisions. */
 function valuesOf(control: ControlStore): ValueStore<{ key: string }, string, Revision> {
@@ -48,5 +50,5 @@ function valuesOf(control: ControlStore): ValueStore<{ key: string }, string, Re
 function keyOf({ key }: { key: string }): Result<string, ApiRefusal> {
   if (key.startsWith(USER_KEYS) && key.length > USER_KEYS.length) return ok(key)
   const detail = 'Clients can use keys below user/, such as /api/v1/control/user/name.'
-  return err({ problem: { status: 403, title: 'Not a key of clients', detail } })
+  return err({ problem: { status: 403, title: 'Reserved key', detail } })
 }

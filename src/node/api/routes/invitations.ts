@@ -21,18 +21,20 @@ function inviteRefusal(refusal: InviteRefusal): ApiRefusal {
       return conflict(
         refusal.kind,
         'This node was started without [cluster] in its settings.',
-        'On its machine run aether cluster init --advertise <its name>, unless that is done. Then stop the node and start it again.',
+        'Run aether cluster init --advertise <its name> on its machine, ' +
+          'if you have not already. Then stop the node and start it again.',
       )
     case 'own-certificates':
       return conflict(
         refusal.kind,
-        'The nodes of this cluster have certificates of their own, which an invitation cannot give.',
+        'The nodes of this cluster use their own certificates, ' +
+          'which an invitation cannot provide.',
         'Start the new node with a certificate, the secret and join = true. Then: aether cluster add <node>.',
       )
     case 'older-members':
       return conflict(
         refusal.kind,
-        'Not all members are known to run a version that has invitations.',
+        'Some members may be running a version that does not support invitations.',
         'Upgrade them; aether cluster status shows their versions.',
       )
     default:

@@ -49,7 +49,7 @@ function missingOutput(platform: Platform, owner: string, silent: readonly strin
     .filter(({ id }) => id === owner || id.startsWith(`${owner}.`))
     .filter(({ node, state }) => state === 'lost' || silent.includes(node))
     .map(({ id, node }) => {
-      const text = `its output is missing, since ${node} does not answer`
+      const text = `its output is missing because ${node} is not responding`
       return { instance: id, timeMs: Date.now(), stream: 'aether', text }
     })
 }
@@ -59,7 +59,9 @@ function refuseUnknown(platform: Platform, name: string, slice?: string): ApiRef
   if (found === undefined) return platformRefusal(platform.deployments.unknown(name))
   const names = found.slices.map((it) => it.name)
   if (slice === undefined || names.includes(slice)) return undefined
-  return notFound(`${name} has no slice '${slice}'. There are ${names.join(', ') || 'none'}.`)
+  return notFound(
+    `${name} has no slice '${slice}'. Available slices: ${names.join(', ') || 'none'}.`,
+  )
 }
 
 /** Sends lines until the client disconnects or the node stops. */

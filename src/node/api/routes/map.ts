@@ -22,7 +22,7 @@ export function mapRoutes(map: DistributedMap, newRequestId: () => RequestId): R
 const NOT_OF_CLIENTS = {
   problem: {
     status: 403,
-    title: 'Not an entry of clients',
+    title: 'Reserved entry',
     detail: 'Clients can use /api/v1/map/user/<partition key>/<sort key>.',
   },
 }

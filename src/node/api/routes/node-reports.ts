@@ -51,7 +51,7 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
     route(startBackup, async ({ body: { node } }) => {
       const started = await platform.ask<boolean>(node as NodeId, 'start-backup', START_TIMEOUT_MS)
       if (!started.ok) {
-        const reason = `${node} is no member, is down, or runs an older version`
+        const reason = `${node} is not a member, is down, or runs an older version`
         return err(unanswered({ kind: 'unavailable', reason }, 'See aether cluster status'))
       }
       if (started.value) return ok({ node })

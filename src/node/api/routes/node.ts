@@ -24,11 +24,13 @@ export function nodeRoutes({ version, members, isReady, requestStop }: NodeRoute
       const address = all.find(({ id }) => id === self)?.address ?? ''
       const isOneOfSeveral = all.length > 1
       if (query.node !== undefined && query.node !== self) {
-        const detail = `${self} has answered, not ${query.node}. Nothing was stopped.`
-        return err(conflict('other-node', detail, `Name its own URL with --server. ${AT_HOME}`))
+        const detail = `The request reached ${self}, not ${query.node}. Nothing was stopped.`
+        return err(
+          conflict('other-node', detail, `Pass that node's own URL with --server. ${AT_HOME}`),
+        )
       }
       if (query.node === undefined && isOneOfSeveral && !isDirect(exchange.request, address)) {
-        const detail = `This URL may lead to any node, and ${self} has answered. Nothing was stopped.`
+        const detail = `This URL may lead to any node, and the request reached ${self}. Nothing was stopped.`
         const next = `If you mean ${self}: aether stop --node ${shellWord(self)}. ${AT_HOME}`
         return err(conflict('node-not-named', detail, next))
       }
@@ -40,4 +42,4 @@ export function nodeRoutes({ version, members, isReady, requestStop }: NodeRoute
   ]
 }
 
-const AT_HOME = 'On the machine of a node, aether stop --config <file> ends that one.'
+const AT_HOME = 'To stop a node from its own machine, run aether stop --config <file>.'

@@ -16,7 +16,7 @@ export function routeRoutes(platform: Platform): Route[] {
     route(api.testRoute, ({ query: { method = 'GET', path = '', host = null } }) => {
       const request = requestOf(method, path, host)
       if (request !== undefined) return ok(testRoute(platform.routes.all(), request))
-      return err(badRequest('path has to be a path such as /api/orders/7, or a URL.'))
+      return err(badRequest('path must be a URL or a path such as /api/orders/7.'))
     }),
   ]
 }

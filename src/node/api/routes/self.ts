@@ -104,5 +104,7 @@ async function readReport<T>(
   return success ? ok(data) : err(badRequest(describeIssues(error)))
 }
 
-const UNKNOWN_PORT = err(notFound('Name the port of this instance, as in its variable PORT.'))
-const NO_BLUEPRINT = err(badRequest('Only slices of blueprints have routes.'))
+const UNKNOWN_PORT = err(
+  notFound('Specify the port of this instance, as given in its PORT variable.'),
+)
+const NO_BLUEPRINT = err(badRequest('Only slices in a blueprint have routes.'))

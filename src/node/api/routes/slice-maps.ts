@@ -13,7 +13,7 @@ import { type ValueStore, valueRoutes } from './values.ts'
 
 const MAP_NAME = /^[a-z0-9][a-z0-9-]{0,62}$/
 const NOT_A_NAME = badRequest(
-  'The name of a map has lowercase letters, digits and dashes, 63 at most.',
+  'A map name must have at most 63 lowercase letters, digits and dashes.',
 )
 
 /** The durable maps of slices. Each instance reaches the maps of its own blueprint. */
@@ -48,7 +48,7 @@ function valuesOf(maps: SliceMaps): ValueStore<{ map: string; key: string }, Ent
     keyOf: ({ map, key }, { instanceOf: owner = '' }) =>
       MAP_NAME.test(map) ? ok({ owner, sortKey: `${map}/${key}` }) : err(NOT_A_NAME),
     refusalOf: (value) =>
-      parseJson(value.toString()) === undefined ? badRequest('A value is JSON.') : undefined,
+      parseJson(value.toString()) === undefined ? badRequest('A value must be JSON.') : undefined,
     formatVersion,
     parseVersion,
     read: ({ owner, sortKey }) => maps.get(owner, sortKey),

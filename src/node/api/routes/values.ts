@@ -52,7 +52,7 @@ export function valueRoutes<Path extends string, Key, V>(
 }
 
 /** If the query was ignored, `a?b` would change the value of `a`. */
-const HAS_QUERY = badRequest('Write a ? in a key as %3F; there is no query.')
+const HAS_QUERY = badRequest('Query strings are not supported. Encode a ? in a key as %3F.')
 
 async function read<Key, V>(
   { request, response }: Exchange,
@@ -126,6 +126,6 @@ type VersionedValue<V> = { readonly value: string | Uint8Array; readonly version
 type WriteConflict<V> = { readonly kind: 'conflict'; readonly current: V | undefined }
 
 function tooLarge(valueBytesMax: number): ApiRefusal {
-  const detail = `A value has at most ${valueBytesMax} bytes; store larger ones in a repository.`
+  const detail = `A value can be at most ${valueBytesMax} bytes; store larger data in a repository.`
   return { problem: { status: 413, title: 'Too large', detail } }
 }

@@ -51,9 +51,11 @@ function refusalOf(refusal: WebhookRefusal): ApiRefusal {
       return conflict(refusal.kind, `The webhook '${refusal.name}' exists already.`, next)
     }
     case 'too-many':
-      return conflict(refusal.kind, `A server has at most ${WEBHOOKS_MAX} webhooks.`, LIST)
+      return conflict(refusal.kind, `A server can have at most ${WEBHOOKS_MAX} webhooks.`, LIST)
     case 'not-found':
-      return notFound(`There is no such webhook; there are ${refusal.names.join(', ') || 'none'}.`)
+      return notFound(
+        `There is no such webhook; existing webhooks: ${refusal.names.join(', ') || 'none'}.`,
+      )
     default:
       return unanswered(refusal, LIST)
   }

@@ -125,7 +125,7 @@ test.each([
 test('a public client of gitlab.com goes on working, with a warning', async () => {
   const { settings, signIn } = await connect('gitlab', { clientSecretFile: undefined })
   expect((await signIn()).ok).toBe(true)
-  expect(whyOpenToAnyone(settings)).toContain('strangers')
+  expect(whyOpenToAnyone(settings)).toContain('anyone with an account at')
   expect(whyOpenToAnyone({ ...settings, issuer: 'https://gitlab.acme.test' })).toBeUndefined()
 })
 
@@ -147,7 +147,7 @@ test.each([
   ['realm_access.roles', ['dev'], undefined],
   ['resource_access.repo.test.roles', ['ops'], undefined],
   ['https://acme.test/teams', ['web'], undefined],
-  ['realm_access', [], expect.stringContaining('is no list of names')],
+  ['realm_access', [], expect.stringContaining('is not a list of names')],
   ['realm_access.rules', [], expect.stringContaining('no claim realm_access.rules')],
 ])('groups_claim = %s gives %j', async (groupsClaim, groups, warning) => {
   const { signIn } = await connect('dex', { groupsClaim })

@@ -29,7 +29,7 @@ test.each([
   [`${LDAP}user_filter = "uid=*"`, 'aether.toml:4: '],
   [OIDC.replace('https', 'http'), 'must be an https URL'],
   [OIDC.replace(/client_id.*/, ''), 'client_id'],
-  [`[sign_in]\nrecheck = 10\n${OIDC}`, 'must be a time'],
+  [`[sign_in]\nrecheck = 10\n${OIDC}`, 'must be a duration'],
 ])('refuses wrong settings (case %#)', (toml, message) => {
   const { detail } = read(toml).error
   expect(detail).toContain(message)

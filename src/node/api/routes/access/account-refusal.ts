@@ -6,7 +6,7 @@ export const SEE_USERS = 'See the users: aether user list'
 
 export const NO_PROVIDER = conflict(
   'no-identity-provider',
-  'Nobody signs in here: this node has no identity provider, and no local users.',
+  'Sign-in is not available: this node has no identity provider and no local users.',
   'Use a token, or have an administrator add you: aether user add <name>',
 )
 
@@ -29,54 +29,57 @@ export function refusalOfAccount(refusal: AccountRefusal): ApiRefusal {
       return problem(502, 'Identity provider unavailable', kind, `${detail} Tokens keep working.`)
     }
     case 'wrong-method':
-      return badRequest('People sign in another way here; GET /api/v1/sign-in tells how.')
+      return badRequest('This server uses a different sign-in method; see GET /api/v1/sign-in.')
     case 'no-identity-provider':
       return NO_PROVIDER
     case 'local-account':
       return conflict(
         kind,
-        'A local user has this name here.',
-        'An administrator frees it, without its grants: aether user remove <name>',
+        'A local user already has this name.',
+        'An administrator can free the name, which also removes its grants: ' +
+          'aether user remove <name>',
       )
     case 'provider-has-name':
       return conflict(
         kind,
-        'A user of an identity provider has this name here.',
-        'Choose another, or free it, without its grants and tokens: aether user remove <name>',
+        'An identity provider user already has this name.',
+        'Choose another name, or remove that user with their grants and tokens: ' +
+          'aether user remove <name>',
       )
     case 'user-exists':
       return conflict(kind, 'This user exists already.', 'For a new link: aether user reset <name>')
     case 'not-local':
       return conflict(
         kind,
-        'This is a user of an identity provider.',
-        'Passwords and groups of such users are changed there.',
+        'This user is managed by an identity provider.',
+        'Change their password and groups at the identity provider.',
       )
     case 'unknown-user':
       return { problem: { ...notFound('There is no such user.').problem, kind, next: SEE_USERS } }
     case 'link-invalid': {
       const detail = 'This link has been used, has expired, or is incomplete.'
-      const next = 'An administrator makes a new one: aether user reset <name>'
+      const next = 'An administrator can create a new link: aether user reset <name>'
       return { problem: { status: 403, title: 'Link not valid', kind, detail, next } }
     }
     case 'other-account':
       return conflict(
         kind,
         'Another account of the identity provider has used this name here before.',
-        'An administrator frees it, without its grants: aether user remove <name>',
+        'An administrator can free the name, which also removes its grants: ' +
+          'aether user remove <name>',
       )
     case 'disabled':
       return problem(403, 'User disabled', kind, 'An administrator has disabled this user.')
     case 'signed-out':
       return conflict(kind, 'Your sign-in has ended.', 'Sign in again: aether login')
     case 'name-taken':
-      return conflict(kind, 'You have a token of this name already.', SEE_TOKENS)
+      return conflict(kind, 'You already have a token with this name.', SEE_TOKENS)
     case 'too-many':
-      return conflict(kind, `You have ${OWN_TOKENS_MAX} tokens, which is the most.`, SEE_TOKENS)
+      return conflict(kind, `You have reached the limit of ${OWN_TOKENS_MAX} tokens.`, SEE_TOKENS)
     case 'too-long': {
       const hours = Math.floor(refusal.lifetimeMsMax / 3_600_000)
       const longest = hours < 48 ? `${hours}h` : `${Math.floor(hours / 24)}d`
-      return badRequest(`A personal token expires after ${longest} at the latest.`)
+      return badRequest(`The maximum lifetime of a personal token is ${longest}.`)
     }
     case 'unknown-token':
       return { problem: { ...notFound('You have no such token.').problem, kind, next: SEE_TOKENS } }

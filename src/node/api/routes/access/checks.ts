@@ -26,7 +26,7 @@ export async function requireUpgrade(
   feature: Feature = 'access',
 ): Promise<ApiRefusal | undefined> {
   if (await waitForFeature(() => access.isKnownByAll(feature))) return undefined
-  const reason = 'Some nodes have yet to be updated to an Aether that knows this, or are down'
+  const reason = 'Some nodes are down, or run an Aether version that does not support this'
   return unanswered({ kind: 'unavailable', reason }, 'See their versions: aether cluster status')
 }
 
@@ -47,8 +47,8 @@ export async function checkRepositories(
     const members = await membersOf(parts, name)
     if (!members.ok) return members.error
     if (members.value.includes(name)) continue
-    const detail = `'${name}' is a group, which shows each reader the members that they may read.`
-    return badRequest(`${detail} Name one of them: ${members.value.join(', ')}.`)
+    const detail = `'${name}' is a group, so access depends on the permissions on its members.`
+    return badRequest(`${detail} Specify a member: ${members.value.join(', ')}.`)
   }
   return undefined
 }
@@ -65,13 +65,18 @@ export async function membersOf(
   }
   const names = all.map((each) => each.name)
   if (names.includes(name)) return ok(storesBehind(all, name))
-  return err(notFound(`There is no repository '${name}'. There are ${names.join(', ')}.`))
+  return err(
+    notFound(`There is no repository '${name}'. Available repositories: ${names.join(', ')}.`),
+  )
 }
 
 /** Warns that users and grants restrict nobody while loopback needs no token. */
 export function openAccessWarning({ anonymous }: AccessControl): string | undefined {
   if (anonymous !== 'all') return undefined
-  return 'anyone who reaches this node can still read, deploy and delete without a token, also through a proxy that adds no forwarding headers: aether access require-tokens'
+  return (
+    'anyone who can reach this node can still read, deploy and delete without a token, ' +
+    'even through a proxy that adds no forwarding headers: aether access require-tokens'
+  )
 }
 
 /** Joins clauses, since a response has a single warning. */

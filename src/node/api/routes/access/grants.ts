@@ -107,7 +107,7 @@ const SEE_GRANTS = 'See the grants: aether access list'
 
 const TOO_MANY = conflict(
   'too-many-grants',
-  `There are ${GRANTS_MAX} grants, which is the most.`,
+  `The limit of ${GRANTS_MAX} grants has been reached.`,
   'Grant to groups instead of users, and on a common groupId.',
 )
 
@@ -118,7 +118,7 @@ function whyNotInEffect({ platform }: AccessRouteParts, grant: Grant): string | 
   const version = platform.state.records.services.get(ARTIFACT_REPO)?.record.current.version ?? ''
   if (!isForArtifact(grant) || !WITHOUT_ARTIFACT_GRANTS.test(version)) return undefined
   const remedy = `aether infra upgrade ${ARTIFACT_REPO}`
-  return `${ARTIFACT_REPO} ${version} allows nothing by a grant on one artifact: ${remedy}`
+  return `${ARTIFACT_REPO} ${version} ignores grants on a single artifact: ${remedy}`
 }
 
 function describeGrant(grant: Grant): string {

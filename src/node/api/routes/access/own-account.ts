@@ -77,10 +77,13 @@ async function whyUseless(
   for (const repository of repositories) {
     const isReadable = maySomewhere(owner, 'read', { repository })
     if (isReadable && (await checkRepositories(parts, [repository])) === undefined) continue
-    return `you may read no hosted or proxy repository ${repository}, so that limit allows nothing`
+    return (
+      `there is no hosted or proxy repository ${repository} that you can read, ` +
+      'so this restriction gives no access'
+    )
   }
   const groupId = groupIds.find((each) => !maySomewhere(owner, 'read', { groupId: each }))
-  return groupId && `you may read nothing in ${groupId}, so that limit allows nothing`
+  return groupId && `you cannot read anything in ${groupId}, so this restriction gives no access`
 }
 
-const NOT_PERSONAL = badRequest('Only an administrator makes tokens with the role release.')
+const NOT_PERSONAL = badRequest('Only an administrator can create tokens with the role release.')

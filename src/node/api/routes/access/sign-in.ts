@@ -112,5 +112,5 @@ function targetOf(state: string, query: string): string | undefined {
 }
 
 const COPY_THIS =
-  'Paste this line into the "aether login" that you have started yourself.\n' +
-  'Give it to nobody else: it signs them in as you.'
+  'Paste this line into the "aether login" command that you started yourself.\nDo not share ' +
+  'it: anyone who has it can sign in as you.'

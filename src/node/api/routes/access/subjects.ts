@@ -68,9 +68,10 @@ export async function rightsOf({ access, platform }: AccessRouteParts, subject: 
   }
 }
 
-const WHILE_REQUIRED = 'The grants of a blueprint count while its `requires` names the repository.'
+const WHILE_REQUIRED = "A blueprint's grants apply only while its `requires` lists the repository."
 const ONLY_ON_LOOPBACK =
-  'Requests through a proxy that adds no forwarding headers count as loopback. To close it: aether access require-tokens'
+  'Requests through a proxy that adds no forwarding headers count as loopback. ' +
+  'To require tokens: aether access require-tokens'
 
 async function rightsOfUser(access: AccessControl, name: string): Explained {
   const { accounts, users, policy } = access
@@ -100,7 +101,7 @@ async function whyNobody(
 ): Promise<string | undefined> {
   if (!accounts.hasSignIn) return `${subject} matches nobody: ${NO_USERS}`
   const listed = await users.list()
-  if (!listed.ok) return `it cannot be checked now whether ${subject} matches anybody`
+  if (!listed.ok) return `cannot check right now whether ${subject} matches any user`
   const known = new Set(
     listed.value.flatMap(({ name, groups }) => [
       `user:${name}`,
@@ -109,13 +110,13 @@ async function whyNobody(
   )
   if (known.has(subject)) return undefined
   const near = suggestNear(subject, [...known], (each) => splitSubject(each).name)
-  const whom = accounts.method === 'none' ? 'of the local users' : 'who has signed in so far'
+  const whom = accounts.method === 'none' ? 'among the local users' : 'who has signed in so far'
   return `${subject} matches nobody ${whom}${near}`
 }
 
 function unknown(what: string, name: string, known: readonly { name: string }[]): ApiRefusal {
   const names = known.map((each) => each.name)
   const near = suggestNear(name, names)
-  const hint = near === '' ? `; there are ${names.join(', ') || 'none'}.` : near
+  const hint = near === '' ? `; available: ${names.join(', ') || 'none'}.` : near
   return notFound(`There is no ${what} '${name}'${hint}`)
 }

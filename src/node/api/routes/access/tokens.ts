@@ -61,7 +61,7 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
       if (refusal !== undefined) return err(refusal)
       const other = tokens.all.find((each) => each.userName === userName)?.name
       if (other !== undefined) {
-        const detail = `The token '${other}' keeps a password of ${userName} already.`
+        const detail = `The token '${other}' already stores a password for ${userName}.`
         return err(
           conflict(
             'name-taken',
@@ -92,12 +92,14 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
       }
       const { error } = revoked
       if (error.kind === 'unknown-token') {
-        const { problem } = notFound(`There is no such token; there are ${error.names.join(', ')}.`)
+        const { problem } = notFound(
+          `There is no such token; existing tokens: ${error.names.join(', ')}.`,
+        )
         return err({ problem: { ...problem, kind: error.kind } })
       }
       if (error.kind !== 'last-administrator') return err(unanswered(error, SEE_TOKENS))
-      const detail = `'${name}' is the only administrator's token that never expires: ${LOCKED_OUT}`
-      const next = 'Make another one first: aether token create <name> --role admin'
+      const detail = `'${name}' is the only administrator token that never expires: ${LOCKED_OUT}`
+      const next = 'Create another token first: aether token create <name> --role admin'
       return err(conflict(error.kind, detail, next))
     }),
   ]
@@ -105,10 +107,12 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
 
 function notCreated(name: string, error: NameTaken | NoAnswer): ApiRefusal {
   if (error.kind !== 'name-taken') return unanswered(error, SEE_TOKENS)
-  const next = `Choose another name, or revoke that one first: aether token revoke ${shellWord(name)}`
+  const next =
+    'Choose another name, or revoke the existing token first: ' +
+    `aether token revoke ${shellWord(name)}`
   return conflict(error.kind, `The token '${name}' exists already.`, next)
 }
 
 const SEE_TOKENS = 'See the current tokens: aether token list'
 const SEE_GRANTS = 'The token is revoked. See whether it still has grants: aether access list'
-const LOCKED_OUT = 'without it nobody could make others.'
+const LOCKED_OUT = 'without it, nobody could create new tokens.'

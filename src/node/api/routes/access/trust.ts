@@ -37,7 +37,9 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
       if (!added.ok) return err(unanswered(added.error, SEE_RULES))
       const { name, issuer, claims } = rule
       if (!added.value) {
-        const next = `Choose another name, or remove that one first: aether trust remove ${shellWord(name)}`
+        const next =
+          'Choose another name, or remove the existing rule first: ' +
+          `aether trust remove ${shellWord(name)}`
         return err(conflict('name-taken', `The trust rule '${name}' exists already.`, next))
       }
       const detail = `${describeRole(rule)}, for jobs of ${issuer} with ${JSON.stringify(claims)}`
@@ -55,7 +57,7 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
       if (mixed !== undefined) return err(mixed)
       const issued = await access.exchangedTokens.issue(job.value.rules, Date.now())
       if (!issued.ok) return err(unanswered(issued.error, 'Try again.'))
-      await audit(`token of an hour for a job of ${principal.name}`)
+      await audit(`one-hour token for a job of ${principal.name}`)
       return issued
     }),
 
@@ -72,6 +74,6 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
 const SEE_RULES = 'See the rules: aether trust list'
 
 const NOT_OF_ISSUER = badRequest(
-  'Only the OIDC token that a CI job has from its issuer can be exchanged, and this is none. ' +
-    'A token from an exchange cannot be exchanged again.',
+  'Only the OIDC token that a CI job gets from its issuer can be exchanged, ' +
+    'and this is not such a token. An exchanged token cannot be exchanged again.',
 )
