@@ -142,7 +142,7 @@ export class BackupCopy {
     }
     throw backupFailure(
       `partition ${partition} keeps moving between nodes while it is read`,
-      'See aether cluster status, and run this again: what was copied is kept.',
+      'See aether cluster status, and run this again. Data that was already copied is kept.',
     )
   }
 
@@ -192,5 +192,5 @@ export class BackupCopy {
   }
 }
 
-const NOT_WRITTEN = 'a file of the backup is damaged right after it was written'
+const NOT_WRITTEN = 'a backup file was found damaged immediately after it was written'
 const CHECK_DISK = 'Check the disk of the backup directory.'

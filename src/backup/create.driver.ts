@@ -62,8 +62,8 @@ export async function createBackup(options: CreateOptions): Promise<Created> {
   const { source, directory, keyFile } = options
   if (await isInside(keyFile, directory.path)) {
     throw backupFailure(
-      `the key ${keyFile} would be in the backup that it protects`,
-      `Name a file outside ${directory.path}.`,
+      `the key file ${keyFile} must not be inside the backup directory`,
+      `Specify a file outside ${directory.path}.`,
     )
   }
   const start = await source.begin()
@@ -102,15 +102,15 @@ async function write(
   if (previous !== undefined && previous.origin !== origin) {
     throw backupFailure(
       `${directory.path} holds the backups of another server`,
-      `Name another directory, or restore this server first: aether backup restore ${shellWord(directory.path)}`,
+      `Specify another directory, or restore this server first: aether backup restore ${shellWord(directory.path)}`,
     )
   }
   const found = await BackupKey.read(keyFile)
   if (previous !== undefined && previous.keyId !== found?.id) {
     const has = found === undefined ? 'does not exist' : `has the key ${found.id}`
     throw backupFailure(
-      `the backups in ${directory.path} have the key ${previous.keyId}, but ${keyFile} ${has}`,
-      'Name the file with their key, or begin a new directory.',
+      `the backups in ${directory.path} need the key ${previous.keyId}, but ${keyFile} ${has}`,
+      'Specify the matching key file, or use a new directory.',
     )
   }
   const key = found ?? (await BackupKey.create(keyFile))
@@ -120,8 +120,8 @@ async function write(
   const copied = await copy.run(previous)
   if (!(await source.renew(lease))) {
     throw backupFailure(
-      'the server has not heard from this backup for minutes, and has deleted files again',
-      'Run it again: what was copied is kept.',
+      'the backup lost contact with the server for several minutes, so the server resumed deleting files',
+      'Run the backup again. Data that was already copied is kept.',
     )
   }
   await lock.refresh()
@@ -153,8 +153,8 @@ async function newestBackup(directory: BackupDirectory): Promise<Backup | undefi
     if (backup.ok) return backup.value
     if (backup.error.problem !== 'archived') continue
     throw backupFailure(
-      `${backup.error.file} in ${directory.path} is archived, so it is unknown whose backups these are`,
-      'Bring it back with aws s3api restore-object, or begin a new directory. Remove the rule that archives.',
+      `${backup.error.file} in ${directory.path} is archived, so the server that created these backups cannot be identified`,
+      'Restore it with aws s3api restore-object, or use a new directory. Remove the lifecycle rule that archives backup files.',
     )
   }
   return undefined

@@ -60,7 +60,7 @@ export class BackupDirectory {
     if (foreign !== undefined && !(await this.ids()).length) {
       throw backupFailure(
         `${this.path} holds other files, such as ${foreign}`,
-        `Name an empty or new directory, such as ${this.path}/aether.`,
+        `Specify an empty or new directory, such as ${this.path}/aether.`,
       )
     }
     await this.storage.prepare(FOLDERS)
@@ -82,8 +82,8 @@ export class BackupDirectory {
     if (backup.ok) return backup
     if (backup.error === 'damaged') return err({ file, problem: 'damaged' })
     throw backupFailure(
-      `the backup ${id} has a format that this version of Aether does not know`,
-      'Use the version that made it, or a later one.',
+      `the backup ${id} has a format that this version of Aether does not support`,
+      'Use the version that created it, or a later version.',
     )
   }
 

@@ -71,8 +71,8 @@ export class DirectoryLock {
       : (await this.#storage.modifiedMs(this.#file)) !== undefined
     if (isHeld) return
     throw backupFailure(
-      'this backup has stalled, and another one has taken over its directory',
-      'Run it again when that one has ended.',
+      'this backup has stalled, and another backup has taken over its directory',
+      'Try again when the other backup has finished.',
     )
   }
 
@@ -115,7 +115,7 @@ async function removeStale(
   throw new DirectoryBusy(
     'backup-failed',
     `another backup is writing to this directory${who}`,
-    `Wait until it has ended. If it was killed, its lock expires within ${STALE_MS / 60_000} minutes.`,
+    `Wait until it has finished. If it was killed, its lock expires within ${STALE_MS / 60_000} minutes.`,
   )
 }
 

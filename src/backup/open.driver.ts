@@ -10,7 +10,7 @@ export async function openBackups(given: string, cwd: string): Promise<BackupDir
   if (!isS3Url(given)) return new BackupDirectory(new DiskStorage(resolve(cwd, given)))
   const location = parseS3Url(given)
   if (location === undefined) {
-    throw backupFailure(`${given} names no bucket`, 'Write it as s3://bucket/prefix.')
+    throw backupFailure(`${given} has no bucket name`, 'Write it as s3://bucket/prefix.')
   }
   const { openS3 } = await import('../storage/s3-client/s3.http.ts')
   const store = await openS3(location)

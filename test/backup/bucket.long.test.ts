@@ -34,7 +34,7 @@ test('archived files are named, and the next backup copies them again', async ()
     expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/is archived.*restore-object/s)])
   }
 
-  expect((await node.run('backup', 'create', URL)).stdout).toContain('2 files were in an archive')
+  expect((await node.run('backup', 'create', URL)).stdout).toContain('2 files were in archive')
   await node.json('backup', 'verify', URL)
   const [first, second] = (await node.json('backup', 'list', URL)).backups
   await next.json('backup', 'restore', URL, first.id)
@@ -42,7 +42,9 @@ test('archived files are named, and the next backup copies them again', async ()
 
   // Without the table of contents a new, empty server could push out these backups.
   provider.archive(`out/backups/${second.id}.json`)
-  expect((await node.run('backup', 'create', URL)).stderr).toContain('unknown whose backups')
+  expect((await node.run('backup', 'create', URL)).stderr).toContain(
+    'these backups cannot be identified',
+  )
 })
 
 test('a restore names the store when that fails in the middle of an upload', async () => {

@@ -194,7 +194,7 @@ test('a cluster with a node of 0.2.0 deletes files as before, and refuses backup
   await new Load(admins).progress(6)
   for (const [admin, message] of [
     [admins[0]!, 'Upgrade the nodes'],
-    [admins[2]!, 'is no Aether server with backups'],
+    [admins[2]!, 'is not an Aether server that supports backups'],
   ] as const) {
     const ran = await admin.run('backup', 'create', 'out')
     expect(ran).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(message) })

@@ -84,7 +84,7 @@ test('restores files, repositories in their order, tokens, secrets and maps', {
 
   const created = await old.run('backup', 'create', 'out')
   const keyFile = join(old.home, '.config/aether/backup.key')
-  expect(created.stdout).toContain(`in ${keyFile}.\nKeep a copy of that file`)
+  expect(created.stdout).toContain(`in ${keyFile}.\nStore a copy of the key file`)
   for (const file of [keyFile, ...filesIn(join(old.home, 'out'))]) {
     expect(statSync(file).mode & 0o077, file).toBe(0)
     const text = readFileSync(file, 'latin1')
@@ -228,7 +228,7 @@ test('resumes a backup and a restore that were killed', async () => {
   const chunks = join(next.server.data, 'chunks')
   await runAndKill(next, 'restore', '/restore/blob?', () => stored() >= 12)
   const early = await next.run('backup', 'create', 'other')
-  expect(early.stderr).toContain('is unfinished')
+  expect(early.stderr).toContain('is incomplete')
   expect(await resume(next, 'restore', '/restore/blob?')).toBeLessThan(30)
   await expectFiles(next, jars)
 })
@@ -346,7 +346,7 @@ test('refuses wrong keys, directories and servers before it changes anything', a
 
   expect(await refusal(node, 'create', 'out', '--key', 'link/k')).toContain('outside')
   expect(await refusal(node, 'create', 'out')).toContain('backup.key does not exist')
-  expect(await refusal(node, 'create', 'out', '--key', 'other.key')).toContain('have the key')
+  expect(await refusal(node, 'create', 'out', '--key', 'other.key')).toContain('need the key')
   expect(await refusal(node, 'create', 'photos')).toContain('cat.jpg')
   expect(await refusal(node, 'create', 'no.key/out')).toContain('not a directory')
   expect(await refusal(next, 'create', 'out', '--key', 'right.key')).toContain('another server')
@@ -354,7 +354,7 @@ test('refuses wrong keys, directories and servers before it changes anything', a
   expect(await refusal(node, 'verify', 'out', '../x')).toContain(`the newest is ${id}`)
   expect(await refusal(node, 'restore', 'out', '--key', 'right.key')).toContain('is not empty')
   expect(await refusal(next, 'restore', 'out', '--key', 'other.key')).toContain('needs the key')
-  expect(await refusal(next, 'restore', 'out', '--key', 'no.key')).toContain('is no backup key')
+  expect(await refusal(next, 'restore', 'out', '--key', 'no.key')).toContain('is not a backup key')
 
   const contents = JSON.parse(readFileSync(at(`out/backups/${id}.json`), 'utf8'))
   const forge = (changes: object) => {
@@ -364,7 +364,7 @@ test('refuses wrong keys, directories and servers before it changes anything', a
   }
   const altered = forge({ sections: { ...contents.sections, blobs: [] } })
   expect(await refusal(next, 'restore', 'out', altered, '--key', 'right.key')).toContain('altered')
-  expect(await refusal(next, 'restore', 'out', forge({ format: 2 }))).toContain('a later one')
+  expect(await refusal(next, 'restore', 'out', forge({ format: 2 }))).toContain('a later version')
 
   // As it comes back from an editor on Windows.
   const key = readFileSync(at('right.key'), 'utf8').trim().toUpperCase()

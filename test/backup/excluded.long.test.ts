@@ -5,7 +5,7 @@ test('create and restore name the persistent caches and data directories that th
   const [source, target] = [new TeamNode(), new TeamNode()]
   const backup = [`${source.directory}/backups`, '--key', `${source.directory}/backup.key`]
   await source.start()
-  expect((await source.ok('backup create', ...backup)).stdout).not.toMatch(/not in/i)
+  expect((await source.ok('backup create', ...backup)).stdout).not.toMatch(/not (included )?in/i)
 
   await source.ok('infra install caching')
   await source.deploy('com.acme:db:1', 'export const slice = {}')

@@ -83,6 +83,6 @@ function unwrap<T>(result: Result<T, Failure>): T {
 }
 
 function unsupported({ url }: Server): RequestFailed {
-  const next = 'Upgrade it, or name another one with --server <url>.'
-  return new RequestFailed(refused(`${url} is no Aether server with backups`, next))
+  const next = 'Upgrade it, or specify another server with --server <url>.'
+  return new RequestFailed(refused(`${url} is not an Aether server that supports backups`, next))
 }

@@ -18,7 +18,12 @@ const CONCURRENCY = 4
 export async function create(given: string, flags: CreateFlags, session: Session): Outcome {
   const keyFile = keyFileOf(flags.key, session)
   if (keyFile === undefined) {
-    return err(badUsage('this user has no home for the key', 'Name a file with --key <file>.'))
+    return err(
+      badUsage(
+        'this user has no home directory to store the key in',
+        'Specify a file with --key <file>.',
+      ),
+    )
   }
   return runBackupCommand(given, session, async (backups, onProgress) => {
     const directory = backups.path
@@ -50,7 +55,7 @@ export async function create(given: string, flags: CreateFlags, session: Session
     const lines = describe(created, directory, keyFile)
     if (countUnreadable(created.backup) === 0) return ok({ data, text: lines.join('\n') })
     const failure = refused(
-      'the backup was made, but lacks files that are damaged on the server:',
+      'the backup was created, but is missing files that are damaged on the server:',
       'Deploy the same files again or delete them, and take another backup.',
     )
     return err({ ...failure, lines: [...unreadableLines(created.backup), ...lines], data })
@@ -63,20 +68,20 @@ function describe(created: Created, directory: string, keyFile: string): string[
   const lines = [
     `Backup ${backup.id} is in ${directory}: ${size}.`,
     `Its secrets are encrypted with the ${isNewKey ? 'new ' : ''}key ${backup.keyId} in ${keyFile}.`,
-    'Keep a copy of that file apart from the backup: they cannot be restored without it.',
+    'Store a copy of the key file separately from the backup. Secrets cannot be restored without it.',
     ...excludedLines(backup),
   ]
   if (removed.length > 0) lines.push(`Removed: ${removed.join(', ')}.`)
   if (archivedCount > 0) {
     lines.push(
-      `${archivedCount} files were in an archive such as Glacier. Those that this backup needs were copied again.`,
-      'Remove the rule that archives them: it can make any backup unrestorable, also the newest.',
+      `${archivedCount} files were in archive storage such as Glacier. The files that this backup needs were copied again.`,
+      'Remove the lifecycle rule that archives them: it can make any backup unrestorable, including the newest.',
     )
   }
   if (damage !== undefined) {
     lines.push(
       `No space was freed, since ${damage.file} of an older backup is ${damage.problem}.`,
-      `See which: aether backup verify ${shellWord(directory)}`,
+      `Find the affected backups: aether backup verify ${shellWord(directory)}`,
     )
   }
   return lines

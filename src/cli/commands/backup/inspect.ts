@@ -43,7 +43,7 @@ export function list(given: string, session: Session): Outcome {
       })
       const time = new Date(createdMs).toISOString().slice(0, 19).replace('T', ' ')
       const lacking = countUnreadable(read.value)
-      const note = lacking > 0 ? `lacks files: ${lacking}` : ''
+      const note = lacking > 0 ? `missing files: ${lacking}` : ''
       rows.push([id, time, showBytes(sizeBytes), aetherVersion, keyId, note])
     }
     const text = plainTable(['id', 'created (UTC)', 'size', 'version', 'key', ''], rows)
@@ -71,10 +71,10 @@ export function verify(
     if (damage.length > 0 || backups.some((backup) => countUnreadable(backup) > 0)) {
       const next =
         damage.length > 0
-          ? `Replace the damaged files from a copy. Or delete them: aether backup create ${shellWord(directory.path)} then fetches again what the server still has.`
+          ? `Replace the damaged files from a copy. Or delete them: aether backup create ${shellWord(directory.path)} then downloads them again if the server still has them.`
           : 'Deploy the same files again or delete them, and take another backup.'
       const failure = refused(
-        `not all backups in ${directory.path} are whole`,
+        `not all backups in ${directory.path} are intact`,
         archiveAdvice(damage) ?? next,
       )
       return err({ ...failure, lines, data })
@@ -92,9 +92,12 @@ function describe(backup: Verified): string[] {
   const { id, damage, isKeyChecked } = backup
   const lines = damage.length > 0 ? [`${id} is damaged:`, ...damageLines(damage)] : []
   if (countUnreadable(backup) > 0) {
-    lines.push(`${id} lacks what was damaged on the server:`, ...unreadableLines(backup))
+    lines.push(
+      `${id} is missing files that were damaged on the server:`,
+      ...unreadableLines(backup),
+    )
   }
   if (lines.length > 0) return lines
-  const unchecked = '; its secrets were not decrypted, which needs its key: --key <file>'
+  const unchecked = '; its secrets were not decrypted. To verify them, add --key <file>'
   return [`${id} is intact${isKeyChecked ? '' : unchecked}`]
 }

@@ -39,7 +39,7 @@ export async function restore(
   session: Session,
 ): Outcome {
   if (flags.withoutKey && flags.key !== undefined) {
-    return err(badUsage('--key and --without-key exclude each other'))
+    return err(badUsage('--key and --without-key cannot be used together'))
   }
   return runBackupCommand(given, session, async (directory, onProgress) => {
     const backup = await chooseBackup(directory, wanted)
@@ -65,7 +65,7 @@ export async function restore(
     }
     if (end === undefined) {
       const failure = refused(
-        `the restore is unfinished, since files of the backup ${id} cannot be read:`,
+        `the restore is incomplete, because files of the backup ${id} cannot be read:`,
         archiveAdvice(damage) ??
           'Replace them from a copy and run this again, or finish without their content: --skip-damaged.',
       )
@@ -79,7 +79,7 @@ export async function restore(
     lines.push(...access.lines)
     lines.push(...excludedLines(backup))
     if (flags.withoutKey) lines.push(WITHOUT_KEY)
-    if (damage.length > 0) lines.push('Left out:', ...damageLines(damage))
+    if (damage.length > 0) lines.push('Skipped:', ...damageLines(damage))
     if (countUnreadable(backup) > 0) {
       lines.push('Damaged before the backup was made:', ...unreadableLines(backup))
     }
@@ -94,7 +94,7 @@ async function chooseBackup(directory: BackupDirectory, id: string | undefined):
   throw backupFailure(
     `${backup.error.file} in ${directory.path} is ${backup.error.problem}`,
     archiveAdvice([backup.error]) ??
-      `Name another backup of aether backup list ${shellWord(directory.path)}`,
+      `Choose another backup from aether backup list ${shellWord(directory.path)}`,
   )
 }
 
@@ -105,7 +105,7 @@ async function decrypt(backup: Backup, keyFile: string | undefined): Promise<Con
     const found = keyFile === undefined ? '' : `, but ${keyFile} ${has}`
     throw backupFailure(
       `the backup ${backup.id} needs the key ${backup.keyId}${found}`,
-      'Name its file with --key <file>. If it is lost, --without-key restores the artifacts.',
+      'Specify the key file with --key <file>. If it is lost, --without-key restores the artifacts.',
     )
   }
   const control = key.decrypt(backup)
@@ -117,4 +117,4 @@ async function decrypt(backup: Backup, keyFile: string | undefined): Promise<Con
 }
 
 const WITHOUT_KEY =
-  'Repositories, tokens, blueprints and secrets were not restored. The artifacts of a repository show again when it is added under its old name.'
+  "Repositories, tokens, blueprints and secrets were not restored. A repository's artifacts reappear when you add it under its old name."

@@ -63,7 +63,7 @@ export async function chooseBackups(
   if (ids.length === 0) {
     throw backupFailure(
       `there is no complete backup in ${directory.path}`,
-      `Make one, or finish one that was interrupted: aether backup create ${shellWord(directory.path)}`,
+      `Create a backup, or resume an interrupted backup: aether backup create ${shellWord(directory.path)}`,
     )
   }
   if (id === undefined) return ids
@@ -81,7 +81,7 @@ export function damageLines(damage: readonly Damage[]): string[] {
 /** What to do about files of a backup that are in an archive; undefined if there are none. */
 export function archiveAdvice(damage: readonly Damage[]): string | undefined {
   if (!damage.some(({ problem }) => problem === 'archived')) return undefined
-  return 'Bring the archived files back with aws s3api restore-object, and run this again. Remove the rule that archives them.'
+  return 'Restore the archived files with aws s3api restore-object, and run this again. Remove the lifecycle rule that archives them.'
 }
 
 export function unreadableLines({ unreadableBlobs, unreadableRecords }: Unreadable): string[] {
@@ -90,7 +90,8 @@ export function unreadableLines({ unreadableBlobs, unreadableRecords }: Unreadab
 }
 
 export function excludedLines({ excluded }: Backup): string[] {
-  if (excluded === undefined) return ['Persistent caches and data directories are not in backups.']
+  if (excluded === undefined)
+    return ['Persistent caches and data directories are not included in backups.']
   if (excluded.length === 0) return []
   return ['Not in this backup:', ...shortened(excluded.map((item) => `  ${plain(item)}`))]
 }
