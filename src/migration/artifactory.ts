@@ -16,7 +16,7 @@ const Settings = z.object({
 type Settings = z.output<typeof Settings>
 
 const WITHOUT_MEMBERS =
-  'Artifactory tells the members of a virtual repository only to administrators, and its free edition only while they are in artifactory.config.xml.'
+  'Artifactory shows the members of a virtual repository only to administrators, and its free edition shows them only if they are in artifactory.config.xml.'
 
 /** Adds the version policies and the virtual repositories, as far as Artifactory tells them. */
 export async function withArtifactorySettings(
@@ -74,7 +74,7 @@ function remarksOnDeploys(
 
 function remarksOnPackageType({ key, type, packageType }: CatalogItem): string[] {
   if (!isSupportedPackageType(packageType)) {
-    return [`${key} is left out, because Aether does not serve ${packageType} repositories.`]
+    return [`${key} is skipped, because Aether does not serve ${packageType} repositories.`]
   }
   if (type !== 'LOCAL' || packageType?.toLowerCase() !== 'generic') return []
   return [`${key} is a generic repository. Its files are copied, but not their properties.`]

@@ -20,7 +20,7 @@ import {
 } from './translation.ts'
 
 const NOT_READ =
-  'Only the repositories that the server shows to this account come along. Their rights, clean-up rules, filters and the passwords of upstreams do not: add grants and settings to the file.'
+  'Only repositories visible to this account are migrated. Their permissions, cleanup rules, filters and upstream passwords are not: add grants and settings to the file.'
 
 export type Product = 'Nexus' | 'Artifactory' | 'Reposilite'
 
@@ -42,7 +42,7 @@ export async function translateCatalog(
     const existing = target.repositories.get(here)
     if (hasRules(existing ?? {})) {
       remarks.push(
-        `The clean-up rules of ${here} hold for the copied files, by their old dates. To keep them all, take the rules out of the file.`,
+        `The cleanup rules of ${here} apply to the copied files, based on their original dates. To keep all files, remove the rules from the configuration file.`,
       )
     }
     // Where these servers tell no policy, a repository that is here already keeps its own.
@@ -84,16 +84,19 @@ async function repositoriesOf(
 
 async function whyNoCatalog(server: OtherServer, isRefused: boolean): Promise<Failure> {
   if (isRefused && server.user)
-    return refused(`${server.url} refuses the password of ${server.user}`)
+    return refused(`${server.url} rejected the password of ${server.user}`)
   if (isRefused) return refused(`${server.url} does not list its repositories`, SIGN_IN)
-  const message = `${server.url} is no Nexus 3, Artifactory or Reposilite`
+  const message = `${server.url} is not Nexus 3, Artifactory or Reposilite`
   for (const path of ['nexus/service/rest/v1/status', 'artifactory/api/system/ping']) {
     const answer = await server.get(path)
     if (!answer.ok || answer.value.status !== 200 || !/^(?:OK)?$/.test(`${answer.value.body}`))
       continue
     const url = server.url + path.slice(0, path.indexOf('/'))
-    return refused(message, `There is one below it: aether migrate ${shellWord(url)}`)
+    return refused(
+      message,
+      `Found a supported server at a subpath: aether migrate ${shellWord(url)}`,
+    )
   }
-  const next = `Name it with its path, such as /nexus or /artifactory. For the files of any other server: aether import ${shellWord(server.url)}`
+  const next = `Include its context path, such as /nexus or /artifactory. For the files of any other server: aether import ${shellWord(server.url)}`
   return refused(message, next)
 }

@@ -65,7 +65,7 @@ export async function planUsers(
     if (active.has(name) || !existing.get(name)?.isLocal) continue
     demoted.push(name)
     remarks.push(
-      `The user ${name} is gone or disabled there, and stays here. To end that: aether user remove ${shellWord(name)}`,
+      `The user ${name} was removed or disabled on the source server, but still exists here. To remove them: aether user remove ${shellWord(name)}`,
     )
   }
   const ofTokens = await remarksOnTokens(demoted, server)
@@ -90,7 +90,7 @@ async function remarksOnTokens(
   return ok(
     tokens.map(
       ({ name }) =>
-        `The token ${name} keeps the rights that its user has lost there. To end them: aether token revoke ${shellWord(name)}`,
+        `The token ${name} keeps permissions that its user has lost on the source server. To revoke it: aether token revoke ${shellWord(name)}`,
     ),
   )
 }
@@ -119,7 +119,7 @@ export async function bringUsers(
     const added = await callApi(server, addUser, { body: { name, groups } })
     if (!added.ok) {
       if (added.error.statusCode !== 409) return added
-      lines.push(plain(`The user ${name} is left out: ${added.error.message}`))
+      lines.push(plain(`The user ${name} is skipped: ${added.error.message}`))
       continue
     }
     serverUrl = added.value.publicUrl ?? server.url
@@ -132,7 +132,7 @@ export async function bringUsers(
     }
     links += 1
   }
-  const given = `Added ${showCount(links, 'user')}. Give each their link from ${linksPath}, at which they set their password within seven days, and then delete that file.`
+  const given = `Added ${showCount(links, 'user')}. Send each user their password link from ${linksPath}, then delete that file. The links are valid for seven days.`
   return ok(links === 0 ? lines : [...lines, given, ...remarksOnAddress(serverUrl)])
 }
 
@@ -154,6 +154,6 @@ function isSameUser({ isLocal, groups }: User, wanted: MigratedUser): boolean {
 function remarkOnTaken({ name, isLocal }: User, { groups }: MigratedUser): string {
   const remedy = isLocal
     ? `If it is the same person: aether user set ${shellWord(name)} --member-of ${shellWord(groups.join(','))}`
-    : 'They are of the identity provider.'
-  return `The user ${name} exists here already, and stays as they are. ${remedy}`
+    : 'That account belongs to the identity provider.'
+  return `The user ${name} already exists here, and is not changed. ${remedy}`
 }

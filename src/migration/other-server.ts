@@ -30,21 +30,23 @@ export class OtherServer {
   ): Promise<Result<OtherServer, Failure>> {
     const url = URL.parse(address)
     if (url === null || !/^https?:$/.test(url.protocol)) {
-      const next = 'An example: https://nexus.example.com. For a directory: aether import'
-      return err(badUsage('the other server needs an http or https URL', next))
+      const next = 'Example: https://nexus.example.com. For a directory: aether import'
+      return err(badUsage('the source server needs an http or https URL', next))
     }
     if (url.username + url.password + url.search !== '') {
-      return err(badUsage('the URL may contain only an address', SIGN_IN))
+      return err(
+        badUsage('the URL must be a plain address, without credentials or a query', SIGN_IN),
+      )
     }
     // An address from the browser has a fragment, one from a POM a repository.
     const root = url.origin + url.pathname.replace(/(?:\/repository\/.*|\/*)$/, '/')
     if (user === undefined) {
       return ok(new OtherServer(root, await loginFor(url.hostname, environment.env), environment))
     }
-    const question = `The password of ${user} at ${url.host}: `
+    const question = `Password for ${user} at ${url.host}: `
     const password = await askSecret(question)
     if (password === '') {
-      return err(badUsage('there was no password', 'Type it, or hand it in: < file'))
+      return err(badUsage('no password was entered', 'Type it, or pipe it to stdin: < file'))
     }
     const login = Buffer.from(`${user}:${password}`).toString('base64')
     return ok(new OtherServer(root, `Basic ${login}`, environment))
@@ -56,7 +58,7 @@ export class OtherServer {
       const answer = await this.remote.ask(this.url + path, options)
       const { origin } = new URL(answer.redirectedTo ?? this.url)
       if (this.url.startsWith(`${origin}/`)) return ok(answer)
-      return err(refused(`${this.url} leads on to ${origin}`, 'Name its final address.'))
+      return err(refused(`${this.url} redirects to ${origin}`, 'Specify the final URL.'))
     } catch (error) {
       return err({ kind: 'no-connection', message: `${this.url}: ${errorMessage(error)}` })
     }

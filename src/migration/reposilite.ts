@@ -56,9 +56,9 @@ function remarksOnRemoteMirrors(serverUrl: string, mirrors: Mirrors): string[] {
   if (mirrors.size > 0 && named.length === 0) return []
   return [
     [
-      ...(mirrors.size > 0 ? named : ['Only a token that manages Reposilite sees its mirrors.']),
+      ...(mirrors.size > 0 ? named : ["Listing Reposilite's mirrors requires a management token."]),
       'Add a proxy for each: aether repo add <name> --url <its address>',
-      'What Reposilite has stored of a mirror counts as deployed here, and hides the other versions.',
+      'Files that Reposilite cached from a mirror are imported as deployed, and hide the other upstream versions.',
       `Put your own groups into private_groups, and then: aether import ${shellWord(serverUrl)} --as-cached`,
     ].join('\n'),
   ]

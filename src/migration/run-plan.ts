@@ -94,7 +94,7 @@ class RunPlanner {
     const here = this.#input.state.repositories.get(name)
     if (brought !== undefined && here === undefined) {
       this.#remarks.push(
-        `${name} is left out, since it was removed here. To get it: aether repo add`,
+        `${name} is skipped, since it was removed here. To add it again: aether repo add`,
       )
       return undefined
     }
@@ -109,7 +109,7 @@ class RunPlanner {
     for (const setting of conflicts) {
       const value = JSON.stringify(theirs[setting as keyof RepositoryEntry]) ?? 'removed'
       this.#remarks.push(
-        `${name}: ${snakeCase(setting)} stays as it was set here. In the other server or the file it is now ${value}. To change it: aether repo set`,
+        `${name}: ${snakeCase(setting)} keeps the value set on this server. On the source server or in the file it is now ${value}. To change it: aether repo set`,
       )
     }
     return entry
@@ -161,7 +161,7 @@ class RunPlanner {
     if (password === undefined || hasOwn) {
       if (!hasOwn && here?.password === undefined) {
         this.#remarks.push(
-          `${name}: its upstream gets no login until you run the command again with the password in ${variableOf(wanted.password)}.`,
+          `${name}: no credentials are sent to its upstream until you run the command again with the password in ${variableOf(wanted.password)}.`,
         )
       }
       return withSettingsOf(brought, wanted, LOGIN_SETTINGS)

@@ -40,7 +40,7 @@ export function fittedToContent(translation: Translation, inventory: Inventory):
     if (example === undefined) continue
     repositories.set(here, { ...entry, versions: 'any' })
     remarks.push(
-      `${there} takes all versions here, since it has files that count as a ${other}, such as ${example}.\nAfter the copy: aether repo set ${shellWord(here)} --versions ${shellWord(entry.versions)}`,
+      `${there} accepts all versions here, since it has files that count as a ${other}, such as ${example}.\nAfter the copy: aether repo set ${shellWord(here)} --versions ${shellWord(entry.versions)}`,
     )
   }
   return { ...translation, repositories, remarks }
@@ -81,10 +81,10 @@ export async function remarksOnClaims(
 }
 
 const HIDING =
-  'These artifacts are hosted, and a proxy has them too, as with a patched library. Here that hides the other versions of the upstream. For each library of others, after the copy:'
+  'These artifacts are both hosted and available through a proxy, as with a patched library. In Aether, this hides their other upstream versions. For each third-party library, run after the copy:'
 
 const CLAIMED =
-  'No upstream is asked for these, which only hosted repositories have. For one that is not yours: aether claim share <name> --with <proxy repository>'
+  'These names exist only in hosted repositories, so they are never requested from upstreams. For a name that is not yours: aether claim share <name> --with <proxy repository>'
 
 function groupAt(directory: string): string {
   return artifactAt(directory).replace(/:.*/, '')
@@ -94,7 +94,7 @@ function groupAt(directory: string): string {
 function byOrganisation(names: readonly string[]): readonly string[] {
   const alike = Map.groupBy(new Set(names), (name) => name.split(/[.:]/, 2).join('.'))
   return [...alike].map(([start, all]) =>
-    all.length > ALIKE_MAX ? `${all.length} that begin with ${start}` : all.join(', '),
+    all.length > ALIKE_MAX ? `${all.length} names that begin with ${start}` : all.join(', '),
   )
 }
 
@@ -122,7 +122,7 @@ export async function remarksOnUpstreams(
     const answer = await remotes.get({ url, httpProxy, certificateAuthority }, encodePath(path))
     if (!answer.ok) return `from this machine: ${answer.error.reason}`
     answer.value.discard()
-    return answer.value.status >= 500 ? `it answers ${answer.value.status}` : undefined
+    return answer.value.status >= 500 ? `it returned ${answer.value.status}` : undefined
   }
   const askServer = async (repository: string, path: string) => {
     const answer = await callRepository(server, getUpstreamChecksum, { repository, path })
@@ -136,7 +136,7 @@ export async function remarksOnUpstreams(
     const why = await (isKnown ? askServer(here, path) : askHere(entry, `${path}.sha1`))
     if (why === undefined) return []
     const failing = endpoints.filter(({ stores }) => stores.some((it) => it.here === here))
-    return `The upstream of ${here} fails (${why}). It is not passed over here: ${failing.map((it) => it.here).join(', ')} would answer 503 for new libraries.\nIf it is gone, serve only its copies: aether repo set ${shellWord(here)} --offline`
+    return `The upstream of ${here} fails (${why}). Aether does not skip a failing upstream: ${failing.map((it) => it.here).join(', ')} would return 503 for new libraries.\nIf it is gone, serve only its cached files: aether repo set ${shellWord(here)} --offline`
   })
   return (await Promise.all(remarks)).flat()
 }

@@ -24,7 +24,7 @@ export async function remarksOnTarget(
   const named = [
     ...anonymous.value.permissions
       .filter(({ source }) => !source.includes('grant'))
-      .map((each) => `anybody may ${describePermission(each)}, by ${each.source}`),
+      .map((each) => `anybody may ${describePermission(each)}, via ${each.source}`),
     ...[...state.grants]
       .filter(
         ([key, it]) =>
@@ -43,11 +43,11 @@ export async function remarksOnTarget(
   const remarks = [
     rights.length > 0 &&
       [
-        'Rights that this server has already reach the copied files too:',
+        "This server's existing permissions also apply to the copied files:",
         ...someLines(rights),
       ].join('\n'),
     filled.length > 0 &&
-      `The new rights and rules also hold for the files that are here already: ${filled.join(', ')}.`,
+      `The new permissions and rules also apply to the existing files in: ${filled.join(', ')}.`,
   ]
   return ok(remarks.filter((each) => each !== false))
 }

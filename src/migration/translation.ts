@@ -57,7 +57,7 @@ export function chooseNames(
     names.set(name, chosen)
     if (chosen === repositoryNameFor(name)) continue
     remarks.push(
-      `${name} is called ${chosen} here, since its name is taken or not valid. Change its URL in builds.`,
+      `${name} is renamed to ${chosen} here, since its name is taken or not valid. Change its URL in builds.`,
     )
   }
   return names
@@ -75,7 +75,7 @@ export function withoutEmptyGroups<T extends { readonly name: string; readonly t
   )
   if (empty === undefined) return repositories
   remarks.push(
-    `The group ${empty.name} is left out, since no member of it is known or comes along. To make it: aether repo add --members`,
+    `The group ${empty.name} is skipped, because none of its members are known or migrated. To create it: aether repo add --members`,
   )
   return withoutEmptyGroups(
     repositories.filter((each) => each !== empty),

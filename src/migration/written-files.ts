@@ -44,7 +44,7 @@ export async function writeFiles(
   if (tokenCommands.length === 0) return ok([configuration.value])
   const script = besideFile(path, 'tokens.sh')
   const lines = [
-    '# Makes a token with the rights of each local user of Nexus. Keep those that are still needed.',
+    '# Creates a token with the permissions of each local Nexus user. Keep the lines that you need.',
     '# To keep the password of a CI account instead: aether token create --help',
     'set -e',
     `export AETHER_SERVER=${shellWord(server.url)}`,
@@ -70,8 +70,10 @@ async function writeUnlessEdited(
       error.code === 'ENOENT' ? undefined : Promise.reject(error),
     )
     if (old !== undefined && old !== stamped(old.slice(old.indexOf('\n') + 1))) {
-      const effect = copy ? 'They are laid over what the other server has now.' : ''
-      return ok(`${path} has your edits, and stays. ${effect}`.trim())
+      const effect = copy
+        ? "Your edits are applied on top of the source server's current configuration."
+        : ''
+      return ok(`${path} has your edits, and was not overwritten. ${effect}`.trim())
     }
     await writeFile(resolve(cwd, path), stamped(body))
     if (copy) await writeFile(resolve(cwd, copy), `${ORIGINAL}\n${body}`)

@@ -135,7 +135,7 @@ export class AnswerComparison {
   async #theirMetadata(repository: string, path: string): Promise<readonly Metadata[]> {
     const { status, body } = await this.#parts.remote.ask(this.#urlThere(repository, path))
     if (status === 404) return []
-    if (status !== 200) throw new Error(`the other server answers ${status}`)
+    if (status !== 200) throw new Error(`the source server returned ${status}`)
     const metadata = parseMetadataHint(body)
     return metadata.ok ? [metadata.value] : []
   }
@@ -149,7 +149,7 @@ export class AnswerComparison {
     const answer = await this.#ours(endpoint, `${path}.sha1`)
     if (answer.status !== 200) return this.#noteRefusal(endpoint, path, answer)
     if (first === undefined || (await sha1Of(first.file)).sha1 === String(answer.body)) return
-    const why = `it has other bytes than that of ${first.there}`
+    const why = `its content differs from the file in ${first.there}`
     this.#note(endpoint.here, path, why, whyCommand(endpoint, path))
   }
 
@@ -169,8 +169,8 @@ export class AnswerComparison {
       : there.status !== 200 || (here.status === 200 && !isPart)
     if (isSame || whole.status !== 200 || this.#anonymousDifferences.has(endpoint.here)) return
     this.#anonymousDifferences.add(endpoint.here)
-    const got = isPart ? 'other content than a user' : here.status
-    const why = `an anonymous build gets ${there.status} there, and ${got} here`
+    const got = isPart ? 'different content than a signed-in user' : here.status
+    const why = `an anonymous build gets ${there.status} from the source server, and ${got} here`
     const challenge = `aether repo set ${shellWord(endpoint.here)} --challenge-anonymous`
     const isGroup = endpoint.stores[0]?.here !== endpoint.here
     const next = isDenied && isGroup ? challenge : 'aether access check anonymous read'
@@ -184,7 +184,7 @@ export class AnswerComparison {
     switch (difference.kind) {
       case 'lacks': {
         const next = await this.#remedyFor(endpoint, artifactDirectory, difference.versions.at(-1))
-        return { why: `it lacks ${someNames(difference.versions)}`, next }
+        return { why: `it is missing ${someNames(difference.versions)}`, next }
       }
       case 'adds': {
         const next = `If builds must not choose such a version: aether block ${shellWord(withVersion(difference.versions.at(-1)))} --reason <why>`
@@ -192,18 +192,18 @@ export class AnswerComparison {
       }
       case 'release':
         return {
-          why: `its release is ${difference.there} there, and the highest, ${difference.here}, here`,
-          next: 'Name the version in builds that ask for RELEASE, or for a plugin without one.',
+          why: `its release version is ${difference.there} on the source server, but ${difference.here} (the highest version) here`,
+          next: 'Specify the version in builds that request RELEASE, or that use a plugin without a version.',
         }
       case 'lacks-plugins':
         return {
-          why: `it lacks the plugin prefixes ${someNames(difference.prefixes)}`,
+          why: `it is missing the plugin prefixes ${someNames(difference.prefixes)}`,
           next: 'Deploy these plugins again, or call them by their coordinates.',
         }
       case 'build':
         return {
-          why: `it means the build ${difference.there} there, and ${difference.here} here`,
-          next: `The newest build counts here. Deploy a new one, or see: aether why ${shellWord(withVersion(path.split('/').at(-2)))} --repository ${shellWord(endpoint.here)}`,
+          why: `it resolves to build ${difference.there} on the source server, but to ${difference.here} here`,
+          next: `Aether serves the newest build. Deploy a new build, or see: aether why ${shellWord(withVersion(path.split('/').at(-2)))} --repository ${shellWord(endpoint.here)}`,
         }
     }
   }
@@ -240,7 +240,7 @@ export class AnswerComparison {
     this.#note(
       endpoint.here,
       path,
-      `it gets ${status} here. ${why}`.trim(),
+      `it returns ${status} here. ${why}`.trim(),
       whyCommand(endpoint, path),
     )
   }
@@ -277,7 +277,7 @@ export function linesOfAnswers(answers: ComparedAnswers): readonly string[] {
     ({ repository, path, why, next }) => `${repository}/${path}: ${why}\n    ${next}`,
   )
   return [
-    `Compared the answers to builds for ${asked}: ${outcome}`,
+    `Compared both servers' responses for ${asked}: ${outcome}`,
     ...someLines(lines, differentAnswers).flatMap((line) => line.split('\n')),
   ]
 }

@@ -122,7 +122,7 @@ async function follow(from: Child<At>, link: Child<At>): Promise<[Kind | undefin
     const around = `${await realpath(from.at.path)}${sep}`
     const isEndless = links.includes(real) || around.startsWith(`${real}${sep}`)
     if (!isEndless) return ['directory', { path, links: [...links, real] }]
-    return [{ place: link.place, why: `it leads back to ${real}` }, link.at]
+    return [{ place: link.place, why: `it links back to ${real}` }, link.at]
   } catch (error) {
     return [{ place: link.place, why: reasonOf(error) }, link.at]
   }

@@ -95,9 +95,9 @@ async function filesOfVersion<At>(
     const { place } = file
     const path = resolved(base, urls.get(file.name) ?? file.name)
     if (isSnapshot(version)) {
-      found.push({ place, skipped: 'Gradle does not keep which build of a SNAPSHOT they are' })
+      found.push({ place, skipped: 'Gradle does not record which SNAPSHOT build they belong to' })
     } else if (parseLayout(path).kind !== 'artifact') {
-      found.push({ place, skipped: "they have no name in Maven's layout, as those of Ivy" })
+      found.push({ place, skipped: "they do not fit Maven's layout (for example, Ivy files)" })
     } else {
       const sum = { algorithm: 'sha1', value: sha1 } as const
       const open = async () => ({ ...(await tree.open(file)), sum })

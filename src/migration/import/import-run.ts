@@ -48,7 +48,7 @@ export class ImportRun {
     try {
       progress.total = await source.list?.((files) => progress.show(files))
     } catch (error) {
-      return fileFailure(`the list of files cannot be kept in ${tmpdir()}`, error)
+      return fileFailure(`the file list cannot be written to ${tmpdir()}`, error)
     }
     progress.begin('copying')
     const note = (finding: LeftOut | Skipped) =>

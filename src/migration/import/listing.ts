@@ -54,7 +54,7 @@ export class ListingTree implements FileTree<At> {
   ): Promise<Result<ListingTree, Failure>> {
     const url = URL.parse(from)
     if (url === null || url.search !== '' || url.username !== '') {
-      return err(badUsage('the URL may contain only an address', LOGIN))
+      return err(badUsage('the URL must be a plain address, without credentials or a query', LOGIN))
     }
     const address = url.href.replace(/\/*$/, '/')
     const remote = signedIn ?? new RemoteServer(await loginFor(url.hostname, env), env)
@@ -79,7 +79,10 @@ export class ListingTree implements FileTree<At> {
     const positions: Position<At>[] = []
     const leftOut = (wanted ?? [])
       .filter((name) => !found.some((each) => each.name === name))
-      .map((name) => ({ place: name, why: `${rootUrl} shows this account no such repository` }))
+      .map((name) => ({
+        place: name,
+        why: `${rootUrl} has no such repository visible to this account`,
+      }))
     const settings = found[0]?.details && this.remote.read(rootUrl + REPOSILITE_SETTINGS)
     const mirrors = mirrorsIn(settings ? await settings.catch(() => undefined) : undefined)
     for (const { name, path, origin, plainFormat, details } of found) {
@@ -125,7 +128,7 @@ export class ListingTree implements FileTree<At> {
       leftOut.push({ place, why: errorMessage(error) })
     }
     if (at.depth === DEPTH_MAX) {
-      leftOut.push({ place, why: `it is below ${DEPTH_MAX} other directories` })
+      leftOut.push({ place, why: `it is nested ${DEPTH_MAX} directories deep, which is the limit` })
       directories.clear()
     }
     return { directories: sorted(directories), files: sorted(files), leftOut }
@@ -150,7 +153,7 @@ export class ListingTree implements FileTree<At> {
 }
 
 const LOGIN =
-  'If it wants a password, write it into ~/.netrc: machine <host> login <name> password <password>'
+  'If it requires a password, add it to ~/.netrc: machine <host> login <name> password <password>'
 
 const NEXUS_LISTING = /\/service\/rest\/repository\/browse\/[^/]+\/$/
 

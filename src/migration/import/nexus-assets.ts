@@ -171,7 +171,7 @@ async function* pagesOf(
       })
       const document = await remote.read(`${rootUrl}service/rest/v1/assets?${query}`)
       const page = Page.safeParse(JSON.parse(document.toString())).data
-      if (page === undefined) throw new Error('the answer is no list of assets')
+      if (page === undefined) throw new Error('the response is not an asset list')
       yield { assets: page.items, token }
       token = page.continuationToken ?? undefined
     } while (token)

@@ -90,10 +90,11 @@ async function blobOf<At>(
   const repository = known.get('@Bucket.repo-name')
   if (known.has('deleted') || (path !== undefined && checksumExtension(path) !== undefined)) return
   if (path === undefined || repository === undefined) {
-    return { place, why: 'it names no file of a repository' }
+    return { place, why: 'it does not refer to a repository file' }
   }
   const bytes = files.get(name.replace(/properties$/, 'bytes'))
-  if (bytes === undefined) return { place, why: `the bytes of ${repository}/${path} are missing` }
+  if (bytes === undefined)
+    return { place, why: `the contents of ${repository}/${path} are missing` }
   const value = known.get('sha1')
   const open: SourceFile['open'] = async () => {
     const sum = value === undefined ? undefined : ({ algorithm: 'sha1', value } as const)

@@ -72,8 +72,8 @@ export class RemoteServer {
   /** A listing or another document. A redirect would lead to a page that lists something else. */
   async read(url: string): Promise<Buffer> {
     const { status, redirectedTo, body } = await this.ask(url)
-    if (redirectedTo !== undefined) throw new Error(`it leads on to ${withoutQuery(redirectedTo)}`)
-    if (status !== 200) throw new Error(`the server answers ${status}`)
+    if (redirectedTo !== undefined) throw new Error(`it redirects to ${withoutQuery(redirectedTo)}`)
+    if (status !== 200) throw new Error(`the server returned ${status}`)
     return body
   }
 
@@ -133,7 +133,7 @@ export class RemoteServer {
         const { reason } = answered.error
         this.#silent += 1
         if (this.#silent < SILENT_MAX) throw new Error(reason)
-        throw new ServerGone(`${new URL(url).origin} does not answer: ${reason}`)
+        throw new ServerGone(`${new URL(url).origin} is not responding: ${reason}`)
       }
       await setTimeout(backOffMs(BACK_OFF, attempt))
     }
@@ -152,10 +152,10 @@ export class RemoteServer {
 /** Why an answer is not the file, as a clause. */
 function faultOf(url: string, answer: Omit<Answer, 'body'>): string | undefined {
   const { status, headers, redirectedTo } = answer
-  if (status !== 200) return `the server answers ${status}`
+  if (status !== 200) return `the server returned ${status}`
   const isPage = headers['content-type']?.startsWith('text/html') && !/\.html?$/i.test(url)
   if (redirectedTo === undefined || !isPage) return undefined
-  return `it leads on to the page ${withoutQuery(redirectedTo)}, as for a login`
+  return `it redirects to the page ${withoutQuery(redirectedTo)}, which may be a login page`
 }
 
 /** The query of a signed URL is a secret. */
@@ -169,7 +169,7 @@ async function wholeOf(body: AsyncIterable<Uint8Array>): Promise<Buffer> {
   for await (const piece of body) {
     sizeBytes += piece.length
     if (sizeBytes > DOCUMENT_BYTES_MAX) {
-      throw new Error(`the answer has more than ${DOCUMENT_BYTES_MAX} bytes`)
+      throw new Error(`the response is larger than ${DOCUMENT_BYTES_MAX} bytes`)
     }
     pieces.push(piece)
   }

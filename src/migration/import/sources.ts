@@ -57,12 +57,12 @@ async function serverAt(
 }
 
 const WITHOUT_API =
-  'Nexus does not answer at /service/rest/v1/assets, so files lack their publisher and last download.'
+  'Nexus does not respond at /service/rest/v1/assets, so files are imported without their publisher and last download time.'
 
 async function directoryAt(from: string, directory: string): Promise<Result<Source, Failure>> {
   try {
     if (!(await stat(directory)).isDirectory()) {
-      return err(refused(`${from} is a file`, 'Unpack it, and name the directory.'))
+      return err(refused(`${from} is a file`, 'Unpack it, and specify the directory.'))
     }
   } catch (error) {
     return err(fileFailure(from, error))
@@ -70,12 +70,12 @@ async function directoryAt(from: string, directory: string): Promise<Result<Sour
   const tree = new DirectoryTree(directory)
   const stores = await blobStoresIn(tree)
   if (stores.length > 0) {
-    return ok({ kind: 'blobs of Nexus', isSingle: false, findings: () => blobsIn(tree, stores) })
+    return ok({ kind: 'Nexus blobs', isSingle: false, findings: () => blobsIn(tree, stores) })
   }
   const cache = await gradleCacheIn(tree, directory.split(sep))
   if (cache) return ok({ kind: GRADLE, isSingle: true, findings: () => filesOfCache(tree, cache) })
   if (await isIvyCache(tree)) {
-    const next = 'Run the build through the server instead: it keeps what it fetches.'
+    const next = 'Run the build through the server instead: it caches what it fetches.'
     return err(refused(`${from} is Ivy's cache, which does not have Maven's layout`, next))
   }
   return ok(await repositoriesIn(tree, directory))

@@ -106,13 +106,13 @@ export class Targets {
     if (this.#named?.type === 'proxy') return copyIn(this.#named)
     const address = url ?? (plain === 'central' ? undefined : '<its address>')
     return {
-      missing: `they are copies from ${remote}, which the server does not know`,
-      next: `aether repo add ${shellWord(plain)}${address === undefined ? '' : ` --url ${shellWord(address)}`}, or name the right one with --repository.`,
+      missing: `they were cached from ${remote}, which is not configured on this server`,
+      next: `aether repo add ${shellWord(plain)}${address === undefined ? '' : ` --url ${shellWord(address)}`}, or specify the correct repository with --repository.`,
     }
   }
 }
 
-const OF_MEMBERS = 'Its files come with those of its members.'
+const OF_MEMBERS = 'Its files are imported through its member repositories.'
 
 function copyIn({ name, url = '' }: Known): Target {
   return { repository: name, origin: url }

@@ -47,7 +47,7 @@ export type Taken =
   | { readonly missing: string; readonly next?: string | undefined }
 
 const DELETED_HERE = 'they were deleted here since an earlier import'
-const CHANGED_HERE = 'others were deployed here in their place'
+const CHANGED_HERE = 'they were replaced by deploys to this server'
 
 export const LOCAL_CHANGES: readonly string[] = [DELETED_HERE, CHANGED_HERE]
 
@@ -119,7 +119,7 @@ export class ImportUpload {
       const there = here && (await sha1Of(file)).sha1
       if (here !== undefined && there === here) return ok(undefined)
       const why = here
-        ? `its SHA-1 is ${there} there, and ${here} in ${repository}`
+        ? `its SHA-1 is ${there} at the source, and ${here} in ${repository}`
         : `it is not in ${repository}`
       return ok({ why, isKept: (await this.#localChange(file, stored.value)) !== undefined })
     } catch (error) {
@@ -278,7 +278,9 @@ function isRefreshed({ path }: SourceFile, { origin }: Found): boolean {
 /** The server advises to delete the version, whose imported files would then not come back. */
 function conflict(path: string, repository: string): Taken {
   const command = `aether delete ${shellWord(path)} --repository ${shellWord(repository)}`
-  return { missing: `it has other bytes here. To replace them, first: ${command}` }
+  return {
+    missing: `it already exists with different content. To replace it, first run: ${command}`,
+  }
 }
 
 function gone({ message }: ServerGone): Failure {

@@ -86,7 +86,7 @@ export class NexusAccounts {
       if (permissions.length > 0) groups.push(group)
       if (taken.has(name) || !LocalUserName.safeParse(name).success) {
         this.#remarks.push(
-          `The user ${userId} is left out, since the name is taken or not valid here. To add them: aether user add <name> --member-of ${shellWord(groups.join(','))}`,
+          `The user ${userId} is skipped, since the name is taken or not valid here. To add them: aether user add <name> --member-of ${shellWord(groups.join(','))}`,
         )
         return []
       }
@@ -127,7 +127,7 @@ export class NexusAccounts {
     const rights = this.#rights.of(roles, this.#anonymousRoles)
     if (rights.withheld.length > 0) {
       this.#remarks.push(
-        `${who} may not ${rights.withheld.join(', ')}: here deploying includes reading, and deleting includes both. To allow that too: aether grant`,
+        `${who} may not ${rights.withheld.join(', ')}: in Aether, the deploy permission includes read, and delete includes both. To allow that too: aether grant`,
       )
     }
     if (rights.missesLater) this.#missingLater.push(who)
@@ -152,13 +152,13 @@ export class NexusAccounts {
       const effect =
         directories.length === 0 ? 'nothing' : `only ${directories.join(', ') || 'all'}`
       this.#remarks.push(
-        `The content selector ${name} is about more than whole groups: ${expression}\nIt allows ${effect} here. Add grants for the groups or artifacts that it means.`,
+        `The content selector ${name} cannot be expressed as whole groups: ${expression}\nIt allows ${effect} here. Add grants for the groups or artifacts that it should cover.`,
       )
     }
     const patterns = used.filter(({ pattern }) => pattern?.includes('content-selector'))
     for (const { name } of patterns) {
       this.#remarks.push(
-        `The privilege ${name} names selectors by a pattern, and allows nothing here. Add grants for it.`,
+        `The privilege ${name} matches selectors by a pattern, and allows nothing here. Add grants for it.`,
       )
     }
     if (realms.includes('DefaultRole')) this.#remarks.push(DEFAULT_ROLE)
@@ -172,18 +172,18 @@ const SCRIPT_HEAD = [
 ]
 
 const ON_ALL =
-  'A right on all repositories also holds for later ones, for those that this server has already, and for build caches. Reading everything includes the metrics and the status of the cluster.'
+  "A permission on all repositories also applies to future repositories, this server's existing repositories, and build caches. Read permission on everything includes the metrics and the cluster status."
 
 const ON_TODAYS =
-  "These have rights on a group, or on all Maven repositories but not the raw ones, and get them on today's members. For each that you add later: aether grant <who> read --repository <name>"
+  'The following have permissions on a repository group, or on all Maven but not raw repositories. They get grants on the current repositories only. For each repository that you add later: aether grant <who> read --repository <name>'
 
 const ROLES_ARE_GROUPS =
-  'Each role is granted to the group of its name. Once there is a [sign_in], the members of such a group at the identity provider have these rights: compare the names first.'
+  'Each role is granted to the group with the same name. Once [sign_in] is configured, members of that group at the identity provider get these permissions, so compare the names first.'
 
-const MORE_USERS = `Nexus lists only ${LISTED_USERS_MAX} users of its directory. Others lack roles that were given to them in person: aether grant user:<name>`
+const MORE_USERS = `Nexus lists only ${LISTED_USERS_MAX} directory users. Roles assigned directly to other users are not migrated. To add them: aether grant user:<name>`
 
 const DEFAULT_ROLE =
-  'Nexus gives a default role to all who sign in, and does not say which. Grant its rights to authenticated.'
+  'Nexus gives a default role to all signed-in users, but does not report which role. Grant its permissions to authenticated.'
 
 /** `changepassword` can sign in too. */
 function isActive({ status }: { readonly status: string }): boolean {

@@ -132,16 +132,16 @@ export async function readNexus(server: OtherServer): Promise<Result<Nexus, Fail
     const { status } = answer.value
     if (status === 401 || status === 403) {
       const who = server.user ?? 'an anonymous user'
-      const why = status === 401 && server.user ? `refuses the password of` : `hides ${path} from`
+      const why = status === 401 && server.user ? 'rejected the password of' : `hides ${path} from`
       return err(refused(`Nexus ${why} ${who}`, SIGN_IN))
     }
     if (status === 200) answers[name] = jsonIn(answer.value.body) ?? null
-    else if (status !== 404) return err(refused(`Nexus answers ${path} with ${status}`))
+    else if (status !== 404) return err(refused(`Nexus returned ${status} for ${path}`))
   }
   const nexus = z.safeParse(Answers, answers)
   if (nexus.success) return ok(nexus.data)
   const [name, ...field] = nexus.error.issues[0]?.path ?? []
   const what = `${NEXUS_PATHS[name as keyof Nexus]} ${field.join('.')}`.trim()
   const next = `Its files can still be copied: aether import ${shellWord(server.url)}`
-  return err(refused(`${server.url} does not answer ${what} as Nexus does from 3.26 on`, next))
+  return err(refused(`${server.url} does not respond to ${what} like Nexus 3.26 or later`, next))
 }

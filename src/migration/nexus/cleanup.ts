@@ -18,13 +18,13 @@ export function cleanupRulesOf(
   // Old versions of Nexus write None for no policy.
   for (const name of policyNames.filter((each) => each !== 'None').sort()) {
     const policy = cleanupPolicies.find((each) => each.name === name)
-    const second = taken && `there is one set of rules, and that is ${taken.name}`
+    const second = taken && `a repository can have only one policy, and ${taken.name} is used`
     const reason =
       policy === undefined ? 'Nexus does not show it' : (whyNot(policy, versions) ?? second)
     if (reason === undefined) taken = policy
     else {
       const next = 'Try rules of your own: aether repo set --dry-run'
-      remark(`the clean-up policy ${name} is left out: ${reason}. ${next}`)
+      remark(`the cleanup policy ${name} is skipped: ${reason}. ${next}`)
     }
   }
   const days = (count: number | null | undefined) => (count ? `${count}d` : undefined)
@@ -40,10 +40,10 @@ function whyNot(policy: NexusCleanupPolicy, versions: Versions): string | undefi
   if (criteriaAssetRegex) return `it has the regular expression ${criteriaAssetRegex}`
   const only = { RELEASES: 'release', PRERELEASES: 'snapshot' }[criteriaReleaseType ?? '']
   if (criteriaReleaseType && only !== versions) {
-    return `it is only for ${criteriaReleaseType.toLowerCase()}, and the repository has others`
+    return `it applies only to ${criteriaReleaseType.toLowerCase()}, and the repository has other versions too`
   }
   if (retain && sortBy && sortBy.toLowerCase() !== 'version')
     return `it keeps versions by ${sortBy}`
   const hasLimit = policy.criteriaLastBlobUpdated || policy.criteriaLastDownloaded || retain
-  return hasLimit ? undefined : 'it names no age'
+  return hasLimit ? undefined : 'it has no age criterion'
 }

@@ -7,23 +7,23 @@ export function remarksOnLdap([server, ...others]: readonly NexusLdapServer[]): 
   const { protocol, authScheme, groupIdAttribute, ldapGroupsAsRoles, userSubtree } = server
   const section = stringify({ sign_in: { ldap: settingsOf(server) } }).trim()
   const differences = [
-    isBound(server) && 'Nexus does not tell the password of bind_dn: write it into that file.',
+    isBound(server) && 'Nexus does not reveal the password of bind_dn: write it into that file.',
     isBound(server) &&
       authScheme?.toLowerCase() !== 'simple' &&
       `It is sent in a simple bind, not by ${authScheme}.`,
     protocol.toLowerCase() === 'ldap' && 'The directory has to offer StartTLS.',
-    server.useTrustStore && 'Name the authority of its certificate in certificate_authority.',
-    userSubtree === false && 'People below base can sign in at any depth.',
+    server.useTrustStore && 'Set certificate_authority to the CA that issued its certificate.',
+    userSubtree === false && 'Users at any depth below base can sign in.',
     ldapGroupsAsRoles &&
-      'A person is also in their primary group, and in groups that contain their groups, at any depth below group_base.',
+      'Users also belong to their primary group, and to groups that contain their groups, at any depth below group_base.',
     ldapGroupsAsRoles &&
       isStatic(server) &&
       groupIdAttribute?.toLowerCase() !== 'cn' &&
       `A group's name is its cn here, not its ${groupIdAttribute}: compare the names in the grants.`,
     others.length > 0 &&
-      `There is one directory here. Left out: ${others.map(({ host }) => host).join(', ')}.`,
+      `Aether supports only one LDAP directory. Skipped: ${others.map(({ host }) => host).join(', ')}.`,
   ]
-  const lines = ['For people to sign in, add this to the aether.toml of every node:', section]
+  const lines = ['To let users sign in, add this to the aether.toml of every node:', section]
   return [[...lines, ...differences.filter((each) => typeof each === 'string')].join('\n')]
 }
 

@@ -12,12 +12,12 @@ import { anyOf, matchOfRegex, ROOT } from './path-patterns.ts'
 const VERSIONS = { RELEASE: 'release', SNAPSHOT: 'snapshot' } as const
 
 const REPLACEABLE =
-  "Nexus lets no file be replaced. Here whoever may deploy can replace files outside Maven's layout, such as those of Ivy. To prevent that, set admin_only."
+  "Nexus does not allow replacing files. In Aether, anyone with deploy permission can replace files outside Maven's layout, such as Ivy files. To prevent that, set admin_only."
 
-const SANDBOXED = 'the scripts of its pages run in a sandbox here, without storage or forms.'
+const SANDBOXED = 'scripts in its pages run in a sandbox here, without storage or forms.'
 
 const IVY_DIRECTORIES =
-  "a grant on a group such as com.acme also reaches Ivy's directory /com.acme/, which a content selector for /com/acme/ does not."
+  "a grant on a group such as com.acme also covers Ivy's directory /com.acme/, which a content selector for /com/acme/ does not."
 
 /** `names` has the repositories that come along. */
 export function entryOfRepository(
@@ -29,14 +29,14 @@ export function entryOfRepository(
   const { name, format, type, maven, storage, group, cleanup, routingRuleName } = repository
   const remark = (text: string) => void remarks.push(`${name}: ${text}`)
   if (type === 'group') {
-    if (routingRuleName) remark('a group has no routing rule here. Set deny on its proxies.')
+    if (routingRuleName) remark('Aether groups have no routing rules. Set deny on its proxies.')
     const members = (group?.memberNames ?? []).flatMap((member) => names.get(member) ?? [])
     return { type, members }
   }
   const versions = VERSIONS[maven?.versionPolicy as keyof typeof VERSIONS] ?? 'any'
   if (type === 'proxy') {
     if (cleanup?.policyNames?.length) {
-      remark('a proxy has no clean-up policy here. Limit its size with storage_bytes_max.')
+      remark('Aether proxies have no cleanup policies. Limit its size with storage_bytes_max.')
     }
     const connection = connectionOf(repository, names.get(name) ?? name, remark)
     const routing = routingOf(repository, nexus, remark)
@@ -45,11 +45,11 @@ export function entryOfRepository(
   if (format === 'raw') {
     remark(SANDBOXED)
     if (storage?.writePolicy === 'ALLOW_ONCE') remark(REPLACEABLE)
-    if (cleanup?.policyNames?.length) remark('clean-up rules take only Maven versions here.')
+    if (cleanup?.policyNames?.length) remark("Aether's cleanup rules remove only Maven versions.")
     return repositoryEntry({ type, versions, adminOnly: isReadOnly(repository) })
   }
   if (storage?.writePolicy === 'ALLOW' && versions !== 'snapshot') {
-    remark('Nexus lets a release be deployed again. Here it has to be deleted first.')
+    remark('Nexus allows redeploying a release. In Aether, the release must be deleted first.')
   }
   if (maven?.layoutPolicy === 'PERMISSIVE') {
     if (storage?.writePolicy === 'ALLOW_ONCE') remark(REPLACEABLE)
@@ -87,12 +87,13 @@ function connectionOf(
   const minutes = (proxy?.metadataMaxAge ?? 0) < 0 ? minutesMax : proxy?.metadataMaxAge
   const url = withoutLogin(proxy?.remoteUrl ?? '')
   if (connection?.useTrustStore) {
-    remark('Nexus trusts its server by a certificate of its own. Set certificate_authority.')
+    remark('Nexus trusts its upstream through a custom certificate. Set certificate_authority.')
   }
   if (url !== proxy?.remoteUrl.replace(/\/+$/, '')) {
-    remark('its URL had a login, which is left out. Set username and password.')
+    remark('its URL contained credentials, which were removed. Set username and password.')
   }
-  if (authentication?.type === 'ntlm') remark('there is no NTLM here. It gets no login.')
+  if (authentication?.type === 'ntlm')
+    remark('Aether does not support NTLM, so no credentials are sent to the upstream.')
   const password = secretReference('PASSWORD', name)
   const logins = {
     username: authentication?.username ? { username: authentication.username, password } : {},
@@ -121,24 +122,28 @@ function routingOf(
   const matchers = rule.matchers ?? []
   const { directories, fit } = anyOf(matchers.map(matchOfRegex))
   const inexact = matchers.filter((matcher) => matchOfRegex(matcher).fit !== 'exact').join('  ')
-  const difference = `the routing rule ${rule.name} is about more than whole groups: ${inexact}\n`
+  const difference = `the routing rule ${rule.name} cannot be expressed as whole groups: ${inexact}\n`
   const isAll = directories.includes(ROOT)
   if (rule.mode === 'ALLOW') {
     if (isAll) return {}
     const isClosed = directories.length === 0
     if (fit !== 'exact') {
-      const effect = isClosed ? 'It is offline' : `It is asked only for ${directories.join(', ')}`
+      const effect = isClosed
+        ? 'The proxy is set offline'
+        : `The upstream is queried only for ${directories.join(', ')}`
       remark(`${difference}${effect}. Add the other groups to allow.`)
     }
     return isClosed ? { offline: true } : { allow: directories }
   }
   if (isAll) return { offline: true }
   if (fit === 'unknown') {
-    remark(`${difference}It is offline. Name the groups in deny, and remove offline.`)
+    remark(`${difference}The proxy is set offline. List the groups in deny, and remove offline.`)
     return { deny: directories, offline: true }
   }
   if (fit === 'open-ended') {
-    remark(`${difference}It is asked for groups whose names only begin alike. Add those to deny.`)
+    remark(
+      `${difference}The upstream is still queried for groups that only share a name prefix. Add those groups to deny.`,
+    )
   }
   return { deny: directories }
 }

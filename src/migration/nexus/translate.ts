@@ -12,10 +12,10 @@ import { entryOfRepository, withheldByPolicy } from './repositories.ts'
 import { NexusRights } from './rights.ts'
 
 const OF_ALL_RIGHTS =
-  'Whoever may read an artifact can also list and search it, in its own repository and in any group. Only administrators manage the server.'
+  'Anyone who may read an artifact can also list and search it, in its own repository and in any group. Only administrators manage the server.'
 
 const UNKNOWN_ACCOUNT =
-  'Nexus does not list the account that asks it. Make sure that it may read and browse everything: what it cannot see is neither copied nor missed.'
+  'Nexus does not list the account used for the migration. Make sure that it may read and browse everything: files that it cannot see are neither copied nor reported as missing.'
 
 /** `user` is the account by which Nexus was asked. */
 export function translateNexus(
@@ -29,10 +29,10 @@ export function translateNexus(
   const others = all.filter(({ format }) => !NEXUS_FORMATS.includes(format))
   if (others.length > 0) {
     const names = others.map(({ name, format }) => `${name} (${format})`).join(', ')
-    remarks.push(`Aether has only Maven and raw repositories. Keep these elsewhere: ${names}.`)
+    remarks.push(`Aether supports only Maven and raw repositories. Keep these elsewhere: ${names}.`)
   }
   for (const { name } of maven.filter(({ online }) => !online)) {
-    remarks.push(`${name} is left out, since it is offline. Put it online, and migrate again.`)
+    remarks.push(`${name} is skipped, since it is offline. Bring it online, and migrate again.`)
   }
   const online = maven.filter((repository) => repository.online)
   const taken = withoutEmptyGroups(online, ({ group }) => group?.memberNames ?? [], remarks)
@@ -43,7 +43,9 @@ export function translateNexus(
   const unread = account === undefined ? [] : rights.hiddenFrom(account.roles ?? [])
   const hidden = [...new Set([...unlistedRepositories(nexus), ...unread])]
   if (hidden.length > 0) {
-    return err(refused(`Nexus does not show ${user ?? 'you'} all of ${hidden.join(', ')}`, SIGN_IN))
+    return err(
+      refused(`Nexus hides some content of ${hidden.join(', ')} from ${user ?? 'you'}`, SIGN_IN),
+    )
   }
   const accounts = new NexusAccounts(nexus, rights, remarks)
   const repositories = new Map(

@@ -50,7 +50,10 @@ export async function importSource(
   const isOfCopies = asCached || (source.kind === GRADLE && repository === undefined)
   if (isOfCopies && known.value === USUAL && proxies.length > 0) {
     return err(
-      refused('only an administrator may import cached files', 'Name a token with --token.'),
+      refused(
+        'only an administrator may import cached files',
+        'Specify an admin token with --token.',
+      ),
     )
   }
   if (asCached && proxies.length === 0) {
@@ -66,7 +69,7 @@ export async function importSource(
   if (source.warning !== undefined) report.warn(source.warning)
   if (typeof opened.value === 'string') {
     const uncompared = findAgain ? ', and the servers are not compared' : ''
-    report.warn(`${opened.value} The files count as deployed today${uncompared}.`)
+    report.warn(`${opened.value} The files are recorded as deployed today${uncompared}.`)
   }
   const stored = typeof opened.value === 'string' ? undefined : opened.value
   const copies = new Copies({
@@ -99,17 +102,18 @@ export async function importSource(
 }
 
 function elsewhere(named: string, others: readonly string[]): string {
-  return `Files go to ${others.join(', ')} instead of ${named}, by the name of their repository, by their origin, or since ${named} does not take them.`
+  return `Files go to ${others.join(', ')} instead of ${named}, based on their source repository name or origin, or because ${named} does not accept them.`
 }
 
 function oldDatesIn(repository: string): string {
   const preview = `aether repo cleanup ${shellWord(repository)} --dry-run`
-  return `The clean-up rules of ${repository} go by the old dates of imported files. See what they take: ${preview}`
+  return `The cleanup rules of ${repository} use the original dates of imported files. Preview what they would remove: ${preview}`
 }
 
 const NO_PROXY =
-  'The server has no proxy repository, so these copies count as deployed. After aether repo add ' +
-  'central, repeat the import with --as-cached: otherwise they hide all other versions.'
+  'The server has no proxy repository, so these cached files are imported as deployed. ' +
+  'After aether repo add central, repeat the import with --as-cached: otherwise they ' +
+  'hide all other versions.'
 
 /**
  * The server's repositories. Only an administrator may see them, and bring copies of other servers.

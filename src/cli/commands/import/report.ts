@@ -111,7 +111,7 @@ export class ImportReport implements Results {
       unchecked: hidden.unchecked,
       comparison: this.compared,
     }
-    const counts = this.#lines(flags.dryRun ? 'are to come' : 'are new')
+    const counts = this.#lines(flags.dryRun ? 'to import' : 'are new')
     const more = [
       ...comparisonOf(this.compared),
       // A migration has these in its plan.
@@ -119,7 +119,7 @@ export class ImportReport implements Results {
     ]
     const lines = [...counts, ...more.map(plain)]
     if (failure !== undefined) {
-      const message = `the import ended early: ${failure.message}`
+      const message = `the import stopped early: ${failure.message}`
       return err({ ...failure, message, lines, next: failure.next ?? REPEAT, data })
     }
     const different = this.compared?.differentFiles ?? 0
@@ -127,7 +127,7 @@ export class ImportReport implements Results {
     const message =
       this.#missingFiles > 0
         ? `${this.#missingFiles} of ${this.#files} files are missing on the server`
-        : `${different} files differ after the copy, as when builds still deploy to the other server`
+        : `${different} files differ after the copy, which can happen when builds still deploy to the source server`
     const next = this.#missing.length === 0 ? REPEAT : `${REPEAT}\n  ${ACCEPT}`
     return err({ kind: 'refused', message, lines, next, data })
   }
@@ -163,20 +163,20 @@ export class ImportReport implements Results {
       `${newFiles} ${newText}`,
       `${megabytes(bytes)} MB`,
     ])
-    const overwrite = `  To bring all of them anyway: ${this.#command()} --overwrite`
+    const overwrite = `  To import all of them anyway: ${this.#command()} --overwrite`
     const groups = [...this.#groups].flatMap(([why, { files, next }]) => [
-      `${files} files are left out: ${why}`,
+      `${files} files cannot be imported: ${why}`,
       `  ${next}`,
     ])
     return [
-      `${this.#from} has ${kind}.`,
+      `${this.#from} contains ${kind}.`,
       ...table(rows.toSorted()).map((row) => `  ${row}`),
-      ...(others.length === 0 ? [] : [`Left alone, since no repository: ${others.join(', ')}`]),
+      ...(others.length === 0 ? [] : [`Ignored (not repositories): ${others.join(', ')}`]),
       ...[...this.#skipped].map(([why, files]) => `${files} files are skipped: ${why}`),
       ...(LOCAL_CHANGES.some((why) => this.#skipped.has(why)) ? [overwrite] : []),
       ...(this.#acceptedFiles === 0
         ? []
-        : [`${this.#acceptedFiles} files stay behind, as accepted.`]),
+        : [`${this.#acceptedFiles} files are accepted as leftovers and not imported.`]),
       ...groups,
       ...this.#warnings.map((text) => `Warning: ${text}`),
     ].map(plain)
@@ -197,8 +197,8 @@ function comparisonOf(compared: Compared | undefined): readonly string[] {
   if (compared === undefined) return []
   const { files, differentFiles, different, excusedFiles, extraFiles, extra } = compared
   const but = excusedFiles === 0 ? '' : `, except ${excusedFiles} that were skipped or accepted`
-  const outcome = differentFiles === 0 ? `all are here${but}.` : `${differentFiles} differ.`
-  const onlyHere = `Warning: ${extraFiles} files are only here, such as those deleted there since:`
+  const outcome = differentFiles === 0 ? `all are present${but}.` : `${differentFiles} differ.`
+  const onlyHere = `Warning: ${extraFiles} files exist only on this server, and may have been deleted from the source:`
   return [
     `Compared the paths and checksums of ${files} files: ${outcome}`,
     ...some(
@@ -212,28 +212,32 @@ function comparisonOf(compared: Compared | undefined): readonly string[] {
 function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags): readonly string[] {
   const byUpstream = Map.groupBy(hidden.artifacts, ({ repository }) => repository)
   const lines = [...byUpstream].flatMap(([name, artifacts]) => [
-    `Warning: ${name} has these artifacts too. Deployed here, they hide its other versions of them:`,
+    `Warning: ${name} has these artifacts too. Importing them as deployed hides their other upstream versions:`,
     ...some(artifacts.map(({ artifact }) => artifact)),
   ])
-  if (asCached && lines.length > 0) lines.push('They have files that are no copies.')
+  if (asCached && lines.length > 0)
+    lines.push('Some of their files are not copies of upstream files.')
   const { repositories, groups } = hidden.unchecked
   if (groups.length > 0) {
     const doubt = asCached
-      ? `Warning: ${repositories.join(' and ')} could not be asked what it has.`
-      : 'No upstream was asked whether it has these groups too.'
-    lines.push(`${doubt} Copies in them hide its other versions:`, ...some(groups))
+      ? `Warning: ${repositories.join(' and ')} could not be queried.`
+      : 'Upstreams were not checked for these groups.'
+    lines.push(
+      `${doubt} Any upstream artifacts imported into these groups hide their other upstream versions:`,
+      ...some(groups),
+    )
   }
   if (lines.length === 0 || (asCached && groups.length === 0)) return lines
   return [
     ...lines,
-    `To take copies as cached files instead: ${command} --as-cached`,
+    `To import upstream artifacts as cached files instead: ${command} --as-cached`,
     ASKS_UPSTREAMS,
   ]
 }
 
 const ASKS_UPSTREAMS =
-  'That asks the upstreams for every artifact, so put your own groups into private_groups first.'
+  'This queries the upstreams for every artifact, so put your own groups into private_groups first.'
 
-const ACCEPT = 'To do without files, put their lines into a file: --accept-leftovers <file>'
+const ACCEPT = 'To skip files, put their lines into a file: --accept-leftovers <file>'
 
-const REPEAT = 'Repeat the command when the causes are mended: it goes on where it ended.'
+const REPEAT = 'Fix the errors and run the command again. It resumes where it stopped.'

@@ -31,21 +31,22 @@ export type Confirmation = 'none' | 'set' | 'waiting'
 
 const TEXTS = {
   restrictions: {
-    heading: 'These restrict deploys, and are made only if you confirm:',
-    question: 'Restrict deploys here too? Say no if you have only stopped those to the old server.',
+    heading: 'These changes restrict deploys, and are applied only if you confirm:',
+    question:
+      'Restrict deploys here too? Say no if you only disabled deploys on the old server for the migration.',
     set: 'Deploys are restricted.',
-    waiting: 'Deploys are not restricted. If they should be, confirm that in the next run.',
+    waiting: 'Deploys are not restricted. To restrict them, confirm in the next run.',
   },
   cleanup: {
     heading: 'After the copy, and only if you confirm:',
-    question: 'Set these clean-up rules?',
-    set: 'The clean-up rules are set.',
-    waiting: 'The clean-up rules are not set. Confirm them in the next run.',
+    question: 'Set these cleanup rules?',
+    set: 'The cleanup rules are set.',
+    waiting: 'The cleanup rules are not set. Confirm them in the next run.',
   },
 } as const satisfies Record<Confirmable, object>
 
 const NO_RECORD =
-  'This server is too old to remember a migration, so each run sets all that the other server has. It takes no users.'
+  'This server is too old to track migrations, so each run reapplies the whole source configuration. Users are not migrated.'
 
 const NO_USERS: UserPlan = { changes: [], lines: [], remarks: [], record: new Map() }
 

@@ -139,7 +139,7 @@ class Migration implements Disposable {
     const question = `Make ${showCount(steps.first.changes.length + steps.users.changes.length, 'change')} and copy the files?`
     if (!this.#flags.yes && !(await askYesNo(question, session.environment))) {
       const next =
-        'Edit the file if you like, and run the command again. --yes begins without asking.'
+        'Edit the file if you like, and run the command again. --yes skips the confirmation.'
       return err({ ...refused('nothing was changed', next), data: planned })
     }
     const applied = await steps.applyFirst(besideFile(this.#path, 'links.txt'))
@@ -158,8 +158,8 @@ class Migration implements Disposable {
     const cleanup = await steps.confirm('cleanup')
     if (!cleanup.ok) return cleanup
     const text = [
-      `${this.#path} has the configuration, and at its top what differs.`,
-      'Run the command again right before you switch builds over: it brings only what is new.',
+      `${this.#path} contains the configuration, with the differences listed at the top.`,
+      'Run the command again right before you switch builds over: it copies only what is new.',
     ]
     return ok({
       data: { ...data, ...answers.value, cleanupRules: cleanup.value },
@@ -226,7 +226,7 @@ class Migration implements Disposable {
       const { whyWithheld } = this.#translated.translation
       return ok(await Inventory.take(source, stored, existing, whyWithheld, show))
     } catch (error) {
-      return err(fileFailure(`the list of files cannot be kept in ${tmpdir()}`, error))
+      return err(fileFailure(`the file list cannot be written to ${tmpdir()}`, error))
     } finally {
       progress.clear()
     }
@@ -270,7 +270,7 @@ class Migration implements Disposable {
     if (!ofLeftovers.ok) return ofLeftovers
     const uncopied = [...translation.names]
       .filter(([, here]) => !steps.wanted.repositories.has(here))
-      .map(([name]) => `${name} is left out, since the file does not name it.`)
+      .map(([name]) => `${name} is skipped, because it is not in the file.`)
     return ok([
       ...translation.remarks,
       ...uncopied,
@@ -296,7 +296,7 @@ class Migration implements Disposable {
     const count = leftoverFiles - leftovers.length + open.length
     if (count === 0) return ok([])
     const lines = open.map(({ place, why }) => leftoverLine(place, why))
-    const head = `${showCount(count, 'file')} cannot be copied. Mend them there, or accept that after the copy:`
+    const head = `${showCount(count, 'file')} cannot be copied. Fix them on the source server, or accept them as leftovers after the copy:`
     return ok([[head, ...someLines(lines, count)].join('\n')])
   }
 
@@ -360,7 +360,7 @@ class Migration implements Disposable {
 }
 
 const DAILY_LIMIT =
-  'Nexus Community takes no new components beyond its daily limit of requests: see its Usage Center. To spare it the downloads, import a copy of its blob store first: aether import <directory>'
+  'Nexus Community rejects new components once its daily request limit is exceeded: see its Usage Center. To avoid the downloads, import a copy of its blob store first: aether import <directory>'
 
 /** Without the API of Nexus, files are listed twice more, and asked for their checksums. */
 function requestsToCome({ source, copied, inventory, endpoints, listings }: Survey): number {

@@ -71,7 +71,11 @@ export async function replay(
   const stored = await StoredFiles.open(session.server)
   if (!stored.ok) return stored
   if (typeof stored.value === 'string') {
-    return err(refused('a replay needs an administrator, and nodes of the same version'))
+    return err(
+      refused(
+        'a replay requires administrator permissions, and all nodes must run the same version',
+      ),
+    )
   }
   const reads = await OwnReads.open(session.server, stored.value)
   if (!reads.ok) return reads
@@ -134,7 +138,7 @@ class Replay {
     }
     const reach = PREFIXES_FILE.test(path) ? 'safe' : await reads.reach(repository, path)
     if (reach === 'hosted') return
-    let why = 'no repository has it. Upstreams were not asked, since its name may be internal.'
+    let why = 'no repository has it. Upstreams were not queried, since its name may be internal.'
     if (reach === 'safe') {
       // A checksum is found and judged like its file, without a download.
       const { kind } = parseLayout(path)
@@ -149,8 +153,8 @@ class Replay {
 
   outcome(): Awaited<Outcome> {
     if (this.#count === 0) {
-      const next = 'Name log/request.log in the data directory of Nexus, or its .gz files.'
-      return err(refused('the log has no read of a Maven or raw file that Nexus has served', next))
+      const next = 'Specify log/request.log in the Nexus data directory, or its .gz files.'
+      return err(refused('the log contains no successful reads of Maven or raw files', next))
     }
     const failed = this.#failed.toSorted((a, b) => a.target.localeCompare(b.target))
     const lackingRepositories = Object.fromEntries(this.#lacking)
@@ -164,7 +168,7 @@ class Replay {
       lackingRepositories,
       skippedRepositories,
     }
-    const reads = showCount(this.#count, 'different read')
+    const reads = showCount(this.#count, 'distinct read')
     if (this.#failedCount === 0)
       return ok({ data, text: [`All ${reads} would pass.`, ...notes].join('\n') })
     const ofLacking = [...this.#lacking.values()].reduce((sum, count) => sum + count, 0)
@@ -181,7 +185,7 @@ class Replay {
       ...(ofLacking > 0 ? [UNKNOWN_FORMAT] : []),
       ...notes,
     ]
-    const next = 'What Nexus has got since the last run comes with the next: aether migrate <url>'
+    const next = 'To copy files added to Nexus since the last run: aether migrate <url>'
     return err({
       ...refused(`${this.#failedCount} of ${reads} would fail`, next),
       lines: lines.map(plain),
@@ -194,4 +198,4 @@ const UNKNOWN_FORMAT =
   'Repositories of other formats are skipped only if Nexus lists them. To sign in there, add --user <name>.'
 
 const OF_LOGINS =
-  "Reads with a login were asked with your token. For a user's rights: aether access check"
+  "Authenticated reads were replayed with your token. To check a user's permissions: aether access check"

@@ -154,7 +154,7 @@ describe('copies among deployed files', () => {
     expect(await side.json('import', root, '--dry-run')).toMatchObject({ unchecked })
 
     const { stdout } = await side.run(['import', root])
-    expect(stdout).toMatch(/No upstream was asked .*\n {2}com.own\n {2}junit\nTo take/)
+    expect(stdout).toMatch(/Upstreams were not checked .*\n {2}com.own\n {2}junit\nTo import/)
     expect(central.upstream.requests.filter(({ path }) => /own|junit/.test(path))).toEqual([])
     expect(await side.get(newer.pom)).toBe(404)
 
@@ -169,7 +169,7 @@ describe('copies among deployed files', () => {
   test('are named where a proxy has copies of the artifact', async () => {
     await side.get(central.artifact('org.known:lib:2').pom)
     const { stdout } = await side.run(['import', treeOf(deployed('org.known:lib:1-patched'))])
-    expect(stdout).toMatch(/Warning: central has .*\n {2}org.known:lib\nTo take/)
+    expect(stdout).toMatch(/Warning: central has .*\n {2}org.known:lib\nTo import/)
   })
 
   test('leave a patched file deployed, also where the upstream has no checksums', async () => {
@@ -186,7 +186,7 @@ describe('copies among deployed files', () => {
   test('are warned of by their groups when the upstream does not answer', async () => {
     central.upstream.answer('org/down/lib/1/lib-1.pom.sha1', { status: 429 })
     const { stdout } = await side.run(['import', treeOf(deployed('org.down:lib:1')), '--as-cached'])
-    expect(stdout).toMatch(/central could not be asked.*\n {2}org.down\n/)
+    expect(stdout).toMatch(/central could not be queried.*\n {2}org.down\n/)
   })
 
   test('are not looked for at an upstream that may not be asked for the group', async () => {

@@ -130,7 +130,7 @@ test('a killed copy goes on where it ended, and shows its progress', async () =>
   const { exitCode, stdout, stderr } = await aether(command, { env: admin.env, isTTY: true })
   expect(exitCode, stderr).toBe(0)
   expect(stderr).toMatch(/copying: \d+ of 400 files/)
-  expect(stdout).toContain('400 files: all are here')
+  expect(stdout).toContain('400 files: all are present')
   expect(Number(/(\d+) are new/.exec(stdout)[1])).toBeLessThan(count)
 })
 

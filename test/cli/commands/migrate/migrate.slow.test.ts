@@ -59,7 +59,7 @@ describe('the plan', () => {
     const anonymous = await cli(`migrate ${nexus.url}`, { env: { HOME: temporaryDirectory() } })
     expect(anonymous.stderr).toMatch(/hides .* from an anonymous user\n.*--user/)
     const mistyped = await cli(`migrate ${nexus.url} --user admin`, { stdin: 'wrong' })
-    expect(mistyped.stderr).toContain('refuses the password of admin')
+    expect(mistyped.stderr).toContain('rejected the password of admin')
 
     const unconfirmed = await cli(`migrate ${nexus.url} --user admin`, { stdin: LOGIN.password })
     expect(unconfirmed).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('--yes') })
@@ -85,7 +85,7 @@ describe('the plan', () => {
     publish('snapshots', 'com.acme:app:1.0.SNAPSHOT')
     const plan = await migrate('--dry-run')
     expect(plan).toMatch(/app-1-SNAPSHOT.pom: Nexus does not serve it/)
-    expect(plan.match(/\w+(?= takes all versions here)/g)).toEqual(['snapshots'])
+    expect(plan.match(/\w+(?= accepts all versions here)/g)).toEqual(['snapshots'])
   })
 
   test('names a patched library and a dead upstream, and their commands mend them', async () => {
@@ -102,7 +102,7 @@ describe('the plan', () => {
 
     const plan = await migrate('--dry-run')
     expect(plan).toMatch(/4 that begin with net.secret\n +org.lib:other\n/)
-    expect(plan).toMatch(/The upstream of partner fails .* public would answer 503/)
+    expect(plan).toMatch(/The upstream of partner fails .* public would return 503/)
     const commands = plan.match(
       /(?<=aether )(claim share org\S+ --with \w+|repo set \w+ --offline)/g,
     )
@@ -138,7 +138,7 @@ describe('a repeated run', () => {
     appendFileSync(join(cwd, '127.0.0.1.toml'), MINE)
     const path = publish('later', 'com.acme:app:1')
 
-    expect(await migrate()).toContain('archive is left out, since it was removed here')
+    expect(await migrate()).toContain('archive is skipped, since it was removed here')
     expect(await settingsOf('vendor')).toMatchObject({
       offline: true,
       minAge: '3d',
@@ -209,7 +209,7 @@ describe('a repeated run', () => {
     await node.client.send('DELETE', `/repository/releases/${deleted}`)
     await node.client.put('sites/docs/index.html', 'new')
 
-    expect(await migrate()).toMatch(/deleted here since.*all are here, except 2/s)
+    expect(await migrate()).toMatch(/deleted here since.*all are present, except 2/s)
     expect(await node.get(deleted)).toBe(404)
     expect(await node.get(kept)).toBe(files.get(`releases/${kept}`))
     expect(await node.get('docs/index.html', 'sites')).toBe('new')
@@ -232,7 +232,9 @@ test('blocked and odd files end no copy, and clean-up rules wait until they are 
   expect((await settingsOf('snapshots')).keepUsed).toBeUndefined()
 
   const [flag] = /--accept-leftovers \S+/.exec(ran.stderr)
-  expect(await migrate(`--yes ${flag}`, typed)).toContain('2 files stay behind, as accepted')
+  expect(await migrate(`--yes ${flag}`, typed)).toContain(
+    '2 files are accepted as leftovers and not imported',
+  )
   expect((await settingsOf('snapshots')).keepUsed).toBeDefined()
 })
 
@@ -276,7 +278,7 @@ test('a replay names the reads that would fail, counts no use, and tells upstrea
   const passing = [line(`public/${copied}`), line('public/a/b.jar', 404), line('a/b', 200, 'PUT')]
   writeFileSync(join(cwd, 'request.log'), [...passing, ...passing].join(''))
   writeFileSync(join(cwd, 'old.log.gz'), gzipSync(line(`public/${later}`) + line('npm/a.tgz')))
-  expect(await migrate('--replay request.log')).toContain('All 1 different read would pass')
+  expect(await migrate('--replay request.log')).toContain('All 1 distinct read would pass')
 
   const ran = await cli(`migrate ${nexus.url} --replay request.log old.log.gz --json`)
   expect(ran.exitCode).toBe(1)

@@ -54,7 +54,7 @@ test.each([
 ])('the privileges %j become %j', (privileges, expected, missesLater) => {
   const { rightsOf, remarks } = accountsOf({ tried: privileges })
   expect(rightsOf('group:tried')).toEqual(expected)
-  const remark = remarks.find((each) => each.includes("today's members"))
+  const remark = remarks.find((each) => each.includes('the current repositories only'))
   expect(remark.includes('The role tried')).toBe(missesLater)
 })
 
@@ -73,7 +73,7 @@ test('users are in the groups of their roles, with what these allow only togethe
   ])
   expect(rightsOf('group:reader+writer')).toEqual(['deploy everything in releases'])
   expect(rightsOf('group:nx-admin')).toEqual(['administer'])
-  expect(remarks.join('\n')).toMatch(/user a b is left out.*\nThe user ann is left out/)
+  expect(remarks.join('\n')).toMatch(/user a b is skipped.*\nThe user ann is skipped/)
   expect(accounts.tokenCommands()).toContain('aether token create boss --role deploy')
 })
 

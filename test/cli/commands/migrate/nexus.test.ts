@@ -43,9 +43,9 @@ test('repositories keep their names, order and policies', () => {
     snapshots: { type: 'hosted', versions: 'snapshot', keepAge: '30d', keepUsed: '90d' },
     vendor: { ...proxy, url: 'http://127.0.0.1:9/m2', deny: ['com.example', 'com.acme'] },
   })
-  expect(remarks).toMatch(/sites: the scripts of its pages run in a sandbox/)
-  expect(remarks).toMatch(/policy nightlies is left out: it has the regular expression/)
-  expect(remarks).toMatch(/Third.Party: Nexus lets a release be deployed again/)
+  expect(remarks).toMatch(/sites: scripts in its pages run in a sandbox/)
+  expect(remarks).toMatch(/policy nightlies is skipped: it has the regular expression/)
+  expect(remarks).toMatch(/Third.Party: Nexus allows redeploying a release/)
 })
 
 test('a role gets no more than it had, and the plan names what it loses', () => {
@@ -92,8 +92,8 @@ test("the plan names the wider rights on files outside of Maven's layout", () =>
   const { remarks } = translated((_, named) => {
     named('releases').maven.layoutPolicy = 'PERMISSIVE'
   })
-  expect(remarks).toMatch(/^releases: .*whoever may deploy can replace/m)
-  expect(remarks).toMatch(/^releases: .*also reaches Ivy's directory/m)
+  expect(remarks).toMatch(/^releases: .*anyone with deploy permission can replace/m)
+  expect(remarks).toMatch(/^releases: .*also covers Ivy's directory/m)
 })
 
 test('an offline repository stays out of groups and rights', () => {
@@ -127,7 +127,7 @@ test.each([
   })
   const { allow, deny, offline } = repositories.vendor
   expect({ allow, deny, offline }).toEqual(expected)
-  expect(remarks).toContain('vendor: the routing rule not-ours is about more than whole groups')
+  expect(remarks).toContain('vendor: the routing rule not-ours cannot be expressed as whole groups')
 })
 
 test.each([
@@ -149,8 +149,10 @@ test.each([
 
 test('notices an account that sees too little, although Nexus answers 200', () => {
   const blind = translated((nexus) => nexus.repositories.splice(0))
-  expect(blind.message).toMatch(/does not show admin all of .*releases/)
-  expect(translated(undefined, TARGET, 'janitors').message).toMatch(/all of .*releases/)
+  expect(blind.message).toMatch(/hides some content of .*releases.* from admin/)
+  expect(translated(undefined, TARGET, 'janitors').message).toMatch(
+    /hides some content of .*releases/,
+  )
 })
 
 /** With the fields of Nexus's API description: the edition that runs in tests has no LDAP. */

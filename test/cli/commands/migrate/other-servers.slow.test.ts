@@ -50,7 +50,7 @@ test.each(['free', 'paid'] as const)(
     const ran = await migrate(artifactory.url)
     expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0)
     expect(ran.stdout).toContain('realm = "Artifactory Realm"')
-    expect(ran.stdout).toContain('Compared the answers to builds for 1 list')
+    expect(ran.stdout).toContain("Compared both servers' responses for 1 list")
     const { repositories } = await node.json('repo', 'list')
     expect(repositories.filter(({ name }) => name.startsWith(edition))).toEqual(
       expect.arrayContaining([
@@ -86,7 +86,7 @@ test('generic repositories are copied, and the plan names other formats and fail
   expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0)
   expect(await node.get('tools/setup.exe', 'installers')).toBe('setup')
   expect(await node.get('README', 'installers')).toBe('text')
-  expect(ran.stdout).toContain('scripts is left out')
+  expect(ran.stdout).toContain('scripts is skipped')
   expect(ran.stdout.match(/\w+ forwards deploys to own/g)).toEqual([
     'nested forwards deploys to own',
   ])

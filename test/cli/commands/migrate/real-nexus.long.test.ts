@@ -126,7 +126,7 @@ test.skipIf(isSkipped)(
     writeFileSync(NETRC, `machine 127.0.0.1 login admin password ${NEXUS_ADMIN.password}`)
     const first = await cli(migrate, { env: { ...env, NETRC } })
     expect(first.exitCode, first.stdout + first.stderr).toBe(0)
-    expect(first.stdout).toContain('The clean-up rules are not set')
+    expect(first.stdout).toContain('The cleanup rules are not set')
     expect((await cli('repo list')).stdout).not.toContain('keep-used')
     const withPassword = { ...env, NETRC, PARTNER_PASSWORD: 'secret' }
     const second = await cli(migrate, { env: withPassword, isTyped: true, stdin: 'y\n' })

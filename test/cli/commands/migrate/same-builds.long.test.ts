@@ -84,7 +84,7 @@ describe('the steps of one migration', {
     const logged = () => readFileSync(requestLog(), 'utf8').split('"Aether/').length
     plan = await succeed(`migrate ${nexus.url} --dry-run`)
     expect(plan).toContain('aether claim share org.commons:commons-x --with maven-central')
-    expect(plan).toMatch(/The upstream of vendor fails .* maven-public would answer 503/)
+    expect(plan).toMatch(/The upstream of vendor fails .* maven-public would return 503/)
     expect(plan).toMatch(/once-mixed.*jar: Nexus does not serve it/)
     expect(plan).toContain('challenge_anonymous = true')
     await startNodesWith(/realm = ".*"/.exec(plan)[0])
@@ -101,8 +101,8 @@ describe('the steps of one migration', {
     expect(missing.filter((it) => !it.endsWith('/maven-metadata.xml')).sort()).toEqual(LEFTOVERS)
     expect(answers.different).toMatchObject([
       { path: 'com/acme/core/maven-metadata.xml', why: 'it also lists 1.11' },
-      { path: 'org/commons/commons-x/maven-metadata.xml', why: 'it lacks 1.0, 2.0' },
-      { path: 'org/orm/orm/maven-metadata.xml', why: 'it lacks 5.0.1' },
+      { path: 'org/commons/commons-x/maven-metadata.xml', why: 'it is missing 1.0, 2.0' },
+      { path: 'org/orm/orm/maven-metadata.xml', why: 'it is missing 5.0.1' },
     ])
     plan += answers.different.map(({ next }) => `${next}\n`).join('')
   })
