@@ -90,7 +90,7 @@ async function entryPoint() {
   if (!isStale) return compiled.href
   if (process.argv.includes('start')) {
     process.stderr.write(
-      'aether: the source has changed since the last build, whose services in lib/infra are run. Build them with npm run compile.\n',
+      'aether: the source has changed since the last build, so the services in lib/infra may be outdated. Rebuild them with npm run compile.\n',
     )
   }
   return new URL('cli/main.ts', source).href
@@ -118,7 +118,7 @@ function prefersPinnedNode() {
 
 /** Has `node` run this command, in this very process where that is possible. */
 function handOver(node) {
-  if (node === undefined) return refuse('and none came with the installation')
+  if (node === undefined) return refuse('and the installation has no bundled Node')
   // Tried first, since a failed exec ends the process without an explanation.
   if (!checkStart(node)) return
   // With the script as it was called: a link on its path may lead to another version when the node restarts.
@@ -133,7 +133,7 @@ function checkStart(node) {
   const { status, error, stderr } = spawnSync(node, ['--version'], { encoding: 'utf8' })
   if (status === 0) return true
   const reason = error?.message ?? stderr.trim()
-  refuse(`and the one that came with it does not start: ${reason}`, adviceOn(node, reason))
+  refuse(`and the bundled Node does not start: ${reason}`, adviceOn(node, reason))
   return false
 }
 
@@ -152,8 +152,10 @@ function adviceOn(node, reason) {
   }
   const folder = dirname(dirname(node)).replace(/'/g, "'\\''")
   return (
-    '  That Node needs glibc 2.28 or newer, which Alpine and Red Hat 7 lack. Install a Node\n' +
-    `  ${NODE_MAJOR_NEEDED} that was built for this system, and remove the other one: rm -r '${folder}'\n`
+    '  That Node needs glibc 2.28 or newer, which Alpine and Red Hat 7 do not have. ' +
+    'Install a Node\n' +
+    `  ${NODE_MAJOR_NEEDED} that was built for this system, and remove the bundled Node: rm ` +
+    `-r '${folder}'\n`
   )
 }
 
@@ -171,9 +173,7 @@ function runOn(node, args) {
     stdio: 'inherit',
     env: { ...process.env, [LAUNCHER]: `${process.pid}` },
   })
-  child.on('error', (error) =>
-    refuse(`and the one that came with it does not start: ${error.message}`),
-  )
+  child.on('error', (error) => refuse(`and the bundled Node does not start: ${error.message}`))
   child.on('exit', (code, signal) => {
     process.exitCode = code ?? 128 + constants.signals[signal]
     if (signal === null) return
@@ -228,8 +228,10 @@ function endBySignals() {
 
 function adviceOnInstalling() {
   return (
-    `  Aether needs Node ${NODE_MAJOR_NEEDED} or newer. Install it from https://nodejs.org, or run npm install\n` +
-    `  without --omit=optional: it brings one for ${Object.keys(PINNED_NODES).join(', ')}.\n`
+    `  Aether needs Node ${NODE_MAJOR_NEEDED} or newer. Install it from https://nodejs.org, ` +
+    'or run npm install\n' +
+    '  without --omit=optional to get a bundled Node for ' +
+    `${Object.keys(PINNED_NODES).join(', ')}.\n`
   )
 }
 

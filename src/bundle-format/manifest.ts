@@ -44,7 +44,7 @@ const Path = z
   .string()
   .check(
     z.maxLength(1_024),
-    z.regex(/^(?!.*(?:^|\/)\.{0,2}(?:\/|$))[^\\:\p{Cc}]+$/u, 'leads out of its place'),
+    z.regex(/^(?!.*(?:^|\/)\.{0,2}(?:\/|$))[^\\:\p{Cc}]+$/u, 'is not a safe relative path'),
   )
 
 const Place = { repository: RepositoryName, path: Path }
@@ -144,7 +144,7 @@ export function parseManifest(bytes: Uint8Array): Result<Manifest, PartRefusal> 
   if (given === undefined) return malformed('the manifest is not JSON')
   const { format } = given as { readonly format?: unknown }
   if (typeof format === 'number' && format > FORMAT_WITH_ADVISORIES) {
-    return malformed(`the manifest has format ${format}, which a newer Aether writes`)
+    return malformed(`the manifest has format ${format}, which requires a newer version of Aether`)
   }
   const { data, error } = z.safeParse(Manifest, given)
   if (data === undefined) {
@@ -154,7 +154,7 @@ export function parseManifest(bytes: Uint8Array): Result<Manifest, PartRefusal> 
   const names = new Set<string>()
   for (const file of data.files) {
     const name = nameOf(file)
-    if (names.has(name)) return malformed(`the manifest has ${name} twice`)
+    if (names.has(name)) return malformed(`the manifest lists ${name} twice`)
     names.add(name)
   }
   return ok(data)

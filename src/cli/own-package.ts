@@ -50,7 +50,9 @@ export async function packProgram(directory: string): Promise<string> {
     const args = ['pack', stage, '--pack-destination', directory, '--json', '--ignore-scripts']
     const packing = promisify(execFile)('npm', args, { maxBuffer: OUTPUT_BYTES_MAX })
     const { stdout } = await packing.catch((cause) => {
-      throw cause.code === 'ENOENT' ? new Error('npm is missing, which comes with Node') : cause
+      throw cause.code === 'ENOENT'
+        ? new Error('npm was not found; it is normally installed with Node')
+        : cause
     })
     return parsePackOutput(stdout).filename
   } finally {

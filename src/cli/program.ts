@@ -304,7 +304,7 @@ async function openSession(
   const repositories = flags.repository ?? []
   const invalid = repositories.find((name) => !/^[a-z0-9][a-z0-9_-]*$/.test(name))
   if (invalid !== undefined) {
-    return err(badUsage(`"${invalid}" is not a valid name of a repository`))
+    return err(badUsage(`"${invalid}" is not a valid repository name`))
   }
   const { Server } = await import('../client/server.ts')
   const notice = (text: string) => void stderr.write(`aether: ${text}\n`)
@@ -326,13 +326,13 @@ function parseServer(text: string): Result<string, Failure> {
   const url = URL.parse(text)
   if (url === null || !/^https?:$/.test(url.protocol)) {
     return err(
-      badUsage('--server or AETHER_SERVER is no http URL', `An example: ${DEFAULT_SERVER}`),
+      badUsage('--server or AETHER_SERVER is not an http URL', `Example: ${DEFAULT_SERVER}`),
     )
   }
   if (url.username !== '' || url.password !== '' || url.search !== '' || url.hash !== '') {
     return err(
       badUsage(
-        'the URL of the server may contain only an address',
+        'the server URL must not contain credentials, a query or a fragment',
         'Put the token into AETHER_TOKEN.',
       ),
     )
@@ -350,8 +350,8 @@ function refuseRepository({ href, origin, pathname }: URL): Result<never, Failur
   const [, prefix, name] = parts
   return err(
     badUsage(
-      `${href} is not a server: its address ends before /repository/`,
-      `Use --server ${shellWord(origin + prefix)}, and name the repository with --repository ${name ? shellWord(name) : '<name>'}.`,
+      `${href} is not a server URL, which must end before /repository/`,
+      `Use --server ${shellWord(origin + prefix)}, and specify the repository with --repository ${name ? shellWord(name) : '<name>'}.`,
     ),
   )
 }
@@ -379,7 +379,9 @@ function print(
 function reportBug(error: unknown, { env, stderr }: CliEnvironment): number {
   const { message, stack } = error instanceof Error ? error : new Error(String(error))
   const isWanted = env['AETHER_DEBUG'] === '1'
-  const more = isWanted ? stack : '  Please report it with what AETHER_DEBUG=1 adds to this.'
+  const more = isWanted
+    ? stack
+    : '  Please report it, and include the output of a run with AETHER_DEBUG=1.'
   stderr.write(`aether: this is a bug in aether: ${message}\n${more}\n`)
   return 1
 }

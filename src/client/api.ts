@@ -114,7 +114,9 @@ function checked<T>(
   const issues =
     schema && !isPayload(schema) ? z.safeParse(schema, answer).error?.issues : undefined
   if ((issues ?? []).every((issue) => isOtherVersion(issue, answer))) return ok(answer as T)
-  return err(refused(`${server.url} is not an Aether server`, 'Name one with --server <url>.'))
+  return err(
+    refused(`${server.url} is not an Aether server`, 'Specify the server with --server <url>.'),
+  )
 }
 
 /** An older server may lack details, and a newer one have further states or roles. */

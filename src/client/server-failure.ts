@@ -36,31 +36,32 @@ export function connectionFailure(
     return { kind: 'no-connection', message: text, next: route ? `${route}. ${next}` : next }
   }
   if (CUT.has(code)) {
-    const orTls = serverUrl.startsWith('http:') ? ' If the server speaks TLS, write https://.' : ''
-    return failure(`the connection to ${serverUrl} was cut`, `Try again.${orTls}`)
+    const orTls = serverUrl.startsWith('http:') ? ' If the server uses TLS, use https://.' : ''
+    return failure(`the connection to ${serverUrl} was interrupted`, `Try again.${orTls}`)
   }
   if (code === 'EPROTO') {
     return failure(
-      `no TLS connection to ${serverUrl}`,
-      'If the server speaks no TLS, write http://.',
+      `cannot establish a TLS connection to ${serverUrl}`,
+      'If the server does not use TLS, use http://.',
     )
   }
   if (/CERT|SIGNATURE|TLS/.test(code)) {
     return failure(
       `the certificate of ${serverUrl} is not trusted: ${printable(message)}`,
-      CERTIFICATE_ADVICE[code] ?? 'Name a file with the right authority in NODE_EXTRA_CA_CERTS.',
+      CERTIFICATE_ADVICE[code] ??
+        'Set NODE_EXTRA_CA_CERTS to a file that contains its CA certificate.',
     )
   }
   return failure(
-    `no answer from ${serverUrl}: ${UNREACHABLE[code] ?? printable(message)}`,
-    'Start a server with aether start, or name another one with --server <url> or AETHER_SERVER.',
+    `no response from ${serverUrl}: ${UNREACHABLE[code] ?? printable(message)}`,
+    'Start a server with aether start, or specify another server with --server <url> or AETHER_SERVER.',
   )
 }
 
 /** Advice for faults that another authority would not fix. */
 const CERTIFICATE_ADVICE: Readonly<Record<string, string>> = {
-  ERR_TLS_CERT_ALTNAME_INVALID: 'Ask the server by the name that its certificate has.',
-  CERT_HAS_EXPIRED: 'The certificate of the server has to be renewed.',
+  ERR_TLS_CERT_ALTNAME_INVALID: "Use the host name in the server's certificate.",
+  CERT_HAS_EXPIRED: 'The server certificate must be renewed.',
 }
 
 const CUT: ReadonlySet<string> = new Set([
@@ -72,11 +73,11 @@ const CUT: ReadonlySet<string> = new Set([
 
 const UNREACHABLE: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connection refused',
-  ENOTFOUND: 'there is no host of that name',
-  EAI_AGAIN: 'the host name cannot be looked up now',
+  ENOTFOUND: 'host not found',
+  EAI_AGAIN: 'temporary DNS lookup failure',
   EHOSTUNREACH: 'the host cannot be reached',
   ENETUNREACH: 'the network cannot be reached',
-  ETIMEDOUT: 'it took too long',
+  ETIMEDOUT: 'timed out',
 }
 
 /** Longer texts of a server are not meant for a terminal. */
@@ -121,15 +122,16 @@ function advice(
     // A repository also answers so for what it cannot have from another server, whoever asks.
     const { title = 'Forbidden' } = readProblem(body)
     if (!title.startsWith('Forbidden') || !/\btoken\b/.test(said)) return undefined
-    return `Use a token that may do this${url.includes('/repository/') ? ', or another --repository' : ''}.`
+    return `Use a token with the required permission${url.includes('/repository/') ? ', or another --repository' : ''}.`
   }
-  if (statusCode === 413) return 'The server, or a proxy before it, takes no file of this size.'
-  if (statusCode === 421) return 'Add the name to the setting hosts of the server.'
+  if (statusCode === 413)
+    return 'The file exceeds the size limit of the server or its reverse proxy.'
+  if (statusCode === 421) return "Add the host name to the server's hosts setting."
   if (statusCode === 507) {
     // The refusal of a quota names its own remedy.
-    return /\bquota\b/.test(said) ? undefined : 'Free space on the disk of the server.'
+    return /\bquota\b/.test(said) ? undefined : 'Free up disk space on the server.'
   }
-  if (statusCode >= 500) return 'The log of the server says more.'
+  if (statusCode >= 500) return 'See the server log for details.'
   return undefined
 }
 

@@ -112,7 +112,9 @@ export class Server {
           if (computedValue === 0) return 0
           const delayMs = retryAfter ?? backOffMs(BACK_OFF, attemptCount)
           if (error.response !== undefined) {
-            notice(`the server cannot answer now (${error.response.statusCode}), trying again`)
+            notice(
+              `the server is temporarily unavailable (${error.response.statusCode}), trying again`,
+            )
           }
           return Math.max(1, delayMs)
         },
@@ -362,7 +364,7 @@ function moved({ statusCode, headers, url }: Response): Failure {
   return {
     kind: 'refused',
     message: `${url} has moved to ${location} (${statusCode})`,
-    next: 'Name the new server with --server <url>.',
+    next: 'Specify the new server with --server <url>.',
   }
 }
 

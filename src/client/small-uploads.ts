@@ -98,7 +98,7 @@ export class SmallUploads {
         },
       })
       sent.on('response', (answer) => resolve(answerIn(answer)))
-      sent.on('timeout', () => sent.destroy(new Error('it took too long')))
+      sent.on('timeout', () => sent.destroy(new Error('timed out')))
       sent.on('error', reject)
       sent.end(bytes)
     })

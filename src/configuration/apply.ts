@@ -53,12 +53,12 @@ export async function applyChanges(
 
 export function signingSecretLines(secrets: Applied['signingSecrets']): readonly string[] {
   return Object.entries(secrets).map(
-    ([name, secret]) => `The signing secret of the webhook ${name}, shown this once: ${secret}`,
+    ([name, secret]) => `The signing secret of the webhook ${name}, shown only once: ${secret}`,
   )
 }
 
 function interrupted(change: Change, cause: Failure, secrets: Applied['signingSecrets']): Failure {
-  const again = 'The changes before it were made. Run the command again to go on.'
+  const again = 'The earlier changes were applied. Run the command again to continue.'
   return {
     ...cause,
     message: `cannot ${headingOf(change)}: ${cause.message}`,

@@ -93,17 +93,17 @@ export class PlanCheck {
 
   #unchangeable(name: string): string | undefined {
     if (this.#state.declared.has(name)) {
-      return 'it is declared otherwise in the aether.toml of the nodes, and is changed there'
+      return "it has different settings in the nodes' aether.toml, and can only be changed there"
     }
     const [before, after] = [this.#state.repositories.get(name), this.#after.get(name)]
     if (before === undefined || before.type === after?.type) return undefined
-    return `it is a ${before.type} repository, and cannot become another: choose another name`
+    return `it is a ${before.type} repository, and its type cannot be changed: choose another name`
   }
 
   #unremovable(name: string): string | undefined {
     if (this.#file.pathOf('repositories', name) !== undefined) return undefined
     if (this.#state.filled.has(name)) {
-      return `the repository ${name} has artifacts: name it in the file, or delete them first`
+      return `the repository ${name} has artifacts: add it to the file, or delete them first`
     }
     // The groups of the file are checked for their members, and `public` forgets a member.
     const [group] =
@@ -111,14 +111,15 @@ export class PlanCheck {
         ([each, { members }]) =>
           each !== 'public' && !this.#file.repositories.has(each) && members?.includes(name),
       ) ?? []
-    return group && `the repository ${name} is a member of ${group}: name it in the file`
+    return group && `the repository ${name} is a member of ${group}: add it to the file`
   }
 
   /** `isKnown`: the server has the entry already, perhaps for a repository that is long gone. */
   #noStore(name: string | undefined, isKnown: boolean): string | undefined {
     if (name === undefined || (isKnown && !this.#state.repositories.has(name))) return undefined
     const { type, members = [] } = this.#after.get(name) ?? {}
-    if (type === 'group') return `${name} is a group: name its members, ${members.join(', ')}`
+    if (type === 'group')
+      return `${name} is a group: use its members instead: ${members.join(', ')}`
     if (type !== undefined) return undefined
     if (this.#state.repositories.has(name)) return `--prune would remove the repository ${name}`
     return `there is no repository ${name}${suggestNear(name, [...this.#after.keys()])}`
@@ -144,7 +145,7 @@ export class PlanCheck {
   #noUrl(reference: string): string | undefined {
     const url = resolveSecret(reference, this.#options.variables)
     if (url === undefined || z.safeParse(addWebhook.body.shape.url, url).success) return undefined
-    return `the environment variable ${variableOf(reference)} has no http or https URL`
+    return `the environment variable ${variableOf(reference)} does not contain an http or https URL`
   }
 }
 

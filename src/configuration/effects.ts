@@ -41,7 +41,9 @@ export class RepositoryEffects {
     if (section !== 'repositories' || call?.kind === 'set-cleanup') return []
     if (action === 'remove') {
       const isMember = this.#plan.state.repositories.get(PUBLIC)?.members?.includes(name)
-      return isMember ? ['It leaves public, so builds no longer get its files there.'] : []
+      return isMember
+        ? ['It is removed from the public group, so builds no longer get its files there.']
+        : []
     }
     const entry = this.#plan.file.repositories.get(name)
     if (entry === undefined || call === undefined || !('settings' in call)) return []
@@ -69,7 +71,7 @@ export class RepositoryEffects {
     )
     return [
       `It joins public ${place}, so builds get its files from public${through.join('')}.`,
-      'To keep it out, name the members in [repositories.public].',
+      'To keep it out, list the members in [repositories.public].',
       ...this.#unread(PUBLIC, withIt),
     ]
   }
@@ -80,7 +82,7 @@ export class RepositoryEffects {
 
   #openness(): readonly string[] {
     const isOpen = this.#grants.some((it) => it.subject === 'anonymous' && !it.repository)
-    return isOpen ? ['The grants to anonymous on all repositories hold for it too.'] : []
+    return isOpen ? ['The grants to anonymous on all repositories apply to it too.'] : []
   }
 
   #deletions(name: string, settings: Readonly<Record<string, unknown>>): readonly string[] {
@@ -92,11 +94,11 @@ export class RepositoryEffects {
     return [
       ...lowered('snapshotBuildsMax').map(
         (limit) =>
-          `The next deploy of a SNAPSHOT deletes all but its newest ${limit} builds for good.`,
+          `The next deploy of a SNAPSHOT permanently deletes all but its newest ${limit} builds.`,
       ),
       ...lowered('storageBytesMax').map(
         (limit) =>
-          `The least recently used copies beyond ${showBytes(limit)} are deleted for good.`,
+          `The least recently used cached files beyond ${showBytes(limit)} are permanently deleted.`,
       ),
     ]
   }

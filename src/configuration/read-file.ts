@@ -40,16 +40,17 @@ const { name: _name, url: WebhookUrl, ...webhookFilters } = addWebhook.body.shap
 const WebhookTable = z.strictObject({
   url: z.string().check(
     z.refine((url) => variableOf(url) !== undefined || z.safeParse(WebhookUrl, url).success, {
-      error: `url must be an http or https URL, or name a variable that has it: "\${HOOK_URL}"`,
+      error: `url must be an http or https URL, or an environment variable reference: "\${HOOK_URL}"`,
       params: { isSentence: true },
     }),
   ),
   ...webhookFilters,
 })
 
-const NAME_RULE = 'a name has at most 63 lowercase letters, digits, - and _'
-const NO_PASSWORDS = `a password does not belong here: name a variable that has it, "\${PASSWORD}"`
-const NO_PROXY_PASSWORDS = 'a password does not belong here: set HTTPS_PROXY on the nodes instead'
+const NAME_RULE = 'a name must consist of at most 63 lowercase letters, digits, - and _'
+const NO_PASSWORDS = `passwords are not allowed in this file: use an environment variable, such as "\${PASSWORD}"`
+const NO_PROXY_PASSWORDS =
+  'passwords are not allowed in this file: set HTTPS_PROXY on the nodes instead'
 
 /** The entries of a file that are in order, and the faults of the others. */
 export class ConfigurationFile implements Configuration {
@@ -67,7 +68,7 @@ export class ConfigurationFile implements Configuration {
     for (const [key, value] of Object.entries(table)) {
       const section = SECTIONS.find((each) => isSameName(each, key))
       if (section === undefined) {
-        const known = `there are ${SECTIONS.join(', ')}${suggestion(key, SECTIONS)}`
+        const known = `valid sections are ${SECTIONS.join(', ')}${suggestion(key, SECTIONS)}`
         this.#fault([key], `unknown section; ${known}`)
       } else if (typeof value !== 'object' || Array.isArray(value) !== (section === 'grants')) {
         const header = { grants: '[[grants]]', blocks: '[blocks]' }[section as string]
@@ -83,7 +84,10 @@ export class ConfigurationFile implements Configuration {
         this.warnings.push({ path, message: `${nameOf(path)}: ${sentence}` })
     }
     if (this.#paths.size === 0 && this.faults.length === 0) {
-      this.faults.push({ path: [], message: 'it names nothing; begin with aether config export' })
+      this.faults.push({
+        path: [],
+        message: 'the file declares nothing; start with aether config export',
+      })
     }
   }
 
@@ -173,7 +177,7 @@ export class ConfigurationFile implements Configuration {
   }
 
   #note(section: Section, name: string, path: Path): void {
-    if (this.pathOf(section, name) !== undefined) this.#fault(path, 'the file has it twice')
+    if (this.pathOf(section, name) !== undefined) this.#fault(path, 'it appears twice in the file')
     this.#paths.set(`${section} ${name}`, path)
   }
 

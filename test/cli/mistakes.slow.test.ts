@@ -17,7 +17,7 @@ test('a deploy outside the group of its token names the right to deploy', async 
   const ci = await admin.createToken('ci --role deploy --group com.acme')
   const { stderr } = await ci.run(`deploy ${await appJar()}`)
   expect(stderr).toContain('needs the right to deploy org.acme in releases')
-  expect(await admin.ok('access list token:ci')).toContain('also has its role')
+  expect(await admin.ok('access list token:ci')).toContain('also has the permissions of its role')
 })
 
 test('coordinates after the jar are refused before anything is stored', async () => {

@@ -65,7 +65,7 @@ test('each command uses the global options, or warns of them', async () => {
       !asksServer(command) && `--server has no effect on aether ${name}`,
       !asksServer(command) && `--token has no effect on aether ${name}`,
       repositoriesOf(command) === 'one' &&
-        `aether ${name} takes one --repository; only the last counts`,
+        `aether ${name} takes one --repository; only the last is used`,
     ]
     const lines = expected.filter(Boolean).map((text) => `aether: warning: ${text}\n`)
     expect(await warningsOf(command, given)).toBe(lines.join(''))
@@ -76,7 +76,7 @@ test('an option that is given twice is collected, or gets a warning', async () =
   const named = (name) => COMMANDS.find((command) => pathOf(command) === name)
   const twice = (flag, first = 'a', second = 'b') => [flag, first, flag, second]
   expect(await warningsOf(named('webhook add'), twice('--event', 'deploy', 'delete'))).toContain(
-    'takes one --event; only the last counts',
+    'takes one --event; only the last is used',
   )
   expect(await warningsOf(named('deploy'), twice('--classifier'))).toContain('one --classifier')
   expect(await warningsOf(named('deploy'), twice('--classifier', 'a', 'a'))).toBe('')
@@ -119,8 +119,14 @@ test.each([
   ['block --repository a', '--repository has no effect on the list of blocks'],
   ['infra install cache --repository a', '--repository has no effect on a service that comes'],
   ['search --reindex --repository a', '--repository has no effect on --reindex'],
-  ['access check user:a read releases/g --repository a', '--repository a has no effect beside'],
-  ['access check user:a read com.acme --group org.lib', 'org.lib has no effect beside com.acme'],
+  [
+    'access check user:a read releases/g --repository a',
+    '--repository a has no effect when combined with',
+  ],
+  [
+    'access check user:a read com.acme --group org.lib',
+    'org.lib has no effect when combined with com.acme',
+  ],
 ])('aether %s warns of the option that this use leaves out', async (line, warning) => {
   const server = await startServer((request, response) => {
     request.on('end', () => problem(response, 400, 'Refused', 'This server only listens.'))

@@ -11,8 +11,8 @@ test.each([
   [['versions', 'g:a', '--frobnicate'], /unknown option '--frobnicate'/],
   [['start', '--port', '70000'], /'70000' is invalid/],
   [['start', '--port', '80a'], /'80a' is invalid/],
-  [['versions', 'g:a', '--server', 'localhost:8080'], /no http URL/],
-  [['versions', 'g:a', '--server', 'ftp://localhost'], /no http URL/],
+  [['versions', 'g:a', '--server', 'localhost:8080'], /not an http URL/],
+  [['versions', 'g:a', '--server', 'ftp://localhost'], /not an http URL/],
   [
     ['versions', 'g:a', '--server', 'https://maven.acme.org/aether/repository/releases/'],
     /--server https:\/\/maven\.acme\.org\/aether, .* --repository releases\./,
@@ -21,7 +21,7 @@ test.each([
     ['versions', 'g:a', '--server', 'http://localhost:1/repository'],
     /--server http:\/\/localhost:1, .* --repository <name>\./,
   ],
-  [['versions', 'g:a', '--repository', '../x'], /not a valid name of a repository/],
+  [['versions', 'g:a', '--repository', '../x'], /not a valid repository name/],
   [['versions', 'g:a', '--token', 'two words'], /the token contains invalid characters/],
 ])('%j is bad usage', async (args, message) => {
   const ran = await aether(args)
@@ -69,7 +69,7 @@ test('a server that is not there is a failed connection', async () => {
   expect(JSON.parse(ran.stdout)).toEqual({
     error: {
       kind: 'no-connection',
-      message: `no answer from ${url}: connection refused`,
+      message: `no response from ${url}: connection refused`,
       next: expect.stringContaining('aether start'),
     },
   })
@@ -79,7 +79,9 @@ test('a server that speaks no TLS is asked for by http://', async () => {
   const { url } = await startServer()
   const ran = await aether(['versions', 'g:a', '--server', url.replace('http:', 'https:')])
   expect(ran.exitCode).toBe(3)
-  expect(ran.stderr).toMatch(/^aether: no TLS connection to https:\S+\n.*write http:\/\/\.\n$/)
+  expect(ran.stderr).toMatch(
+    /^aether: cannot establish a TLS connection to https:\S+\n.*use http:\/\/\.\n$/,
+  )
 })
 
 test('the server of AETHER_SERVER is asked unless --server names another', async () => {

@@ -17,7 +17,7 @@ export async function readLocalJar(path: string): Promise<Result<Inventory, Fail
       pieces: file.createReadStream({ highWaterMark: PIECE_BYTES, autoClose: false }),
     })
     if (inventory.archives.length > 0 || inventory.isAborted) return ok(inventory)
-    return err(refused(`${path} is no jar, war, ear, zip, tar or tar.gz`))
+    return err(refused(`${path} is not a jar, war, ear, zip, tar or tar.gz`))
   } catch (cause) {
     return err(fileFailure(path, cause))
   }

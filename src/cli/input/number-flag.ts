@@ -10,6 +10,6 @@ export function numberFlag(least: number, most: number): (text: string) => numbe
   return (text) => {
     const number = Number(text)
     if (/^\d+$/.test(text) && number >= least && number <= most) return number
-    throw new InvalidArgumentError(`${least} to ${most}.`)
+    throw new InvalidArgumentError(`Expected ${least} to ${most}.`)
   }
 }

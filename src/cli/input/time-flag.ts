@@ -8,7 +8,7 @@ export function parseTime(text: string): number {
   const [, date, time = '00:00', zone = 'Z'] = DATE_TIME.exec(text) ?? []
   const timeMs = Date.parse(`${date}T${time}${zone}`)
   if (timeMs >= 0) return timeMs
-  throw new InvalidArgumentError('Write 30m, 7d, 2026-12-01 or 2026-12-01T14:30.')
+  throw new InvalidArgumentError('Use a value such as 30m, 7d, 2026-12-01 or 2026-12-01T14:30.')
 }
 
 const DATE_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d[\d:.]*)(Z|[+-]\d\d:\d\d)?)?$/

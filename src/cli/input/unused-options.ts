@@ -20,7 +20,7 @@ export function warnOfUnusedOptions(program: Command, warn: (text: string) => vo
     }
     if (isLocal && server !== undefined) warn(`--server has no effect on ${fullName}`)
     if (isLocal && token !== undefined) warn(`--token has no effect on ${fullName}`)
-    for (const flag of repeated) warn(`${fullName} takes one ${flag}; only the last counts`)
+    for (const flag of repeated) warn(`${fullName} takes one ${flag}; only the last is used`)
   })
 }
 

@@ -7,7 +7,7 @@ const LISTED_MAX = 12
 export function alternatives(given: string, names: readonly string[]): string {
   const meant = nearest(given, names)
   if (meant !== undefined) return `Did you mean ${meant}?`
-  if (names.length === 0) return 'There is none.'
+  if (names.length === 0) return 'None exist.'
   const listed = names.toSorted().slice(0, LISTED_MAX).join(', ')
-  return `There are: ${listed}${names.length > LISTED_MAX ? ', …' : '.'}`
+  return `Available: ${listed}${names.length > LISTED_MAX ? ', …' : '.'}`
 }

@@ -139,7 +139,7 @@ function defineUser(program: Command, run: Run): void {
   ] as const
   const memberOf = [
     '--member-of <groups>',
-    'their groups, with commas; repeatable',
+    'comma-separated group names; repeatable',
     collect,
   ] as const
   user

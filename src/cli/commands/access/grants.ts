@@ -38,7 +38,7 @@ export async function grant(
   if (!added.ok) return added
   const { grant, isNew, warning } = added.value
   warn(session, warning)
-  const text = `${grant.subject} may ${describePermission(grant)}${isNew ? '' : ' already'}.`
+  const text = `${grant.subject} ${isNew ? 'may' : 'may already'} ${describePermission(grant)}.`
   return ok({ data: added.value, text: plain(text) })
 }
 
@@ -57,7 +57,7 @@ export async function revoke(
   if (!confirmed.ok) return confirmed
   const removed = await callApi(session.server, removeGrant, { query: query.value })
   if (!removed.ok) return removed
-  const text = `The grant to ${who} to ${describePermission(query.value)} is removed.`
+  const text = `Revoked the permission of ${who} to ${describePermission(query.value)}.`
   return ok({ data: removed.value, text })
 }
 
@@ -87,18 +87,20 @@ export async function list(who: string | undefined, { server }: Session): Outcom
 
 /** The grants to a name are not all of its rights. */
 function otherRightsOf(who = ''): readonly string[] {
-  if (who.startsWith('token:')) return ['A token also has its role: aether token list']
-  if (who.startsWith('trust:')) return ['A trust rule also has its role: aether trust list']
+  if (who.startsWith('token:'))
+    return ['A token also has the permissions of its role: aether token list']
+  if (who.startsWith('trust:'))
+    return ['A trust rule also has the permissions of its role: aether trust list']
   if (who.startsWith('user:'))
-    return ['A user also has the rights of their groups: aether user list']
+    return ['A user also has the permissions of their groups: aether user list']
   return []
 }
 
 function noGrantTo(who: string | undefined, grants: readonly Grant[]): string {
-  if (who === undefined) return 'There is no grant: aether grant --help'
+  if (who === undefined) return 'No grants found: aether grant --help'
   const subjects = [...new Set(grants.map(({ subject }) => subject))]
   const near = suggestNear(who, subjects, (subject) => subject.replace(/^\w+:/, ''))
-  return `There is no grant to ${who}${near || ': aether grant --help'}`
+  return `No grants found for ${who}${near || ': aether grant --help'}`
 }
 
 /** `aether access check user:alice deploy releases/com.acme`: one line for each member. */
@@ -123,7 +125,7 @@ export async function check(
       : `yes: ${who} may ${what}, ${reason(by)}`
   })
   const isAllowed = decisions.some(({ by }) => by !== undefined)
-  const held = permissions.map((each) => `  ${describePermission(each)}, by ${each.source}`)
+  const held = permissions.map((each) => `  ${describePermission(each)}, via ${each.source}`)
   if (!isAllowed && held.length > 0) lines.push(`${who} may only:`, ...held)
   if (note !== undefined) lines.push(note)
   const data = { isAllowed, ...checked.value }
@@ -140,7 +142,7 @@ async function narrowestQuestion(asked: Grant, { server }: Session): Promise<Gra
 }
 
 function reason(permission: ExplainedPermission): string {
-  return `by ${permission.source} (${describePermission(permission)})`
+  return `via ${permission.source} (${describePermission(permission)})`
 }
 
 function grantOf(
@@ -151,20 +153,23 @@ function grantOf(
 ): Result<Grant, Failure> {
   const [limit, other] = [...group, ...artifact]
   if (artifact.some((each) => !each.includes(':'))) {
-    return err(
-      badUsage('--artifact needs group:artifact', 'An example: --artifact com.acme:parent'),
-    )
+    return err(badUsage('--artifact needs group:artifact', 'Example: --artifact com.acme:parent'))
   }
   if (other !== undefined || session.repositories.length > 1) {
     const flag = other === undefined ? '--repository' : '--group or --artifact'
-    return err(badUsage(`a grant has one ${flag}`, 'Make one for each.'))
+    return err(
+      badUsage(`a grant accepts only one ${flag}`, 'Create a separate grant for each value.'),
+    )
   }
   const { repository = session.repository, groupId = limit } = targetOf(what)
   if (session.repository !== undefined && session.repository !== repository) {
-    warnOfOption(session, `--repository ${session.repository} has no effect beside ${what}`)
+    warnOfOption(
+      session,
+      `--repository ${session.repository} has no effect when combined with ${what}`,
+    )
   }
   if (limit !== undefined && limit !== groupId) {
-    warnOfOption(session, `${limit} has no effect beside ${what}`)
+    warnOfOption(session, `${limit} has no effect when combined with ${what}`)
   }
   const named = action === 'admin' ? 'administer' : action
   return checkUsage(Grant, { subject, action: named, repository, groupId })

@@ -50,7 +50,7 @@ export async function userReset(given: string, flags: OffboardingFlags, session:
   const reset = await callApi(session.server, resetUser, { params: { name } })
   if (!reset.ok) return reset
   const { revokedTokens, exitCode } = await offerToRevoke(reset.value.user, flags, session)
-  const done = `The password and all personal tokens of ${reset.value.user.name} have ended.`
+  const done = `The password and all personal tokens of ${reset.value.user.name} were revoked.`
   const { data, text } = showLink(done, reset.value, session).value
   return ok({ data: { ...data, revokedTokens }, text, exitCode })
 }
@@ -61,7 +61,7 @@ export async function userPassword({ server, environment }: Session): Outcome {
   const [oldPassword = '', password = ''] = asked.value
   const changed = await callApi(server, changePassword, { body: { oldPassword, password } })
   if (!changed.ok) return changed
-  const text = 'Your password is changed, and your other sign-ins have ended. Your builds go on.'
+  const text = 'Changed your password and signed out your other sessions. Your builds keep working.'
   return ok({ data: changed.value, text })
 }
 
@@ -70,11 +70,11 @@ export async function askNewPassword(
   environment: CliEnvironment,
   earlier: readonly string[] = [],
 ): Promise<Result<readonly string[], Failure>> {
-  const again = environment.stdin.isTTY === true ? ['Once more: '] : []
+  const again = environment.stdin.isTTY === true ? ['Confirm password: '] : []
   const answers = await askSecrets([...earlier, 'New password: ', ...again], environment)
   const [password = '', repeated = password] = answers.slice(earlier.length)
-  if (password === '') return err(badUsage('there was no new password'))
-  return password === repeated ? ok(answers) : err(badUsage('the two new passwords differ'))
+  if (password === '') return err(badUsage('no new password was entered'))
+  return password === repeated ? ok(answers) : err(badUsage('the new passwords do not match'))
 }
 
 /** Only the link goes to stdout, for scripts. */
@@ -83,7 +83,7 @@ function showLink(done: string, { code, ...invitation }: Invitation, session: Se
   const serverUrl = invitation.publicUrl ?? session.server.url
   const link = passwordLink({ serverUrl, username: user.name, code })
   warn(session, warning)
-  const use = `Give them this link to set their password. It is good once, until ${showDay(expiresMs, '')}:`
+  const use = `Give them this link to set their password. It can be used once, until ${showDay(expiresMs, '')}:`
   const lines = [plain(done), ...remarksOnAddress(serverUrl), use]
   if (!session.json) session.environment.stderr.write(`${lines.join('\n')}\n`)
   return ok({ data: { ...invitation, link }, text: link })

@@ -38,7 +38,9 @@ export async function tokenCreate(name: string, flags: TokenFlags, session: Sess
   if (!isTokenName(name)) return err(notAName(name))
   const lifetimeMs = flags.expires === undefined ? undefined : parseDuration(flags.expires)
   if (flags.expires !== undefined && lifetimeMs === undefined) {
-    return err(badUsage(`--expires ${flags.expires} is not a time`, 'Examples: 30m, 12h, 90d.'))
+    return err(
+      badUsage(`--expires ${flags.expires} is not a valid duration`, 'Examples: 30m, 12h, 90d.'),
+    )
   }
   if (flags.keepPassword !== undefined) return passwordKeep(name, lifetimeMs, flags, session)
   const body = checkUsage(TokenRequest, { name, ...scopedRoleOf(flags, session), lifetimeMs })
@@ -50,10 +52,13 @@ export async function tokenCreate(name: string, flags: TokenFlags, session: Sess
   const { expiresMs, token, warning } = created.value
   warn(session, warning)
   const until = expiresMs === undefined ? '' : `, until ${showDay(expiresMs, '')}`
-  const heading = `The token ${name} (${describeRole(body.value)}${until}), shown this once:`
+  const heading = `The token ${name} (${describeRole(body.value)}${until}), shown only once:`
   const notes = isOwn
     ? []
-    : [`${CLUSTER_TOKEN_NOTE} For your own, add --personal.`, limitedReadingNote(body.value)]
+    : [
+        `${CLUSTER_TOKEN_NOTE} For a personal token, add --personal.`,
+        limitedReadingNote(body.value),
+      ]
   const lines = [...notes, plain(heading)].filter((line) => line !== undefined)
   if (!session.json) session.environment.stderr.write(`${lines.join('\n')}\n`)
   return ok({ data: created.value, text: token })
@@ -66,17 +71,17 @@ async function passwordKeep(
   flags: TokenFlags,
   session: Session,
 ): Outcome {
-  if (flags.personal) return err(badUsage('a kept password cannot be a personal token'))
+  if (flags.personal) return err(badUsage('--keep-password cannot be used for a personal token'))
   if (lifetimeMs === undefined) {
-    const next = 'Add --expires 90d, or whenever its jobs will have a token.'
-    return err(badUsage('a kept password has to expire', next))
+    const next = 'Add --expires 90d, or enough time to switch its jobs to a token.'
+    return err(badUsage('--keep-password requires an expiry', next))
   }
   const { keepPassword: userName = '' } = flags
-  const question = `The password of ${plain(userName)}: `
+  const question = `Password for ${plain(userName)}: `
   const password = await askLine(question, session.environment, { isSecret: true })
   // Checked apart, since `checkUsage` shows a wrong value.
   if (!PasswordRequest.shape.password.safeParse(password).success) {
-    const next = 'Type it or pipe it to stdin. A token of Aether needs no keeping.'
+    const next = 'Type it or pipe it to stdin. Aether tokens work without --keep-password.'
     return err(badUsage('the password is empty, too long, or a token', next))
   }
   const fields = { name, ...scopedRoleOf(flags, session), lifetimeMs, userName, password }
@@ -85,7 +90,7 @@ async function passwordKeep(
   const kept = await callApi(session.server, keepPassword, { body: body.value })
   if (!kept.ok) return kept
   const until = showDay(kept.value.expiresMs, '')
-  const text = `The password of ${userName} is the token ${name} (${describeRole(body.value)}) until ${until}.`
+  const text = `The password of ${userName} now works as the token ${name} (${describeRole(body.value)}) until ${until}.`
   return ok({ data: kept.value, text: plain(text) })
 }
 
@@ -149,7 +154,7 @@ function explained(failure: Failure, isOwn: boolean): Failure {
   return isOwn && isDenied ? { ...failure, next: NEEDS_SIGN_IN } : failure
 }
 
-const NEEDS_SIGN_IN = 'Personal tokens are managed after aether login, and without AETHER_TOKEN.'
+const NEEDS_SIGN_IN = 'To manage personal tokens, run aether login and unset AETHER_TOKEN.'
 
 function isPersonalToken(authorization = ''): boolean {
   return PERSONAL_TOKEN.test(authorization.replace(/^Bearer /, ''))
@@ -175,7 +180,7 @@ function isTokenName(name: string): boolean {
 
 function notAName(name: string): Failure {
   return badUsage(
-    `"${name}" is not a valid name of a token`,
-    'Names have lowercase letters, digits, - and _, at most 63.',
+    `"${name}" is not a valid token name`,
+    'Use at most 63 lowercase letters, digits, - and _.',
   )
 }

@@ -49,7 +49,7 @@ export async function trustList(session: Session): Outcome {
     return [rule.name, describeRole(rule), rule.issuer, rule.audience, claims.join(' ')]
   })
   const table = plainTable(['name', 'role', 'issuer', 'audience', 'claims'], rows)
-  const none = 'There is no trust rule: aether trust add --help'
+  const none = 'No trust rules found: aether trust add --help'
   return ok({ data: listed.value, text: rows.length === 0 ? none : table })
 }
 
@@ -69,10 +69,10 @@ function parseClaims(texts: readonly string[]): Result<Record<string, string>, F
   for (const text of texts) {
     const [, name, value] = /^([^=]+)=(.+)$/.exec(text) ?? []
     if (name === undefined || value === undefined) {
-      return err(badUsage(`--claim ${text} is not name=value`, 'An example: repository=acme/shop'))
+      return err(badUsage(`--claim ${text} is not name=value`, 'Example: repository=acme/shop'))
     }
     if (claims.has(name)) {
-      return err(badUsage(`the claim ${name} is given twice`, 'Make one rule for each value.'))
+      return err(badUsage(`the claim ${name} is given twice`, 'Create one rule for each value.'))
     }
     claims.set(name, value)
   }
@@ -80,7 +80,10 @@ function parseClaims(texts: readonly string[]): Result<Record<string, string>, F
 }
 
 async function readKeys(file: string, { environment }: Session): Promise<Result<unknown, Failure>> {
-  const notKeys = badUsage(`${file} is not a JSON Web Key Set`, 'It has the form {"keys":[…]}.')
+  const notKeys = badUsage(
+    `${file} is not a JSON Web Key Set`,
+    'The expected format is {"keys":[…]}.',
+  )
   try {
     const text = await readFile(resolve(environment.cwd, file), 'utf8')
     const keys: unknown = JSON.parse(text.replace(/^\uFEFF/, ''))?.keys

@@ -53,7 +53,7 @@ function notesOn(user: User): string[] {
   if (linkExpiresMs !== undefined) {
     const link =
       linkExpiresMs > Date.now()
-        ? `is good until ${showDay(linkExpiresMs, '')}.`
+        ? `is valid until ${showDay(linkExpiresMs, '')}.`
         : `has expired: aether user reset ${shellWord(name)}`
     return [`${name} has no password yet, and their link ${link}`]
   }
@@ -76,7 +76,7 @@ export async function userRemove(
   if (!confirmed.ok) return confirmed
   const removed = await callApi(session.server, removeUser, { params: { name } })
   if (!removed.ok) return removed
-  const done = `${name} is removed, with their personal tokens and grants.`
+  const done = `Removed ${name}, including their personal tokens and grants.`
   const again = 'They can sign in again for as long as the identity provider accepts them.'
   const text = removed.value.isLocal ? done : `${done}\n${again}`
   const { revokedTokens, exitCode } = await offerToRevoke(removed.value, flags, session)
@@ -109,7 +109,7 @@ export async function whoami({ server }: Session): Outcome {
   const me = await callApi(server, whoAmI)
   if (!me.ok) return me
   const rights = describeRights(me.value)
-  const what = rights.length === 0 ? 'do nothing.' : 'do this:'
+  const what = rights.length === 0 ? 'do nothing.' : 'do the following:'
   const heading = `You are ${me.value.name}, and may ${what}`
   const lines = [heading, ...rights.map((right) => `  ${right}`)]
   return ok({ data: me.value, text: lines.map(plain).join('\n') })

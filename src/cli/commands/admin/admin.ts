@@ -35,7 +35,10 @@ export async function listMethods(service: string, { server }: Session): Outcome
       [name, ...usageOf(input)].join(' '),
       `    ${description} (needs ${right})`,
     ])
-  return ok({ data: listed.value, text: lines.map(plain).join('\n') || `${service} has none.` })
+  return ok({
+    data: listed.value,
+    text: lines.map(plain).join('\n') || `${service} has no admin methods.`,
+  })
 }
 
 /** `aether admin flags set flag=dark-mode on=true`: prints the result as JSON. */
@@ -53,7 +56,7 @@ export async function callMethod(call: MethodCall, session: Session): Outcome {
     return err(badUsage(`${service} has no admin method "${method}"`, next))
   }
   if (info.streams !== undefined) {
-    return err(badUsage(`${method} transfers a file, which this command cannot`))
+    return err(badUsage(`${method} transfers a file, which this command does not support`))
   }
   const usage = plain(['Usage: aether admin', service, method, ...usageOf(info.input)].join(' '))
   const malformed = fields.find((field) => !field.includes('='))
@@ -78,7 +81,7 @@ async function readInput(
   const source = json === '-' ? await text(environment.stdin) : (json ?? '{}')
   const { data } = JsonObject.safeParse(parseJson(source))
   if (data !== undefined) return ok(data)
-  return err(badUsage('--input is not a JSON object', `An example: --input '{"name":"central"}'`))
+  return err(badUsage('--input is not a JSON object', 'Example: --input \'{"name":"central"}\''))
 }
 
 function splitField(field: string): [string, string] {

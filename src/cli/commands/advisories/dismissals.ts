@@ -27,8 +27,8 @@ export async function dismiss(advisory: string, flags: DismissFlags, session: Se
     (it) => it === flags.justification?.replaceAll('-', '_'),
   )
   if (flags.justification !== undefined && justification === undefined) {
-    const next = `OpenVEX has these: ${JUSTIFICATIONS.join(', ')}.`
-    return err(badUsage(`"${flags.justification}" is no justification`, next))
+    const next = `Valid OpenVEX justifications: ${JUSTIFICATIONS.join(', ')}.`
+    return err(badUsage(`"${flags.justification}" is not a valid justification`, next))
   }
   const { for: artifact, reason, until } = flags
   const input = { advisory, artifact, reason, until, justification }
@@ -39,8 +39,8 @@ export async function dismiss(advisory: string, flags: DismissFlags, session: Se
   const lines = [
     `Dismissed ${dismissal.advisory} for ${artifact} until ${showTime(dismissal.untilMs)} UTC.`,
     isLibrary
-      ? 'That is the affected library: it is neither reported nor refused for this, wherever it is.'
-      : 'Other artifacts still report it, and a repository that refuses the library still does.',
+      ? 'This is the affected library itself, so the advisory is neither reported nor enforced for it anywhere.'
+      : 'The advisory is still reported for other artifacts, and repositories that reject the library continue to reject it.',
   ]
   return ok({ data: done.value, text: lines.map(plain).join('\n') })
 }
@@ -51,7 +51,7 @@ export async function undismiss(advisory: string, artifact: string, session: Ses
   if (!done.ok) return done
   return ok({
     data: done.value,
-    text: plain(`Took back the dismissal of ${advisory} for ${artifact}.`),
+    text: plain(`Revoked the dismissal of ${advisory} for ${artifact}.`),
   })
 }
 

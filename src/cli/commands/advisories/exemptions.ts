@@ -35,7 +35,7 @@ export async function exempt(
   const { inUse, severity, reason, until } = flags
   if (inUse === undefined && named.length === 0) {
     return err(
-      badUsage('no version is named', 'Write group:artifact:version, or --in-use <proxy>.'),
+      badUsage('no version was specified', 'Specify group:artifact:version, or --in-use <proxy>.'),
     )
   }
   if (inUse === undefined && severity !== undefined)
@@ -90,7 +90,7 @@ function describeExempted(exemptions: readonly Exemption[]): string {
 export async function unexempt(component: string, session: Session): Outcome {
   const done = await callAdmin(session, ARTIFACT_REPO, unexemptVersion, { component })
   if (!done.ok) return done
-  return ok({ data: done.value, text: plain(`Took back the exemption of ${component}.`) })
+  return ok({ data: done.value, text: plain(`Revoked the exemption of ${component}.`) })
 }
 
 /** `aether advisories exemptions` */

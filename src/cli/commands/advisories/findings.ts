@@ -62,7 +62,7 @@ export async function list(flags: ListFlags, session: Session): Outcome {
     ...doubts.map(plain),
     describeSet(advisories, Date.now()),
     ...(worst
-      ? [`See how they get it: aether affected ${shellWord(commonName(worst.advisory))}`]
+      ? [`See how they are affected: aether affected ${shellWord(commonName(worst.advisory))}`]
       : []),
   ]
   return ok({ data: listed.value, text: lines.join('\n') })
@@ -85,7 +85,7 @@ export async function check(target: string, flags: CheckFlags, session: Session)
     plain(`${counts} in ${showCount(components, 'known component')} of ${target}.`),
     ...doubts.slice(0, DOUBTS_SHOWN).map((doubt) => plain(`Not checked: ${doubt}`)),
     ...(doubts.length > DOUBTS_SHOWN
-      ? [`Not checked: ${doubts.length - DOUBTS_SHOWN} more; --json has all`]
+      ? [`Not checked: ${doubts.length - DOUBTS_SHOWN} more; --json lists them all`]
       : []),
     describeSet(advisories, Date.now()),
     ...failures.map((failure) => `Failed: ${failure}.`),
@@ -132,7 +132,9 @@ async function ask(target: string, { as }: CheckFlags, session: Session) {
   }
   if (as !== undefined) return err(badUsage('--as is only for a local file'))
   if (!version || rest.length > 0) {
-    return err(badUsage(`"${target}" is no file and no version`, 'Write group:artifact:version.'))
+    return err(
+      badUsage(`"${target}" is neither a file nor a version`, 'Specify group:artifact:version.'),
+    )
   }
   const input = { artifact: `${groupId}:${artifactId}`, version, repository }
   return callAdmin(session, ARTIFACT_REPO, checkVersion, input)

@@ -31,7 +31,7 @@ export async function gaps(limit: number | undefined, session: Session): Outcome
     ...(more > 0 ? [`and ${showCount(more, 'more version')}: raise --limit`] : []),
     describeKnown(coverage, isIndexing),
     ...(worst
-      ? [plain(`See the gaps of one: aether advisories check ${shellWord(worst.artifact)}`)]
+      ? [plain(`See a version's gaps: aether advisories check ${shellWord(worst.artifact)}`)]
       : []),
   ]
   return ok({ data: listed.value, text: lines.join('\n') })

@@ -26,7 +26,12 @@ export async function refusalPreview(
   const refuse = REFUSABLE.filter((severity) => names.includes(severity))
   const unknown = names.find((name) => !refuse.some((severity) => severity === name))
   if (unknown !== undefined) {
-    return err(badUsage(`"${unknown}" is no severity`, `There are ${REFUSABLE.join(', ')}.`))
+    return err(
+      badUsage(
+        `"${unknown}" is not a valid severity`,
+        `Valid severities: ${REFUSABLE.join(', ')}.`,
+      ),
+    )
   }
   for (const name of Object.keys(others)) warn(session, `the preview ignores --${flagOf(name)}`)
   const preview = await callAdmin(session, ARTIFACT_REPO, previewRefusal, { repository, refuse })
@@ -46,15 +51,17 @@ export async function refusalPreview(
   const refused = describeRefusal(repository, totalVersions, days)
   const canExempt = versions.some(({ advisory }) => advisory.severity !== 'malicious')
   const offer = [
-    'To go on serving these, without hiding their findings:',
+    'To keep serving these versions without hiding their findings:',
     `  aether advisories exempt --in-use ${shellWord(repository)} --severity ${shellWord(refuse.at(-1) ?? '')} ` +
       `--reason 'In use before the refusal' --until 90d`,
   ]
   const lines = [
     ...(rows.length > 0 ? [table] : []),
     ...(totalVersions > rows.length ? [`and ${totalVersions - rows.length} more`] : []),
-    plain(users.length === 0 ? `${refused}.` : `${refused}: those of ${firstOf(users, 20)}.`),
-    'A machine that has a jar already asks for it again only when it has lost its copy.',
+    plain(
+      users.length === 0 ? `${refused}.` : `${refused}. Affected users: ${firstOf(users, 20)}.`,
+    ),
+    'Machines that have already cached a jar are only affected when they download it again.',
     ...(canExempt ? offer : []),
     describeSet(advisories, Date.now()),
     'Nothing was changed.',

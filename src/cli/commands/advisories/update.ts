@@ -34,12 +34,12 @@ export async function update(
 ): Outcome {
   const isFile = source !== undefined && !/^[a-z][a-z0-9+.-]+:\/\//i.test(source)
   if (isFile && flags.daily) {
-    return err(badUsage('only a URL can be downloaded daily', 'Name a URL, or leave out --daily.'))
+    return err(badUsage('only a URL can be downloaded daily', 'Specify a URL, or omit --daily.'))
   }
   if (flags.daily === false) {
     const stopped = await callRepository(session.server, stopDailyAdvisories, {})
     if (!stopped.ok) return stopped
-    const text = `The daily download is off${stopped.value.wasDaily ? ' now' : ' already'}.`
+    const text = `The daily download is ${stopped.value.wasDaily ? 'now' : 'already'} disabled.`
     if (source === undefined) return ok({ data: stopped.value, text })
   }
   const updated = await (isFile ? upload(source, flags, session) : download(source, flags, session))
@@ -47,13 +47,13 @@ export async function update(
   const { advisories, isChanged, previousRecords, unreadable } = updated.value
   const warning = unreadableWarning(unreadable)
   if (warning !== undefined) warn(session, warning)
-  const before = previousRecords === undefined ? '' : `; there were ${previousRecords}`
+  const before = previousRecords === undefined ? '' : `; previous count: ${previousRecords}`
   const hint = isFile ? [] : 'To download them every day: aether advisories update --daily'
   const lines = [
     isChanged ? `Updated the advisories${before}.` : 'The advisories have not changed.',
     describeSet(advisories, Date.now()),
     advisories.isDaily ? DAILY : hint,
-    'See what has them: aether advisories list',
+    'See affected artifacts: aether advisories list',
   ]
   return ok({ data: updated.value, text: lines.flat().join('\n') })
 }
@@ -65,7 +65,7 @@ export async function status(session: Session): Outcome {
   const { advisories } = read.value
   const lines = [
     describeSet(advisories, Date.now()),
-    ...(advisories ? [advisories.isDaily ? DAILY : 'They are not updated by themselves.'] : []),
+    ...(advisories ? [advisories.isDaily ? DAILY : 'They are not updated automatically.'] : []),
     ...(advisories?.attribution ?? []).map(plain),
   ]
   return ok({ data: { advisories }, text: lines.join('\n') })
@@ -110,6 +110,8 @@ async function upload(
   try {
     return ok(Updated.parse(JSON.parse(answer.value)))
   } catch {
-    return err(refused(`${server.url} is not an Aether server`, 'Name one with --server <url>.'))
+    return err(
+      refused(`${server.url} is not an Aether server`, 'Specify the server with --server <url>.'),
+    )
   }
 }

@@ -61,7 +61,7 @@ async function unmatchedNames(server: Server, wanted: Names): Promise<readonly s
   return (['by', 'action', 'repository'] as const).flatMap((flag) => {
     const [given, names] = [wanted[flag], [...new Set(found[flag])]]
     if (given === undefined || names.length === 0 || names.includes(given)) return []
-    return `No recent entry has --${flag} ${given}. ${alternatives(given, names)}`
+    return `No recent entry matches --${flag} ${given}. ${alternatives(given, names)}`
   })
 }
 

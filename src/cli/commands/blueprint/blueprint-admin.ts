@@ -56,7 +56,7 @@ type ApplyOptions = {
 
 /** An apply that takes longer mostly waits for an upstream. */
 const QUICK_MS = 3_000
-const CHECKING = 'Checking the jars, and fetching the dependencies that are not here yet …\n'
+const CHECKING = 'Checking the jars and fetching missing dependencies …\n'
 
 /** The same with the text of a blueprint. */
 export async function applyText(
@@ -79,7 +79,7 @@ export async function applyText(
     const how =
       canary === undefined
         ? 'can be applied:'
-        : `can get ${canary}% of the requests as a canary. Promoted, it changes:`
+        : `can get ${canary}% of the requests as a canary. Promoting it would change:`
     const lines = [
       `${name} ${how}`,
       ...changes.map(changeText),
@@ -123,7 +123,8 @@ export async function list({ server }: Session): Outcome {
       return hasEnvironments ? [...row, environment] : row
     },
   )
-  const none = 'There is no blueprint yet: aether run app.jar, or aether blueprint apply <file>.'
+  const none =
+    'No blueprints yet. To create one: aether run app.jar, or aether blueprint apply <file>.'
   const columns = ['blueprint', 'revision', 'state', 'healthy']
   const text = plainTable(hasEnvironments ? [...columns, 'environment'] : columns, rows)
   return ok({ data: answer.value, text: rows.length === 0 ? none : text })
@@ -206,12 +207,7 @@ export async function remove(name: string, withData: boolean, { server }: Sessio
 function settingsText({ settings }: Applied): readonly string[] {
   if (settings === undefined) return []
   const lines = stringify(settings).trimEnd().split('\n')
-  return [
-    '',
-    'Its settings, as understood:',
-    '',
-    ...lines.map((line) => plain(`  ${line}`).trimEnd()),
-  ]
+  return ['', 'Parsed settings:', '', ...lines.map((line) => plain(`  ${line}`).trimEnd())]
 }
 
 function changeText({ slice, kind, instances, from, to }: SliceChange): string {
@@ -302,7 +298,7 @@ function comparisonOf(
 function superfluousText(routes: readonly string[] = []): readonly string[] {
   if (routes.length === 0) return []
   const lines = routes.map((route) => plain(`  "${route}"`))
-  return ['', 'Superfluous in [routing], since slices register these routes themselves:', ...lines]
+  return ['', 'Redundant in [routing], since slices register these routes themselves:', ...lines]
 }
 
 function countsOf(slices: BlueprintStatus['slices']): string {

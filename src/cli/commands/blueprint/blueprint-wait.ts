@@ -25,17 +25,17 @@ export class RolloutWait {
     if (hasFailed && (state !== 'changing' || isStalled)) return err(failed(status))
     const [broken] = status.failedServices ?? []
     if (broken !== undefined) {
-      const next = `See what it says: aether logs ${shellWord(broken)}`
+      const next = `See its logs: aether logs ${shellWord(broken)}`
       return err(refused(`${broken} does not start, and ${name} needs it`, next))
     }
     const isCanary = canary?.revision === revision
     const isThere = isCanary ? isUp(canary) : state === 'healthy' && current >= revision
     if (isThere && waitingFor.length === 0) return ok(status)
     if (this.#wasCanary && !isCanary && current < revision) {
-      return err(refused(`the canary of ${name} was ended meanwhile`))
+      return err(refused(`the canary of ${name} was stopped in the meantime`))
     }
     this.#wasCanary = isCanary
-    if (state === 'deleting') return err(refused(`${name} was deleted meanwhile`))
+    if (state === 'deleting') return err(refused(`${name} was deleted in the meantime`))
     return isStalled ? err(stalled(status, revision)) : undefined
   }
 
@@ -78,7 +78,7 @@ function failed({ name, failure, revision, state }: BlueprintStatus): Failure {
   const next =
     state === 'failed'
       ? `See aether logs ${shellWord(name)}.`
-      : `The version before it ${back}, as revision ${revision}.`
+      : `The previous version ${back}, as revision ${revision}.`
   const lacksClass = log.some((line) => /NoClassDefFoundError|ClassNotFoundException/.test(line))
   return {
     ...refused(
@@ -90,7 +90,7 @@ function failed({ name, failure, revision, state }: BlueprintStatus): Failure {
 }
 
 const THIN_JAR =
-  'The jar lacks a class. If a dependency in its POM has it, add --classpath pom to aether run, or classpath = "pom" to the slice in its blueprint. If Gradle has built it, put gradle.lockfile into the jar and name that instead of pom.'
+  'The jar is missing a class. If a dependency in its POM has it, add --classpath pom to aether run, or classpath = "pom" to the slice in its blueprint. If Gradle built the jar, put gradle.lockfile into the jar and specify that file instead of pom.'
 
 function stalled({ name, instances, waitingFor }: BlueprintStatus, revision: number): Failure {
   const troubled = instances.filter(({ state }) => state !== 'healthy')
@@ -100,8 +100,8 @@ function stalled({ name, instances, waitingFor }: BlueprintStatus, revision: num
   })
   return {
     ...refused(
-      `${name} revision ${revision} is not healthy and makes no progress`,
-      `It stays applied. Watch it with aether blueprint status ${shellWord(name)}, or go back with aether blueprint rollback ${shellWord(name)}.`,
+      `${name} revision ${revision} is not healthy and is making no progress`,
+      `It stays applied. Watch it with aether blueprint status ${shellWord(name)}, or roll back with aether blueprint rollback ${shellWord(name)}.`,
     ),
     lines: [...lines, ...waitingFor.map((service) => plain(`  ${service} is not running`))],
   }

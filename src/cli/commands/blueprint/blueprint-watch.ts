@@ -31,7 +31,7 @@ export async function untilHealthy(
   let silentMs: number | undefined
   const rollout = new RolloutWait(revision)
   for (;;) {
-    if (!isAwaited()) return err(refused(`nobody waits for revision ${revision} any more`))
+    if (!isAwaited()) return err(refused(`stopped waiting for revision ${revision}`))
     const status = await askBlueprint(name, session)
     if (!status.ok) {
       if (!isAway(status.error)) return status
@@ -80,7 +80,7 @@ function isAway({ kind, statusCode = 0 }: Failure): boolean {
 
 /** The node that was asked is gone; what it was asked for is not. */
 function goesOn(name: string, revision: number, failure: Failure): Failure {
-  const next = `Revision ${revision} of ${name} is applied, and the other nodes go on with it. Ask one: aether blueprint status ${shellWord(name)} --server <url>`
+  const next = `Revision ${revision} of ${name} is applied, and the other nodes continue the rollout. Check on another node: aether blueprint status ${shellWord(name)} --server <url>`
   return { ...failure, next }
 }
 
@@ -96,7 +96,7 @@ function tell(
   }
   for (const key of told.keys()) {
     if (lines.some(([known]) => known === key)) continue
-    if (!json) environment.stderr.write(`  ${plain(key)}: ended\n`)
+    if (!json) environment.stderr.write(`  ${plain(key)}: stopped\n`)
     told.delete(key)
   }
 }

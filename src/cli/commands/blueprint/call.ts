@@ -19,7 +19,7 @@ export async function call(
 ): Outcome {
   const input = given === '-' ? await text(environment.stdin) : given
   if (input !== undefined && parseJson(input) === undefined) {
-    const example = `An example: aether call ${shellWord(service)} ${shellWord(method)} '{"item":"book"}'`
+    const example = `Example: aether call ${shellWord(service)} ${shellWord(method)} '{"item":"book"}'`
     return err(badUsage(`the input is not JSON: ${input.slice(0, SHOWN_MAX)}`, example))
   }
   const target = targetOf(callMethod, { params: { method: `${service}/${method}` } })

@@ -16,8 +16,8 @@ export async function listData(blueprint: string | undefined, { server }: Sessio
   )
   const data = { directories }
   if (directories.length === 0) {
-    const owner = blueprint === undefined ? '' : ` of ${plain(blueprint)}`
-    return ok({ data, text: `There is no data directory${owner}.` })
+    const owner = blueprint === undefined ? '' : ` for ${plain(blueprint)}`
+    return ok({ data, text: `No data directories found${owner}.` })
   }
   const rows = directories.map((it) => [it.id, it.slice, `${it.ordinal ?? ''}`, it.node, it.state])
   const table = plainTable(['directory', 'slice', 'ordinal', 'node', 'state'], rows)
@@ -29,6 +29,6 @@ export async function listData(blueprint: string | undefined, { server }: Sessio
 export async function deleteData(id: string, { server }: Session): Outcome {
   const deleted = await callApi(server, deleteDataDirectory, { params: { id } })
   if (!deleted.ok) return deleted
-  const text = `${id} is deleted. ${deleted.value.node} removes the files, or does so when it is back.`
+  const text = `${id} is deleted. ${deleted.value.node} removes the files as soon as it is online.`
   return ok({ data: deleted.value, text: plain(text) })
 }

@@ -6,5 +6,5 @@ export function shownStateOf({ state, lifecycle }: Instance): string {
 }
 
 export function shownReasonOf({ state, node, reason }: Instance): string | undefined {
-  return state === 'lost' ? `${node} does not answer; see aether cluster status` : reason
+  return state === 'lost' ? `${node} is not responding; see aether cluster status` : reason
 }

@@ -32,7 +32,7 @@ export async function logs(
       'GET',
       targetOf(getBlueprintLog, { params, query: { lines, slice } }),
     )
-    return refusal.ok ? err(refused(`${server.url} has no logs of ${blueprint}`)) : refusal
+    return refusal.ok ? err(refused(`${server.url} has no logs for ${blueprint}`)) : refusal
   }
   const { stdout } = environment
   let count = 0
@@ -48,7 +48,7 @@ export async function logs(
     return err(connectionFailure(server.url, error as RequestError))
   }
   if (follow) {
-    const next = 'Go on with another one, which knows the same logs: --server <url>.'
+    const next = 'Use another node, which serves the same logs: --server <url>.'
     return err({ kind: 'no-connection', message: `${server.url} is stopping`, next })
   }
   const when = since === undefined ? 'yet' : `since ${showTime(since)} UTC`

@@ -23,8 +23,8 @@ export async function setSecret(name: string, { server, environment }: Session):
   if (value.length === 0) {
     return err(
       badUsage(
-        'there was no value',
-        `Type it, or hand it in: aether secret set ${shellWord(name)} < file`,
+        'no value was entered',
+        `Type it, or pipe it to stdin: aether secret set ${shellWord(name)} < file`,
       ),
     )
   }
@@ -58,7 +58,7 @@ export async function listSecrets({ server }: Session): Outcome {
     new Date(secret.changedMs).toISOString().slice(0, 10),
     oldValueUsers(secret),
   ])
-  const none = 'There is no secret yet: aether secret set <name>.'
+  const none = 'No secrets yet. To add one: aether secret set <name>.'
   const columns = ['secret', 'changed', 'old value used by']
   const text = rows.length === 0 ? none : plainTable(columns, rows)
   return ok({ data: listed.value, text })
@@ -78,7 +78,7 @@ export async function readSecret(
   { stdin, stderr }: Session['environment'],
 ): Promise<string> {
   if (stdin.isTTY !== true) return (await text(stdin)).replace(/\r?\n$/, '')
-  stderr.write(`Value of ${name} (it is not shown): `)
+  stderr.write(`Value for ${name} (input is hidden): `)
   const silent = new Writable({ write: (_chunk, _encoding, done) => done() })
   const lines = createInterface({ input: stdin, output: silent, terminal: true })
   try {

@@ -21,12 +21,14 @@ export async function cacheList(session: Session): Outcome {
     hitRatio(cache),
   ])
   const { usedBytes, bytesMax } = listed.value.memory
-  const memory = `The caches on this node take ${showBytes(usedBytes)} of ${showBytes(bytesMax)}.`
+  const memory = `The caches on this node use ${showBytes(usedBytes)} of ${showBytes(bytesMax)}.`
   const { silent = [] } = listed.value
   const lines = rows.length === 0 ? [] : [plainTable(['cache', 'entries', 'memory', 'hits'], rows)]
   if (silent.length > 0) {
     const nodes = plain(silent.join(', '))
-    lines.push(`The caches on ${nodes} did not answer, and are missing. See: aether cluster status`)
+    lines.push(
+      `The caches on ${nodes} did not respond, and are not listed. See: aether cluster status`,
+    )
   } else if (rows.length === 0) lines.push('No cache is in use yet.')
   const exitCode = silent.length > 0 ? 1 : 0
   return ok({ data: listed.value, text: [...lines, memory].join('\n'), exitCode })
@@ -54,7 +56,7 @@ export async function cacheClear(name: string, session: Session): Outcome {
   const { cleared: count, name: whole } = cleared.value
   return ok({
     data: cleared.value,
-    text: `Removed ${showCount(count, 'entry', 'entries')} of ${whole}.`,
+    text: `Removed ${showCount(count, 'entry', 'entries')} from ${whole}.`,
   })
 }
 

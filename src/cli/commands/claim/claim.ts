@@ -23,7 +23,10 @@ export async function list(target: string | undefined, session: Session): Outcom
   const read = await readClaims(session.server, target)
   if (!read.ok) return read
   if (!read.value.isComplete) {
-    warn(session, 'older deploys are still being read: their claims hold, but may be missing here')
+    warn(
+      session,
+      'older deploys are still being read: their claims are enforced, but may not be listed yet',
+    )
   }
   const rows = read.value.claims.map((it) => [
     it.isClaimed ? it.target : `${it.target} (only shared)`,
@@ -46,7 +49,7 @@ export async function share(target: string, upstream: string, { server }: Sessio
     ? target
     : `all artifacts of ${target}, even those deployed here`
   const lines = [
-    `${upstream} may now supply versions of ${what}. Maven remembers what was missing: run it with -U.`,
+    `${upstream} may now supply versions of ${what}. Maven caches failed lookups: run it with -U.`,
     `To undo it: aether claim unshare ${shellWord(target)} --with ${shellWord(upstream)}`,
   ]
   return ok({ data: shared.value, text: lines.map(plain).join('\n') })
@@ -56,7 +59,7 @@ export async function share(target: string, upstream: string, { server }: Sessio
 export async function unshare(target: string, upstream: string, { server }: Session): Outcome {
   const done = await callRepository(server, api.unshareClaim, { target, upstream })
   if (!done.ok) return done
-  const text = `${target} is no longer shared with ${upstream}. Builds that name a fetched version still get it, unless you block it.`
+  const text = `${target} is no longer shared with ${upstream}. Builds that request a cached version still get it, unless you block it.`
   return ok({ data: done.value, text: plain(text) })
 }
 
@@ -65,15 +68,17 @@ export async function remove(target: string, { server }: Session): Outcome {
   const removed = await callRepository(server, api.removeClaim, { target })
   if (!removed.ok) return removed
   const { claimedGroup, privateGroup } = removed.value
-  const lines = [`Ended the claim on ${target}. The next deploy can make it again.`]
+  const lines = [`Removed the claim on ${target}. The next deploy can recreate it.`]
   if (!target.includes(':')) {
     lines.push(`Its artifacts keep their own claims: aether claim list ${shellWord(target)}`)
   }
   if (claimedGroup !== undefined) {
-    lines.push(`The claim on its group still holds: aether claim remove ${shellWord(claimedGroup)}`)
+    lines.push(
+      `The claim on its group still applies: aether claim remove ${shellWord(claimedGroup)}`,
+    )
   }
   if (privateGroup !== undefined) {
-    lines.push(`No upstream is asked for it while ${privateGroup} is one of the private_groups.`)
+    lines.push(`It is not requested from upstreams while ${privateGroup} is in private_groups.`)
   }
   return ok({ data: removed.value, text: lines.map(plain).join('\n') })
 }
@@ -83,8 +88,8 @@ export async function copies(session: Session): Outcome {
   const listed = await callRepository(session.server, api.listStoppedCopies, {})
   if (!listed.ok) return listed
   const rows = listed.value.copies.map((it) => [it.repository, it.path, showTime(it.timeMs)])
-  if (!listed.value.isComplete) warn(session, `these are only the first ${rows.length}`)
+  if (!listed.value.isComplete) warn(session, `showing only the first ${rows.length}`)
   const table = plainTable(['repository', 'path', 'fetched (UTC)'], rows)
-  const text = rows.length === 0 ? 'No fetched file is in the private_groups.' : table
+  const text = rows.length === 0 ? 'No cached files match private_groups.' : table
   return ok({ data: listed.value, text })
 }

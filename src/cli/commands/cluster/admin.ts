@@ -48,7 +48,7 @@ export async function clusterAdd(id: string, session: Session): Outcome {
   if (invalid !== undefined) return err(invalid)
   const status = await callApi(session.server, addMember, { body: { id } })
   if (!status.ok) return status
-  const text = `${id} is a member. It takes its share of the data now, and votes if fewer than five do.`
+  const text = `${id} is a member. It receives its share of the data now, and becomes a voter if there are fewer than five.`
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 
@@ -60,7 +60,7 @@ export async function clusterRemove(id: string, { force }: RemoveFlags, session:
   if (invalid !== undefined) return err(invalid)
   const status = await callApi(session.server, removeMember, { params: { id }, query: { force } })
   if (!status.ok) return status
-  const text = `${id} was removed and stops. It can join again with an empty data directory.`
+  const text = `${id} was removed and is shutting down. It can join again with an empty data directory.`
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 
@@ -68,8 +68,8 @@ export async function clusterRemove(id: string, { force }: RemoveFlags, session:
 export async function clusterReplicas(given: string, session: Session): Outcome {
   const count = Number(given)
   if (count !== 3 && count !== 5) {
-    const next = 'Three copies survive the loss of one node, five that of two.'
-    return err(badUsage(`the replica count is 3 or 5, not "${given}"`, next))
+    const next = 'Three copies survive the loss of one node, and five copies the loss of two nodes.'
+    return err(badUsage(`the replica count must be 3 or 5, not "${given}"`, next))
   }
   const status = await callApi(session.server, setReplicas, { body: { count } })
   if (!status.ok) return status
@@ -82,7 +82,7 @@ export async function clusterReplicas(given: string, session: Session): Outcome 
 export async function clusterAcceptLoss(session: Session): Outcome {
   const status = await callApi(session.server, acceptLoss)
   if (!status.ok) return status
-  const text = 'No partition is marked as lost now. What was lost is answered as not found.'
+  const text = 'No partition is marked as lost now. Lost data is reported as not found.'
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 
@@ -95,7 +95,7 @@ export function askStatus({ server }: Session): Promise<Result<ClusterStatus, Fa
 export function checkNodeId(id: string): Failure | undefined {
   if (/^[a-z0-9][a-z0-9-]{0,62}$/.test(id)) return undefined
   return badUsage(
-    `"${id}" is not the name of a node`,
-    'Names are in the first column of the status.',
+    `"${id}" is not a valid node name`,
+    'Node names are in the first column of aether cluster status.',
   )
 }

@@ -13,10 +13,10 @@ export function describeCopies(status: ClusterStatus): string[] {
   if (partitions.length > 0) lines.push(`records: ${byCopies(partitions, 'partitions')}`)
   if (chunks.length > 0)
     lines.push(`chunks: ${byCopies(chunks, 'chunks')}${describeCountAge(status)}`)
-  if (damagedRecords > 0) lines.push(`damaged records: ${damagedRecords}; aether verify names them`)
+  if (damagedRecords > 0) lines.push(`damaged records: ${damagedRecords}; aether verify lists them`)
   if (unreferencedBytes > 0) {
     const size = showBytes(unreferencedBytes)
-    lines.push(`old files: ${size} were stored without references, and stay when they are deleted`)
+    lines.push(`old files: ${size} were stored without references, so deleting them frees no space`)
   }
   return lines
 }

@@ -32,8 +32,8 @@ export function clusterInit(flags: SetUpFlags, session: Session): Outcome {
       ...describeFiles(done),
       'Keep a copy of the keys on another machine.',
       '',
-      `${done.hasData ? 'Stop it if it runs, and start' : 'Start'} it as usual: ${startOf(done, session)}`,
-      'Then, for each further node: aether cluster invite',
+      `${done.hasData ? 'Stop it if it is running, and start' : 'Start'} it as usual: ${startOf(done, session)}`,
+      'Then, for each additional node: aether cluster invite',
     ]
     return { data: done, text: lines.join('\n') }
   })
@@ -60,9 +60,9 @@ export function clusterJoin(invitation: string, flags: SetUpFlags, session: Sess
     const { id, address, inviter, copiedSettings, missingSettings } = done
     const missing = `${inviter} also has these settings, which are not copied: ${missingSettings.join(', ')}.`
     const lines = [
-      `This node is ${id} at ${address}. It and ${inviter} reach each other, and their clocks agree.`,
+      `This node is ${id} at ${address}. It and ${inviter} can reach each other, and their clocks agree.`,
       ...(done.isReplacement
-        ? [`It replaces the member ${id}, whose old disk cannot return.`]
+        ? [`It replaces the member ${id}, whose old disk cannot rejoin the cluster.`]
         : []),
       ...describeFiles(done),
       ...(copiedSettings.length > 0
@@ -70,17 +70,17 @@ export function clusterJoin(invitation: string, flags: SetUpFlags, session: Sess
         : []),
       ...(missingSettings.length > 0 ? [plain(missing)] : []),
       '',
-      `Start it as usual, and it is a member: ${startOf(done, session)}`,
+      `Start it as usual to join the cluster: ${startOf(done, session)}`,
     ]
     return { data: done, text: lines.join('\n') }
   })
 }
 
 const NEW_CLUSTER =
-  'It founds a new, empty cluster with a new secret. Nodes of the earlier cluster have to join again.'
+  'It creates a new, empty cluster with a new secret. Nodes of the earlier cluster have to join again.'
 
 const INVITED =
-  'Run this on the new machine. It is good once and for an hour, and gives the keys of the cluster:'
+  'Run this on the new machine. It can be used once within an hour, and gives access to the cluster keys:'
 
 async function setUp(
   { id, advertise, ...flags }: SetUpFlags,
@@ -89,7 +89,7 @@ async function setUp(
 ): Outcome {
   const invalid = id === undefined ? undefined : checkNodeId(id)
   if (invalid !== undefined) {
-    return err(badUsage(invalid.message, 'A name has up to 63 lowercase letters, digits and -.'))
+    return err(badUsage(invalid.message, 'Use up to 63 lowercase letters, digits and -.'))
   }
   const { env, cwd } = session.environment
   try {
@@ -101,7 +101,7 @@ async function setUp(
 }
 
 function describeFiles({ config, data, keyFiles, isOpened }: SetUp): string[] {
-  const opened = 'It listens for other machines too, so every request needs a token.'
+  const opened = 'It accepts connections from other machines too, so every request needs a token.'
   return [
     `Settings: ${config}`,
     `Data: ${data}`,

@@ -15,7 +15,7 @@ export function describeMoves(status: ClusterStatus): readonly string[] {
   const moves = partitions?.moves
   if (moves === undefined) return drainLines
   const changes = moves.nodes.map(({ node, incoming, outgoing }) => {
-    const parts = [incoming > 0 && `gets ${incoming}`, outgoing > 0 && `gives up ${outgoing}`]
+    const parts = [incoming > 0 && `receives ${incoming}`, outgoing > 0 && `hands over ${outgoing}`]
     return `${node} ${parts.filter(Boolean).join(' and ')}`
   })
   const summary = `moves: ${moves.partitions} partitions, ${describePace(status, moves)}`

@@ -41,16 +41,16 @@ function describe(plan: RecoveryPlan): string[] {
   const lost =
     lostPartitions === 0
       ? `${self} has a copy of all ${partitions} partitions.`
-      : `${self} has no complete copy of ${lostPartitions} of ${partitions} partitions. They answer 503 until: aether cluster accept-loss`
-  const chunks = `${self} lacks ${missingChunks} chunks of large files, which cannot be read.`
+      : `${self} has no complete copy of ${lostPartitions} of ${partitions} partitions. They return 503 until you run: aether cluster accept-loss`
+  const chunks = `${self} is missing ${missingChunks} chunks of large files, so those files cannot be read.`
   return [
     `${self} becomes the only member of the cluster ${cluster}.`,
-    `Refused from then on: ${others.map(({ id }) => id).join(', ')}. What only they have is lost.`,
+    `These nodes will be rejected: ${others.map(({ id }) => id).join(', ')}. Data that only they have is lost.`,
     '',
     `  ${lost}`,
     ...(missingChunks > 0 ? [`  ${chunks}`] : []),
-    `  It cannot know what the others acknowledged without it, while it was down or in their last`,
-    '  moments. Such deploys are missing; such deletions and revocations of tokens are undone.',
+    '  This node may have missed writes while it was down, or just before the other nodes failed.',
+    '  Any missed deploys are lost, and any missed deletions and token revocations are undone.',
   ]
 }
 

@@ -172,12 +172,12 @@ export class RollingRestart {
     const checked = await this.checkAll(before.value)
     if (!checked.ok) return checked
     const boot = bootOf(before.value, node)
-    if (boot === undefined) return err(refused(`${node} is no member any more`, NEXT))
+    if (boot === undefined) return err(refused(`${node} is no longer a member`, NEXT))
     const asked = await this.#ask(node, boot)
     if (!asked.ok) return asked
-    this.say(`${node} restarts`)
+    this.say(`${node} is restarting`)
     const back = await this.#until((status, tolerance) => {
-      if (bootOf(status, node) === boot) return `${node} has yet to restart`
+      if (bootOf(status, node) === boot) return `${node} has not restarted yet`
       return memberUnreadiness(status, node, tolerance)
     })
     if (!back.ok) return err(refused(`${node} did not come back: ${back.error}`, BACK_NEXT(node)))
@@ -216,8 +216,8 @@ export class RollingRestart {
     if (this.#warned.has(withoutNumbers(reason))) return
     this.#warned.add(withoutNumbers(reason))
     const isOutage = serviceOutages.some((outage) => describeOutage(outage) === reason)
-    const was = isOutage && !this.#missingBefore.knowsServices ? 'may have been' : 'was'
-    this.say(`warning: ${reason}; going on, since that ${was} so before`)
+    const existed = isOutage && !this.#missingBefore.knowsServices ? 'may have existed' : 'existed'
+    this.say(`warning: ${reason}; continuing, because this problem ${existed} before the restart`)
   }
 
   #sayWaiting(reason: string): void {
@@ -295,7 +295,7 @@ function vitalsOf({ members }: ClusterStatus, node: string) {
 
 function withDone(failure: Failure, restarted: readonly Restarted[]): Failure {
   const done = restarted.map(({ node }) => node).join(', ') || 'none'
-  return { ...failure, message: `${failure.message}; restarted before: ${done}` }
+  return { ...failure, message: `${failure.message}; already restarted: ${done}` }
 }
 
 /** A node replays its log and fetches what it has missed, which can take minutes. */
@@ -306,4 +306,4 @@ const POLL_MS = 250
 const NEXT = 'See what is missing: aether cluster status. Then run this again.'
 
 const BACK_NEXT = (node: string) =>
-  `Its log says why. Once ${node} is up in aether cluster status, run this again.`
+  `See its log for the cause. Once ${node} is up in aether cluster status, run this again.`

@@ -69,7 +69,7 @@ class TrialRun {
     const end = await ended
     if (this.#isStopping) return end.code === 0
     this.#environment.stderr.write(
-      `aether: ${node.id} has ended with ${describe(end)}, the others go on\n` +
+      `aether: ${node.id} exited with ${describe(end)}; the other nodes keep running\n` +
         `  Start it again: ${ownCommand()} start --config ${shellWord(shortest(node.config))}\n`,
     )
     return true
@@ -98,7 +98,7 @@ class TrialRun {
     try {
       for (const { url } of nodes) keepToken(url, token, env)
     } catch (cause) {
-      stderr.write(`aether: the token could not be kept: ${errorMessage(cause)}\n`)
+      stderr.write(`aether: the token could not be saved: ${errorMessage(cause)}\n`)
     }
   }
 }
@@ -131,7 +131,7 @@ function welcome(
   const aether = ownCommand()
   const tokenLines = (secret: string) => [
     '',
-    'The token of the administrator, shown this once and kept only as a digest:',
+    'Administrator token (shown only once, and stored only as a hash):',
     `    export AETHER_TOKEN=${shellWord(secret)}`,
   ]
   return [
@@ -145,7 +145,7 @@ function welcome(
     `    curl ${quotedUrl}/        what to paste into pom.xml, settings.xml and build.gradle`,
     '',
     'Every node has all artifacts: deploy to any of them, resolve from any other.',
-    'Ctrl-C stops all; the same command starts them again with their data.',
+    'Ctrl-C stops all nodes; the same command starts them again with their data.',
   ].join('\n')
 }
 
@@ -157,8 +157,8 @@ async function refusePorts({ nodes, plan }: Trial): Promise<Failure | undefined>
     if (reason === undefined) continue
     const all = `${ports.sort((a, b) => a - b).join(', ')}`
     return refused(
-      `the port ${port} ${reason}; ${plan.nodes} nodes take ${all}`,
-      'If this cluster runs already: aether cluster status. Otherwise stop the other program, or start another cluster with --port and --data.',
+      `the port ${port} ${reason}; ${plan.nodes} nodes need the ports ${all}`,
+      'If this cluster is already running: aether cluster status. Otherwise stop the other program, or start another cluster with --port and --data.',
     )
   }
   return undefined
@@ -168,7 +168,7 @@ function portRefusal(port: number): Promise<string | undefined> {
   return new Promise((resolve) => {
     const probe = createServer()
     probe.once('error', ({ code }: NodeJS.ErrnoException) =>
-      resolve(code === 'EADDRINUSE' ? 'is taken' : `cannot be used (${code})`),
+      resolve(code === 'EADDRINUSE' ? 'is in use' : `cannot be used (${code})`),
     )
     probe.listen(port, '127.0.0.1', () => probe.close(() => resolve(undefined)))
   })

@@ -88,20 +88,20 @@ function adviseOnConflicts({ members, hasQuorum }: ClusterStatus): string[] {
   if (member === undefined) return []
   return [
     '',
-    'Nothing is merged, and each side keeps its copy. To read one, on its machine: aether salvage',
+    "Nothing is merged, and each side keeps its copy. To read a node's copy, run on its machine: aether salvage",
     hasQuorum
       ? `Then: aether cluster remove ${shellWord(member.id)}, and let it join with an empty data directory`
-      : 'If no side has a quorum, stop all nodes, and on the one to keep: aether cluster recover',
+      : 'If no side has a quorum, stop all nodes, and run on the node that you want to keep: aether cluster recover',
   ]
 }
 
 function adviseOnWaiting({ id, address }: WaitingNode, { members }: ClusterStatus): string[] {
   if (members.every((member) => member.id !== id)) {
-    return ['', `${id} at ${address} waits to be added: aether cluster add ${shellWord(id)}`]
+    return ['', `${id} at ${address} is waiting to be added: aether cluster add ${shellWord(id)}`]
   }
   return [
     '',
-    `${id} at ${address} asks to join with another disk than the member ${id} has.`,
+    `${id} at ${address} is trying to join, but its disk differs from the disk of the existing member ${id}.`,
     `Only if the disk of that member is lost: aether cluster remove ${shellWord(id)}`,
   ]
 }
@@ -136,7 +136,7 @@ function uptimeOf({ state, isConnected, vitals }: Member): string {
   return roughDuration(Date.now() - vitals.startedMs)
 }
 
-const RECOVER = 'Only if too many are gone for good: aether cluster recover'
+const RECOVER = 'Only if too many nodes are permanently lost: aether cluster recover'
 
 function quorumOf({ self, members, hasQuorum }: ClusterStatus): string {
   if (members.length === 0) return `${self} does not know the members yet`
@@ -145,18 +145,18 @@ function quorumOf({ self, members, hasQuorum }: ClusterStatus): string {
   const reached = `${connected.length} of ${voters.length} voters`
   if (hasQuorum) return `quorum: ${reached}`
   if (members.some(({ id, isDiskStalled }) => id === self && isDiskStalled)) {
-    return `NO QUORUM for ${self}, whose disk has stalled. Ask another node.`
+    return `NO QUORUM for ${self}, whose disk has stalled. Try another node.`
   }
   const missing = voters.filter(mayBeOff).map(({ id }) => id)
   const next = missing.length === 0 ? '' : ` Start ${missing.join(' or ')}. ${RECOVER}`
-  return `NO QUORUM: ${reached}, so nothing can be decided.${next}`
+  return `NO QUORUM: ${reached}, so the cluster cannot agree on changes.${next}`
 }
 
 function partitionsOf({ partitions, members, hasQuorum }: ClusterStatus): string {
   if (partitions === undefined) return 'partitions: not assigned to members yet'
   const { tableVersion, total, underReplicated, removed = [] } = partitions
   const version = `table version ${tableVersion}`
-  if (!hasQuorum) return `partitions: ${total}, whose replicas are unknown now, ${version}`
+  if (!hasQuorum) return `partitions: ${total}, replica status currently unknown, ${version}`
   const unavailable = describeUnavailable(partitions)
   if (unavailable) return `partitions: ${unavailable.count}, ${version}; ${unavailable.next}`
   if (underReplicated === 0) return `partitions: ${total}, none under-replicated, ${version}`
@@ -182,11 +182,11 @@ function describeUnavailable(partitions: NonNullable<ClusterStatus['partitions']
     const others = stranded === undefined ? '' : `, and ${stranded} ${remains}`
     return {
       count: `${lost} of ${total} LOST${others}`,
-      next: `to go on without their data: ${accept}`,
+      next: `to continue without their data: ${accept}`,
     }
   }
   if (stranded !== undefined) {
-    const next = `to go on with that copy, which may miss the latest writes: ${accept}`
+    const next = `to continue with that copy, which may be missing the latest writes: ${accept}`
     return { count: `${stranded} of ${total} ${remains}`, next }
   }
   if (withoutMajority === undefined) return undefined

@@ -72,7 +72,7 @@ function readPlan(directory: string, wanted: Partial<Plan>): Result<Plan, Failur
   if (plan === undefined) {
     return err(
       refused(
-        `${path} has a format that this version does not know`,
+        `${path} has a format that this version does not support`,
         'Choose another directory with --data.',
       ),
     )
@@ -82,8 +82,8 @@ function readPlan(directory: string, wanted: Partial<Plan>): Result<Plan, Failur
   if (isSame) return ok(plan)
   return err(
     badUsage(
-      `${directory} holds a cluster of ${nodes} nodes on the ports from ${port}, which it keeps`,
-      'Leave out --nodes and --port to start that one, or choose another directory with --data.',
+      `${directory} already holds a cluster of ${nodes} nodes with ports starting at ${port}, which cannot be changed`,
+      'Omit --nodes and --port to start that cluster, or choose another directory with --data.',
     ),
   )
 }
@@ -100,7 +100,7 @@ function makePlan(directory: string, plan: Plan): Result<Plan, Failure> {
     const what = found.includes('engine') ? 'the data of a single node' : 'other files'
     return err(
       refused(
-        `${directory} holds ${what} and no cluster`,
+        `${directory} holds ${what}, not a cluster`,
         'Choose a new directory for the cluster: aether cluster start --data <directory>.',
       ),
     )
@@ -139,7 +139,7 @@ function refuseStray({ id, config }: TrialNode): Failure | undefined {
   if (named === undefined || existsSync(named) || !existsSync(own)) return undefined
   return refused(
     `the data directory of ${id}, ${named}, does not exist, but ${own} does`,
-    `If that is its data, write into ${config}: ${dataLine(own)}. If not, move it away.`,
+    `If that is its data, set this in ${config}: ${dataLine(own)}. If not, move it away.`,
   )
 }
 

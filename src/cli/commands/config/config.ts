@@ -50,7 +50,7 @@ export async function configPlan(path: string, flags: ConfigFlags, session: Sess
   const summary =
     changes.length === 0
       ? `The server matches ${path}.`
-      : `${showCount(changes.length, 'change')}. To make ${changes.length === 1 ? 'it' : 'them'}: ${apply}`
+      : `${showCount(changes.length, 'change')}. To apply ${changes.length === 1 ? 'it' : 'them'}: ${apply}`
   const lines = [...linesOf(changes), summary, ...notesOn(plan.value, prune, session)]
   const exitCode = changes.length === 0 ? 0 : DRIFT_EXIT_CODE
   return ok({ data: { changes }, text: lines.join('\n'), exitCode })
@@ -113,7 +113,7 @@ export async function planFile(
   const warnings = faultLines(path, toml.value, file.warnings).map((line) => line.trim())
   if (faults.length === 0) return ok({ file, state: state.value, changes, warnings })
   const lines = faultLines(path, toml.value, faults)
-  return err({ ...refused(`${path} has ${showCount(lines.length, 'fault')}`, UNCHANGED), lines })
+  return err({ ...refused(`${path} has ${showCount(lines.length, 'error')}`, UNCHANGED), lines })
 }
 
 const UNCHANGED = 'Nothing was changed.'

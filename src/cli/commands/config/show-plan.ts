@@ -61,7 +61,7 @@ async function cleanupPreview(plan: Plan, { name, calls }: Change, session: Sess
   } = tried?.value ?? {}
   const first = listed.slice(0, VERSIONS_SHOWN_MAX).map(({ artifact }) => `  ${artifact}`)
   return ok([
-    `The next clean-up would move ${showCount(versions, 'version')} (${showBytes(bytes)}) to the trash, and keep ${keptVersions}.`,
+    `The next cleanup would move ${showCount(versions, 'version')} (${showBytes(bytes)}) to the trash, and keep ${keptVersions}.`,
     ...first,
     ...(versions > first.length ? [`  and ${versions - first.length} more`] : []),
     ...warnings,
@@ -69,7 +69,7 @@ async function cleanupPreview(plan: Plan, { name, calls }: Change, session: Sess
 }
 
 const NOT_PREVIEWED =
-  'This server cannot tell beforehand which copies, trash and rights belong to the name.'
+  'This server cannot preview which cached files, trash items and permissions belong to this name.'
 
 /** What a repository takes over or leaves behind, and settings that have no effect. */
 async function serverWarnings(plan: Plan, change: Change, { server }: Session): Sentences {

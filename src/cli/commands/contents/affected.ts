@@ -76,7 +76,7 @@ function hostedOf({ hosted, totalArtifacts, next, coverage }: Affected): string 
     plainTable(['artifact', 'versions', 'repository', 'library', 'how'], rows),
   ]
   if (next !== undefined)
-    lines.push(`These are the first ${next}. See all: --limit ${shellWord(totalArtifacts)}`)
+    lines.push(`Showing the first ${next}. See all: --limit ${shellWord(totalArtifacts)}`)
   return lines.join('\n')
 }
 

@@ -36,7 +36,9 @@ export function chooseCoordinates(
 ): Result<Target, Failure> {
   const { stem, extension } = splitFileName(fileName)
   if (extension === '') {
-    return err(badUsage(`${fileName} has no extension, so it has no place in a Maven repository`))
+    return err(
+      badUsage(`${fileName} has no extension, so it cannot be stored in a Maven repository`),
+    )
   }
   const project = chooseProject(stem, projects, flags)
   if (!project.ok) return err(badUsage(project.error.message, project.error.next))
@@ -73,7 +75,7 @@ export function checkProject(
 ): Result<void, Failure> {
   if (project === undefined) {
     if (pom === undefined) return ok(undefined)
-    return err(refused(`${pom} describes another artifact than --group and --artifact name`))
+    return err(refused(`${pom} does not match --group and --artifact`))
   }
   const mismatch = versionMismatch(
     project,
@@ -82,7 +84,7 @@ export function checkProject(
   )
   if (mismatch === undefined) return ok(undefined)
   return err(
-    refused(mismatch, 'Build with that version, or name a matching POM with --pom <file>.'),
+    refused(mismatch, 'Build with that version, or specify a matching POM with --pom <file>.'),
   )
 }
 

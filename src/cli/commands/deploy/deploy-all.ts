@@ -21,7 +21,7 @@ export async function deployAll(
   if (files.length === 1) return deploy(first, flags, session, confirm)
   const single = (['artifact', 'classifier', 'pom'] as const).find((name) => flags[name])
   if (single !== undefined) {
-    return err(badUsage(`--${single} is for one file, and there are ${files.length}`))
+    return err(badUsage(`--${single} requires a single file, but ${files.length} were given`))
   }
   const reports: Report[] = []
   for (const file of files) {
@@ -29,7 +29,7 @@ export async function deployAll(
     if (!deployed.ok) {
       const reason = deployed.error.message
       const message = reason.startsWith(file) ? reason : `${file}: ${reason}`
-      const done = `Stored before it: ${files.slice(0, reports.length).join(', ') || 'none'}.`
+      const done = `Already deployed: ${files.slice(0, reports.length).join(', ') || 'none'}.`
       return err({ ...deployed.error, message, lines: [...(deployed.error.lines ?? []), done] })
     }
     reports.push(deployed.value)
@@ -45,7 +45,10 @@ function refuseCoordinates(files: readonly string[], cwd: string): Failure | und
   if (gav === undefined) return undefined
   const [group = '', artifact = '', version = ''] = gav.split(':')
   const flags = ['--group', group, '--artifact', artifact, '--version', version]
-  return refused(`${gav} is no file`, `Write coordinates as: ${flags.map(shellWord).join(' ')}`)
+  return refused(
+    `${gav} is not a file`,
+    `Specify coordinates as: ${flags.map(shellWord).join(' ')}`,
+  )
 }
 
 const GAV = /^[\w.-]+:[\w.-]+:[^:/\\]+$/

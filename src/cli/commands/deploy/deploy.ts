@@ -84,7 +84,7 @@ export async function deployService(
   const text = [
     `${artifact} ${version} is stored in ${repository} of ${session.server.url}`,
     `Blueprints can use it with: requires = ["${artifact}"]`,
-    `A version that runs stays until: aether infra upgrade ${shellWord(artifact)}, or aether cluster rolling-restart`,
+    `To replace a running version: aether infra upgrade ${shellWord(artifact)}, or aether cluster rolling-restart`,
   ]
   return ok({ ...stored.value, text: text.join('\n') })
 }
@@ -174,9 +174,7 @@ async function findProjects(
   // Coordinates made of properties are unknown; then the flags are needed.
   const { groupId = flags.group, artifactId = flags.artifact, version } = facts.value
   if (groupId === undefined || artifactId === undefined) {
-    return err(
-      badUsage(`${flags.pom} contains no complete coordinates`, 'Add --group and --artifact.'),
-    )
+    return err(badUsage(`${flags.pom} has incomplete coordinates`, 'Add --group and --artifact.'))
   }
   return ok([{ groupId, artifactId, version, pom }])
 }
@@ -352,7 +350,7 @@ function report(
 function pomMissing(coordinates: Coordinates): string {
   return [
     missingPomWarning(coordinates),
-    'Deploy its main file, or, if there is none, this one again with --packaging jar.',
+    'Deploy the main file. If there is no main file, deploy this file again with --packaging jar.',
   ].join('\n')
 }
 

@@ -30,7 +30,9 @@ export async function doctor(bundle: string | true | undefined, session: Session
   } catch (cause) {
     return err(fileFailure(file, cause))
   }
-  lines.push(`Wrote ${file}. It has no secrets, but names of hosts, users and repositories.`)
+  lines.push(
+    `Wrote ${file}. It contains no secrets, but does contain host, user and repository names.`,
+  )
   return ok({ data: { ...data, bundle: file }, text: lines.join('\n'), exitCode })
 }
 

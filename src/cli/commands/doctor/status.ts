@@ -24,13 +24,13 @@ export async function status({ server }: Session): Outcome {
   const state = node.ok
     ? `Aether ${node.value.version}, ${node.value.ready ? 'ready' : 'NOT READY'}`
     : node.error.statusCode === 401
-      ? 'it tells its state only with a valid token'
+      ? 'a valid token is required to see its state'
       : `its state is unknown: ${node.error.message}`
   const rights = describeRights(me.value)
   const login = `nothing. Sign in: aether login --server ${shellWord(url)}`
   const lines = [
     `Server: ${url} (${state})`,
-    `You are ${me.value.name}, and may ${rights.length === 0 ? `do ${login}` : 'do this:'}`,
+    `You are ${me.value.name}, and may ${rights.length === 0 ? `do ${login}` : 'do the following:'}`,
     ...shortList(rights, 'aether whoami'),
     ...(findings === undefined ? [NOT_CHECKED] : attentionLines(findings)),
   ]
@@ -40,7 +40,7 @@ export async function status({ server }: Session): Outcome {
   return ok({ data, text: lines.map(plain).join('\n'), exitCode })
 }
 
-const NOT_CHECKED = 'Only an administrator is shown what needs attention.'
+const NOT_CHECKED = 'Only administrators can see what needs attention.'
 
 function attentionLines(findings: readonly NamedFinding[]): string[] {
   const lines = (['problem', 'warning', 'not-checked'] as const).flatMap((status) =>
@@ -49,7 +49,7 @@ function attentionLines(findings: readonly NamedFinding[]): string[] {
       .map(({ check, summary }) => `${status.replace('-', ' ')} (${check}): ${summary}`),
   )
   if (lines.length === 0) return [`All ${findings.length} checks of aether doctor have passed.`]
-  return ['Needs attention (aether doctor has the remedies):', ...shortList(lines, 'aether doctor')]
+  return ['Needs attention (aether doctor shows the fixes):', ...shortList(lines, 'aether doctor')]
 }
 
 function shortList(lines: readonly string[], commandForAll: string): string[] {

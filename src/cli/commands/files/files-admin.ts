@@ -77,7 +77,7 @@ export async function filesRotateKey(name: string, { server }: Session): Outcome
     `${name} has a new key, and the old one still works. Next:`,
     `  give it to the instances:     aether blueprint apply <file of ${name}>`,
     `  give it to other clients:     aether files key ${shellWord(name)}`,
-    `  then end the old one:         aether files retire-key ${shellWord(name)}`,
+    `  then revoke the old key:      aether files retire-key ${shellWord(name)}`,
   ]
   return ok({ data: rotated.value, text: text.map(plain).join('\n') })
 }
@@ -92,7 +92,8 @@ export async function filesRetireKey(
   if (!retired.ok) return retired
   const lockedOut = retired.value.instances.join(', ')
   const next =
-    lockedOut && ` ${lockedOut} may still use it: aether blueprint apply <file of ${name}>`
+    lockedOut &&
+    ` ${lockedOut} may still use it. To update: aether blueprint apply <file of ${name}>`
   return ok({ data: retired.value, text: plain(`The old key of ${name} no longer works.${next}`) })
 }
 

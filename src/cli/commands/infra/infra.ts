@@ -33,10 +33,10 @@ export async function listServices(session: Session): Outcome {
   })
   const notes = services.flatMap(noteOn)
   if (services.some(({ newer }) => newer !== undefined)) {
-    notes.push('Newer versions run after: aether infra upgrade [name]')
+    notes.push('To run the newer versions: aether infra upgrade [name]')
   }
   for (const name of installable)
-    notes.push(`There is also ${name}: aether infra install ${shellWord(name)}`)
+    notes.push(`${name} is also available: aether infra install ${shellWord(name)}`)
   const table = plainTable(['service', 'version', 'state', 'newer'], rows)
   const text = [table, ...(notes.length > 0 ? ['', ...notes] : [])].join('\n')
   return ok({ data: answer.value, text })
@@ -54,7 +54,7 @@ export async function install(nameOrJar: string, session: Session): Outcome {
   const text =
     newer === undefined
       ? `${name} ${version} is installed. Blueprints can require it.`
-      : `${name} ${newer} is installed, and ${version} runs until: aether infra upgrade ${shellWord(name)}`
+      : `${name} ${newer} is installed, but ${version} is still running. To upgrade: aether infra upgrade ${shellWord(name)}`
   return ok({ data: answer.value, text })
 }
 
@@ -79,7 +79,7 @@ export async function upgrade(
   const named = services.value.filter((service) => name === undefined || service.name === name)
   if (named.length === 0) {
     const names = services.value.map((service) => service.name).join(', ')
-    return err(refused(`there is no service ${name}; there are ${names}`))
+    return err(refused(`there is no service ${name}; available services: ${names}`))
   }
   const status = await askStatus(session)
   if (!status.ok) return status
@@ -100,8 +100,8 @@ export async function upgrade(
     if (!restarted.ok) return restarted
   }
   const done = changes.map(({ name, to }) => `${name} ${to} runs on all nodes`)
-  const scope = 'outdated' in outdated ? `${status.value.self} has` : 'there is'
-  const none = named.map(({ name, version }) => `${name} ${version} is the newest that ${scope}`)
+  const scope = 'outdated' in outdated ? `on ${status.value.self}` : 'available'
+  const none = named.map(({ name, version }) => `${name} ${version} is the newest version ${scope}`)
   return ok({
     data: { upgraded: changes, ...outdated },
     text: (done.length > 0 ? done : none).join('\n'),
@@ -112,14 +112,14 @@ export async function upgrade(
 async function installJar(jar: string, session: Session): Outcome {
   const path = resolve(session.environment.cwd, jar)
   const slice = await readSliceJar(path)
-  if (!slice.ok) return err(refused(`${jar} is no service: ${slice.error.detail}`))
+  if (!slice.ok) return err(refused(`${jar} is not a service: ${slice.error.detail}`))
   const { groupId, artifactId, version } = slice.value.manifest
   if (groupId !== SERVICE_GROUP) {
-    const detail = `${jar} is no service: its Slice-Artifact is ${groupId}:${artifactId}:${version}`
-    return err(refused(detail, `Services have the group ${SERVICE_GROUP}.`))
+    const detail = `${jar} is not a service: its Slice-Artifact is ${groupId}:${artifactId}:${version}`
+    return err(refused(detail, `Services must have the group ${SERVICE_GROUP}.`))
   }
   const described = await readServiceJar(path)
-  if (!described.ok) return err(refused(`${jar} is no service: ${described.error.detail}`))
+  if (!described.ok) return err(refused(`${jar} is not a service: ${described.error.detail}`))
   return deployService(jar, slice.value.manifest, session)
 }
 

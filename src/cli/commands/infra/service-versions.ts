@@ -43,7 +43,10 @@ export async function changeVersion(
       const done = next.nodes.join(', ') || 'no node'
       const message = `gave up waiting for ${name} ${to}, which runs on ${done} so far`
       return err(
-        refused(message, `The upgrade goes on: aether infra list, aether logs ${shellWord(name)}`),
+        refused(
+          message,
+          `The upgrade continues. To follow it: aether infra list, aether logs ${shellWord(name)}`,
+        ),
       )
     }
     await sleep(POLL_MS)
@@ -58,12 +61,12 @@ export async function findChange(
   const services = await askServices(session)
   if (!services.ok) return services
   const found = services.value.find((it) => it.name === name)
-  if (found === undefined) return err(refused(`there is no service ${name} any more`))
+  if (found === undefined) return err(refused(`the service ${name} no longer exists`))
   const { failure } = found
   if (failure?.version !== to) return ok(found)
   const { node, reason } = failure
   const log = isInside ? `the log of ${node}` : `aether logs ${shellWord(name)}`
-  const next = `${node} runs ${from} again; ${log} says more. When it is mended: aether infra upgrade ${shellWord(name)}`
+  const next = `${node} runs ${from} again. For details, see ${log}. After fixing the problem: aether infra upgrade ${shellWord(name)}`
   return err(refused(`${name} ${to} does not start on ${node}: ${reason}`, next))
 }
 

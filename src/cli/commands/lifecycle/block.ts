@@ -19,16 +19,21 @@ export async function block(
 ): Outcome {
   if (target === undefined && reason === undefined) {
     if (session.repository !== undefined) {
-      warn(session, '--repository has no effect on the list of blocks, which hold everywhere')
+      warn(
+        session,
+        '--repository has no effect on the list of blocks, which apply to all repositories',
+      )
     }
     return blockList(session)
   }
   if (target === undefined || !reason?.trim()) {
     const example = 'aether block org.lib:lib:1.0 --reason CVE-2024-1234'
-    return err(badUsage('a block needs a target and a --reason, which builds are told', example))
+    return err(
+      badUsage('a block needs a target and a --reason, which is shown to failing builds', example),
+    )
   }
   if (session.repository !== undefined) {
-    return err(badUsage('a block holds in every repository', 'Leave out --repository.'))
+    return err(badUsage('a block applies to every repository', 'Omit --repository.'))
   }
   const added = await callAdmin(session, ARTIFACT_REPO, addBlock, { target, reason })
   if (!added.ok) return added
@@ -36,8 +41,8 @@ export async function block(
   // The block holds even if this fails, as it does on an older server or for an unknown checksum.
   const found = await callAdmin(session, ARTIFACT_REPO, getAffected, { target: added.value.target })
   const rest = found.ok
-    ? `What has it already keeps it:\n\n${describeAffected(found.value)}`
-    : `What has it already keeps it, and cannot be listed: ${plain(found.error.message)}`
+    ? `Existing copies are not removed:\n\n${describeAffected(found.value)}`
+    : `Existing copies are not removed, and could not be listed: ${plain(found.error.message)}`
   const data = { ...added.value, affected: found.ok ? found.value : undefined }
   return ok({ data, text: `${blocked} ${rest}` })
 }
@@ -55,5 +60,5 @@ export async function blockList(session: Session): Outcome {
 export async function unblock(target: string, session: Session): Outcome {
   const removed = await callAdmin(session, ARTIFACT_REPO, removeBlock, { target })
   if (!removed.ok) return removed
-  return ok({ data: removed.value, text: plain(`Lifted the block on ${removed.value.target}.`) })
+  return ok({ data: removed.value, text: plain(`Removed the block on ${removed.value.target}.`) })
 }

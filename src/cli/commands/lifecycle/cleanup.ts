@@ -31,7 +31,7 @@ export async function cleanup(request: CleanupRequest, session: Session): Outcom
   const reasons = needed.map((it) => [it.artifact, it.reason])
   const lines = [
     ...firstRows(['version', 'size'], sizes, versions),
-    ...firstRows(['stays', 'because it is needed as'], reasons, neededVersions),
+    ...firstRows(['kept', 'because it is needed as'], reasons, neededVersions),
   ]
   const taken = `${showCount(versions, 'version')} (${showCount(files, 'file')}, ${showBytes(bytes)})`
   const kept = keptVersions.toLocaleString('en')

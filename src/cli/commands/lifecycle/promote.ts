@@ -33,7 +33,7 @@ export async function promoteBuild(
   const [firstLeft] = leftBehind
   if (firstLeft !== undefined) {
     lines.push(
-      `These are needed too, but stay in ${from}, and ${to} lacks them:`,
+      `These artifacts are also needed, but remain in ${from} and are missing from ${to}:`,
       ...leftBehind.map(({ artifact, reason }) => `  ${artifact} (${reason})`),
       `Promote each: aether promote ${shellWord(firstLeft.artifact)} --from ${shellWord(from)} --to ${shellWord(to)}`,
     )

@@ -42,7 +42,7 @@ export async function remove(target: string, flags: DeleteFlags, session: Sessio
   }
   if (remainingParent !== undefined) {
     lines.push(
-      `Its parent stays. To delete the rest of that build: aether delete ${shellWord(remainingParent)} --modules --repository ${shellWord(repository)}`,
+      `Its parent was kept. To delete the rest of that build: aether delete ${shellWord(remainingParent)} --modules --repository ${shellWord(repository)}`,
     )
   }
   lines.push(...(deleted.value.warnings ?? []))
@@ -94,7 +94,12 @@ export async function restore(
   session: Session,
 ): Outcome {
   if ((target ?? deletion) === undefined) {
-    return err(badUsage('name what to restore, or a --deletion', 'See both with aether trash.'))
+    return err(
+      badUsage(
+        'specify what to restore, or a --deletion',
+        'List items and deletion IDs with aether trash.',
+      ),
+    )
   }
   const input = { target, deletion, repository: session.repository }
   const restored = await callAdmin(session, ARTIFACT_REPO, restoreFromTrash, input)
@@ -105,7 +110,7 @@ export async function restore(
   lines.push(...skipped.map(({ name, reason }) => `  ${name}: ${reason}`))
   if (hasEarlier && target !== undefined)
     lines.push(
-      `That was its latest deletion. To see earlier ones: aether trash list ${shellWord(target)}`,
+      `Only its latest deletion was undone. To see earlier deletions: aether trash list ${shellWord(target)}`,
     )
   const text = lines.map(plain).join('\n')
   return ok({ data: restored.value, text, exitCode: skippedItems > 0 ? 1 : 0 })
@@ -118,7 +123,7 @@ export async function purge(
   session: Session,
 ): Outcome {
   if (((target ?? flags.deletion) === undefined) !== (flags.all === true)) {
-    return err(badUsage('name either what to purge, or a --deletion, or --all'))
+    return err(badUsage('specify what to purge: either a target or --deletion, or else --all'))
   }
   const input = { target, repository: session.repository, ...flags }
   const purged = await callAdmin(session, ARTIFACT_REPO, purgeTrash, input)

@@ -47,7 +47,7 @@ export async function signInWithBrowser(
     if (isLocal && environment.stderr.isTTY === true) openBrowser(href)
     const answer = new URLSearchParams(await receiver.receive())
     if (answer.get('state') !== state) {
-      return err(refused('no answer to this sign-in has arrived', 'Try again: aether login'))
+      return err(refused('no sign-in response was received', 'Try again: aether login'))
     }
     const body = { callbackUrl: `${redirectUri}?${answer}`, state, codeVerifier }
     return await callApi(server, finishSignIn, { body })
@@ -57,7 +57,7 @@ export async function signInWithBrowser(
 }
 
 function paste(environment: CliEnvironment): Receiver {
-  const question = 'Paste the line that the browser shows then: '
+  const question = 'After signing in, paste the line shown in the browser: '
   const receive = async () => (await askLine(question, environment)).trim()
   return { state: randomText(), receive, close: () => {} }
 }

@@ -39,7 +39,7 @@ export async function login(flags: LoginFlags, { server, environment }: Session)
   if (wrongId !== undefined) return err(wrongId)
   const link = flags.link === undefined ? undefined : parsePasswordLink(flags.link)
   if (flags.link !== undefined && link === undefined) {
-    return err(badUsage('--link is not the whole link that aether user add has printed'))
+    return err(badUsage('--link must be the complete link printed by aether user add'))
   }
   const url = link?.serverUrl ?? server.url
   if (
@@ -48,12 +48,13 @@ export async function login(flags: LoginFlags, { server, environment }: Session)
   ) {
     return err(
       badUsage(
-        '--mirror-of, --replace-mirror and --replace-password do not go with --no-write-settings',
+        '--mirror-of, --replace-mirror and --replace-password cannot be used with --no-write-settings',
       ),
     )
   }
   const folder = userFile('', env)
-  if (folder === undefined) return err(refused('there is no folder for your token', 'Set HOME.'))
+  if (folder === undefined)
+    return err(refused('there is no directory to store your token in', 'Set HOME.'))
   const anonymous = connect(url, undefined, environment)
   const signedIn = await (link === undefined
     ? signIn(anonymous, flags, environment)
@@ -143,12 +144,12 @@ async function askForPassword(
   environment: CliEnvironment,
 ): Promise<Result<SignedIn, Failure>> {
   if (user === undefined && environment.stdin.isTTY !== true) {
-    return err(badUsage('the name is missing', 'aether login --user <name> < password-file'))
+    return err(badUsage('the user name is missing', 'aether login --user <name> < password-file'))
   }
   warnWithoutTls(server, environment)
   const username = user ?? (await askLine('Name: ', environment))
-  const password = await askLine(`Password of ${username}: `, environment, { isSecret: true })
-  if (password === '') return err(badUsage('there was no password'))
+  const password = await askLine(`Password for ${username}: `, environment, { isSecret: true })
+  if (password === '') return err(badUsage('no password was entered'))
   return callApi(server, signInWithPassword, { body: { username, password } })
 }
 

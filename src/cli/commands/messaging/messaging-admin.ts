@@ -37,10 +37,10 @@ export async function list(session: Session): Outcome {
     return [`${blueprint}/${name}`, kind, ...figures, showBytes(sizeBytes)]
   })
   const table = plainTable(['name', 'kind', 'depth', 'lag', 'dead letters', 'size'], rows)
-  const lines = unavailable.map((name) => `The messages of ${name} cannot be reached just now.`)
+  const lines = unavailable.map((name) => `The messages of ${name} are currently unavailable.`)
   lines.push(...warnings.map((warning) => plain(warning)))
   if (rows.length > 0) lines.unshift(table)
-  return ok({ data: listed.value, text: lines.join('\n') || 'Nothing is in use yet.' })
+  return ok({ data: listed.value, text: lines.join('\n') || 'No queues, topics or streams yet.' })
 }
 
 /** `aether messaging stats orders` */
@@ -59,7 +59,7 @@ export async function stats(name: string, flags: KindFlag, session: Session): Ou
   const parts = [
     `${title} has ${showCount(depth, 'message')} in ${showBytes(sizeBytes)}.`,
     readers.length === 0
-      ? 'Nobody consumes it yet.'
+      ? 'It has no consumers yet.'
       : plainTable([consumer, 'blueprint', 'lag', 'in flight', 'dead letters'], readers),
   ]
   if (kind === 'stream') {
@@ -95,7 +95,7 @@ export async function send(
 ): Outcome {
   const { stdin } = session.environment
   if (given === undefined && stdin.isTTY) {
-    return err(badUsage('the message is missing', 'Give it after the name, or on stdin.'))
+    return err(badUsage('the message is missing', 'Pass it after the name, or on stdin.'))
   }
   const value = given ?? decodeUserText(await buffer(stdin)).replace(/\r?\n$/, '')
   const sent = await callAdmin(session, MESSAGING, sendMessages, { name, value, ...flags })

@@ -111,7 +111,7 @@ async function writeNext(
   const { server } = session
   const opened = await server.open(repositoryUrl(server, nextPart, { site, advisories }))
   if (!opened.ok) return opened
-  if (opened.value === undefined) return err(refused(`${server.url} does not know ${site}`))
+  if (opened.value === undefined) return err(refused(`${server.url} has no site ${site}`))
   const frame = new Frame(opened.value.stream as AsyncIterable<Uint8Array>)
   let writer: PartWriter | undefined
   let path = directory
@@ -121,7 +121,7 @@ async function writeNext(
     if (head?.isComplete) return ok(undefined)
     const manifest = head && parseManifest(utf8(head.manifest))
     if (head === undefined || !manifest?.ok) {
-      return err(refused(`${server.url} sends something else than a part`))
+      return err(refused(`${server.url} did not return a bundle part`))
     }
     await mkdir(directory, { recursive: true })
     const ending = manifest.value.advisories ? '-advisories.zip' : '.zip'
@@ -166,14 +166,14 @@ async function fill(
     const { notice, sizeBytes } = advisories
     await writer.add(NOTICE, utf8(notice))
     const sha256 = await writer.addFrom(ADVISORIES, sizeBytes, frame.file(sizeBytes))
-    if (sha256 !== advisories.sha256) throw new Error(`${ADVISORIES} has arrived damaged`)
+    if (sha256 !== advisories.sha256) throw new Error(`${ADVISORIES} was damaged in transit`)
   }
   const progress = new Progress(session, 'part', head.sizeBytes)
   let doneBytes = 0
   for (const file of files) {
     const name = nameOf(file)
     const sha256 = await writer.addFrom(name, file.sizeBytes, frame.file(file.sizeBytes))
-    if (sha256 !== file.sha256) throw new Error(`${name} has arrived damaged`)
+    if (sha256 !== file.sha256) throw new Error(`${name} was damaged in transit`)
     doneBytes += file.sizeBytes
     progress.show(doneBytes)
   }
@@ -192,7 +192,7 @@ async function knownSite(name: string, session: Session): Promise<Result<string,
   if (!sites.ok) return sites
   const names = sites.value.map((site) => site.name)
   if (names.includes(name)) return ok(name)
-  const known = names.length === 0 ? '' : `; there are ${names.join(', ')}`
+  const known = names.length === 0 ? '' : `; available sites: ${names.join(', ')}`
   const next = `Record a build for it: aether mirror record ${shellWord(name)} -- mvn verify`
   return err(refused(`there is no site ${name}${known}`, next))
 }
@@ -204,7 +204,7 @@ function reportOf(
   gone: ReadonlySet<string>,
 ): string {
   if (parts.length === 0) {
-    return `${site} was sent all that is noted for it. To send it again: aether mirror export --for ${shellWord(site)} --again -o ${shellWord(output)}`
+    return `Everything recorded for ${site} has already been exported. To export it again: aether mirror export --for ${shellWord(site)} --again -o ${shellWord(output)}`
   }
   const lines = parts.map(({ path, sizeBytes, ...part }) => {
     const withdrawn = part.withdrawn === 0 ? '' : `, ${part.withdrawn} withdrawn`
@@ -219,15 +219,15 @@ function reportOf(
   // The star is left to the shell.
   const quotedZips = `${shellWord(join(output, '.'))}/*.zip`
   const unsigned = [
-    'The parts are not signed, since the server has no key yet. Sign them with one of your own:',
+    'The parts are not signed, since the server has no key yet. Sign them with your own key:',
     `  aether mirror key mirror.key && aether mirror approve ${quotedZips} --key mirror.key`,
   ]
   const missing = [...gone].map((name) => `  ${name}`)
   return [
     ...lines,
-    `${files} files for ${site}. There: aether mirror import ${quotedZips}`,
+    `${files} files for ${site}. At the site, run: aether mirror import ${quotedZips}`,
     ...(parts.every(({ isSigned }) => isSigned) ? trust : unsigned),
-    ...(missing.length === 0 ? [] : ['These are gone or blocked:', ...missing]),
+    ...(missing.length === 0 ? [] : ['These files are missing or blocked:', ...missing]),
   ].join('\n')
 }
 
@@ -243,14 +243,14 @@ function mediumFailure(path: string, cause: unknown): Failure {
   const code = cause instanceof Error && 'code' in cause ? cause.code : undefined
   if (code === 'ENOSPC') {
     return refused(
-      `${path}: the medium is full`,
-      'Run the command again with another one: it goes on with what is missing.',
+      `${path}: the drive is full`,
+      'Run the command again with another drive to export the remaining files.',
     )
   }
   if (code === 'EFBIG') {
     return refused(
-      `${path}: the medium takes no files of 4 GiB and more, as with FAT32`,
-      'Format it with exFAT, or write to another one.',
+      `${path}: the drive does not support files of 4 GiB or more (it may use FAT32)`,
+      'Format it with exFAT, or write to another drive.',
     )
   }
   return fileFailure(path, cause)

@@ -39,7 +39,7 @@ export async function fetchList(site: string, path: string, session: Session): O
   const projects = await localProjects([environment.cwd, dirname(file), dirname(dirname(file))])
   const wanted = parseArtifactList(decodeUserText(bytes), { projects, notice })
   if (!wanted.ok) return err(refused(`${path}, ${plain(wanted.error.detail)}`, KINDS))
-  if (wanted.value.length === 0) return err(refused(`${path} names no artifacts`, KINDS))
+  if (wanted.value.length === 0) return err(refused(`${path} lists no artifacts`, KINDS))
   const noted = await recording(site, session, async (token) => {
     const server = new Server(session.server.url, token, notice)
     const closure = new Closure(server, session)
@@ -49,12 +49,15 @@ export async function fetchList(site: string, path: string, session: Session): O
     if (missing.length > 0) {
       const message = `${missing.length} of ${wanted.value.length} artifacts do not exist in any repository of ${server.url}`
       const lines = missing.map((name) => `  ${plain(name)}`)
-      return err({ ...refused(message, `The other ${files} files are noted for ${site}.`), lines })
+      return err({
+        ...refused(message, `The other ${files} files are recorded for ${site}.`),
+        lines,
+      })
     }
     const artifacts = wanted.value.length - leftOut.length
     const lines = [
-      ...(leftOut.length === 0 ? [] : [`Left out, as part of the project: ${leftOut.join(', ')}`]),
-      `${artifacts} artifacts, ${files} files with all that belongs to them. ${nextOf(site)}`,
+      ...(leftOut.length === 0 ? [] : [`Skipped (part of the project): ${leftOut.join(', ')}`]),
+      `${artifacts} artifacts, ${files} files including related files. ${nextOf(site)}`,
     ]
     return ok({ data: { site, artifacts, files, leftOut }, text: lines.map(plain).join('\n') })
   })
@@ -62,7 +65,7 @@ export async function fetchList(site: string, path: string, session: Session): O
 }
 
 const KINDS =
-  'Give it an SBOM (CycloneDX or SPDX), a gradle.lockfile, the output of mvn dependency:list or gradle dependencies, or lines like org.acme:lib:1.0.'
+  'Provide an SBOM (CycloneDX or SPDX), a gradle.lockfile, the output of mvn dependency:list or gradle dependencies, or lines like org.acme:lib:1.0.'
 
 type Fetched = {
   readonly files: number

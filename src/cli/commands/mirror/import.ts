@@ -36,9 +36,9 @@ type Imported = {
 }
 
 const OF_ADVISORIES = {
-  lacking: 'advisories, which are in force now: aether advisories list',
-  present: 'advisories, which are in force already',
-  outdated: 'advisories, left out since this server has newer ones',
+  lacking: 'advisories, now active: aether advisories list',
+  present: 'advisories, already active',
+  outdated: 'advisories, skipped because this server has newer advisories',
 }
 
 type Flags = { readonly allowUntrusted?: boolean }
@@ -75,15 +75,17 @@ export async function importParts(
     const more = failures.slice(1).map(({ message }) => message)
     const why = refusedFiles.map((file) => `  ${plain(file.name)}: ${plain(file.why)}`)
     const message =
-      first?.message ?? `${refusedFiles.length} files were refused, all others taken in`
+      first?.message ?? `${refusedFiles.length} files were rejected; all others were imported`
     return err({ ...(first ?? refused(message)), lines: [...more, ...why, ...lines] })
   }
   if (withdrawn.length > 0)
-    lines.push(`${withdrawn.length} files were withdrawn since and left out.`)
+    lines.push(`${withdrawn.length} files were skipped because they have since been withdrawn.`)
   if (lacking !== undefined) lines.push(lacking)
   for (const name of new Set(parts.flatMap((part) => part.online))) {
     const remedy = `aether repo set ${shellWord(name)} --offline`
-    lines.push(`${name} still asks its upstream. If that cannot be reached from here: ${remedy}`)
+    lines.push(
+      `${name} still queries its upstream. If the upstream cannot be reached from here: ${remedy}`,
+    )
   }
   lines.push(`Builds resolve through ${await publicUrlOf(session.server)}/repository/public`)
   return ok({ data: { parts }, text: lines.join('\n') })
@@ -92,7 +94,7 @@ export async function importParts(
 function removalLines(names: readonly string[]): readonly string[] {
   if (names.length === 0) return []
   return [
-    `Withdrawn outside, and moved to the trash here: ${showCount(names.length, 'file')}`,
+    `Withdrawn on the exporting server, and moved to the trash here: ${showCount(names.length, 'file')}`,
     ...names.map((name) => `  ${plain(name)}`),
     'If builds still need one: aether trash restore <group:artifact:version>',
   ]

@@ -72,7 +72,7 @@ async function recordIn(
 }
 
 const NOTHING_ASKED =
-  'The build has asked this server for nothing. Maven before 3.9 is recorded only if it is the command itself.'
+  'The build sent no requests to this server. Maven before 3.9 is only recorded when run directly, not from a script.'
 
 /** Plugins that nearly every project runs some time, and that `mvn verify` does not. */
 const USUAL_PLUGINS = ['clean', 'install', 'deploy']
@@ -117,8 +117,8 @@ export async function recording<T>(
   work: (token: string) => Promise<Result<T, Failure>>,
 ): Promise<Result<{ readonly result: T; readonly recorded: number | undefined }, Failure>> {
   if (!/^[a-z0-9][a-z0-9_-]{0,39}$/.test(site)) {
-    const next = 'Names have lowercase letters, digits, - and _, at most 40.'
-    return err(badUsage(`"${site}" is not a valid name of a site`, next))
+    const next = 'Use at most 40 lowercase letters, digits, - and _.'
+    return err(badUsage(`"${site}" is not a valid site name`, next))
   }
   const { server } = session
   const begun = await callRepository(server, startRecording, { site })

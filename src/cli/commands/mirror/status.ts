@@ -17,7 +17,7 @@ export async function status({ server }: Session): Outcome {
   const { remotes, silent } = read.value
   const lines =
     remotes.length === 0
-      ? ['No repository of another server is known here: aether repo add central']
+      ? ['No proxy repositories yet. To add one: aether repo add central']
       : [
           plainTable(HEADINGS, remotes.map(rowOf)),
           ...remotes.flatMap(missingStatusOf),
@@ -25,7 +25,7 @@ export async function status({ server }: Session): Outcome {
         ]
   if (silent.length > 0) {
     const names = silent.map(plain).join(', ')
-    lines.push('', `Without the figures of ${names}, which did not answer: aether cluster status`)
+    lines.push('', `Statistics exclude ${names}, which did not respond: aether cluster status`)
   }
   return ok({ data: read.value, text: lines.join('\n') })
 }

@@ -15,7 +15,7 @@ export async function serverKey({ server, json, environment }: Session): Outcome
   if (!read.ok) return read
   const { publicKey } = read.value
   if (!json) {
-    const next = `Inside: aether mirror trust ${shellWord(publicKey)}`
+    const next = `On the air-gapped server: aether mirror trust ${shellWord(publicKey)}`
     environment.stderr.write(`The public key of ${server.url}. ${next}\n`)
   }
   return ok({ data: read.value, text: publicKey })
@@ -41,8 +41,8 @@ export async function trust(
   const changed = await callRepository(server, trustKey, change)
   if (!changed.ok) return changed
   const text = remove
-    ? `${key.value} is no longer trusted. What was taken in stays.`
-    : `Parts signed by ${key.value} are taken in from now on.\n${COMPARE}`
+    ? `${key.value} is no longer trusted. Files that were already imported are kept.`
+    : `Parts signed by ${key.value} are accepted from now on.\n${COMPARE}`
   return ok({ data: changed.value, text })
 }
 
@@ -53,11 +53,12 @@ export async function publicKeyIn(
 ): Promise<Result<string, Failure>> {
   const direct = readPublicKey(given)
   if (direct !== undefined) return ok(direct)
-  const next = 'Give a public key as aether mirror key prints it, or a file that has it.'
+  const next = 'Specify a public key as printed by aether mirror key, or a file that contains it.'
   const bytes = await readFile(resolve(environment.cwd, given)).catch((cause: Error) => cause)
   if (bytes instanceof Error) return err(badUsage(fileFailure(given, bytes).message, next))
   const key = readPublicKey(decodeUserText(bytes))
   return key === undefined ? err(badUsage(`${given} has no public key`, next)) : ok(key)
 }
 
-const COMPARE = 'If the key came with the parts, compare it with aether mirror key outside.'
+const COMPARE =
+  'If the key came with the parts, compare it with aether mirror key on the exporting server.'

@@ -33,7 +33,9 @@ export async function verify(
     const checked = await check(part, session)
     if (!checked.ok || key === undefined || part.signers.includes(key)) return checked
     const by = part.signers.length === 0 ? 'not signed' : `signed by ${part.signers.join(' and ')}`
-    return err(refused(`${part.path} is ${by}`, 'Take it only from somebody whose key you know.'))
+    return err(
+      refused(`${part.path} is ${by}`, 'Only accept parts signed with a key that you know.'),
+    )
   })
   if (!verified.ok) return verified
   const lines = verified.value.map(({ path, files, advisories, signers }) => {
@@ -78,7 +80,9 @@ export async function key(path: string, session: Session): Outcome {
   const { publicKey } = known.value
   const { json, environment } = session
   if (!json) {
-    const what = made ? `Made ${path}; keep it secret. Its public key` : `The public key of ${path}`
+    const what = made
+      ? `Created ${path}; keep it secret. Its public key`
+      : `The public key of ${path}`
     environment.stderr.write(`${what}, for aether mirror trust:\n`)
   }
   return ok({ data: { path, publicKey, isNew: made }, text: publicKey })

@@ -37,8 +37,9 @@ export async function stop(
   const onWait = () => void stderr.write('aether: stopping; requests in flight can finish\n')
   const stopLocal = (url?: string) => stopLocalNode({ flags, env, url }, onWait)
   if (flags.data !== undefined || flags.config !== undefined) {
-    if (server !== undefined) return err(badUsage('--server goes without --data and --config'))
-    if (node !== undefined) return err(badUsage('--node goes without --data and --config'))
+    if (server !== undefined)
+      return err(badUsage('--server cannot be used with --data or --config'))
+    if (node !== undefined) return err(badUsage('--node cannot be used with --data or --config'))
     const stopped = await stopLocal()
     return stopped.ok ? ok(reportOf(stopped.value)) : err(explain(stopped.error))
   }
@@ -72,7 +73,10 @@ async function stopServer(server: Server, meant: string | undefined, onWait: () 
   const data = { url, node, stopped: true }
   if (end === 'ended') return ok({ data, text: `${name} ${HAS_STOPPED}` })
   if (!(await untilSilent(server, node))) return err(stillRunning(name, process.pid))
-  return ok({ data, text: `${name} no longer answers; what it runs ends within ten seconds` })
+  return ok({
+    data,
+    text: `${name} no longer responds; its instances will stop within ten seconds`,
+  })
 }
 
 /** All that can be seen of the end of a node on another machine. */
@@ -127,14 +131,14 @@ function explain(failure: StopFailure): Failure {
 function stillRunning(name: string, pid: number): Failure {
   return refused(
     `${name} has not stopped after ${STOP_TIMEOUT_MS / 1_000} s`,
-    `On its machine: kill -KILL ${shellWord(pid)}, then aether stop --data <directory>.`,
+    `On its machine, run: kill -KILL ${shellWord(pid)}, then aether stop --data <directory>.`,
   )
 }
 
 const POLL_MS = 250
 
-const HAS_STOPPED = 'has stopped, with all that it ran'
-const AS_ITS_USER = 'Name the data directory of a node, as the user who runs that node.'
+const HAS_STOPPED = 'has stopped, along with all its instances'
+const AS_ITS_USER = "Specify a node's data directory, and run this as the user who runs that node."
 const BY_DIRECTORY =
-  'On its machine, aether stop --data <directory> ends a node and what it has left running.'
-const OLDER_RELEASE = 'A node of 0.2.0 or before does not know aether stop: end it with kill -INT.'
+  'On its machine, aether stop --data <directory> stops a node and any instances that it left running.'
+const OLDER_RELEASE = 'Nodes on 0.2.0 or earlier do not support aether stop: use kill -INT.'

@@ -79,7 +79,7 @@ export async function repoSet(
   const { server, environment } = session
   if (flags.all) return switchAll(name, flags, session)
   if (name === undefined) {
-    return err(badUsage('the name of the repository is missing', 'Or use --all --offline.'))
+    return err(badUsage('the repository name is missing', 'Or use --all --offline.'))
   }
   if (!isName(name)) return err(notAName(name))
   const settings = await settingsOf(flags, name, environment)
@@ -102,9 +102,7 @@ export async function repoSet(
   warnOf([changed.value], session)
   const lines = [tableOf([changed.value])]
   if (CLEANUP_RULES.some((rule) => settings.value[rule])) {
-    lines.push(
-      `The nodes clean it up once a day. To do that now: aether repo cleanup ${shellWord(name)}`,
-    )
+    lines.push(`Cleanup runs once a day. To run it now: aether repo cleanup ${shellWord(name)}`)
   }
   return ok({ data: changed.value, text: lines.join('\n') })
 }
@@ -136,8 +134,8 @@ export async function repoEvict(name: string, from: string | undefined, session:
   const { files, bytes } = evicted.value
   const text =
     files === 0
-      ? `${name} has no such copies.`
-      : `Deleted ${showCount(files, 'file')} (${showBytes(bytes)}) of ${name} for good.`
+      ? `${name} has no matching cached files.`
+      : `Permanently deleted ${showCount(files, 'file')} (${showBytes(bytes)}) from ${name}.`
   return ok({ data: evicted.value, text })
 }
 
@@ -176,13 +174,13 @@ async function switchAll(
   { server }: Session,
 ): Outcome {
   if (name !== undefined || offline === undefined || Object.keys(others).length > 0) {
-    return err(badUsage('--all goes with --offline or --no-offline only'))
+    return err(badUsage('--all can only be used with --offline or --no-offline'))
   }
   const switched = await callRepository(server, setOffline, { offline })
   if (!switched.ok) return switched
   const text = offline
-    ? 'All remote repositories are offline: what was fetched before is served, and nobody is asked.'
-    : 'Remote repositories are asked again, except for those that are offline themselves.'
+    ? 'All proxy repositories are offline: cached files are served, and no upstream is contacted.'
+    : 'Proxy repositories are online again, unless they were set offline individually.'
   return ok({ data: switched.value, text })
 }
 
@@ -194,8 +192,8 @@ async function addressOf(
 ): Promise<Result<{ readonly url?: string }, Failure>> {
   if (url !== undefined || type !== 'proxy') return ok({})
   if (name !== 'central') {
-    const next = `aether repo add ${shellWord(name)} --url <address of the Maven repository>, or --type hosted for one of your own`
-    return err(badUsage(`the address of ${name} is missing`, next))
+    const next = `aether repo add ${shellWord(name)} --url <address of the Maven repository>, or --type hosted for your own artifacts`
+    return err(badUsage(`the URL of ${name} is missing`, next))
   }
   const found = await findCentral(environment.env, server.url)
   return found.ok ? ok({ url: found.value }) : found
@@ -209,10 +207,10 @@ function textOfAdded(
   const builds = `${server}/repository`
   if (type === 'cache') return textOfCache(name, `${builds}/${name}`)
   if (type === 'group') return `Added ${name}. Builds resolve from ${builds}/${name}.`
-  if (!joinsPublic) return `Added ${name} at ${builds}/${name}. It is not in public.`
+  if (!joinsPublic) return `Added ${name} at ${builds}/${name}. It is not in the public group.`
   if (type === 'proxy') {
     const text = `Added ${name} (${plain(url)}). Builds use it through ${builds}/public.`
-    const setup = `So that they no longer ask that server themselves, renew their settings: ${server}/`
+    const setup = `Update your build settings so that builds no longer contact the upstream directly: ${server}/`
     return [
       text,
       ...(name === 'central' ? [setup] : []),
@@ -228,7 +226,7 @@ function textOfCache(name: string, url: string): string {
     `${CACHE_WRITERS_NOTE}:`,
     `  aether token create cache-ci --role deploy --repository ${shellWord(name)}`,
     `  aether grant authenticated read --repository ${shellWord(name)}`,
-    'On loopback, requests without a token may write too, until: aether access require-tokens',
+    'On loopback, requests without a token may write too, until you run: aether access require-tokens',
   ]
   return [`Added the build cache ${name}.`, ...snippets, rights.join('\n')].join('\n\n')
 }

@@ -34,8 +34,9 @@ export async function settingsOf(
   environment: CliEnvironment,
 ): Promise<Result<Readonly<Record<string, unknown>>, Failure>> {
   if (flags.header?.includes(':')) {
-    const next = 'Give only its name, such as --header Private-Token. The value is asked for.'
-    return err(badUsage('--header takes no value of the header', next))
+    const next =
+      'Specify only the header name, such as --header Private-Token. You will be prompted for the value.'
+    return err(badUsage('--header must not include the header value', next))
   }
   const settings: Record<string, unknown> = {}
   for (const [key, value] of Object.entries(flags)) {
@@ -54,8 +55,8 @@ export async function settingsOf(
     if (value === '')
       return err(
         badUsage(
-          `there was no ${isToken ? 'token' : 'password'}`,
-          'Type it, or hand it in: < file',
+          `no ${isToken ? 'token' : 'password'} was entered`,
+          'Type it, or pipe it to stdin: < file',
         ),
       )
     settings['password'] = value
@@ -86,7 +87,10 @@ async function readCertificates(
     const certificates = certificatesIn(text)
     if (certificates !== undefined) return ok(certificates)
     return err(
-      refused(`${file} has no certificate in PEM`, 'It begins with -----BEGIN CERTIFICATE-----.'),
+      refused(
+        `${file} contains no PEM certificate`,
+        'A PEM certificate begins with -----BEGIN CERTIFICATE-----.',
+      ),
     )
   } catch (error) {
     return err(fileFailure(file, error))

@@ -26,7 +26,7 @@ export async function why(artifact: string, { server, repository = 'public' }: S
     (error) => `${error.repository} failed on ${showTime(error.timeMs)} UTC: ${error.reason}`,
   )
   const block = blocked
-    ? [`No build gets it: ${blocked.target} is blocked (${blocked.reason}).`]
+    ? [`Builds cannot download it: ${blocked.target} is blocked (${blocked.reason}).`]
     : []
   const deleted = source.value.found === undefined ? await findDeletion(artifact, server) : []
   return ok({
@@ -42,7 +42,7 @@ export async function refresh(artifact: string, { server }: Session): Outcome {
   }
   const done = await callRepository(server, refreshArtifact, { artifact })
   if (!done.ok) return done
-  const text = `The next build asks other servers again for ${artifact}. Maven itself remembers what was missing: run it with -U.`
+  const text = `The next build queries upstreams again for ${artifact}. Maven also caches failed lookups: run it with -U.`
   return ok({ data: done.value, text })
 }
 
@@ -51,7 +51,7 @@ async function findDeletion(target: string, server: Server): Promise<readonly st
   const listed = await callRepository(server, listTrash, { target, limit: 1 })
   if (!listed.ok) return []
   return listed.value.items.map(({ name, repository, cause, by, deletedMs }) => {
-    const who = cause === 'clean-up' ? 'A clean-up' : by
+    const who = cause === 'clean-up' ? 'A cleanup' : by
     const restore = `aether trash restore ${shellWord(name)} --repository ${shellWord(repository)}`
     return `${who} deleted ${name} on ${showTime(deletedMs)} UTC. To undo that: ${restore}`
   })
@@ -59,12 +59,12 @@ async function findDeletion(target: string, server: Server): Promise<readonly st
 
 function textOf({ artifact, through, found, asked, spared }: ArtifactSource): readonly string[] {
   const lines = spared.map(({ repository, reason, remedy = '' }) =>
-    `${repository} is not asked, since ${reason}. ${found === undefined || found.url ? remedy : ''}`.trim(),
+    `${repository} is not queried, since ${reason}. ${found === undefined || found.url ? remedy : ''}`.trim(),
   )
   if (found === undefined) {
     const others =
       asked.length === 0
-        ? 'nobody else is asked for it'
+        ? 'no upstream is queried for it'
         : `builds get it from ${asked.join(' or ')} if it is there`
     return [`${artifact} is not in ${through}; ${others}.`, ...lines]
   }

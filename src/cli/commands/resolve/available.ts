@@ -30,7 +30,7 @@ export async function availableVersions(
   if (!bytes.ok) return bytes
   const metadata = bytes.value && parseMetadataHint(bytes.value)
   if (metadata?.ok === false && metadata.error.kind === 'malformed') {
-    return err(refused(`${url} is no Maven metadata: ${metadata.error.detail}`))
+    return err(refused(`${url} is not valid Maven metadata: ${metadata.error.detail}`))
   }
   const versions = new Set(metadata?.ok ? metadata.value.versions : [])
   const inMetadata = sortVersions(versions)

@@ -29,7 +29,7 @@ export async function chooseVersion(
     const version = await versions.value.newest(fits)
     if (version === undefined) {
       const failure = refused(
-        `${groupId}:${artifactId} has no version for ${wanted} in the repository ${repository} of ${session.server.url}`,
+        `${groupId}:${artifactId} has no version matching ${wanted} in the repository ${repository} of ${session.server.url}`,
         `List the versions: aether versions ${shellWord(`${groupId}:${artifactId}`)}`,
       )
       return err(await missing(repository, session, failure))

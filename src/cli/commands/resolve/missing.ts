@@ -35,7 +35,7 @@ export async function missingFile(
   )
   const pom = await server.read(pomUrl)
   if (!pom.ok || pom.value === undefined) {
-    const next = `See what there is: aether versions ${shellWord(artifact)}`
+    const next = `List the available versions: aether versions ${shellWord(artifact)}`
     return missing(repository, session, refused(`${wanted} is not in ${place}`, next))
   }
   const message = `${artifact}:${version} has no file ${basename(artifactPath(coordinates))} in ${place}`

@@ -27,7 +27,7 @@ export async function resolve(
   session: Session,
 ): Outcome {
   if (output === '-' && session.json) {
-    return err(badUsage('--json and -o - both want stdout', 'Name a file with -o.'))
+    return err(badUsage('--json and -o - cannot both write to stdout', 'Specify a file with -o.'))
   }
   const repository = session.repository ?? 'public'
   const chosen = await chooseVersion(wanted, repository, session)
@@ -59,7 +59,10 @@ export async function resolve(
     ...received.value,
   }
   if (target === '-') return ok({ data, text: '' })
-  return ok({ data, text: `${data.coordinates} is in ${data.file} (${data.sizeBytes} bytes)` })
+  return ok({
+    data,
+    text: `${data.coordinates} was saved to ${data.file} (${data.sizeBytes} bytes)`,
+  })
 }
 
 /**
@@ -167,7 +170,11 @@ async function verify(
   session: Session,
 ): Promise<Result<Received, Failure>> {
   const damaged = (expected: string, actual: string) =>
-    err(refused(`${url} arrived damaged: its checksum is ${actual}, the server says ${expected}`))
+    err(
+      refused(
+        `${url} was damaged in transit: its checksum is ${actual}, but the server reports ${expected}`,
+      ),
+    )
   if (download.sha256 !== undefined) {
     if (download.sha256 === received.sha256) return ok(received)
     return damaged(download.sha256, received.sha256)
@@ -178,6 +185,6 @@ async function verify(
     return err(refused(`the server has no checksum for ${url}, so it cannot be verified`))
   }
   const sha1 = parseChecksumFile(new TextDecoder().decode(file.value), 'sha1')
-  if (!sha1.ok) return err(refused(`${url}.sha1 is no checksum: ${sha1.error.detail}`))
+  if (!sha1.ok) return err(refused(`${url}.sha1 is not a valid checksum: ${sha1.error.detail}`))
   return sha1.value === received.sha1 ? ok(received) : damaged(sha1.value, received.sha1)
 }

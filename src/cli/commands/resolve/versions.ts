@@ -18,7 +18,7 @@ export async function versions(artifact: string, session: Session): Outcome {
   if (ascending.length === 0) {
     const failure = refused(
       `${artifact} has no versions in the repository ${repository} of ${session.server.url}`,
-      'Check the spelling, name another --repository, or deploy it: aether deploy <jar>.',
+      'Check the spelling, specify another --repository, or deploy it: aether deploy <jar>.',
     )
     return err(await missing(repository, session, failure))
   }

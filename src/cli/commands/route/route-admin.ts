@@ -21,7 +21,9 @@ export async function list(blueprint: string | undefined, session: Session): Out
   if (routes.length === 0 && blueprint !== undefined) {
     const names = [...new Set(all.map((route) => route.blueprint))]
     const others =
-      names.length === 0 ? 'nor has any other' : `there are those of ${names.join(', ')}`
+      names.length === 0
+        ? 'no other blueprint has routes either'
+        : `blueprints with routes: ${names.join(', ')}`
     return err(refused(`${blueprint} has no routes; ${others}`))
   }
   const rows = routes.map((route) => [
@@ -30,7 +32,7 @@ export async function list(blueprint: string | undefined, session: Session): Out
     countOf(route),
     originOf(route),
   ])
-  const none = 'There is no route yet: docs/platform/routing.md says how to make one.'
+  const none = 'No routes yet. To add one, see docs/platform/routing.md.'
   const text = plainTable(['route', 'goes to', 'instances', 'from'], rows)
   return ok({ data: { routes }, text: routes.length === 0 ? none : text })
 }
@@ -43,7 +45,7 @@ export async function test(
   { server }: Session,
 ): Outcome {
   if (!/^(?:\/|https?:\/\/)/i.test(path)) {
-    const example = 'An example: aether route test GET /api/orders/7'
+    const example = 'Example: aether route test GET /api/orders/7'
     return err(badUsage(`"${path}" is neither a path nor a URL`, example))
   }
   const tested = await callApi(server, api.testRoute, { query: { method, path, host } })
@@ -64,20 +66,20 @@ const REASONS: Readonly<Record<api.RouteTest['others'][0]['why'], string>> = {
 function describe({ method, path, host = '', route, refusal }: api.RouteTest): readonly string[] {
   const request = `${method} ${host}${path}`
   if (route === undefined) {
-    const reason = refusal === 405 ? 'only other methods have a route' : 'no route takes it'
-    return [`${request} is answered with ${refusal === 405 ? 405 : 404}: ${reason}`]
+    const reason = refusal === 405 ? 'only other methods have a route' : 'no route matches'
+    return [`${request} returns ${refusal === 405 ? 405 : 404}: ${reason}`]
   }
-  const by = `by ${routeText(route)}, ${originOf(route)}`
+  const by = `via ${routeText(route)}, ${originOf(route)}`
   if (refusal !== undefined) {
     return [
-      `${request} is answered with 503: it goes to ${calleeOf(route)} ${by}, which has no healthy instance`,
+      `${request} returns 503: it goes to ${calleeOf(route)} ${by}, which has no healthy instance`,
     ]
   }
   const { instances, canary } = route
   const others = canary ? `, and ${canary.percent}% by ${canary.instances.join(', ')}` : ''
   return [
     `${request} goes to ${calleeOf(route)} ${by}`,
-    `answered by ${instances.join(', ')}${others}`,
+    `served by ${instances.join(', ')}${others}`,
   ]
 }
 

@@ -34,8 +34,8 @@ export async function applyWithWorkingRoute(choice: RouteChoice, session: Sessio
   if (!found) return applied
   const moved = await apply(found)
   const note = moved.ok
-    ? `${name} lives below ${found}/, so that is its route, with the prefix kept`
-    : `${name} lives below ${found}/, which cannot be its route. Give it a host: --route ${shellWord(name)}.example`
+    ? `${name} has the context path ${found}/, so that is its route, with the prefix kept`
+    : `${name} has the context path ${found}/, which cannot be its route. Give it a host: --route ${shellWord(name)}.example`
   if (!session.json) session.environment.stderr.write(`note: ${plain(note)}\n`)
   return moved.ok ? moved : applied
 }

@@ -71,7 +71,7 @@ export async function run(
   // The line numbers refer to a generated file that the user has not seen.
   const lines = applied.error.lines?.map((line) => line.replace(/^ {2}line \d+: /, '  '))
   const isElsewhere = !isFile && lines?.some((line) => line.includes('store it with'))
-  const download = `Only what was deployed here runs. For a program of another server: aether resolve ${shellWord(given)} -o ${shellWord(name)}.jar && aether run ${shellWord(name)}.jar`
+  const download = `Only artifacts deployed to this server can run. For a program from another server: aether resolve ${shellWord(given)} -o ${shellWord(name)}.jar && aether run ${shellWord(name)}.jar`
   return err({ ...applied.error, lines, ...(isElsewhere && { next: download }) })
 }
 
@@ -93,8 +93,8 @@ function programOf(given: string, chosen: string | undefined): Result<Program, F
   }
   const slice = sliceNameOf(parseSliceArtifact(given)?.artifactId ?? '')
   if (slice !== '') return ok({ name: chosen ?? slice, artifact: given, slice, isFile: false })
-  const next = 'A JavaScript module is packed into a jar whose manifest has Slice-Main.'
-  return err(badUsage(`${given} is no jar, no war, and not group:artifact:version`, next))
+  const next = 'A JavaScript module must be packaged into a jar whose manifest has Slice-Main.'
+  return err(badUsage(`${given} is not a jar, a war or group:artifact:version`, next))
 }
 
 const ARCHIVE = /^(.*)\.([jw]ar)$/is
@@ -131,7 +131,7 @@ function blueprintText(
   const env: Record<string, string> = {}
   for (const setting of flags.env ?? []) {
     const equals = setting.indexOf('=')
-    if (equals <= 0) return err(badUsage(`--env ${setting} has no name=value`))
+    if (equals <= 0) return err(badUsage(`--env ${setting} is not name=value`))
     env[setting.slice(0, equals)] = setting.slice(equals + 1)
   }
   const { memory, health, port = true, keepPrefix = false } = flags

@@ -41,11 +41,11 @@ export function describeLosses(losses: Losses, linesMax: number): string {
     const shown = [...lines.slice(0, linesMax), ...more].map((line) => `  ${plain(line)}`)
     return [[heading, ...shown].join('\n')]
   }
-  const writes = `LOST: the last ${showCount(lostWrites, 'write')}, of which not even the names are left. Repeat the latest deploys and deletes.`
+  const writes = `LOST: the last ${showCount(lostWrites, 'write')}, which cannot be identified. Repeat the latest deploys and deletes.`
   const findings = [
     ...list('LOST files; deploy them again:', losses.lostFiles),
-    ...list('LOST other data, such as of the trash, the search or services:', losses.lostOthers),
-    ...list('In an earlier state:', losses.outdated),
+    ...list('LOST other data, such as trash, search index or service data:', losses.lostOthers),
+    ...list('Reverted to an earlier state:', losses.outdated),
     ...(lostWrites > 0 ? [writes] : []),
     ...CONTROL[losses.control],
     ...list(UNREADABLE, losses.unreadable),
@@ -56,15 +56,15 @@ export function describeLosses(losses: Losses, linesMax: number): string {
 }
 
 const UNREADABLE =
-  'Unreadable parts, in which more may be lost than is named here. What they deleted or revoked may be back:'
+  'These parts are unreadable, so more data may be lost than is listed. Deletions and revocations recorded in them may be undone:'
 
 const CONTROL: Readonly<Record<Salvage['control'], readonly string[]>> = {
   intact: [],
   diverged: [
-    'The history of this node conflicts with that of other members, so the copy is a separate cluster. Bring its files into yours with: aether import <URL of a repository of the copy>',
+    'The history of this node conflicts with other members, so the copy is a separate cluster. Import its files into your cluster with: aether import <URL of a repository of the copy>',
   ],
   earlier: [
-    'LOST: the later changes of tokens, grants, repositories and blueprints. Check them: revoked tokens may be valid again. If yours is missing, start with --new-admin-token.',
+    'LOST: recent changes to tokens, grants, repositories and blueprints. Check them: revoked tokens may be valid again. If your token is missing, start with --new-admin-token.',
   ],
   lost: [
     'LOST: all tokens, grants, blueprints, secrets and the settings of repositories that are not in aether.toml. The first start prints a new token; add the repositories again to reach their files.',

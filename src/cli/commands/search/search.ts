@@ -54,7 +54,7 @@ export async function search(
       ? 'Nothing was found. Upstreams are not searched, only what is stored here.'
       : plainTable(['artifact', 'repositories', 'updated (UTC)', ''], rows),
   ]
-  if (hasMore) lines.push('There are more: add a word, or raise --limit.')
+  if (hasMore) lines.push('There are more results: add a word, or raise --limit.')
   if (isIndexing) lines.push('Artifacts are being indexed, so some may be missing.')
   return ok({ data: found.value, text: lines.join('\n') })
 }
@@ -63,7 +63,7 @@ function noteOf({ blocked, missingVersion, path, classes, name, description }: S
   const prose = (description ?? name ?? '').slice(0, NOTE_LENGTH_MAX)
   const notes = [
     blocked && `BLOCKED: ${blocked.reason}`,
-    missingVersion && `${missingVersion} is not here`,
+    missingVersion && `${missingVersion} is not stored here`,
     path?.slice(path.lastIndexOf('/') + 1),
     classes?.join(', '),
   ]

@@ -64,7 +64,7 @@ export async function buildSlice(
   }
   const native = nativePackagesIn(bundled, folder)
   const warnings = native.map(
-    (name) => `${name} has native code, which is not in the jar: what needs that will fail`,
+    (name) => `${name} has native code, which is not in the jar: code that depends on it will fail`,
   )
   warnings.push(...(await describeMessages('warning', bundled.warnings, { folder, color })))
   const module = bundled.outputFiles[0].contents
@@ -136,7 +136,7 @@ export async function checkTypes(
       )
     })
     if (output === undefined) continue
-    return err({ ...refused('the compiler finds errors:'), lines: output.trimEnd().split('\n') })
+    return err({ ...refused('the compiler reported errors:'), lines: output.trimEnd().split('\n') })
   }
   return ok(undefined)
 }

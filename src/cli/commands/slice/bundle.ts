@@ -56,7 +56,7 @@ const nativeCode: Plugin = {
   name: 'native-code',
   setup({ onResolve }) {
     onResolve({ filter: /\.node$/ }, ({ path }) => ({
-      errors: [{ text: `${path} is native code, which a jar for all machines cannot contain` }],
+      errors: [{ text: `${path} is native code, which a portable jar cannot contain` }],
     }))
   },
 }

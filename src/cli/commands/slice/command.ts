@@ -70,7 +70,7 @@ async function withCompiler(work: () => Outcome): Outcome {
     return await work()
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw cause
-    const next = 'Use an installation by npm, which brings it.'
-    return err(refused('the package esbuild is missing, which bundles slices', next))
+    const next = 'Install Aether with npm, which includes esbuild.'
+    return err(refused('the package esbuild is missing; it is required to bundle slices', next))
   }
 }

@@ -74,7 +74,8 @@ async function adminTables(
     const { stderr = '', message, killed } = cause as Error & { stderr?: string; killed?: boolean }
     const thrown = /^\w*Error\b.*/m.exec(stderr)?.[0] ?? (stderr.trim() || message)
     const reason = killed ? `importing it takes more than ${IMPORT_MS / 1_000} s` : thrown
-    const next = 'The build imports the module. Do what needs a node or the network in start().'
+    const next =
+      'The build imports the module. Move code that needs a node or the network into start().'
     return err(
       refused(`the admin methods of ${project.artifactId} cannot be read: ${reason}`, next),
     )

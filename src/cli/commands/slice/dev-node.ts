@@ -70,7 +70,7 @@ async function startNode(
     if (lines.length > LINES_KEPT) lines.shift()
   })
   const first = await Promise.race([own.announced, own.ended])
-  if (!('url' in first)) return err({ ...refused('the node has ended:'), lines })
+  if (!('url' in first)) return err({ ...refused('the node has exited:'), lines })
   const token = tokenOf(folder, first.token)
   // For the commands in other terminals.
   if (token !== undefined) keepToken(first.url, token, env)

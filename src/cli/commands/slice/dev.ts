@@ -48,7 +48,7 @@ export async function developSlices(
   if (service !== undefined) {
     const { artifactId, version } = service
     const next = `Run: aether slice build, then aether infra install ${shellWord(artifactId)}-${shellWord(version)}.jar`
-    return err(refused(`${artifactId} is a service, which no blueprint can run as a slice`, next))
+    return err(refused(`${artifactId} is a service, so a blueprint cannot run it as a slice`, next))
   }
   const readBlueprint = () => {
     const failure = unreadableBlueprint(home, own.value)
@@ -137,7 +137,9 @@ class Development {
     if (!read.ok || read.value.text === this.#blueprint.text) return
     if (read.value.name !== this.#blueprint.name) {
       const { name } = this.#blueprint
-      this.#say(`${name} keeps running as it is: end this and start it again for another blueprint`)
+      this.#say(
+        `${name} keeps running unchanged: restart this command to switch to another blueprint`,
+      )
       return
     }
     this.#blueprint = read.value
@@ -256,7 +258,7 @@ class Development {
     if (!isLatest()) return
     if (!status.ok) {
       // The lines of its log have been shown.
-      this.#show({ error: { ...status.error, lines: [], next: 'It waits for your next change.' } })
+      this.#show({ error: { ...status.error, lines: [], next: 'Waiting for changes.' } })
       return
     }
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1)
@@ -290,9 +292,9 @@ class Development {
     const quotedServer = url === DEFAULT_SERVER ? '' : ` --server ${shellWord(url)}`
     const call = `${ownCommand()} call ${slice ? shellWord(slice.artifactId) : '<slice>'} <method> '<json>'${quotedServer}`
     const debuggers = this.#blueprint.debugPorts.map(
-      ({ slice, port }) => `a debugger attaches to ${slice} at 127.0.0.1:${port}`,
+      ({ slice, port }) => `attach a debugger to ${slice} at 127.0.0.1:${port}`,
     )
-    const lines = [...usefulUrls(urls, this.#blueprint), call, ...debuggers, 'Ctrl-C ends this']
+    const lines = [...usefulUrls(urls, this.#blueprint), call, ...debuggers, 'Press Ctrl-C to stop']
     this.#say(lines.map((line) => `  ${line}`).join('\n'))
   }
 

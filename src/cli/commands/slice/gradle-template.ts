@@ -36,12 +36,12 @@ fun RepositoryHandler.aether(repository: String) = maven {
     name = "aether"
     url = uri("\${providers.gradleProperty("aetherUrl").get()}/repository/$repository")
     isAllowInsecureProtocol = true
-    // aetherUsername and aetherPassword belong into ~/.gradle/gradle.properties.
+    // aetherUsername and aetherPassword belong in ~/.gradle/gradle.properties.
     if (providers.gradleProperty("aetherPassword").isPresent) credentials(PasswordCredentials::class)
 }
 
 repositories {
-    // The first build needs no node: the library is on this machine, and JUnit is not asked of it.
+    // The first build needs no node: the library is on this machine, and JUnit is not requested from the node.
     mavenLocal { content { includeGroup("${groupId}") } }
     aether("public").content { excludeGroupByRegex("org[.](junit.*|opentest4j|apiguardian)") }
     mavenCentral()

@@ -50,7 +50,7 @@ export class JavaBuild {
     const jar = await sliceJarIn(join(project.folder, 'target'))
     if (jar !== undefined) return ok({ jar, classPath: this.#listed() })
     const { artifactId } = project
-    return err(refused(`Maven has made no jar of ${artifactId} with a Slice-Class in target`))
+    return err(refused(`Maven produced no jar with a Slice-Class for ${artifactId} in target`))
   }
 
   async #gradle(): Promise<Result<BuiltJar, Failure>> {
@@ -85,7 +85,14 @@ export class JavaBuild {
         if (error === null) resolve(ok(undefined))
         else if (error.code === 'ENOENT') {
           const next = `Install ${tool} and JDK ${JAVA_LIBRARY.javaLeast} or newer, or add the ${tool} wrapper to the project.`
-          resolve(err(refused(`${command} is not on the PATH, which builds ${artifactId}`, next)))
+          resolve(
+            err(
+              refused(
+                `${command} is not on the PATH, but is required to build ${artifactId}`,
+                next,
+              ),
+            ),
+          )
         } else {
           const lines = errorsIn(`${stdout}${stderr}`, folder)
           resolve(err({ ...refused(`${artifactId} cannot be built:`), lines }))

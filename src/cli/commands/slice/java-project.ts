@@ -46,10 +46,10 @@ function projectIn(folder: string): Result<JavaProject, Failure> {
   const project = isMavenSlice(folder) ? mavenProjectIn(folder) : ok(gradleProjectIn(folder))
   if (!project.ok || SLICE_NAME.test(project.value.artifactId)) return project
   const shown = relative('', folder) || 'the project'
-  const rule = 'It takes lowercase letters, digits and -, at most 40.'
+  const rule = 'Use at most 40 lowercase letters, digits and -.'
   const { artifactId } = project.value
   return err(
-    refused(`${shown} has the artifactId "${artifactId}", which cannot name a slice`, rule),
+    refused(`${shown} has the artifactId "${artifactId}", which is not a valid slice name`, rule),
   )
 }
 

@@ -153,7 +153,7 @@ public interface Orders {
   CompletableFuture<Placed> placeOrder(Order order);
 
   record Order(String item) {
-    /** What the constructor refuses never reaches the slice. */
+    /** Input that the constructor rejects never reaches the slice. */
     public Order {
       if (item == null || item.isBlank()) {
         throw new IllegalArgumentException("item is missing");
@@ -244,7 +244,7 @@ A slice for Aether.
 
 \`\`\`sh
 ${test.padEnd(27)} # needs JDK ${JAVA_LIBRARY.javaLeast} or newer
-aether slice dev            # runs it on this machine, again after each change
+aether slice dev            # runs it on this machine, and restarts it after each change
 curl --json '{"item":"book"}' http://127.0.0.1:8000/api/${shellWord(name)}
 aether call ${shellWord(name)} placeOrder '{"item":"book"}'
 ${deploy} && aether blueprint apply orders.toml

@@ -35,8 +35,8 @@ export async function newProject(
   const folder = resolve(cwd, path)
   const name = basename(folder)
   if (!SLICE_NAME.test(name)) {
-    const rule = 'A name takes lowercase letters, digits and -, at most 40.'
-    return err(badUsage(`"${name}" cannot name a slice`, rule))
+    const rule = 'Use at most 40 lowercase letters, digits and -.'
+    return err(badUsage(`"${name}" is not a valid slice name`, rule))
   }
   let project: NewProject
   try {
@@ -58,7 +58,7 @@ export async function newProject(
   const steps = [
     ...(folder === cwd ? [] : [`cd ${shellWord(path)}`]),
     project.testCommand,
-    'aether slice dev        # runs it, again after each change',
+    'aether slice dev        # runs it, and restarts it after each change',
   ]
   const notes = project.note === undefined ? [] : [project.note]
   const text = [`${name} is ready:`, ...steps.map((step) => `  ${step}`), ...notes].join('\n')
@@ -79,10 +79,10 @@ export async function updateSlice(path: string, { cwd }: CliEnvironment): Outcom
       return err(refused(`${join(path, 'package.json')} has no "aether": "file:vendor/aether-…"`))
     }
     const program = await placeProgram(folder)
-    if (program === former) return ok({ data: { program }, text: `${program} is this program.` })
+    if (program === former) return ok({ data: { program }, text: `${program} is up to date.` })
     writeFileSync(file, before.replace(PROGRAM, program))
     rmSync(join(folder, former), { force: true })
-    return ok({ data: { program }, text: `${program} takes the place of ${former}: npm install` })
+    return ok({ data: { program }, text: `${program} replaces ${former}. Next: npm install` })
   } catch (error) {
     return err(fileFailure(path, error))
   }

@@ -66,11 +66,11 @@ export function findSlices(
 function hintFor(folder: string): string {
   const has = (name: string) => existsSync(join(folder, name))
   if (has('pom.xml')) {
-    return 'A slice in Java has a Slice-Class in its pom.xml, and is built with: mvn package'
+    return 'A Java slice needs a Slice-Class in its pom.xml, and is built with: mvn package'
   }
   return has('build.gradle.kts') || has('build.gradle')
-    ? 'A slice in Java has a Slice-Class in its build script, and is built with: gradle jar'
-    : 'Make one with: aether slice new my-slice'
+    ? 'A Java slice needs a Slice-Class in its build script, and is built with: gradle jar'
+    : 'Create one with: aether slice new my-slice'
 }
 
 function all<T>(results: readonly Result<T, Failure>[]): Result<readonly T[], Failure> {
@@ -96,18 +96,15 @@ function sliceIn(folder: string, manifest: Manifest): Result<SliceProject, Failu
   const refuse = (what: string, next: string) => err(refused(`${path} ${what}`, next))
   const [, scope, artifactId = ''] = /^(?:@([^/]+)\/)?(.*)$/s.exec(name) ?? []
   if (!SLICE_NAME.test(artifactId)) {
-    const rule = 'It takes lowercase letters, digits and -, at most 40.'
-    return refuse(`has the name "${name}", which cannot name a slice`, rule)
+    const rule = 'Use at most 40 lowercase letters, digits and -.'
+    return refuse(`has the name "${name}", which is not a valid slice name`, rule)
   }
   if (!/^[\w.+-]+$/.test(version)) return refuse('has no version', 'Add: "version": "1.0.0"')
   const groupId = aether.group ?? scope
   if (groupId === undefined || !/^[\w.-]+$/.test(groupId)) {
-    return refuse(
-      'does not say which group the slice belongs to',
-      'Add: "aether": { "group": "com.acme" }',
-    )
+    return refuse("does not specify the slice's group", 'Add: "aether": { "group": "com.acme" }')
   }
   const entry = manifest.main ?? ENTRIES.find((it) => existsSync(join(folder, it)))
-  if (entry === undefined) return refuse('names no module', 'Add: "main": "src/slice.ts"')
+  if (entry === undefined) return refuse('has no main module', 'Add: "main": "src/slice.ts"')
   return ok({ folder, groupId, artifactId, version, entry: join(entry), files })
 }

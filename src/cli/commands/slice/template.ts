@@ -103,13 +103,13 @@ A slice for Aether.
 
 \`\`\`sh
 npm install && npm test     # needs Node 20 or newer
-npm run dev                 # runs it on this machine, again after each change
+npm run dev                 # runs it on this machine, and restarts it after each change
 curl --json '{"item":"book"}' http://127.0.0.1:8000/api/${shellWord(name)}
 npm run aether call ${shellWord(name)} ${shellWord(method)} '{"item":"book"}'
 npm run build               # makes ${name}-1.0.0.jar
 npm run aether deploy ${shellWord(name)}-1.0.0.jar
 \`\`\`
 
-\`${program}\` is Aether itself, which npm installs from there: keep it under version control, and renew it with \`aether slice update\`. The registry of npm has another program of that name.
+\`${program}\` is Aether itself, which npm installs from there: keep it under version control, and update it with \`aether slice update\`. The npm registry has an unrelated package with the same name.
 `
 }

@@ -13,7 +13,10 @@ export function defineStage(program: Command, run: Run): void {
   const commands = () => import('./stage.ts')
   const stage = program.command('stage').description('stage a release and publish it atomically')
   withCheckOptions(
-    withOpenOptions(stage.command('run <command...>'), 'the one that the build names, or releases'),
+    withOpenOptions(
+      stage.command('run <command...>'),
+      "the build's deploy repository, or releases",
+    ),
   )
     .description(
       'run a build that deploys to a new stage, and publish the stage if the build succeeds',

@@ -34,7 +34,7 @@ type View = StageAccess & { readonly repository: string }
 const PROBE_PATH = '.meta/prefixes.txt'
 
 const NOTHING_USED =
-  'Neither Maven nor Gradle downloaded a module of the stage. Does the project depend on the staged version? Maven before 3.9 sees the stage only if it is the command itself.'
+  'Neither Maven nor Gradle downloaded a module of the stage. Does the project depend on the staged version? Maven before 3.9 sees the stage only when run directly, not from a script.'
 
 /** `aether stage test 3fa9c1d07b52 -- mvn verify`: builds a consumer with temporary caches. */
 export async function testStage(
@@ -90,8 +90,8 @@ async function consumerBuild(
   if (isGradleProgram(words[0] ?? '')) {
     const namesHome = /^(?:-g|--gradle-user-home|-Dgradle\.user\.home)/
     if (!words.some((word) => namesHome.test(word))) return ok({ words, env })
-    const message = 'the Gradle home on the command line would keep files of the stage'
-    return err(badUsage(message, 'Name it in the variable GRADLE_USER_HOME instead.'))
+    const message = 'the Gradle home on the command line would keep staged files in its cache'
+    return err(badUsage(message, 'Set it in the variable GRADLE_USER_HOME instead.'))
   }
   const command = await readMavenCommand({ words, env: usual }, cwd)
   if (!command.ok) return command

@@ -21,7 +21,7 @@ export type MavenPlan = {
   readonly warnings: readonly string[]
 }
 
-const NOT_HELD = 'which the stage cannot hold back'
+const NOT_HELD = 'which bypasses the stage'
 
 const UNKNOWN_DESTINATION =
   'The POMs do not show where this build deploys, so only its uploads to this server are staged. To stage it anyway, add --repository.'
@@ -46,11 +46,13 @@ export function planMaven(
   }
   const other = names.find((name) => name !== target.repository)
   if (other !== undefined && target.isExplicit) {
-    warnings.add(`The project names '${other}'. --repository stages it for '${target.repository}'.`)
+    warnings.add(
+      `The project deploys to '${other}'. --repository stages it for '${target.repository}'.`,
+    )
   }
   if (names.length === 0 && hosts.length > 0 && !target.isExplicit) {
     warnings.add(
-      `The project names a repository on ${hosts[0]}, but is staged for '${DEFAULT_DESTINATION}'. To choose the destination, add --repository.`,
+      `The project deploys to a repository on ${hosts[0]}, but is staged for '${DEFAULT_DESTINATION}'. To choose the destination, add --repository.`,
     )
   }
   const redirectUrl =

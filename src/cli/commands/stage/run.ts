@@ -86,7 +86,10 @@ async function reportOutsideReleases({ id }: Stage, session: Session) {
   }
   const { releases, hasMore } = found.value
   if (releases.length === 0) return releases
-  warn(session, 'These were released outside the stage, by this build or another under your name:')
+  warn(
+    session,
+    'These artifacts were released outside the stage, by this build or another under your name:',
+  )
   const lines = releases.map(({ artifact, repository }) => `${artifact} in ${repository}`)
   if (hasMore) lines.push('and more')
   for (const line of lines) session.environment.stderr.write(`  ${plain(line)}\n`)
@@ -119,24 +122,25 @@ async function finish(stage: Stage, flags: RunFlags, session: Session): Outcome 
 }
 
 const NOTHING_DEPLOYED = refused(
-  'The build succeeded, but deployed nothing to its stage: it has no release to deploy, or it went around the stage',
-  'Use a goal such as deploy or publish, and a version that is no SNAPSHOT. Other tools have to use the variable AETHER_TOKEN or AETHER_STAGE_URL.',
+  'The build succeeded, but deployed nothing to its stage: it has no release to deploy, or it bypassed the stage',
+  'Use a goal such as deploy or publish, and a version that is not a SNAPSHOT. Other tools have to use the variable AETHER_TOKEN or AETHER_STAGE_URL.',
 )
 
 function bypassed(stage: ShownStage, artifacts: readonly string[], checks: StageChecks): Failure {
   const { id, repository } = stage
   return {
     kind: 'refused',
-    message: `Stage ${id} was not published, since the build went around it. These modules are in '${repository}' already:`,
+    message: `Stage ${id} was not published, since the build bypassed it. These modules are in '${repository}' already:`,
     lines: artifacts,
-    next: `Let their plugin deploy to the URL in AETHER_STAGE_URL. To publish the rest: ${stageCommand('publish', id, checks)}`,
+    next: `Configure their plugin to deploy to the URL in AETHER_STAGE_URL. To publish the rest: ${stageCommand('publish', id, checks)}`,
     data: stage,
   }
 }
 
 /** Scripts and people need the id to go on without another build. */
 function withStage(failure: Failure, { id }: Stage, checks: StageChecks): Failure {
-  const next = failure.next ?? `The build need not be repeated: ${stageCommand('show', id, checks)}`
+  const next =
+    failure.next ?? `You do not need to rebuild. See: ${stageCommand('show', id, checks)}`
   return { ...failure, next, data: { id } }
 }
 

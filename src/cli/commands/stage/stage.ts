@@ -114,11 +114,11 @@ export async function reportOf(
   const url = await stageUrl(session, shown)
   const verdict =
     faults.length === 0
-      ? [`It has no faults. To publish it: ${stageCommand('publish', id, checks)}`]
-      : [`It has ${showCount(faults.length, 'fault')}:`, ...faults.map((it) => `  ${it.detail}`)]
+      ? [`No problems found. To publish it: ${stageCommand('publish', id, checks)}`]
+      : [`It has ${showCount(faults.length, 'problem')}:`, ...faults.map((it) => `  ${it.detail}`)]
   const details = [
     `URL: ${url}`,
-    `It is for ${[openedBy, ...shown.with].join(', ')}, and expires on ${showTime(expiresMs)} UTC.`,
+    `It can be used by ${[openedBy, ...shown.with].join(', ')}, and expires on ${showTime(expiresMs)} UTC.`,
     ...artifactLines(shown),
     `To build a project against it: aether stage test ${shellWord(id)} -- mvn verify`,
     ...verdict,
@@ -135,7 +135,7 @@ export async function publish(stage: string, checks: StageChecks, session: Sessi
   let published = await call()
   for (let repeats = 0; !published.ok && isPassing(published.error); repeats++) {
     if (repeats === REPEATS_MAX) {
-      const next = `The release appears whole or not at all. To learn which, repeat: ${stageCommand('publish', input.id, checks)}`
+      const next = `The release is published either completely or not at all. To find out which, repeat: ${stageCommand('publish', input.id, checks)}`
       return err<Failure>({ ...published.error, next })
     }
     if (repeats === 0) warn(session, `${published.error.message}; trying again`)

@@ -9,9 +9,9 @@ import type { Outcome, Session } from '../../session/session.ts'
 
 const NONE = 'No node has an object store. To use one, set s3 = "s3://bucket/prefix" in [storage].'
 
-const UNCHECKED = 'It answers slowly or not at all, or the nodes run an older version.'
+const UNCHECKED = 'The store responds slowly or not at all, or the nodes run an older version.'
 
-const COUNTING = 'The nodes are still counting.'
+const COUNTING = 'The nodes are still calculating sizes.'
 
 /** `aether storage`: a row for each node, and what remains to be done. */
 export async function status({ server }: Session): Outcome {
@@ -36,20 +36,21 @@ export async function status({ server }: Session): Outcome {
 
 /** Claims that a move is complete only when every node has said so, and can read the store. */
 function summaryOf({ nodes, silent }: StorageStatus): string {
-  if (silent.length > 0) return plain(`The sizes lack those of ${silent.join(', ')}.`)
+  if (silent.length > 0) return plain(`The sizes do not include ${silent.join(', ')}.`)
   const all = nodes.flatMap(({ storage }) => storage ?? [])
   const settings = new Set(all.map(({ url, isMovingBack }) => `${url} ${isMovingBack}`))
-  if (all.length < nodes.length || settings.size > 1) return 'Give all nodes the same [storage].'
+  if (all.length < nodes.length || settings.size > 1)
+    return 'Give all nodes the same [storage] settings.'
   if (!all.every(({ isCounted }) => isCounted)) return COUNTING
   const isMovingBack = all.some((it) => it.isMovingBack)
   const left = all.reduce((sum, it) => sum + (isMovingBack ? it.offloadedBytes : it.localBytes), 0)
   if (left > 0)
     return `${showBytes(left)} have yet to move ${isMovingBack ? 'back' : 'to the store'}.`
   if (isMovingBack) {
-    return 'All content is back. When aether verify finds no fault, remove [storage] from all nodes.'
+    return 'All content is back on the disks. When aether verify finds no errors, remove [storage] from all nodes.'
   }
   if (all.some(({ failure }) => failure !== undefined)) {
-    return 'Large files that are not cached get 503 while the store cannot be read.'
+    return 'Requests for uncached large files return 503 while the store cannot be read.'
   }
   const unchecked = nodes.flatMap(({ node, storage }) => (storage?.isChecked ? [] : node))
   if (unchecked.length === 0) return 'All content of large files is in the store.'

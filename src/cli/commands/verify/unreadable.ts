@@ -11,7 +11,7 @@ export function describeUnreadable(
   const shown = names.slice(0, linesMax).map((name) => `  ${plain(name)}`)
   const rest = names.length - shown.length
   return [
-    `UNREADABLE, since no node that is up has a good copy${isComplete ? '' : ' (perhaps more)'}:`,
+    `UNREADABLE, since no running node has an intact copy${isComplete ? '' : ' (perhaps more)'}:`,
     ...shown,
     ...(rest > 0 ? [`  and ${rest} more, which aether verify lists`] : []),
     'Start the nodes that are down, if any. Otherwise deploy the same bytes again.',

@@ -82,12 +82,12 @@ function tableOf(nodes: Nodes): string[] {
 
 function faultsOf(nodes: Nodes, unreadable: Unreadable): string[] {
   const faults = nodes.flatMap(({ node, check }) => {
-    if (check === undefined) return [`${node} was not checked: it does not answer.`]
-    if (check.state !== 'done') return [`${node} was not checked: it has restarted meanwhile.`]
+    if (check === undefined) return [`${node} was not checked: it is not responding.`]
+    if (check.state !== 'done') return [`${node} was not checked: it restarted during the check.`]
     const { damagedRecords, missingChunks, problems } = check
     return [
       ...(damagedRecords > 0 ? [`${node} has ${damagedRecords} damaged records.`] : []),
-      ...(missingChunks > 0 ? [`${node} lacks a good copy of ${missingChunks} chunks.`] : []),
+      ...(missingChunks > 0 ? [`${node} has no intact copy of ${missingChunks} chunks.`] : []),
       ...problems.map((problem) => `${node} was not checked completely: ${problem}.`),
     ]
   })

@@ -32,7 +32,7 @@ export async function add(
   const added = await callApi(server, addWebhook, { body })
   if (!added.ok) return added
   await warnUnlessHosted(session)
-  if (!json) environment.stderr.write(`The signing secret of ${name}, shown this once:\n`)
+  if (!json) environment.stderr.write(`The signing secret of ${name}, shown only once:\n`)
   return ok({ data: added.value, text: added.value.secret })
 }
 
@@ -57,7 +57,7 @@ export async function test(name: string, { server }: Session): Outcome {
   if (!tested.ok) return tested
   const { error } = tested.value
   if (error === undefined) return ok({ data: tested.value, text: `${name} has accepted the ping.` })
-  const next = 'The receiver must be reachable from the nodes, and answer with a status of 2xx.'
+  const next = 'The receiver must be reachable from the nodes, and respond with a 2xx status.'
   return err(refused(`${name} has not accepted the ping: ${plain(error)}`, next))
 }
 

@@ -9,7 +9,7 @@ test('create gives a script the token alone, and tells people what it is', async
     exitCode: 0,
     stdout: 'aether_new\n',
     stderr: expect.stringMatching(
-      /^This is a cluster token.*\nThe token ci \(deploy\), shown this once:\n$/,
+      /^This is a cluster token.*\nThe token ci \(deploy\), shown only once:\n$/,
     ),
   })
   const [request] = server.requests

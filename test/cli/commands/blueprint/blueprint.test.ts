@@ -71,13 +71,16 @@ test('list shows which blueprints have a canary', async () => {
 test('run takes jars', async () => {
   const cwd = temporaryDirectory()
   const ran = await aether(['run', 'hello.mjs'], { cwd })
-  expect([ran.exitCode, ran.stderr]).toEqual([2, expect.stringContaining('hello.mjs is no jar')])
+  expect([ran.exitCode, ran.stderr]).toEqual([2, expect.stringContaining('hello.mjs is not a jar')])
 })
 
 test('run takes one jar, and names wrong options before it stores anything', async () => {
   const cwd = temporaryDirectory()
   const two = await aether(['run', 'a.jar', 'a-sources.jar'], { cwd })
-  expect([two.exitCode, two.stderr]).toEqual([2, expect.stringContaining('stand after --')])
+  expect([two.exitCode, two.stderr]).toEqual([
+    2,
+    expect.stringContaining('put its arguments after --'),
+  ])
   const ran = await aether(['run', 'a.jar', '--start-timeout', 'soon', '--memory', 'x'], { cwd })
   expect(ran.stderr).toMatch(/--memory: must be.*\n.*--start-timeout: must be/)
 })
@@ -97,5 +100,5 @@ test.each([
 
 test('a secret without a value is refused', async () => {
   const ran = await aether(['secret', 'set', 'db'], { stdin: '\n' })
-  expect([ran.exitCode, ran.stderr]).toEqual([2, expect.stringContaining('there was no value')])
+  expect([ran.exitCode, ran.stderr]).toEqual([2, expect.stringContaining('no value was entered')])
 })

@@ -12,7 +12,7 @@ test('a connection that is cut while it follows is told in words', async () => {
   const ran = await aether(['logs', 'shop', '--follow'], { env: { AETHER_SERVER: url } })
   expect(ran.exitCode).toBe(3)
   expect(ran.stdout).toBe('00:00:00.000 shop.web.1 one\n00:00:00.000 shop.web.1 two\n')
-  expect(ran.stderr).toContain('was cut')
+  expect(ran.stderr).toContain('was interrupted')
 })
 
 test('says what there is when there is no such blueprint', async () => {

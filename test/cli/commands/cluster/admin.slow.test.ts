@@ -111,7 +111,9 @@ Only if its disk is lost: aether cluster remove node-3
 test('status does not offer to add a node that has the id of a member', async () => {
   const { run } = await answering(200, { ...STATUS, waiting: [{ id: 'node-3', address: 'a:1' }] })
   const { stdout } = await run(['status'])
-  expect(stdout).toContain('node-3 at a:1 asks to join with another disk than the member node-3')
+  expect(stdout).toContain(
+    'node-3 at a:1 is trying to join, but its disk differs from the disk of the existing member node-3',
+  )
   expect(stdout).not.toMatch(/cluster add|Start node-3/)
 })
 
@@ -131,8 +133,10 @@ test('status says what to do about nodes that wait and voters that are missing',
   })
   const { exitCode, stdout } = await run(['status'])
   expect(exitCode).toBe(0)
-  expect(stdout).toContain('NO QUORUM: 1 of 2 voters, so nothing can be decided. Start n2. Only if')
-  expect(stdout).toContain('n4 at 10.0.0.4:8090 waits to be added: aether cluster add n4\n')
+  expect(stdout).toContain(
+    'NO QUORUM: 1 of 2 voters, so the cluster cannot agree on changes. Start n2. Only if',
+  )
+  expect(stdout).toContain('n4 at 10.0.0.4:8090 is waiting to be added: aether cluster add n4\n')
 })
 
 test('status gives the cause for a member that runs and is not reached, and no advice to start it', async () => {
@@ -185,7 +189,7 @@ test('status tells whose absence leaves partitions with fewer replicas', async (
   )
   const cutOff = await answering(200, { ...STATUS, hasQuorum: false })
   expect((await cutOff.run(['status'])).stdout).toContain(
-    'partitions: 1024, whose replicas are unknown now, table version 7\n',
+    'partitions: 1024, replica status currently unknown, table version 7\n',
   )
   const young = await answering(200, { ...STATUS, partitions: undefined })
   expect((await young.run(['status'])).stdout).toContain(

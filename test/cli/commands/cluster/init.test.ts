@@ -72,7 +72,7 @@ test.each([
   [['--advertise', '0.0.0.0'], 'cannot reach this one'],
   [['--advertise', 'http://localhost'], 'cannot reach this one'],
   [['--advertise', 'localhost:8080'], 'is the HTTP port'],
-  [['--id', 'Node 1'], 'is not the name of a node'],
+  [['--id', 'Node 1'], 'is not a valid node name'],
 ])('init %j is refused, and writes nothing', async (flags, message) => {
   const { cwd, init } = await machine()
   expect(await init(...flags)).toMatchObject({

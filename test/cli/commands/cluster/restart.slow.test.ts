@@ -163,7 +163,7 @@ test('no node is asked while anything is missing', async () => {
     expect(exitCode).toBe(1)
     expect(stdout).toContain(reason)
     expect(stderr).toContain(reason)
-    expect(stderr).toContain('restarted before: none')
+    expect(stderr).toContain('already restarted: none')
     expect(cluster.asked).toEqual([])
   })
   await Promise.all(trials)
@@ -176,7 +176,7 @@ test('chunks that were missing before only cause a warning', async () => {
   const { exitCode, stdout } = await cluster.run('--timeout', '1')
   expect([exitCode, cluster.asked.length]).toEqual([0, 3])
   expect(stdout.match(/^warning: .*/gm)).toEqual([
-    'warning: n2 lacks 4 chunks; going on, since that was so before',
+    'warning: n2 lacks 4 chunks; continuing, because this problem existed before the restart',
   ])
   expect(stdout).not.toContain('all are healthy')
 })
@@ -243,7 +243,9 @@ test('an upgrade from a release that names no outages is not ended by one', asyn
   }
   const { exitCode, stdout } = await cluster.run('--timeout', '1')
   expect([exitCode, cluster.asked.length]).toEqual([0, 3])
-  expect(stdout).toContain('it keeps failing; going on, since that may have been so before')
+  expect(stdout).toContain(
+    'it keeps failing; continuing, because this problem may have existed before the restart',
+  )
 })
 
 test('the replicas of a removed member only cause a warning', async () => {
@@ -279,7 +281,7 @@ test('a node that does not come back ends it, and says who was restarted', async
   const { exitCode, stderr } = await cluster.run('--timeout', '1')
   expect(exitCode).toBe(1)
   expect(stderr).toMatch(
-    /^aether: n2 did not come back: n2 has yet to restart \(after 1 s\); restarted before: n1\n {2}Its log says why\./,
+    /^aether: n2 did not come back: n2 has not restarted yet \(after 1 s\); already restarted: n1\n {2}See its log for the cause\./,
   )
   expect(cluster.asked).toEqual(['n1 n1-0', 'n2 n2-0'])
 })
@@ -335,7 +337,7 @@ test('while another node restarts it waits, says so once, and not for ever', asy
   cluster.intercept = (line) => (line.startsWith('POST') ? 409 : undefined)
   const { exitCode: late, stderr } = await cluster.run('--timeout', '1')
   expect(late).toBe(1)
-  expect(stderr).toMatch(/^aether: It is not to be\. \(409 for .*\); restarted before: none\n/)
+  expect(stderr).toMatch(/^aether: It is not to be\. \(409 for .*\); already restarted: none\n/)
 })
 
 test('who may not ask is told so at once', async () => {

@@ -132,7 +132,9 @@ describe('a trial of three nodes', () => {
         { id: 'n3', url: `http://127.0.0.1:${port + 2}` },
       ],
     })
-    expect(trial.stderr()).toContain('aether: n2 has ended with exit code 2, the others go on\n')
+    expect(trial.stderr()).toContain(
+      'aether: n2 exited with exit code 2; the other nodes keep running\n',
+    )
     expect(trial.stderr()).toMatch(
       / {2}Start it again: \S*aether\S* start --config \S+\/n2\.toml\n/,
     )
@@ -188,7 +190,7 @@ describe('a trial does not start', () => {
       const ran = await start(['--nodes', '2', '--port', `${port}`, '--data', temporaryDirectory()])
       expect(ran.exitCode).toBe(1)
       const all = [port, port + 1, port + 10, port + 11].join(', ')
-      expect(ran.stderr).toContain(`the port ${taken} is taken; 2 nodes take ${all}`)
+      expect(ran.stderr).toContain(`the port ${taken} is in use; 2 nodes need the ports ${all}`)
       server.close()
     }
   })
@@ -204,7 +206,7 @@ describe('a trial does not start', () => {
     ] as const) {
       const ran = await start(['--data', data])
       expect(ran.exitCode).toBe(1)
-      expect(ran.stderr).toContain(`${data} holds ${what} and no cluster\n`)
+      expect(ran.stderr).toContain(`${data} holds ${what}, not a cluster\n`)
       expect(ran.stderr).toContain('aether cluster start --data <directory>')
     }
   })
@@ -218,7 +220,7 @@ describe('a trial does not start', () => {
     ]) {
       const ran = await start(['--data', data, ...flags])
       expect(ran.exitCode).toBe(2)
-      expect(ran.stderr).toContain('holds a cluster of 2 nodes on the ports from 9000')
+      expect(ran.stderr).toContain('holds a cluster of 2 nodes with ports starting at 9000')
     }
   })
 

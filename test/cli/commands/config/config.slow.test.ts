@@ -72,7 +72,7 @@ test('an export without secrets, applied to an empty server, exports the same te
   expect(withoutSecrets.stderr).toMatch(/VENDOR_PASSWORD is not set\n.*CHAT_WEBHOOK is not set/)
   expect(await exported()).toBe(empty)
   const applied = await config('apply', text, SECRETS)
-  expect(applied.stdout).toContain('webhook chat, shown this once: whsec_')
+  expect(applied.stdout).toContain('webhook chat, shown only once: whsec_')
   expect(applied.stdout + applied.stderr).not.toMatch(/sesame|t0ken/)
   expect(await exported()).toBe(text)
   expect((await node.run(['audit'])).stdout).toMatch(/admin .*add .*repository vendor/)
@@ -107,8 +107,8 @@ test('names all faults with their lines, and changes nothing', async () => {
     /^8 .*must be a size/,
     /^9 .*member nowhere/,
     /^14 .*without user/,
-    /^15 .*password does not belong/,
-    /^16 .*cannot become another/,
+    /^15 .*passwords are not allowed/,
+    /^16 .*its type cannot be changed/,
     /^20 .*cannot be blocked/,
     /^21 .*aether token create gone/,
     /^24 .*become administrators/,
@@ -119,7 +119,7 @@ test('names all faults with their lines, and changes nothing', async () => {
   expect(found).toEqual(expected.map((pattern) => expect.stringMatching(pattern)))
   expect(stderr).not.toContain('hunter2')
   expect(await exported()).toBe(empty)
-  expect((await config('apply --prune', '# nothing')).stderr).toContain('it names nothing')
+  expect((await config('apply --prune', '# nothing')).stderr).toContain('the file declares nothing')
 })
 
 test('shows what a rule would take, and deletes no artifact', async () => {
@@ -165,7 +165,7 @@ test('shows that a repository joins public and leaves it, and who cannot read it
   }
   await run('grant anonymous read --repository staging')
   const { stdout } = await config('plan --prune', '[blocks]\n"g:a" = "old"')
-  expect(stdout).toContain('It leaves public')
+  expect(stdout).toContain('It is removed from the public group')
   expect(stdout).not.toContain('would hold for the next')
   const added = await node.run('repo add later --type hosted'.split(' '))
   expect(added.stderr).toContain('aether grant anonymous read --repository later')
@@ -181,7 +181,7 @@ test('shows the rights that a name brings along, limits that delete, and idle se
   const { stdout } = await config('plan', text)
   expect(stdout).toContain('The grant of deploy to group:old still holds')
   expect(stdout).toContain('have no effect without a rule')
-  expect(stdout).toContain('all but its newest 3 builds for good')
+  expect(stdout).toContain('permanently deletes all but its newest 3 builds')
 })
 
 test('warns of a variable where none is replaced, with its line', async () => {

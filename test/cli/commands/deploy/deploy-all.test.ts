@@ -24,13 +24,16 @@ test('stops at the first one that cannot be stored, and says what was stored', a
   const { url } = await startServer()
   const args = ['deploy', 'one.jar', 'two.jar', 'three.jar', '--server', url]
   const { exitCode, stderr } = await aether(args, { cwd })
-  expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/two.jar.*\nStored.*: one.jar\./)])
+  expect([exitCode, stderr]).toEqual([
+    1,
+    expect.stringMatching(/two.jar.*\nAlready deployed: one.jar\./),
+  ])
 })
 
 test('refuses options that fit only one', async () => {
   const args = ['deploy', 'one.jar', 'two.jar', '--artifact', 'one']
   expect(await aether(args)).toMatchObject({
     exitCode: 2,
-    stderr: expect.stringContaining('--artifact is for one file, and there are 2'),
+    stderr: expect.stringContaining('--artifact requires a single file, but 2 were given'),
   })
 })

@@ -337,7 +337,7 @@ test('tries again when the server is busy or cuts the connection, with the whole
   const ran = await aether(['deploy', jar, '--server', server.url])
   expect(ran).toMatchObject({
     exitCode: 0,
-    stderr: 'aether: the server cannot answer now (503), trying again\n',
+    stderr: 'aether: the server is temporarily unavailable (503), trying again\n',
   })
   expect(server.summary().filter((line) => line === 'PUT app-1.0.jar')).toHaveLength(3)
   expect(server.files.get(`${RELEASES}/1.0/app-1.0.jar`)).toEqual(readFileSync(jar))
@@ -364,7 +364,7 @@ test('an upload that is cut each time is a failed connection', async () => {
   const jar = await writeJar(temporaryDirectory(), 'app-1.0.jar', files)
   const ran = await aether(['deploy', jar, '--server', server.url])
   expect(ran.exitCode).toBe(3)
-  expect(ran.stderr).toContain(`the connection to ${server.url} was cut`)
+  expect(ran.stderr).toContain(`the connection to ${server.url} was interrupted`)
 })
 
 test('sends the body after a while to a server that ignores Expect', async () => {

@@ -15,7 +15,7 @@ const status = (token?: string, ...more: string[]) =>
 test('an administrator sees the server, their rights and the problems on one screen', async () => {
   const { exitCode, stdout } = await status(company.admin.token)
   expect(stdout).toMatch(
-    /^Server: http.* \(Aether \d.*, ready\)\nYou are admin, and may do this:\n/,
+    /^Server: http.* \(Aether \d.*, ready\)\nYou are admin, and may do the following:\n/,
   )
   expect(stdout).toContain('  problem (backup): there has never been one')
   expect(stdout.split('\n').length).toBeLessThanOrEqual(24)
@@ -25,7 +25,7 @@ test('an administrator sees the server, their rights and the problems on one scr
 test('a reader is told that nothing was checked', async () => {
   const { token } = await company.admin.createToken('ann --role read')
   const { exitCode, stdout } = await status(token)
-  expect(stdout).toContain('Only an administrator is shown what needs attention.')
+  expect(stdout).toContain('Only administrators can see what needs attention.')
   expect(exitCode).toBe(0)
   const data = JSON.parse((await status(token, '--json')).stdout)
   expect(data).toMatchObject({ ready: true, user: { name: 'ann' } })

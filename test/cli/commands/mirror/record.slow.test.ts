@@ -22,6 +22,6 @@ test('a recording reports its own files, whatever the site had before', async ()
   expect(await record('a', 'b', 'absent')).toMatchObject({ recorded: 2, files: 2, notes: [] })
   const together = await Promise.all([record('b', 'c'), record('b')])
   expect(together.map(({ recorded }) => recorded)).toEqual([2, 1])
-  const notes = [expect.stringContaining('has asked this server for nothing')]
+  const notes = [expect.stringContaining('sent no requests to this server')]
   expect(await record()).toMatchObject({ recorded: 0, files: 3, notes })
 })

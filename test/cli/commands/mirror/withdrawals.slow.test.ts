@@ -35,7 +35,9 @@ test('a deleted release goes to the trash inside, and is named, audited and off 
   const parts = await outside.export('plant')
 
   const { stdout } = await inside.run(['mirror', 'import', '--allow-untrusted', ...parts])
-  expect(stdout).toMatch(/^Withdrawn outside, and moved to the trash here: 2 files\n +releases/)
+  expect(stdout).toMatch(
+    /^Withdrawn on the exporting server, and moved to the trash here: 2 files\n +releases/,
+  )
   const { entries } = await inside.json('audit', '--by', 'bundle for plant')
   expect(entries.map(({ action }) => action)).toEqual(['delete', 'deploy', 'deploy'])
   expect(await usedBytes()).toBe(usedBefore)

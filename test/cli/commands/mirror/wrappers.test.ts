@@ -51,7 +51,7 @@ test('notes what gradlew downloads, after the command that it has named', async 
   const first = await record('gradle', path, `distributionUrl=${url}`)
   expect(first.notes).toEqual([
     expect.stringContaining('not recorded'),
-    expect.stringContaining('has asked this server for nothing'),
+    expect.stringContaining('sent no requests to this server'),
   ])
   await outside.json(...first.notes[0].replace(/.*: aether /, '').split(' '))
   expect(await record('gradle', path, `distributionUrl=${url}`)).toMatchObject({

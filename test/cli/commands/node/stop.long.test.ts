@@ -67,7 +67,9 @@ describe.concurrent('aether stop', () => {
 
   test('finds the node of the working directory, whatever its port', async () => {
     const { server, cwd, running } = await busyNode()
-    expect(await stopIn(cwd)).toBe(`the node of ${server.data} has stopped, with all that it ran\n`)
+    expect(await stopIn(cwd)).toBe(
+      `the node of ${server.data} has stopped, along with all its instances\n`,
+    )
     expect(await running()).toEqual([])
     const again = await aether(['stop', '--data', server.data])
     expect(again).toMatchObject({ exitCode: 0, stdout: `nothing runs on ${server.data}\n` })

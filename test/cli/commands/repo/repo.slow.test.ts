@@ -233,11 +233,13 @@ describe('where an artifact comes from', () => {
       .poll(async () => (await why('org.why:lib:1.0')).stdout)
       .toMatch(/comes from central: .*maven2/)
     const own = await why('com.acme:own:1.0')
-    expect(own.stdout).toMatch(/comes from releases: deployed by.*central is not asked.*deployed/s)
+    expect(own.stdout).toMatch(
+      /comes from releases: deployed by.*central is not queried.*deployed/s,
+    )
     expect((await why('org.denied:lib:1.0')).stdout).toContain('its deny names this group')
     expect((await why('org.why:lib')).exitCode).toBe(2)
     await repo('set', 'central', '--offline')
-    expect((await why('org.why:lib:3.0')).stdout).toMatch(/nobody else.*it is offline/s)
+    expect((await why('org.why:lib:3.0')).stdout).toMatch(/no upstream.*it is offline/s)
     await repo('set', 'central', '--no-offline')
   })
 
@@ -265,8 +267,11 @@ test.each([
   [['add', 'releases', '--url', 'http://127.0.0.1/'], 'already'],
   [['add', 'other', '--url', 'ftp://127.0.0.1/'], 'address of a Maven repository'],
   [['add', 'other', '--url', 'http://me:secret@127.0.0.1/'], 'without user'],
-  [['add', 'other', '--url', 'http://127.0.0.1/', '--header', 'Job-Token: x'], 'only its name'],
-  [['add', 'other', '--url', 'http://127.0.0.1/', '--bearer'], 'there was no token'],
+  [
+    ['add', 'other', '--url', 'http://127.0.0.1/', '--header', 'Job-Token: x'],
+    'only the header name',
+  ],
+  [['add', 'other', '--url', 'http://127.0.0.1/', '--bearer'], 'no token was entered'],
   [['add', 'other', '--url', 'http://127.0.0.1/', '--not-found-statuses', '500'], '401, 403'],
   [['add', 'other', '--url', 'http://127.0.0.1/', '--checksum-overrides', 'a.pom'], 'SHA-256'],
   [

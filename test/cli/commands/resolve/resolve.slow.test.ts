@@ -88,7 +88,7 @@ describe('the version', () => {
     const ran = await aether(['resolve', 'org.acme:app:[3,)', '--server', server.url])
     expect(ran.exitCode).toBe(1)
     expect(ran.stderr).toMatch(
-      /no version for \[3,\) in .* public .*\n.*aether versions org\.acme:app/,
+      /no version matching \[3,\) in .* public .*\n.*aether versions org\.acme:app/,
     )
   })
 })
@@ -117,7 +117,7 @@ test.skipIf(process.platform !== 'linux')(
     })
     const written = await buffer(child.stdout)
     expect(written.subarray(0, JAR.length).equals(JAR)).toBe(true)
-    expect(written.subarray(JAR.length).toString()).toContain(`is in ${output}`)
+    expect(written.subarray(JAR.length).toString()).toContain(`was saved to ${output}`)
   },
 )
 
@@ -178,7 +178,7 @@ describe('bytes that cannot be trusted', () => {
         response.writeHead(200, { 'x-checksum-sha256': 'ab'.repeat(32) }).end(JAR)
         return url !== ''
       },
-      /arrived damaged/,
+      /was damaged in transit/,
     ],
     [
       'do not have the SHA-1 of the checksum file',
@@ -186,7 +186,7 @@ describe('bytes that cannot be trusted', () => {
         if (request.url?.endsWith('.sha1')) return response.end('ab'.repeat(20)) && true
         return withoutHeader(request, response, count)
       },
-      /arrived damaged/,
+      /was damaged in transit/,
     ],
     ['have no checksum', withoutHeader, /cannot be verified/],
     [
@@ -195,7 +195,7 @@ describe('bytes that cannot be trusted', () => {
         if (request.url?.endsWith('.sha1')) return response.end('<html>') && true
         return withoutHeader(request, response, count)
       },
-      /is no checksum/,
+      /is not a valid checksum/,
     ],
   ])('which %s are thrown away', async (_case, intercept, message) => {
     const server = await startServer(intercept)
@@ -235,7 +235,7 @@ test.each([
     writeFileSync(join(cwd, 'app-1.0.jar'), 'old')
     const ran = await aether(['resolve', 'org.acme:app:1.0', '--server', server.url], { cwd })
     expect(ran.exitCode).toBe(3)
-    expect(ran.stderr).toContain(`the connection to ${server.url} was cut`)
+    expect(ran.stderr).toContain(`the connection to ${server.url} was interrupted`)
     expect(readdirSync(cwd)).toEqual(['app-1.0.jar'])
     expect(readFileSync(join(cwd, 'app-1.0.jar'), 'utf8')).toBe('old')
     expect(server.requests).toHaveLength(1)

@@ -101,7 +101,7 @@ test('an answer that is no metadata is a refusal', async () => {
   server.files.set(METADATA, Buffer.from('<html><body>Welcome</body>'))
   const ran = await aether(['versions', 'org.acme:app', '--server', server.url])
   expect(ran).toMatchObject({ exitCode: 1, stdout: '' })
-  expect(ran.stderr).toContain('is no Maven metadata')
+  expect(ran.stderr).toContain('is not valid Maven metadata')
 })
 
 test('words of the server cannot steer the terminal', async () => {

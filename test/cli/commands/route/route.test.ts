@@ -12,7 +12,7 @@ test('route test has a line for the route and one for the instances', async () =
   })
   const tested = await aether(['route', 'test', 'GET', '/shop/a', '--server', server.url])
   expect(tested.stdout).toBe(
-    'GET /shop/a goes to shop/web by /shop/*, [routing]\nanswered by shop.web.1, shop.web.2\n',
+    'GET /shop/a goes to shop/web via /shop/*, [routing]\nserved by shop.web.1, shop.web.2\n',
   )
 })
 
@@ -21,5 +21,5 @@ test('a token that may not do something is not told to try another repository', 
     problem(response, 403, 'Forbidden', "The token 'ci' does not allow this."),
   )
   const listed = await aether(['route', 'list', '--server', server.url])
-  expect(listed.stderr).toMatch(/\n {2}Use a token that may do this\.\n$/)
+  expect(listed.stderr).toMatch(/\n {2}Use a token with the required permission\.\n$/)
 })

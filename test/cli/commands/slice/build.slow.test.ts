@@ -154,7 +154,7 @@ describe('aether slice build', () => {
   test.each([
     [{ ...MANIFEST, name: 'Greeter' }, /has the name "Greeter".*\n.*lowercase/],
     [{ ...MANIFEST, version: undefined }, /has no version\n.*"version": "1.0.0"/],
-    [{ ...MANIFEST, aether: {} }, /which group.*\n.*"group": "com.acme"/],
+    [{ ...MANIFEST, aether: {} }, /the slice's group.*\n.*"group": "com.acme"/],
     [{ ...MANIFEST, files: ['gone'] }, /names gone, which does not exist/],
     ['{,}', /package.json is not valid JSON/],
   ])('says what %j lacks', async (manifest, message) => {

@@ -90,7 +90,7 @@ test('aether slice dev runs the slice again after each change, and ends all that
   })
   const told = collect(child)
   try {
-    await until(() => /running after.*Ctrl-C ends this/s.test(told()))
+    await until(() => /running after.*Press Ctrl-C to stop/s.test(told()))
     const address = /http:\/\/\S+\/place-order\//.exec(told())?.[0] ?? ''
     const answer = async () => (await fetch(address)).text()
     expect(await answer()).toBe('one')

@@ -64,7 +64,7 @@ test.each([
   const plugin = `<artifactId>${name}</artifactId><configuration>${configuration}</configuration>`
   const xml = inProfile(`<build><plugins><plugin>${plugin}</plugin></plugins></build>`)
   expect((await plan({ xml }, 'mvn release:perform')).warnings).toEqual(
-    hosts.map((host) => `${name} may publish to ${host}, which the stage cannot hold back.`),
+    hosts.map((host) => `${name} may publish to ${host}, which bypasses the stage.`),
   )
 })
 

@@ -74,13 +74,13 @@ test.each([
 ])('a build that %s is a failure', async (_, direct) => {
   const { exitCode, stderr } = await run(['--hold'], {}, { direct })
   expect([exitCode, (await newestStage()).state]).toEqual([1, 'dropped'])
-  expect(stderr).toMatch(/deployed nothing to its stage.*went around/)
+  expect(stderr).toMatch(/deployed nothing to its stage.*bypassed/)
 })
 
 test('a module that goes around the stage is named, and the others are not published', async () => {
   const direct = { 'com.shop.tools:cli:5': { parent: 'com.shop:parent:5' } }
   const { exitCode, stderr } = await run([], releaseOf('5'), { direct })
-  expect(stderr).toMatch(/went around it.*\n.*com.shop.tools:cli:5/)
+  expect(stderr).toMatch(/bypassed it.*\n.*com.shop.tools:cli:5/)
   expect([exitCode, await statusOf('5')]).toEqual([1, 404])
 })
 
