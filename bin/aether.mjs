@@ -152,10 +152,8 @@ function adviceOn(node, reason) {
   }
   const folder = dirname(dirname(node)).replace(/'/g, "'\\''")
   return (
-    '  That Node needs glibc 2.28 or newer, which Alpine and Red Hat 7 do not have. ' +
-    'Install a Node\n' +
-    `  ${NODE_MAJOR_NEEDED} that was built for this system, and remove the bundled Node: rm ` +
-    `-r '${folder}'\n`
+    '  That Node needs glibc 2.28 or newer, which Alpine and Red Hat 7 do not have. Install a Node\n' +
+    `  ${NODE_MAJOR_NEEDED} that was built for this system, and remove the bundled Node: rm -r '${folder}'\n`
   )
 }
 
@@ -228,10 +226,8 @@ function endBySignals() {
 
 function adviceOnInstalling() {
   return (
-    `  Aether needs Node ${NODE_MAJOR_NEEDED} or newer. Install it from https://nodejs.org, ` +
-    'or run npm install\n' +
-    '  without --omit=optional to get a bundled Node for ' +
-    `${Object.keys(PINNED_NODES).join(', ')}.\n`
+    `  Aether needs Node ${NODE_MAJOR_NEEDED} or newer. Install it from https://nodejs.org, or run npm install\n` +
+    `  without --omit=optional to get a bundled Node for ${Object.keys(PINNED_NODES).join(', ')}.\n`
   )
 }
 
