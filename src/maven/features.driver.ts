@@ -1,3 +1,5 @@
+import { systemEventLoop } from '../base/event-loop.driver.ts'
+import { Pace } from '../base/pace.ts'
 import { sleep, systemJobs } from '../base/system-clock.driver.ts'
 import type { InlineContext } from '../slice/index.ts'
 import { createBackend } from './admin/backend.ts'
@@ -29,6 +31,7 @@ export function createFeatures(context: InlineContext) {
   const jobs = systemJobs((fields, message) => context.log.warn(fields, message))
   context.metrics.jobs?.(() => jobs.statuses())
   const core = createCore(context, { jobs, sleep, decompress })
+  const pace = new Pace(systemEventLoop)
   const features: Feature[] = [core.blockStore, core.advisories, core.quotas, core.storage]
   const add = <Added extends Feature>(feature: Added) => {
     features.push(feature)
@@ -37,8 +40,8 @@ export function createFeatures(context: InlineContext) {
 
   const caches = new BuildCaches(core)
   const { registry } = add(registryFeature(core, caches))
-  const catalog = add(new ArtifactCatalog(core))
-  const advisories = add(advisoriesFeature(core, catalog))
+  const catalog = add(new ArtifactCatalog({ ...core, pace }))
+  const advisories = add(advisoriesFeature({ ...core, pace }, catalog))
   const mirror = new Mirror({ ...core, update: advisories.updates.update })
   const cleanup = add(cleanupFeature(core))
   const { stages } = add(stageFeature({ ...core, contents: advisories.contents }))

@@ -1,6 +1,6 @@
+import { setImmediate } from 'node:timers/promises'
 import type { AuditRecorder, Hosting, InlineContext } from '../../slice/index.ts'
-import { type ArtifactCatalog, type CatalogParts, isLoaded } from '../search/feature.driver.ts'
-import { ScanPace } from './archive/scan-pace.driver.ts'
+import type { ArtifactCatalog, CatalogParts } from '../search/feature.driver.ts'
 import { UNPACKERS } from './archive/unpackers.driver.ts'
 import { type ContentsParts, ContentsService } from './contents/contents-service.ts'
 import { Inventories } from './contents/inventories.ts'
@@ -17,17 +17,18 @@ type Parts = CatalogParts &
     readonly audit: AuditRecorder
   }
 
+/** A scan of this size takes milliseconds, and the indexer pauses between such scans. */
+const SHORT_SCAN_BYTES = 1_024 * 1_024
+
 /** Keeps the advisories current, reads what versions contain, and alerts where the two meet. */
 export function advisoriesFeature(parts: Parts, catalog: ArtifactCatalog) {
   const updates = new AdvisoryUpdates(parts)
-  const pace = new ScanPace()
   const contents = new ContentsService({
     ...parts,
     ...catalog.search,
-    isLoaded,
     inventories: new Inventories(parts.store, {
       ...UNPACKERS,
-      pause: (bytes) => pace.pause(bytes),
+      pause: (bytes) => (bytes < SHORT_SCAN_BYTES ? setImmediate() : parts.pace.pause()),
     }),
   })
   catalog.follower = contents.index

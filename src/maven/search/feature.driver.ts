@@ -1,10 +1,10 @@
 /** Connects what developers look things up with: search, browsing, details, Javadoc, badges. */
 
 import { randomBytes } from 'node:crypto'
-import { setTimeout } from 'node:timers/promises'
 import * as api from '../../api-types/catalog.ts'
 import type { SearchResult } from '../../api-types/repositories.ts'
 import type { Jobs } from '../../base/jobs.ts'
+import type { Pace } from '../../base/pace.ts'
 import { ok, type Result } from '../../base/result.ts'
 import {
   type AdminMethod,
@@ -45,6 +45,7 @@ export type CatalogParts = {
   readonly reader: Reader
   readonly policy: DownloadPolicy
   readonly jobs: Jobs
+  readonly pace: Pace
   readonly sleep: (ms: number) => Promise<void>
 }
 
@@ -81,7 +82,6 @@ export class ArtifactCatalog {
       jars: this.jars,
       space,
       log,
-      isLoaded,
       onIndexed: async (changed) => this.follower?.onIndexed?.(changed),
       onSwept: () => this.follower?.onSwept(),
     })
@@ -127,16 +127,6 @@ export class ArtifactCatalog {
       })
     return ok({ artifacts, isComplete: !hasMore && !isIndexing })
   }
-}
-
-/** A node that serves builds at speed is hardly idle for this long. */
-const PROBE_MS = 3
-const LOADED_SHARE = 0.8
-
-export async function isLoaded(): Promise<boolean> {
-  const before = performance.eventLoopUtilization()
-  await setTimeout(PROBE_MS, undefined, { ref: false })
-  return performance.eventLoopUtilization(before).utilization > LOADED_SHARE
 }
 
 /** The getter is called for each request, since the service may be started again. */

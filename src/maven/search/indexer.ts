@@ -1,4 +1,5 @@
 /** Indexes what this node has changed: in the background, and at once for a search. */
+import type { Pace } from '../../base/pace.ts'
 import type { MapOperation } from '../../base/port.ts'
 import { err, type Result } from '../../base/result.ts'
 import type { Log } from '../../slice/index.ts'
@@ -23,8 +24,7 @@ export type IndexerParts = {
   readonly store: ArtifactStore
   readonly log: Log
   readonly sleep: (ms: number) => Promise<void>
-  /** Waits a moment, and resolves with whether the process had other work meanwhile. */
-  readonly isLoaded: () => Promise<boolean>
+  readonly pace: Pace
 }
 
 /** The files of a version arrive within this time of each other, and are indexed together. */
@@ -32,9 +32,6 @@ const QUIET_MS = 1_000
 
 /** While deploys go on, indexing is put off for this long. */
 const POSTPONED_MS_MAX = 30_000
-
-/** Beside deploys or downloads, indexing takes a tenth of the time. */
-const BUSY_PAUSE_FACTOR = 9
 
 /** Enough to share syncs. Deploys wait behind no more than these. */
 const BUSY_UPDATES_AT_ONCE = 8
@@ -63,13 +60,8 @@ export class Indexer {
   readonly #running = new Map<string, Promise<unknown>>()
   /** The updates of pending changes. */
   readonly #taken = new Set<Promise<boolean>>()
-  /** Updates that have begun and not ended. */
-  #active = 0
-  /** Those of them that wait for a pause. */
-  #turn: { readonly startMs: number; readonly waiting: (() => void)[] } | undefined
   #changedMs = 0
   #isWorking = false
-  #wasIdle = false
   #isClosed = false
 
   constructor(parts: IndexerParts, updater: Updater) {
@@ -83,7 +75,7 @@ export class Indexer {
 
   /** How many updates to begin together. */
   get updatesAtOnce(): number {
-    return this.#wasIdle && this.#isQuiet() ? UPDATES_AT_ONCE_MAX : BUSY_UPDATES_AT_ONCE
+    return !this.#parts.pace.isBusy && this.#isQuiet() ? UPDATES_AT_ONCE_MAX : BUSY_UPDATES_AT_ONCE
   }
 
   /** Called for each write to the records, so it only takes a note. True if that was needed. */
@@ -118,7 +110,7 @@ export class Indexer {
   update(request: UpdateRequest): Promise<Result<boolean, Refusal>> {
     const key = partitionKeyOf(request.repository, request.artifactDirectory)
     const updated = Promise.resolve(this.#running.get(key))
-      .then(() => this.#counted(() => this.#attempt(request)))
+      .then(() => this.#attempt(request))
       .catch((cause) => {
         const { failure } = this.#updater
         if (!this.#isClosed) this.#parts.log.error({ err: cause, artifact: key }, failure)
@@ -130,28 +122,6 @@ export class Indexer {
       })
     this.#running.set(key, updated)
     return updated
-  }
-
-  /** Gives way to builds after background work that began at `startMs`. */
-  async pause(startMs: number): Promise<void> {
-    const { store, sleep, isLoaded } = this.#parts
-    const workedMs = Math.min(store.nowMs() - startMs, QUIET_MS)
-    this.#wasIdle = this.#isQuiet() && !(await isLoaded())
-    if (this.#wasIdle) return
-    // In steps, since the stop waits for a sweep.
-    for (let step = 0; step < BUSY_PAUSE_FACTOR && !this.#isClosed; step++) await sleep(workedMs)
-  }
-
-  /**
-   * The same in the middle of a long update. All updates pause together, or each would take the
-   * others for builds.
-   */
-  pauseUpdate(startMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.#turn ??= { startMs, waiting: [] }
-      this.#turn.waiting.push(resolve)
-      this.#pauseIfAllWait()
-    })
   }
 
   /** Tries the request again later, if its failure may pass. Returns whether it will. */
@@ -166,25 +136,6 @@ export class Indexer {
     this.#isClosed = true
   }
 
-  #pauseIfAllWait(): void {
-    const turn = this.#turn
-    if (turn === undefined || turn.waiting.length < this.#active) return
-    this.#turn = undefined
-    void this.pause(turn.startMs).then(() => {
-      for (const resume of turn.waiting) resume()
-    })
-  }
-
-  async #counted<T>(update: () => Promise<T>): Promise<T> {
-    this.#active += 1
-    try {
-      return await update()
-    } finally {
-      this.#active -= 1
-      this.#pauseIfAllWait()
-    }
-  }
-
   #onChange(): void {
     this.#changedMs = this.#parts.store.nowMs()
     this.#updater.forget()
@@ -192,16 +143,15 @@ export class Indexer {
   }
 
   async #work(): Promise<void> {
-    const { store, sleep } = this.#parts
+    const { sleep, pace } = this.#parts
     this.#isWorking = true
     for (let waitedMs = 0; waitedMs < POSTPONED_MS_MAX; waitedMs += QUIET_MS) {
       await sleep(QUIET_MS)
       if (this.#isQuiet()) break
     }
     while (this.pending.size > 0 && !this.#isClosed) {
-      const startMs = store.nowMs()
       const done = await Promise.all(this.#begin(this.pending.take(this.updatesAtOnce, 'oldest')))
-      await (done.includes(false) ? sleep(RETRY_MS) : this.pause(startMs))
+      await (done.includes(false) ? sleep(RETRY_MS) : pace.pause())
     }
     this.#isWorking = false
   }

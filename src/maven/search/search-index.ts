@@ -143,7 +143,6 @@ export class SearchIndex {
   }
 
   async #sweepBatch(batch: readonly UpdateRequest[]): Promise<number> {
-    const startMs = this.#parts.store.nowMs()
     const found = await Promise.all(
       batch.map(async (request) => {
         const updated = await this.#indexer.update(request)
@@ -151,7 +150,7 @@ export class SearchIndex {
         return updated.ok && updated.value
       }),
     )
-    await this.#indexer.pause(startMs)
+    await this.#parts.pace.pause()
     return found.filter(Boolean).length
   }
 

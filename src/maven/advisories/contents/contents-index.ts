@@ -97,7 +97,7 @@ export class ContentsIndex {
       index: this.store,
       tree: parts.tree,
       libraries: (repository) => this.#sharedLibraries(repository),
-      pause: (startMs) => this.#pause(startMs),
+      pause: () => this.#pause(),
       onMissing: (poms, holder) =>
         this.#fetcher.want(poms, idsOf(holder.artifactDirectory).groupId),
     }
@@ -293,9 +293,9 @@ export class ContentsIndex {
     return libraries
   }
 
-  async #pause(startMs: number): Promise<void> {
+  async #pause(): Promise<void> {
     if (this.#isClosed) throw new ReadFailure(refusal('unavailable', 'This node is stopping.'))
-    await this.#indexer.pauseUpdate(startMs)
+    await this.#parts.pace.pause()
   }
 
   #isHosted(repository: string): boolean {

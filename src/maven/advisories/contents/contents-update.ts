@@ -41,8 +41,8 @@ export type ContentsUpdateParts = WriterParts & {
   readonly inventories: Inventories
   /** Called for each version. */
   readonly libraries: (repository: string) => StoredLibraries
-  /** Gives way to builds after work that began at `startMs`. Rejects when the node stops. */
-  readonly pause: (startMs: number) => Promise<void>
+  /** Yields to builds. Rejects when the node stops. */
+  readonly pause: () => Promise<void>
   /** Called with the POMs that were missing, once the index says who waits for them. */
   readonly onMissing: (poms: readonly Gav[], holder: ArtifactKey) => void
 }
@@ -61,7 +61,7 @@ export async function updateContents(
 }
 
 /** An artifact with many versions takes long, so builds get their turn after this time. */
-const TURN_MS = 200
+const TURN_MS = 40
 
 class ContentsUpdate {
   readonly #parts: ContentsUpdateParts
@@ -152,7 +152,7 @@ class ContentsUpdate {
   async #giveWay(): Promise<void> {
     const { store, pause } = this.#parts
     if (store.nowMs() - this.#workingSinceMs < TURN_MS) return
-    await pause(this.#workingSinceMs)
+    await pause()
     this.#workingSinceMs = store.nowMs()
   }
 
