@@ -250,6 +250,12 @@ export interface BlobStore {
    * the disk.
    */
   cached(digest: Digest): Uint8Array | undefined
+
+  /**
+   * Reports a download of bytes that are stored elsewhere, such as in the map. If they are
+   * downloaded often, `cached` returns a copy from then on. Absent without a cache.
+   */
+  offerToCache?(digest: Digest, bytes: Uint8Array): void
   /**
    * For callers that use the result of `cached` for longer than the call, such as until a client
    * has received it: the cache counts its memory until then. Call the returned function once, when

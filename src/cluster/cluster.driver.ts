@@ -42,11 +42,13 @@ import { NodeClock } from './time/node-clock.driver.ts'
 import type { Verifier } from './verify/index.ts'
 import type { FrameCounts, PeerNetwork, Vitals } from './wire/index.ts'
 
+/** The memory for cached map entries, and for cached file contents. */
+export type CacheBudget = { readonly entryBytes: number; readonly blobBytes: number }
+
 export type ClusterOptions = {
   /** The data directory of this node. */
   readonly directory: string
-  /** Memory for recently read blobs. */
-  readonly cacheBytesMax: number
+  readonly cacheBudget: CacheBudget
   /** Where chunks are kept instead of on the disks. The cluster closes the store. */
   readonly objectStorage?:
     | {
@@ -182,14 +184,14 @@ async function openOn(
     const isAlone = peering === undefined
     const jobs = systemJobs((fields, message) => report('warn', message, fields))
     const clock = await NodeClock.open({ self, directory, member, report })
-    const map = await openMap(member, storage, { self, isAlone, jobs }, report)
+    const map = await openMap(member, storage, jobs, options)
     if (!isAlone) watchReplicas(self, member, map)
     const isCurrent = () =>
       (member.unavailableReason() ?? member.roles.catchUpReason()) === undefined
     const lastQuorum = await LastQuorum.open({ directory, storage, map, isCurrent, jobs })
     const takeovers = new TakeoverLog({ self, health: () => map.replicas.health(), report })
     member.roles.partitions.follow((table) => takeovers.follow(table))
-    const cache = new BlobCache(options.cacheBytesMax)
+    const cache = new BlobCache(options.cacheBudget.blobBytes)
     const blobs = new NodeBlobs({
       self,
       isAlone,
@@ -339,13 +341,10 @@ const REPAIRED =
 function openMap(
   { network, roles, control, isFounder: isFirstDisk }: ClusterMember,
   { engine, highWater }: Storage,
-  {
-    self,
-    isAlone,
-    jobs,
-  }: { readonly self: NodeId; readonly isAlone: boolean; readonly jobs: Jobs },
-  report: Report,
+  jobs: Jobs,
+  { peering, cacheBudget, report }: ClusterOptions,
 ): Promise<ReplicatedMap> {
+  const isAlone = peering === undefined
   const setBehind = (partition: PartitionId, isBehind: boolean) =>
     roles.setBehind(partition, isBehind)
   const relaysTo = (peer: NodeId) => roles.liveness.relaysTo(peer)
@@ -372,7 +371,8 @@ function openMap(
   return openReplicatedMap({
     engine,
     highWater,
-    self,
+    self: namesOf(peering).self,
+    cacheBytes: cacheBudget.entryBytes,
     jobs,
     damaged,
     repaired,

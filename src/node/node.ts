@@ -21,6 +21,7 @@ import { type Auditor, auditorOf } from './audit/auditor.ts'
 import type { BackupParts } from './backup/cluster-access.ts'
 import { NodeBackups } from './backup/node-backups.ts'
 import { BringUp } from './bring-up.ts'
+import { cacheBudgetOf } from './cache-budget.ts'
 import type { Config } from './config/config.ts'
 import { publicPathOf } from './config/public-url.ts'
 import { settingDigestsOf } from './config/shared-settings.ts'
@@ -135,7 +136,7 @@ export async function openNode(options: NodeOptions): Promise<AetherNode> {
   const invitations = new Invitations({ config, version: VERSION, newRequestId, report })
   const cluster = await openCluster({
     directory: config.data,
-    cacheBytesMax: config.cacheBytesMax,
+    cacheBudget: cacheBudgetOf(config.cacheBytesMax),
     objectStorage: await objectStorageOf(config.storage),
     peering: config.cluster && { ...config.cluster, invitations },
     encryptionKeys: config.encryptionKeys,

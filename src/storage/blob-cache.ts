@@ -3,16 +3,11 @@ import type { Digest } from '../base/ids.ts'
 import { ReadCounts } from './read-counts.ts'
 
 /**
- * The default size of the cache: a few thousand POMs and the jars that a build asks for again and
- * again.
- */
-export const BLOB_CACHE_BYTES = 64 * 1_024 * 1_024
-
-/**
- * Larger blobs are streamed: one of them would push out too many small ones, and their reads are
- * efficient anyway.
+ * Larger blobs are streamed, because each would evict too many small blobs. In a large cache the
+ * limit is a share of the capacity.
  */
 export const CACHED_BLOB_BYTES_MAX = 4 * 1_024 * 1_024
+const CACHED_BLOB_SHARE_MAX = 1 / 64
 
 /** Charged to each entry beside its bytes, for its key and its place in the index. */
 const ENTRY_BYTES = 256
@@ -33,12 +28,13 @@ export class BlobCache {
   readonly #capacityBytes: number
   /** The least recently used first. */
   readonly #entries = new Map<Digest, Entry>()
-  readonly #reads = new ReadCounts()
+  readonly #reads: ReadCounts
   #usedBytes = 0
   #reservedBytes = 0
   #pinnedBytes = 0
 
-  constructor(capacityBytes = BLOB_CACHE_BYTES) {
+  constructor(capacityBytes: number) {
+    this.#reads = new ReadCounts(capacityBytes)
     this.#capacityBytes = capacityBytes
   }
 
@@ -114,7 +110,8 @@ export class BlobCache {
   }
 
   #fits(sizeBytes: number): boolean {
-    return sizeBytes <= CACHED_BLOB_BYTES_MAX && sizeBytes + ENTRY_BYTES <= this.#capacityBytes / 2
+    const bytesMax = Math.max(CACHED_BLOB_BYTES_MAX, this.#capacityBytes * CACHED_BLOB_SHARE_MAX)
+    return sizeBytes <= bytesMax && sizeBytes + ENTRY_BYTES <= this.#capacityBytes / 2
   }
 
   /** The least recently used entry that is not pinned. */

@@ -10,6 +10,7 @@ import { pino } from 'pino'
 import { openCluster } from '../../src/cluster/cluster.driver.ts'
 import { Authenticator } from '../../src/node/access/authenticator.ts'
 import { Guard } from '../../src/node/access/guard.ts'
+import { cacheBudgetOf } from '../../src/node/cache-budget.ts'
 import { HttpServer } from '../../src/node/http/server.ts'
 import { consensusMeter } from '../../src/node/metrics/cluster-metrics.ts'
 import { NodeMetrics } from '../../src/node/metrics/metrics.ts'
@@ -65,6 +66,7 @@ async function openNodeParts(directory, running) {
   const { registry } = metrics
   const cluster = await openCluster({
     directory,
+    cacheBudget: cacheBudgetOf(undefined),
     peering: undefined,
     meter: consensusMeter(registry),
     onSynced() {},

@@ -26,6 +26,17 @@ export function recordedRequests(copies = 1): Recorded[] {
   )
 }
 
+/** Returns requests for 400 small libraries, where the cost per request matters more than bytes. */
+export function smallRequests(): Recorded[] {
+  const sizes = { pom: 3_000, 'pom.sha1': 40, jar: 60_000, 'jar.sha1': 40 }
+  return Array.from({ length: 400 }).flatMap((_, index) =>
+    Object.entries(sizes).map(([extension, sizeBytes]) => {
+      const path = `org/lib${index % 40}/a${index}/1.0/a${index}-1.0.${extension}`
+      return { method: 'GET', status: 200, sizeBytes, path }
+    }),
+  )
+}
+
 /** The bytes of the files that these requests get, each counted once. */
 export function distinctBytes(requests: readonly Recorded[]): number {
   const sizes = new Map(requests.map(({ path, sizeBytes }) => [path, sizeBytes]))

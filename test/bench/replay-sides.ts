@@ -24,7 +24,11 @@ export type Setting = {
   readonly requests: readonly Recorded[]
 }
 
-type Variant = { readonly hasTls?: boolean; readonly hasAllRules?: boolean }
+type Variant = {
+  readonly hasTls?: boolean
+  readonly hasAllRules?: boolean
+  readonly cacheBytesMax?: number
+}
 
 export async function startNode(name: string, setting: Setting, variant: Variant = {}) {
   const directory = join(setting.scratch, name)
@@ -36,6 +40,7 @@ export async function startNode(name: string, setting: Setting, variant: Variant
   const node = await startAether({
     directory,
     core: 'any',
+    cacheBytesMax: variant.cacheBytesMax,
     nodeFlags,
     flags: ['--config', settings],
   })

@@ -6,7 +6,6 @@
 import { globSync, mkdirSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { BLOB_CACHE_BYTES } from '../../src/storage/blob-cache.ts'
 import { freePort } from '../fixture/port.ts'
 import { alternate, FLAGS, type Outcome, type Running, runBench, unknownName } from './bench.ts'
 import { describeMachine } from './machine.ts'
@@ -14,10 +13,11 @@ import { startNexusRepository } from './nexus.ts'
 import { nginxVersion, startNginx } from './nginx.ts'
 import { Replay } from './replay-client.ts'
 import { Deploys } from './replay-deploys.ts'
-import { distinctBytes, recordedRequests, writeFiles } from './replay-requests.ts'
+import { distinctBytes, recordedRequests, smallRequests, writeFiles } from './replay-requests.ts'
 import { type Setting, type Side, startNode, startThreeNodes } from './replay-sides.ts'
 import { asPrinted, ratioText, round, spreadOf, table, times, verdict } from './report.ts'
 import { untilQuiet } from './server.ts'
+import { warmUntilSteady } from './warm-up.ts'
 
 const { values: flags } = parseArgs({
   options: { ...FLAGS, only: { type: 'string', multiple: true, default: [] } },
@@ -26,14 +26,24 @@ const { values: flags } = parseArgs({
 const PAIRS = flags.quick ? 3 : 7
 const RUN_MS = flags.quick ? 1_500 : 3_000
 const WARM_MS = flags.quick ? 4_000 : 10_000
-/** The JVM compiles for over a minute. */
-const NEXUS_WARM_MS = 90_000
 
+/** The default on a machine with 1 GiB. Ten times a larger cache would take minutes to fetch. */
+const SMALL_CACHE_BYTES = 64 * 1_024 ** 2
+
+const SMALL_FILES = smallRequests()
 const BUILDS = recordedRequests()
-const MANY_BUILDS = recordedRequests(Math.ceil((10 * BLOB_CACHE_BYTES) / distinctBytes(BUILDS)))
+const MANY_BUILDS = recordedRequests(Math.ceil((10 * SMALL_CACHE_BYTES) / distinctBytes(BUILDS)))
 
 const COMPARISONS = [
   { name: 'plain', title: 'against nginx', ours: 'one', peer: 'nginx', bar: 0.6 },
+  {
+    name: 'small',
+    title: 'small files, against nginx',
+    ours: 'one',
+    peer: 'nginx',
+    bar: 0.6,
+    requests: SMALL_FILES,
+  },
   { name: 'tls', title: 'both with TLS', ours: 'tls', peer: 'nginx-tls', bar: 0.6 },
   {
     name: 'three',
@@ -52,11 +62,19 @@ const COMPARISONS = [
   {
     name: 'large',
     title: 'ten times the cache, against nginx',
-    ours: 'one',
+    ours: 'small-cache',
     peer: 'nginx',
     bar: 0.4,
+    requests: MANY_BUILDS,
   },
   { name: 'nexus', title: 'against Nexus', ours: 'one', peer: 'nexus' },
+  {
+    name: 'nexus-small',
+    title: 'small files, against Nexus',
+    ours: 'one',
+    peer: 'nexus',
+    requests: SMALL_FILES,
+  },
   { name: 'deploy', title: 'deploys, against Nexus', ours: 'one', peer: 'nexus' },
 ].filter(({ name }) => flags.only.length === 0 || flags.only.includes(name))
 
@@ -78,11 +96,11 @@ process.exitCode = await runBench({
 async function measure(scratch: string, running: Running): Promise<Outcome> {
   const sideOf = await prepareSides(scratch, running)
   const rows = []
-  for (const comparison of COMPARISONS) {
+  for (const { requests = BUILDS, ...comparison } of COMPARISONS) {
     console.log(`… ${comparison.title}`)
     const [ours, theirs] = [await sideOf(comparison.ours), await sideOf(comparison.peer)]
-    const measureOurs = await warmedUp(ours, loadOf(comparison.name, ours))
-    const measureTheirs = await warmedUp(theirs, loadOf(comparison.name, theirs))
+    const measureOurs = await warmedUp(ours, loadOf(comparison.name, requests, ours))
+    const measureTheirs = await warmedUp(theirs, loadOf(comparison.name, requests, theirs))
     const pairs = await alternate(PAIRS, measureOurs, measureTheirs)
     const ratio = spreadOf(pairs.map((pair) => pair.ours.rate / pair.theirs.rate))
     rows.push({ ...comparison, pairs, ratio, passed: asPrinted(ratio) >= (comparison.bar ?? 0) })
@@ -107,6 +125,7 @@ async function prepareSides(scratch: string, running: Running) {
   mkdirSync(directory)
   const needsMany = COMPARISONS.some(({ name }) => name === 'large')
   writeFiles(repository, needsMany ? MANY_BUILDS : BUILDS)
+  writeFiles(repository, SMALL_FILES)
   // Older than any `min_age`.
   const published = new Date('2024-01-01')
   for (const path of globSync(join(repository, '**'))) utimesSync(path, published, published)
@@ -119,6 +138,7 @@ async function prepareSides(scratch: string, running: Running) {
     nginx: async () => nginx,
     'nginx-tls': async () => ({ ...nginx, origin: `https://127.0.0.1:${tlsPort}` }),
     one: () => startNode('one', setting),
+    'small-cache': () => startNode('small-cache', setting, { cacheBytesMax: SMALL_CACHE_BYTES }),
     tls: () => startNode('tls', setting, { hasTls: true }),
     rules: () => startNode('rules', setting, { hasAllRules: true }),
     three: () => startThreeNodes('three', setting),
@@ -132,9 +152,8 @@ async function prepareSides(scratch: string, running: Running) {
   return (name: string) => started.getOrInsertComputed(name, starters[name])
 }
 
-function loadOf(comparison: string, side: Side): Load {
+function loadOf(comparison: string, requests, side: Side): Load {
   if (comparison === 'deploy') return new Deploys(side)
-  const requests = comparison === 'large' ? MANY_BUILDS : BUILDS
   return new Replay(`${side.origin}/repository/public`, requests, side.token)
 }
 
@@ -142,7 +161,8 @@ function loadOf(comparison: string, side: Side): Load {
 async function warmedUp(side: Side, load: Load): Promise<() => Promise<Sample>> {
   await load.run(0)
   await untilQuiet(side)
-  await load.run(side.name === 'Nexus' ? NEXUS_WARM_MS : WARM_MS)
+  if (side.name === 'Nexus') await warmUntilSteady(load)
+  else if (side.name !== 'nginx') await load.run(WARM_MS)
   await untilQuiet(side)
   return async () => {
     const [startMs, startCpuMs] = [performance.now(), side.process.cpuMs()]

@@ -13,7 +13,7 @@ function put(cache: BlobCache, index: number, sizeBytes: number): void {
 }
 
 test('gives back what was admitted', () => {
-  const cache = new BlobCache()
+  const cache = new BlobCache(64 * 1_024 ** 2)
   put(cache, 7, 10)
   expect(cache.get(name(7))).toEqual(new Uint8Array(10).fill(7))
   expect(cache.get(name(8))).toBeUndefined()
@@ -110,7 +110,7 @@ test('refuses blobs that are too large, and reservations beyond half of it', () 
 })
 
 test('wants a blob at its second read and forgets old first reads', () => {
-  const cache = new BlobCache()
+  const cache = new BlobCache(64 * 1_024 ** 2)
   expect([1, 1].map((i) => cache.wantsRead(name(i), 10))).toEqual([false, true])
   cache.wantsRead(name(0), 10)
   for (let i = 1_000; i < 10_000; i++) cache.wantsRead(name(i), 10)

@@ -1,4 +1,4 @@
-import { randomBytes } from 'node:crypto'
+import { hash, randomBytes } from 'node:crypto'
 import { assert } from '../../base/assert.ts'
 import type { BlobReference, Digest } from '../../base/ids.ts'
 import type { Jobs } from '../../base/jobs.ts'
@@ -209,6 +209,11 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
 
   cached(digest: Digest): Uint8Array | undefined {
     return this.#cache.get(digest)
+  }
+
+  offerToCache(digest: Digest, bytes: Uint8Array): void {
+    if (!this.#cache.wantsRead(digest, bytes.length)) return
+    if (hash('sha256', bytes, 'hex') === digest) this.#remember(digest, bytes)
   }
 
   pin(digest: Digest): () => void {

@@ -4,7 +4,6 @@
  * Cached entries are committed and equal to those in the engine: every change of the engine removes
  * them from the cache.
  */
-import type { BoundedMap } from '../../base/bounded-map.ts'
 import { compareBytes } from '../../base/bytes.ts'
 import { isDamage } from '../../base/fault.ts'
 import type { PartitionId } from '../../base/ids.ts'
@@ -19,6 +18,7 @@ import { err, ok, type Result } from '../../base/result.ts'
 import { compareWriteVersions, isSameVersion, VERSION_NONE } from '../../base/write-version.ts'
 import { type Engine, type EngineEntry, entriesBytes, isCut } from '../../storage/index.ts'
 import { decodeEntry, isTombstone } from './entry.ts'
+import { type EntryCache, RECORD_BYTES_MAX } from './entry-cache.ts'
 import type { ExportCall } from './export-call.ts'
 import type { ReplicaHost } from './host/replica-host.driver.ts'
 import { entryKey, entryName, keyAfter, prefixEnd, sortKeyOf } from './key.ts'
@@ -233,7 +233,7 @@ export class LocalMap {
   /** Caches a written entry, unless it is large: writers mostly read it soon. */
   #keepWritten(location: KeyLocation, write: MapWrite, version: Version): void {
     for (const operation of write.operations) {
-      if (operation.kind !== 'put' || operation.value.length > KEPT_BYTES_MAX) continue
+      if (operation.kind !== 'put' || operation.value.length > RECORD_BYTES_MAX) continue
       // A copy, since the value may be a piece of a message.
       const entry = { value: new Uint8Array(operation.value), version }
       this.#keep(locatedEntryName(location, operation.sortKey), entry)
@@ -252,17 +252,11 @@ export type Staleness = { readonly hasAny: boolean; isStale(partition: Partition
 export type LocalMapParts = {
   readonly host: ReplicaHost
   readonly engine: Engine
-  readonly cache: BoundedMap<string, CachedEntry>
+  readonly cache: EntryCache
   readonly purger: TombstonePurger
   readonly repair: RecordRepair
   /** There are no other nodes. */
   readonly isAlone: boolean
-}
-
-/** `answer` is the result of `MapSpace.get`, made once. */
-export type CachedEntry = {
-  readonly entry: Versioned
-  readonly answer: Promise<Result<Versioned, never>>
 }
 
 export type LocalAnswer<K extends MapCall['kind']> = Promise<Result<MapAnswers[K], MapRefusal>>
@@ -270,9 +264,6 @@ export type LocalAnswer<K extends MapCall['kind']> = Promise<Result<MapAnswers[K
 type Confirmed = Result<unknown, Unavailable | NotServing>
 
 const CONFIRMED: Confirmed = ok(undefined)
-
-/** Records are smaller, bodies are larger. */
-const KEPT_BYTES_MAX = 1_024
 
 function locatedEntryName({ space, partitionKey }: KeyLocation, sortKey: string): string {
   return entryName(space, partitionKey, sortKey)

@@ -1,9 +1,9 @@
 import { assert } from '../../base/assert.ts'
-import { boundedMap } from '../../base/bounded-map.ts'
 import type { PartitionId } from '../../base/ids.ts'
 import type { DistributedMap, MapSpace, SpaceOptions, Version } from '../../base/port.ts'
 import { systemJobs } from '../../base/system-clock.driver.ts'
 import type { Engine } from '../../storage/index.ts'
+import { EntryCache } from './entry-cache.ts'
 import { ReplicaHost } from './host/replica-host.driver.ts'
 import type { ReplicaHostOptions } from './host-options.ts'
 import { entryName } from './key.ts'
@@ -39,10 +39,7 @@ export async function openReplicatedMap(options: ReplicatedMapOptions): Promise<
     isAllowed: () => cluster?.isKnownByAll('purge') ?? true,
   })
   const repair = new RecordRepair({ ...options, host, purger })
-  const cache: SpaceParts['cache'] = boundedMap(
-    Math.max(1, cacheBytes),
-    ({ entry }, name) => entry.value.length + 2 * name.length + CACHED_ENTRY_BYTES,
-  )
+  const cache = new EntryCache(cacheBytes)
   host.onApplied((_, entries) => {
     for (const { space, partitionKey, sortKey } of entries) {
       cache.delete(entryName(space, partitionKey, sortKey))
@@ -146,8 +143,5 @@ export type ReplicatedMapOptions = ReplicaHostOptions & {
   readonly waitMs?: number
 }
 
-/** Some 15,000 artifact records: the working set of a busy repository. */
+/** For tools that open the map outside of a node, and so have no cache budget. */
 const CACHE_BYTES = 16 * 1_024 * 1_024
-
-/** Measured: 250 on the heap for the objects of a cached entry, and as much for its buffer. */
-const CACHED_ENTRY_BYTES = 512

@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts'
-import { type BoundedMap, boundedMap } from '../../base/bounded-map.ts'
+import { boundedMap } from '../../base/bounded-map.ts'
 import {
   type MapOperation,
   type MapSpace,
@@ -12,10 +12,11 @@ import {
   type WriteOptions,
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import type { EntryCache } from './entry-cache.ts'
 import { entryName } from './key.ts'
 import { type KeyLocation, locationOf } from './key-location.ts'
 import { assertKey, assertWrite } from './limit.ts'
-import type { CachedEntry, LocalAnswer, LocalMap } from './local-map.driver.ts'
+import type { LocalAnswer, LocalMap } from './local-map.driver.ts'
 import type { MapAnswers, MapCall, Target } from './map-call.ts'
 import { type MapRouter, type RoutedRefusal, settled } from './map-router.driver.ts'
 import type { Consistency } from './quorum.ts'
@@ -130,7 +131,7 @@ export type GetResult = Promise<Result<Versioned | undefined, Unavailable>>
 /** Shared by all spaces of a map. */
 export type SpaceParts = {
   readonly local: LocalMap
-  readonly cache: BoundedMap<string, CachedEntry>
+  readonly cache: EntryCache
   /** Absent on a node that is alone. */
   readonly router: MapRouter | undefined
 }

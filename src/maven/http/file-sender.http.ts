@@ -32,8 +32,7 @@ export class FileSender {
 
   /** `path` is the name that was asked for. */
   file(exchange: Exchange, found: FoundFile, path: string): Sent {
-    const { place, stored } = found
-    const { inline, sums } = stored.record
+    const { inline, sums } = found.stored.record
     const { blobs } = this.#store
     const head = this.#headOf(found, path)
     if (!inline) {
@@ -41,7 +40,7 @@ export class FileSender {
       return isSent ? undefined : sendFile(exchange, head, blobs, sums.sha256)
     }
     const isHead = exchange.request.method === 'HEAD'
-    const bytes = isHead ? NO_BYTES : this.#store.knownBody(place, stored)
+    const bytes = isHead ? NO_BYTES : (blobs.cached(sums.sha256) ?? this.#localBody(found))
     if (bytes === undefined) return this.#sendInline(exchange, found, head)
     sendBytes(exchange, head, bytes)
     return undefined
@@ -61,6 +60,12 @@ export class FileSender {
     sendBytes(exchange, head, made.bytes)
   }
 
+  #localBody({ place, stored }: FoundFile): Uint8Array | undefined {
+    const bytes = this.#store.knownBody(place, stored)
+    if (bytes !== undefined) this.#store.blobs.offerToCache?.(stored.record.sums.sha256, bytes)
+    return bytes
+  }
+
   async #sendInline(
     exchange: Exchange,
     { place, stored }: FoundFile,
@@ -68,7 +73,9 @@ export class FileSender {
   ): Promise<Refusal | undefined> {
     const source = await this.#store.sourceOf(place, stored)
     if (!source.ok) return source.error
-    if (source.value.kind === 'inline') sendBytes(exchange, head, source.value.bytes)
+    if (source.value.kind !== 'inline') return undefined
+    this.#store.blobs.offerToCache?.(stored.record.sums.sha256, source.value.bytes)
+    sendBytes(exchange, head, source.value.bytes)
     return undefined
   }
 

@@ -30,8 +30,6 @@ export type Config = Omit<z.output<typeof Settings>, 'cluster'> & {
   readonly given: GivenSettings
 }
 
-const MiB = 1_024 * 1_024
-
 /** A URL or a port would never match, since requests are compared by name. */
 const HostName = z
   .string()
@@ -119,8 +117,11 @@ export const Settings = z.strictObject({
   requestLog: z._default(boolean(), true),
   /** `debug`, `info`, `warn` or `error`. */
   logLevel: z.enum(['debug', 'info', 'warn', 'error']).default('info'),
-  /** Memory for frequently read artifacts. A higher value trades memory for fewer disk reads. */
-  cacheBytesMax: z._default(quantity(parseBytes, 'must be a size such as "128MB"'), 64 * MiB),
+  /**
+   * Memory for frequently read files and their records. The default is a sixteenth of the machine's
+   * or container's memory, up to 1 GiB. The cache uses memory only as it fills.
+   */
+  cacheBytesMax: z.optional(quantity(parseBytes, 'must be a size such as "128MB"')),
   /**
    * A PEM file with the certificate chain. A renewed certificate is reloaded within ten seconds.
    */

@@ -8,10 +8,15 @@ import { cgroupMemoryLimitBytes } from '../runner/system/cgroup-tree.process.ts'
  * and the page cache that makes it fast.
  */
 export function memoryForInstances(): number {
+  const total = machineMemoryBytes()
+  return Math.max(0, Math.floor(total - Math.max(OWN_BYTES_MIN, total * OWN_PART)))
+}
+
+/** Returns the memory of this machine, or the limit of its container or systemd unit. */
+export function machineMemoryBytes(): number {
   // Node reads the limit of this process's own group alone, and that of a unit is one level up.
   const limits = [totalmem(), process.constrainedMemory(), cgroupMemoryLimitBytes()]
-  const total = Math.min(...limits.filter((bytes) => bytes > 0))
-  return Math.max(0, Math.floor(total - Math.max(OWN_BYTES_MIN, total * OWN_PART)))
+  return Math.min(...limits.filter((bytes) => bytes > 0))
 }
 
 const OWN_BYTES_MIN = 768 * 1_024 * 1_024

@@ -36,7 +36,11 @@ describe('the blob store on the local disk', () => {
     const storage = await openStorage({ disk: localDisk, directory, openStore: openLevelStore })
     opened.push({ storage, directory })
     const manifests = new EngineMapSpace(storage.engine)
-    return createBlobStore({ manifests, chunks: storage.chunks, cache: new BlobCache() })
+    return createBlobStore({
+      manifests,
+      chunks: storage.chunks,
+      cache: new BlobCache(64 * 1_024 ** 2),
+    })
   })
 })
 
@@ -53,7 +57,7 @@ describe('the blob store on the disk twin', () => {
     const openStore = (directory: string) => openLevelTwin(disk, directory)
     const storage = await openStorage({ disk, directory: '/data', openStore })
     const manifests = new EngineMapSpace(storage.engine)
-    const cache = new BlobCache()
+    const cache = new BlobCache(64 * 1_024 ** 2)
     const store = createBlobStore({ manifests, chunks: storage.chunks, cache })
     return { disk, storage, manifests, store, cache }
   }

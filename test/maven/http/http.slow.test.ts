@@ -22,15 +22,7 @@ test.each([
   for (let read = 0; read < 2; read++) await readAll(blobs, jar.digest)
   expect(blobs.cached(jar.digest)).toBeDefined()
 
-  const http = new MavenHttp(parts)
-  const answers: (Promise<void> | undefined)[] = []
-  const server = createServer((request, response) => {
-    const principal = { name: 'anonymous', isAnonymous: true, may: () => true }
-    const exchange = { request, response, principal, requestId: '1', acceptBody() {}, refuse() {} }
-    answers.push(http.handle(exchange))
-  })
-  server.listen(0, '127.0.0.1')
-  await once(server, 'listening')
+  const { server, answers } = await serve(parts)
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1')
   const get = (target: string) => `GET /repository/r/${target} HTTP/1.1\r\nHost: a\r\n\r\n`
   client.write(get(LARGE.path) + get(path))
@@ -55,3 +47,42 @@ test.each([
   server.close()
   await parts.close()
 })
+
+test('a small file is cached once it is downloaded repeatedly', async () => {
+  const parts = await openRepository('any', MIB)
+  const { blobs } = parts.store
+  const jar = blobOf(3, 60_000)
+  await parts.put('a/b/1/b-1.jar', inPieces(jar.bytes, MIB))
+  const { server } = await serve(parts)
+  const url = `http://127.0.0.1:${server.address().port}/repository/r/a/b/1/b-1.jar`
+  const isCached = []
+  for (let download = 0; download < 3; download++) {
+    expect(jar.bytes.equals(await (await fetch(url)).bytes())).toBe(true)
+    isCached.push(blobs.cached(jar.digest) !== undefined)
+  }
+  expect(isCached).toEqual([false, true, true])
+  server.close()
+  await parts.close()
+})
+
+test('bytes are never cached under the digest of other bytes', async () => {
+  const parts = await openRepository('any', MIB)
+  const { blobs } = parts.store
+  const { digest } = blobOf(4, 100)
+  for (let offer = 0; offer < 3; offer++) blobs.offerToCache(digest, blobOf(5, 100).bytes)
+  expect(blobs.cached(digest)).toBeUndefined()
+  await parts.close()
+})
+
+async function serve(parts) {
+  const http = new MavenHttp(parts)
+  const answers: (Promise<void> | undefined)[] = []
+  const server = createServer((request, response) => {
+    const principal = { name: 'anonymous', isAnonymous: true, may: () => true }
+    const exchange = { request, response, principal, requestId: '1', acceptBody() {}, refuse() {} }
+    answers.push(http.handle(exchange))
+  })
+  server.listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  return { server, answers }
+}

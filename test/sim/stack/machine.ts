@@ -175,7 +175,7 @@ export class Machine {
     const listen = `${address}:${PORT}`
     const options: ClusterOptions = {
       directory: DATA,
-      cacheBytesMax: 0,
+      cacheBudget: { entryBytes: 16 * 1_024 ** 2, blobBytes: 0 },
       peering: {
         name: 'simulated',
         id,

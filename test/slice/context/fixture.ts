@@ -30,7 +30,11 @@ const READER = { name: 'reader', role: 'read', sha256: hash('sha256', 'of reader
 
 async function openStores({ engine, highWater, chunks }) {
   const map = await openReplicatedMap({ engine, highWater, self: 'node-1' })
-  const blobs = createBlobStore({ manifests: map.space('blobs'), chunks, cache: new BlobCache() })
+  const blobs = createBlobStore({
+    manifests: map.space('blobs'),
+    chunks,
+    cache: new BlobCache(64 * 1_024 ** 2),
+  })
   return { tenant: { map, blobs }, close: () => map.close() }
 }
 

@@ -1,0 +1,25 @@
+const WINDOW_MS = 15_000
+
+/** The JIT compiler works in stages, so one window without a gain proves nothing. */
+const STEADY_WINDOWS = 3
+const GAIN_MIN = 1.05
+
+/** Ten minutes. */
+const WINDOWS_MAX = 40
+
+/** Runs the load until its rate has stopped rising, and prints the rate of each window. */
+export async function warmUntilSteady(load: { run(durationMs: number): Promise<number> }) {
+  const rates: number[] = []
+  while (!isSteady(rates)) {
+    if (rates.length === WINDOWS_MAX) throw new Error(`the rate still rises: ${rates.join(', ')}`)
+    const startMs = performance.now()
+    const count = await load.run(WINDOW_MS)
+    rates.push(Math.round((1_000 * count) / (performance.now() - startMs)))
+  }
+  console.log(`  rates during the warm-up, every ${WINDOW_MS / 1_000} s: ${rates.join(', ')}`)
+}
+
+function isSteady(rates: readonly number[]): boolean {
+  const earlierBest = Math.max(0, ...rates.slice(0, -STEADY_WINDOWS))
+  return rates.length > STEADY_WINDOWS && Math.max(...rates) <= earlierBest * GAIN_MIN
+}

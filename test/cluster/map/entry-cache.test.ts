@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest'
+import { EntryCache } from '../../../src/cluster/map/entry-cache.ts'
+
+const CAPACITY_BYTES = 1_024 ** 2
+
+const entryOf = (sizeBytes) => ({ entry: { value: new Uint8Array(sizeBytes) } })
+
+function fill(cache, count, sizeBytes) {
+  const names = Array.from({ length: count }, (_, index) => `${sizeBytes}/${index}`)
+  for (const name of names) cache.set(name, entryOf(sizeBytes))
+  return names
+}
+
+test('file bodies do not evict records', () => {
+  const cache = new EntryCache(CAPACITY_BYTES)
+  const records = fill(cache, 500, 400)
+  const bodies = fill(cache, 500, 60_000)
+  expect(records.filter((name) => cache.get(name) === undefined)).toEqual([])
+  expect(cache.get(bodies.at(-1))).toBeDefined()
+})
+
+test('records and bodies together stay within the capacity', () => {
+  const cache = new EntryCache(CAPACITY_BYTES)
+  const names = [...fill(cache, 5_000, 1_000), ...fill(cache, 500, 10_000)]
+  const sizes = names.map((name) => cache.get(name)?.entry.value.length ?? 0)
+  expect(sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(CAPACITY_BYTES)
+})
+
+test.each([
+  [10, 5_000],
+  [5_000, 10],
+])('a value of %d bytes is replaced by a value of %d bytes', (oldBytes, newBytes) => {
+  const cache = new EntryCache(CAPACITY_BYTES)
+  cache.set('name', entryOf(oldBytes))
+  cache.set('name', entryOf(newBytes))
+  expect(cache.get('name').entry.value).toHaveLength(newBytes)
+  cache.delete('name')
+  expect(cache.get('name')).toBeUndefined()
+})
