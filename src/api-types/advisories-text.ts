@@ -62,9 +62,11 @@ const STALE_DAYS = 14
 
 /** A sentence, if the set may lack what is known by now. */
 export function staleness({ failure, newestMs }: Age, nowMs: number): string | undefined {
-  if (failure !== undefined) return `The last download has failed. ${failure.detail}`
+  if (failure !== undefined) return `The last download failed. ${failure.detail}`
   const days = Math.floor((nowMs - newestMs) / 86_400_000)
-  return days < STALE_DAYS ? undefined : `Flaws of the last ${days} days are not among them.`
+  return days < STALE_DAYS
+    ? undefined
+    : `Vulnerabilities published in the last ${days} days are not included.`
 }
 
 /** `a, b and 3 more`, of `total` names. */
@@ -96,11 +98,9 @@ export function advisoryIdIn(query: string): string | undefined {
 export const OSV_EXPORT_URL = 'https://storage.googleapis.com/osv-vulnerabilities/Maven/all.zip'
 
 export function unreadableWarning(files: number): string | undefined {
-  return files === 0
-    ? undefined
-    : `left out, since not in the format of OSV: ${showCount(files, 'file')}`
+  return files === 0 ? undefined : `skipped ${showCount(files, 'file')} not in OSV format`
 }
 
 export function describeRefusal(repository: string, versions: number, days: number): string {
-  return `${repository} would refuse ${showCount(versions, 'version')} that builds have downloaded in the last ${days} days`
+  return `${repository} would reject ${showCount(versions, 'version')} that builds have downloaded in the last ${days} days`
 }

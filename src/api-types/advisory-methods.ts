@@ -35,7 +35,7 @@ export const downloadAdvisories = adminSpec({
     daily: z.optional(z.boolean()),
     force: Force,
   }),
-  usage: 'The url begins with http:// or https:// and names a zip file of OSV records.',
+  usage: 'The url must start with http:// or https:// and point to a ZIP file of OSV records.',
   output: Updated,
 })
 
@@ -203,7 +203,7 @@ export const previewRefusal = adminSpec({
   right: 'administer',
   readOnly: true,
   input: z.strictObject({ repository: Name, refuse: z.array(z.enum(REFUSABLE)) }),
-  usage: `It takes a repository, and refuse with some of ${REFUSABLE.join(', ')}.`,
+  usage: `Specify "repository", and "refuse" with one or more of: ${REFUSABLE.join(', ')}.`,
   output: z.object({
     /** The days of downloads that were looked at. */
     days: z.int(),

@@ -214,9 +214,9 @@ export const applyBlueprint = endpoint({
     canary: z.optional(z.coerce.number().check(z.multipleOf(1), z.gte(1), z.lte(100))),
   }),
   body: { mediaType: 'application/toml' },
-  usage: 'The share of a canary is a whole number of percent, 1 to 100.',
+  usage: 'The canary percentage must be a whole number from 1 to 100.',
   status: 202,
-  otherStatuses: { 200: 'A dry run has found no fault' },
+  otherStatuses: { 200: 'The dry run found no errors' },
   response: Applied,
 })
 
@@ -255,7 +255,7 @@ export const restartBlueprint = endpoint({
   right: 'administer',
   audit: { action: 'restart' },
   body: z.strictObject({ slice: z.optional(z.string()) }),
-  usage: 'The body names the slice or is {}.',
+  usage: 'The request body must specify "slice", or be {}.',
   status: 202,
   response: Revision,
 })
@@ -267,7 +267,7 @@ export const scaleBlueprint = endpoint({
   right: 'administer',
   audit: { action: 'scale' },
   body: z.strictObject({ slice: z.string(), instances: z.int().check(z.gte(0), z.lte(100)) }),
-  usage: 'The body has slice, and instances from 0 to 100.',
+  usage: 'The request body must specify "slice" and "instances" (0 to 100).',
   status: 202,
   response: Revision,
 })
@@ -289,7 +289,7 @@ export const rollBackBlueprint = endpoint({
   right: 'release',
   audit: { action: 'rollback' },
   body: z.strictObject({ revision: z.optional(z.int().check(z.gte(1))) }),
-  usage: 'The body names the revision or is {}.',
+  usage: 'The request body must specify "revision", or be {}.',
   status: 202,
   response: z.extend(Revision, {
     /** Warnings, such as changed secrets and blocked versions. */

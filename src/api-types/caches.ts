@@ -34,7 +34,7 @@ export const listCaches = adminSpec({
 
 export const listPersistentCaches = adminSpec({
   name: 'persistent',
-  description: 'Name the persistent caches, which backups leave out',
+  description: 'List the persistent caches, which are excluded from backups',
   right: 'administer',
   readOnly: true,
   input: z.object({}),
@@ -43,7 +43,7 @@ export const listPersistentCaches = adminSpec({
 
 export const getCache = adminSpec({
   name: 'stats',
-  description: 'Show how a cache is used',
+  description: 'Show usage statistics for a cache',
   right: 'administer',
   readOnly: true,
   input: Named,

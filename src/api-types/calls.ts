@@ -10,14 +10,14 @@ export const callMethod = endpoint({
   right: ['administer', 'instance', 'read:somewhere'],
   audit: false,
   body: ANY_JSON,
-  otherStatuses: { 204: 'The method has returned nothing' },
+  otherStatuses: { 204: 'The method returned no value' },
   response: ANY_JSON,
 })
 
 export const openCallConnection = endpoint({
   method: 'GET',
   path: '/call',
-  summary: 'Upgrade the connection to call frames',
+  summary: 'Upgrade the connection to the framed call protocol',
   right: ['administer', 'instance'],
   status: 101,
 })

@@ -65,7 +65,7 @@ export const QUERY_LENGTH_MAX = 4_096
 
 export const findArtifacts = adminSpec({
   name: 'find',
-  description: 'Search by words, coordinates in any spelling, SHA-1, SHA-256 or class name',
+  description: 'Search by words, coordinates in any notation, SHA-1, SHA-256 or class name',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({

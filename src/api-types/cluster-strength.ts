@@ -30,9 +30,9 @@ const NO_TOLERANCE: Tolerance = {
   link: () => false,
 }
 
-/** `caching does not serve on n2: it keeps failing (ended with code 1)` */
+/** `caching is unavailable on n2: it keeps failing (ended with code 1)` */
 export function describeOutage({ service, node, reason }: ServiceOutage): string {
-  return `${service} does not serve on ${node}: ${reason}`
+  return `${service} is unavailable on ${node}: ${reason}`
 }
 
 /** `, counted 40 s ago`; empty when the age of the count of chunks is unknown. */
@@ -50,18 +50,18 @@ export function weakness(status: ClusterStatus): string | undefined {
   // Without references, only a node with all partitions knows which chunks it should have.
   const holdsPart = ({ replicas }: Member) => replicas > 0 && replicas < (partitions?.total ?? 0)
   if (copies?.isCounted || !members.some(holdsPart)) return undefined
-  return 'the copies of chunks are not counted yet; that begins once all members run this release'
+  return 'chunk copies have not been counted yet; counting starts once all members run this release'
 }
 
 /** Why no node should be away now; undefined when any may be, but for what is tolerated. */
 export function unreadiness(status: ClusterStatus, tolerance: Tolerance): string | undefined {
   const { members, hasQuorum, partitions, self } = status
-  if (members.length === 0) return `${self} does not know the members yet`
+  if (members.length === 0) return `${self} does not have the member list yet`
   const stalled = members.find(({ isDiskStalled }) => isDiskStalled)
   if (stalled !== undefined) return `the disk of ${stalled.id} has stalled`
   const [conflict] = describeConflicts(status)
   if (conflict !== undefined) return conflict
-  if (!hasQuorum) return `${self} does not reach enough voters`
+  if (!hasQuorum) return `${self} cannot reach enough voters`
   const unavailable = describeUnavailable(status)
   if (unavailable !== undefined) return unavailable
   const away = members.find(({ state }) => state !== 'up')
@@ -79,7 +79,7 @@ export function unreadiness(status: ClusterStatus, tolerance: Tolerance): string
   }
   const lacking = status.copies?.chunks.reduce((sum, { count }) => sum + count, 0) ?? 0
   if (lacking > 0 && !tolerance.lackingChunks) {
-    return `${lacking} chunks lack copies${describeCountAge(status)}`
+    return `${lacking} chunks are under-replicated${describeCountAge(status)}`
   }
   const outage = status.serviceOutages?.find((each) => !tolerance.outage(each))
   return outage && describeOutage(outage)
@@ -107,18 +107,18 @@ export function memberUnreadiness(
   if (member.duplicateAt !== undefined) {
     return `two processes claim to be ${id}: stop the clone at ${member.duplicateAt}`
   }
-  if (!isConnected) return `${self} does not reach ${id}`
+  if (!isConnected) return `${self} cannot reach ${id}`
   if (vitals?.isReady !== true) return `${id} is not ready`
   if (behindSlots === undefined || behindSlots > BEHIND_SLOTS_MAX) {
-    return `${id} has not applied all decisions of the others yet`
+    return `${id} has not applied all cluster decisions yet`
   }
   if (replicasBehind > 0) return `${id} is behind in ${replicasBehind} partitions`
   if (tolerance.chunksOf(member)) return undefined
-  if (vitals.missingChunks > 0) return `${id} lacks ${vitals.missingChunks} chunks`
+  if (vitals.missingChunks > 0) return `${id} is missing ${vitals.missingChunks} chunks`
   return vitals.hasAllChunks ? undefined : `${id} is checking its chunks`
 }
 
 /** `caching on a does not reach b at b.example:18080` */
 export function describeFailingLink({ service, from, to, address }: Link): string {
-  return `${service === undefined ? from : `${service} on ${from}`} does not reach ${to} at ${address}`
+  return `${service === undefined ? from : `${service} on ${from}`} cannot reach ${to} at ${address}`
 }

@@ -140,7 +140,7 @@ export const addMember = endpoint({
   right: 'administer',
   audit: { action: 'add', subject: 'node {id}' },
   body: z.strictObject({ id: NodeName }),
-  usage: 'The body names the node to add: {"id":"n4"}.',
+  usage: 'The request body must specify the node to add: {"id":"n4"}.',
   status: 201,
   response: ClusterStatus,
 })
@@ -181,7 +181,7 @@ export const setReplicas = endpoint({
   right: 'administer',
   audit: { action: 'set', subject: 'replica count {count}' },
   body: z.strictObject({ count: z.literal([3, 5]) }),
-  usage: 'The body names the number of copies: {"count":3} or {"count":5}.',
+  usage: 'The request body must specify the number of copies: {"count":3} or {"count":5}.',
   response: ClusterStatus,
 })
 
@@ -196,8 +196,8 @@ export const restartMember = endpoint({
     boot: z.optional(z.string().check(z.minLength(1), z.maxLength(64))),
   }),
   usage:
-    'The body names the node to restart: {"node":"n2"}, and its process, as the status has it, ' +
-    'with "boot" if it is to be that one.',
+    'The request body must specify the node to restart: {"node":"n2"}. ' +
+    'To restart only a specific process, add its "boot" value from the cluster status.',
   status: 202,
   response: z.object({ node: z.string(), boot: z.string() }),
 })

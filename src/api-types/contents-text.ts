@@ -14,18 +14,18 @@ import type {
 /** Downloads of this many days count as recent: a build that runs monthly is among them. */
 export const RECENT_DAYS = 35
 
-/** How a version has a library: `needs it through g:a:1 → g:b:2`, `in shop.war → lib/a.jar`. */
+/** How a version has a library: `required via g:a:1 → g:b:2`, `in shop.war → lib/a.jar`. */
 export function describeChain({ groupId, evidence, chain, neededBy }: Match): string {
   const steps = chain.join(' → ')
-  const through = neededBy?.length ? `; needed through ${neededBy.join(' → ')}` : ''
-  if (groupId === undefined) return `perhaps in ${steps} (only the file name matches)`
+  const through = neededBy?.length ? `; required via ${neededBy.join(' → ')}` : ''
+  if (groupId === undefined) return `possibly in ${steps} (only the file name matches)`
   switch (evidence) {
     case 'itself':
       return 'is the library itself'
     case 'class-path':
       return `on the class path${through}`
     case 'dependency':
-      return steps === '' ? 'direct dependency' : `needed through ${steps}`
+      return steps === '' ? 'direct dependency' : `required via ${steps}`
     case 'sbom':
       return `listed in ${steps}${through}`
     default:
@@ -55,12 +55,13 @@ export function describeCoverage(
     notIndexed > 0 && `Not indexed yet: ${notIndexed.toLocaleString('en')} of ${all}.`,
     isIndexing && notIndexed === 0 && 'Artifacts are being indexed, so some may be missing.',
     incomplete > 0 &&
-      `Only partly known: ${incomplete.toLocaleString('en')} of ${all}, ` +
-        `for example of ${incompleteArtifacts.slice(0, 3).join(', ')}` +
+      `Only partly analysed: ${incomplete.toLocaleString('en')} of ${all}, ` +
+        `for example ${incompleteArtifacts.slice(0, 3).join(', ')}` +
         (kinds.length > 0 ? ` (${kinds.join(', ')}). To list them: aether advisories gaps` : '.'),
     runningIncomplete.length > 0 &&
-      `Running and only partly known: ${runningIncomplete.join(', ')}.`,
-    isLimited && 'Your rights may leave out some artifacts, applications and users.',
+      `Running and only partly analysed: ${runningIncomplete.join(', ')}.`,
+    isLimited &&
+      'Artifacts, applications and users that you have no permission to see are omitted.',
   ]
   return sentences.filter((sentence) => sentence !== false)
 }
@@ -72,7 +73,7 @@ export function describeKnown(
 ): string {
   const known = Math.max(0, versions - notIndexed - incomplete).toLocaleString('en')
   const sentences = [
-    `Fully known: ${known} of ${showCount(versions, 'hosted version')}.`,
+    `Fully analysed: ${known} of ${showCount(versions, 'hosted version')}.`,
     notIndexed > 0 && `Not indexed yet: ${notIndexed.toLocaleString('en')}.`,
     isIndexing && 'Artifacts are being indexed, so some may be missing.',
   ]

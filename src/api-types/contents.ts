@@ -245,7 +245,7 @@ const OfVersion = z.strictObject({ artifact: Name, version: Name, repository: Te
 
 export const getContents = adminSpec({
   name: 'contents',
-  description: 'List the libraries that a version contains or needs, with their licences',
+  description: 'List the libraries that a version contains or depends on, with their licences',
   right: 'read:somewhere',
   readOnly: true,
   input: OfVersion,
@@ -255,7 +255,7 @@ export const getContents = adminSpec({
 
 export const getRunningContents = adminSpec({
   name: 'running-contents',
-  description: 'List the libraries that the slices of an application run with, with their licences',
+  description: "List the libraries used by an application's slices, with their licences",
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({ blueprint: Name }),

@@ -103,7 +103,9 @@ export const publishBucket = adminSpec({
   input: z.strictObject({
     blueprint: Name,
     bucket: Name,
-    name: z.optional(Name).check(z.describe("Unique in the cluster. By default the bucket's own.")),
+    name: z
+      .optional(Name)
+      .check(z.describe('Must be unique in the cluster. Defaults to the bucket name.')),
   }),
   output: z.object({ name: z.string(), url: z.string() }),
 })

@@ -39,8 +39,8 @@ export type PathDetails = z.output<typeof PathDetails>
 export const lookUpFiles = adminSpec({
   name: 'look-up-files',
   description:
-    'Get the SHA-1 of stored files without asking any upstream, and note when they were last ' +
-    'downloaded from the server that they are imported from',
+    'Get the SHA-1 of stored files without querying any upstream, and record when they were last ' +
+    'downloaded from the source server',
   right: 'administer',
   input: z.strictObject({
     files: z

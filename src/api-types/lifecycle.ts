@@ -78,7 +78,7 @@ export const listTrash = adminSpec({
 
 export const restoreFromTrash = adminSpec({
   name: 'restore',
-  description: "Restore a target's latest deletion, or everything that one deletion removed",
+  description: 'Restore the most recently deleted copy of a target, or all items of one deletion',
   right: 'delete:somewhere',
   audit: { action: 'restore' },
   input: z.strictObject(TrashFilter),
@@ -149,7 +149,7 @@ export const addBlock = adminSpec({
 
 export const removeBlock = adminSpec({
   name: 'unblock',
-  description: 'Lift a block',
+  description: 'Remove a block',
   right: 'administer',
   audit: { action: 'unblock', subject: '{target}' },
   input: z.strictObject({ target: Name }),

@@ -10,7 +10,7 @@ export const LocalUserName = z
   .check(
     z.regex(
       /^[\p{L}\p{N}][\p{L}\p{N}._@+-]{0,127}$/u,
-      'must begin with a letter or digit, and have at most 128 letters, digits and . _ @ + -',
+      'must start with a letter or digit, and contain only letters, digits and . _ @ + - (at most 128 characters)',
     ),
   )
 
@@ -18,12 +18,12 @@ export const LocalUserName = z
 const GROUPS_MAX = 200
 
 const Groups = z
-  .array(z.string().check(z.regex(/^\P{C}{1,256}$/u, 'must be the name of a group')))
-  .check(z.maxLength(GROUPS_MAX, `must be at most ${GROUPS_MAX}`))
+  .array(z.string().check(z.regex(/^\P{C}{1,256}$/u, 'must be a group name')))
+  .check(z.maxLength(GROUPS_MAX, `must list at most ${GROUPS_MAX} groups`))
 
 const NewPassword = TypedPassword.check(
   z.minLength(PASSWORD_LENGTH_MIN, `must have at least ${PASSWORD_LENGTH_MIN} characters`),
-  z.refine((text) => !looksLikeToken(text), 'must not begin like a token'),
+  z.refine((text) => !looksLikeToken(text), 'must not start with a token prefix'),
 )
 
 /** Only this answer has the code, from which `passwordLink` makes the link. */
@@ -70,7 +70,7 @@ export const resetUser = endpoint({
 export const setPassword = endpoint({
   method: 'POST',
   path: '/sign-in/new-password',
-  summary: "Set a local user's password with the code of their link, and sign in",
+  summary: "Set a local user's password with the code from their link, and sign in",
   right: 'anyone',
   audit: { action: 'sign in' },
   body: z.strictObject({

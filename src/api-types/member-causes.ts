@@ -10,10 +10,10 @@ export function mayBeOff({
   return !isConnected && cause === undefined && conflict === undefined
 }
 
-/** `n2 runs, but: its certificate has expired: renew it` */
+/** `n2 is running, but: its certificate has expired: renew it` */
 export function describeCauses({ members }: ClusterStatus): string[] {
   return members.flatMap(({ id, cause }) =>
-    cause === undefined ? [] : `${id} runs, but: ${cause}`,
+    cause === undefined ? [] : `${id} is running, but: ${cause}`,
   )
 }
 
@@ -23,7 +23,7 @@ export function describeConflicts({ members, self }: ClusterStatus): string[] {
     if (conflict === undefined) return []
     return conflict === 'rolled-back'
       ? `the disk of ${id} was rolled back`
-      : `the histories of ${id} and ${self} have diverged after the rollback of a disk`
+      : `the histories of ${id} and ${self} have diverged after a disk rollback`
   })
 }
 

@@ -51,7 +51,9 @@ const Name = z.string().check(z.describe('shop/orders, or orders if only one blu
 /** `kind` is needed to create something, and where a name has several. */
 const Named = { name: Name, kind: z.optional(MessagingKind) }
 
-const Subscription = z.optional(z.string().check(z.describe('Of a topic; all if left out')))
+const Subscription = z.optional(
+  z.string().check(z.describe('Topics only; defaults to all subscriptions')),
+)
 
 export const listDestinations = adminSpec({
   name: 'list',

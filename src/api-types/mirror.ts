@@ -32,7 +32,7 @@ export const startRecording = adminSpec({
   audit: { action: 'record', subject: 'site {site}' },
   input: z.strictObject({ site: z.string().check(z.regex(SITE_NAME)) }),
   usage:
-    'The body names a site: {"site":"site-a"}, with at most 40 lowercase letters, digits, - and _.',
+    'The request body must specify a site: {"site":"site-a"}. Use at most 40 lowercase letters, digits, - and _.',
   output: z.object({ name: z.string(), site: z.string(), token: z.string() }),
   aliases: [{ method: 'POST', path: '/mirror/recordings', status: 201 }],
 })
@@ -50,7 +50,7 @@ export const endRecording = adminSpec({
 
 export const nextPart = adminSpec({
   name: 'next-part',
-  description: 'Get the next part for a site: a line of JSON, then the bytes of its files',
+  description: 'Get the next bundle part for a site: a line of JSON, then the bytes of its files',
   right: 'administer',
   streams: 'response',
   /** With `advisories`, the last part has those of this server, if the site lacks them. */
@@ -61,7 +61,8 @@ export const nextPart = adminSpec({
 
 export const confirmPart = adminSpec({
   name: 'confirm-part',
-  description: 'Confirm that a part was exported; the body is a line of JSON with its manifest',
+  description:
+    'Confirm that a bundle part was exported; the body is a line of JSON with its manifest',
   right: 'administer',
   audit: { action: 'export' },
   streams: 'request',
@@ -72,7 +73,7 @@ export const confirmPart = adminSpec({
 
 export const resetSite = adminSpec({
   name: 'reset-site',
-  description: 'Export all files of a site again with the next parts',
+  description: "Include all of a site's files again in the next export",
   right: 'administer',
   audit: { action: 'reset', subject: 'site {site}' },
   input: z.object({ site: z.string() }),
@@ -106,7 +107,8 @@ export type Examined = Infer<typeof Examined>
 
 export const examinePart = adminSpec({
   name: 'examine-part',
-  description: 'Preview what a part would change; the body is a line of JSON with its manifest',
+  description:
+    'Preview what a bundle part would change; the body is a line of JSON with its manifest',
   right: 'administer',
   streams: 'request',
   input: Nothing,
@@ -116,7 +118,8 @@ export const examinePart = adminSpec({
 
 export const importPart = adminSpec({
   name: 'import-part',
-  description: 'Import a part: a line of JSON with its manifest, then the bytes of its files',
+  description:
+    'Import a bundle part: a line of JSON with its manifest, then the bytes of its files',
   right: 'administer',
   audit: { action: 'import' },
   streams: 'request',
@@ -143,7 +146,7 @@ export const listMissing = adminSpec({
 
 export const getSigningKey = adminSpec({
   name: 'signing-key',
-  description: 'Get the public key with which parts are signed',
+  description: 'Get the public key for verifying exported bundle parts',
   right: 'administer',
   readOnly: true,
   input: Nothing,
@@ -153,7 +156,7 @@ export const getSigningKey = adminSpec({
 
 export const listTrustedKeys = adminSpec({
   name: 'list-trusted-keys',
-  description: 'List the keys that are trusted to sign imported parts',
+  description: 'List the keys that are trusted to sign imported bundle parts',
   right: 'administer',
   readOnly: true,
   input: Nothing,
@@ -161,7 +164,8 @@ export const listTrustedKeys = adminSpec({
   aliases: [{ method: 'GET', path: '/mirror/trusted' }],
 })
 
-export const KEY_USAGE = 'The body has a public Ed25519 key: {"key":"MCow…","isTrusted":true}.'
+export const KEY_USAGE =
+  'The request body must contain an Ed25519 public key: {"key":"MCow…","isTrusted":true}.'
 
 export const trustKey = adminSpec({
   name: 'trust-key',

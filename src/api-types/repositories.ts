@@ -81,7 +81,8 @@ export const addRepository = adminSpec({
   input: z
     .looseObject({ name: z.string(), joinsPublic: z.optional(z.boolean()) })
     .check(fitsControlState),
-  usage: 'The body names the repository and its settings: {"name":"central","url":"https://…"}.',
+  usage:
+    'The request body must specify the repository and its settings: {"name":"central","url":"https://…"}.',
   output: z.extend(Repository, { deployed: z.optional(Deployed) }),
   aliases: [{ method: 'POST', path: '/repositories', status: 201 }],
 })
@@ -94,7 +95,7 @@ export const changeRepository = adminSpec({
   input: z
     .strictObject({ name: z.string(), settings: z.record(z.string(), z.unknown()) })
     .check(fitsControlState),
-  usage: 'The body has the settings to change: {"offline":true}.',
+  usage: 'The request body must contain the settings to change: {"offline":true}.',
   output: Repository,
   aliases: [{ method: 'PATCH', path: '/repositories/{name}', bodyField: 'settings' }],
 })
@@ -102,7 +103,7 @@ export const changeRepository = adminSpec({
 export const previewRepository = adminSpec({
   name: 'preview-repository',
   description:
-    'Preview what a repository with these settings would take over; without settings, preview what its removal would leave',
+    'Preview which stored files a repository with these settings would reuse; without settings, which would remain after its removal',
   right: 'administer',
   readOnly: true,
   input: z.strictObject({
@@ -114,7 +115,7 @@ export const previewRepository = adminSpec({
 
 export const removeRepository = adminSpec({
   name: 'remove-repository',
-  description: 'Remove a repository that has no artifacts of your own',
+  description: 'Remove a repository that contains no deployed artifacts',
   right: 'administer',
   audit: { action: 'remove', subject: 'repository {name}' },
   input: z.object({ name: z.string() }),
@@ -143,7 +144,7 @@ export type UpstreamTest = Infer<typeof UpstreamTest>
 
 export const testUpstream = adminSpec({
   name: 'test-upstream',
-  description: 'Send one request to the upstream of a proxy, and name the cause if it fails',
+  description: "Send a test request to a proxy's upstream, and report the cause if it fails",
   right: 'administer',
   readOnly: true,
   input: z.strictObject({ name: RepositoryName }),
@@ -165,7 +166,7 @@ export const setOffline = adminSpec({
   right: 'administer',
   audit: { action: 'disconnect' },
   input: z.strictObject({ offline: z.boolean() }),
-  usage: 'The body says whether all remotes are offline: {"offline":true}.',
+  usage: 'The request body must specify whether all upstreams are offline: {"offline":true}.',
   output: z.object({ offline: z.boolean() }),
   aliases: [{ method: 'PATCH', path: '/repositories' }],
 })
@@ -321,7 +322,7 @@ export const getUpstreamChecksum = adminSpec({
   description: 'Get the SHA-1 that the upstream of a proxy repository has for a file',
   right: 'deploy',
   input: z.strictObject({ repository: z.string(), path: z.string() }),
-  usage: 'The body names a repository and a path.',
+  usage: 'The request body must specify a repository and a path.',
   output: z.object({ sha1: z.nullable(z.string()) }),
   aliases: [{ method: 'POST', path: '/mirror/checksums' }],
 })

@@ -5,9 +5,9 @@
  */
 
 export const REPOSITORY_TYPES = {
-  hosted: 'takes your deploys',
+  hosted: 'stores the artifacts that you deploy',
   proxy: 'fetches from an upstream',
-  group: 'several repositories as one',
+  group: 'combines several repositories',
   cache: 'a build cache for Gradle and Maven',
 } as const
 
@@ -58,13 +58,13 @@ export type SettingDeclaration = {
 
 export const GROUP_IDS = {
   pattern: /^[\w-]+(?:\.[\w-]+)*$/,
-  rule: 'a groupId such as com.acme, which stands for all below it too',
+  rule: 'a groupId such as com.acme, which includes its subgroups',
   example: 'com.acme',
 }
 
 const ARTIFACT_PATTERNS = {
   pattern: /^[\w-]+(?:\.[\w-]+)*(?::(?:[^\s:*/]+\*?|\*))?$/,
-  rule: 'must be a group with all below it, or artifacts: com.acme, com.acme:app, com.acme:shop-*',
+  rule: 'must be a group (includes subgroups) or an artifact pattern: com.acme, com.acme:app, com.acme:shop-*',
   example: 'com.acme:app',
 }
 
@@ -92,7 +92,11 @@ export const REPOSITORY_SETTINGS = {
     choices: ['release', 'snapshot', 'any'],
     argument: 'kind',
     help: 'release, snapshot or any; defaults to release for proxies, any for hosted repositories',
-    field: { label: 'Versions', form: 'add', hint: 'Which versions it holds.' },
+    field: {
+      label: 'Versions',
+      form: 'add',
+      hint: 'The kinds of versions that the repository accepts.',
+    },
   },
   members: {
     type: 'list',
@@ -106,7 +110,7 @@ export const REPOSITORY_SETTINGS = {
     type: 'switch',
     of: ['group'],
     help: 'require a token for every request, even if some members allow anonymous reads',
-    field: { label: 'Ask every request for a token', form: 'edit' },
+    field: { label: 'Require a token for every request', form: 'edit' },
     feature: 'group-challenges',
   },
   allow: {
@@ -232,11 +236,11 @@ export const REPOSITORY_SETTINGS = {
     of: ['proxy'],
     format: {
       pattern: /^[^/].*=(?:[0-9a-f]{40}|[0-9a-f]{64})$/i,
-      rule: 'must be the path of a file in the repository, =, and its SHA-256 or SHA-1',
+      rule: 'must be a file path in the repository, followed by = and its SHA-256 or SHA-1',
       example: 'org/lib/lib/1.0/lib-1.0.pom=<SHA-256>',
     },
     argument: 'path=sha256',
-    help: 'accept a file with this checksum, whatever is published; the flag adds an entry',
+    help: 'accept a file with this checksum, regardless of the published checksum; the flag adds an entry',
     feature: 'upstream-settings',
   },
   minAge: {
@@ -260,7 +264,7 @@ export const REPOSITORY_SETTINGS = {
       label: 'Exempt from the minimum age',
       form: 'edit',
       section: 'policy',
-      hint: 'Urgent fixes to serve at once, such as org.lib:*:1.0.1.',
+      hint: 'Urgent fixes to serve immediately, such as org.lib:*:1.0.1.',
     },
     enforcedSince: '0.4.0',
   },
@@ -269,13 +273,13 @@ export const REPOSITORY_SETTINGS = {
     of: ['proxy'],
     format: {
       pattern: new RegExp(`^(?:${REFUSABLE.join('|')})$`),
-      rule: `must be some of ${REFUSABLE.join(', ')}`,
+      rule: `must be one or more of ${REFUSABLE.join(', ')}`,
       example: 'malicious',
     },
     argument: 'severities',
     help: 'reject jars with advisories this severe or worse: malicious, critical, high, moderate, low',
     field: {
-      label: 'Refuse jars with advisories',
+      label: 'Reject jars with advisories',
       form: 'edit',
       section: 'policy',
       hint: 'Builds that need such a jar fail.',
@@ -292,7 +296,7 @@ export const REPOSITORY_SETTINGS = {
     type: 'integer',
     of: ['hosted'],
     help: 'the number of builds to keep per SNAPSHOT version; all by default',
-    field: { label: 'Builds kept of each SNAPSHOT', form: 'edit' },
+    field: { label: 'Builds to keep per SNAPSHOT', form: 'edit' },
   },
   keepVersions: {
     type: 'integer',
@@ -305,14 +309,14 @@ export const REPOSITORY_SETTINGS = {
     type: 'duration',
     of: ['hosted'],
     help: 'cleanup keeps versions deployed within this time, such as 30d or 4w',
-    field: { label: 'Keep what was deployed within', form: 'cleanup' },
+    field: { label: 'Keep versions deployed within', form: 'cleanup' },
     enforcedSince: '0.3.0',
   },
   keepUsed: {
     type: 'duration',
     of: ['hosted'],
     help: 'cleanup keeps versions downloaded or deployed within this time, such as 1y',
-    field: { label: 'Keep what was downloaded within', form: 'cleanup' },
+    field: { label: 'Keep versions downloaded within', form: 'cleanup' },
     enforcedSince: '0.3.0',
   },
   dropReleasedSnapshots: {

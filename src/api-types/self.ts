@@ -44,7 +44,7 @@ export const putRoutes = endpoint({
 export const putTraffic = endpoint({
   method: 'PUT',
   path: '/self/{port}/traffic',
-  summary: 'Report the traffic on all routes, as a service that subscribes to them',
+  summary: 'Report traffic for all routes (for services that subscribe to routes)',
   right: 'instance',
   audit: false,
   body: JSON_BODY,

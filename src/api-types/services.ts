@@ -49,7 +49,7 @@ export const installService = endpoint({
   right: 'administer',
   audit: { action: 'install', subject: 'service {name}' },
   body: z.strictObject({ name: z.string().check(z.minLength(1)) }),
-  usage: 'The body names the service: {"name":"caching"}.',
+  usage: 'The request body must specify the service: {"name":"caching"}.',
   status: 201,
   response: Service,
 })
@@ -61,7 +61,7 @@ export const upgradeService = endpoint({
   right: 'administer',
   audit: { action: 'upgrade', subject: 'service {name} to {version}' },
   body: z.strictObject({ version: z.string().check(z.minLength(1)) }),
-  usage: 'The body names the version: {"version":"1.2.0"}.',
+  usage: 'The request body must specify the version: {"version":"1.2.0"}.',
   status: 202,
   response: Service,
 })

@@ -73,7 +73,7 @@ export const openStage = adminSpec({
 
 export const openStageRun = adminSpec({
   name: 'open-stage-run',
-  description: 'Open a stage for a build whose uploads carry its marker',
+  description: 'Open a stage for a build that identifies its uploads with a marker',
   right: 'deploy:somewhere',
   audit: { action: 'open-stage' },
   input: z.strictObject({
@@ -90,7 +90,7 @@ export type StageRun = Infer<typeof openStageRun.output>
 
 export const listOutsideReleases = adminSpec({
   name: 'outside-releases',
-  description: 'List what the caller has released outside a stage since it was opened',
+  description: 'List the releases that the caller deployed outside a stage while it was open',
   right: 'deploy:somewhere',
   readOnly: true,
   input: z.strictObject({ id: Id }),

@@ -10,13 +10,13 @@ export const TokenName = z
   .check(
     z.regex(
       /^(?!anonymous$)[a-z0-9][a-z0-9_-]{0,62}$/,
-      'must have lowercase letters, digits, - and _, at most 63, and not be "anonymous"',
+      'must contain only lowercase letters, digits, - and _ (at most 63), and must not be "anonymous"',
     ),
   )
 
 export const RepositoryName = z
   .string()
-  .check(z.regex(/^[a-z0-9][a-z0-9_-]{0,62}$/, 'must be the name of a repository'))
+  .check(z.regex(/^[a-z0-9][a-z0-9_-]{0,62}$/, 'must be a repository name'))
 
 const GroupId = z
   .string()
@@ -89,10 +89,10 @@ const PASSWORD_LIFETIME_MS_MAX = 366 * 86_400_000
 export const PasswordRequest = z.strictObject({
   ...ScopedRole.shape,
   name: TokenName,
-  role: z.enum(['read', 'deploy'], 'must be read or deploy for a kept password'),
+  role: z.enum(['read', 'deploy'], 'must be read or deploy for an imported password'),
   lifetimeMs: z
     .int()
-    .check(z.minimum(1), z.maximum(PASSWORD_LIFETIME_MS_MAX, 'must be a year at most')),
+    .check(z.minimum(1), z.maximum(PASSWORD_LIFETIME_MS_MAX, 'must be at most one year')),
   userName: z.string().check(z.regex(/^[^:\p{C}]{1,200}$/u, 'must be a name without a colon')),
   password: z.string().check(
     z.minLength(1, 'must not be empty'),
@@ -104,9 +104,9 @@ export const PasswordRequest = z.strictObject({
 const TokenList = z.object({ tokens: z.array(Token) })
 
 const CREATION_USAGE =
-  'The body names the token and its role: {"name":"ci","role":"deploy"}. ' +
+  'The request body must specify the token name and role: {"name":"ci","role":"deploy"}. ' +
   `Roles are ${Role.options.join(', ')}; ` +
-  'a name has lowercase letters, digits, - and _, at most 63, and is not "anonymous". ' +
+  'a name may contain up to 63 lowercase letters, digits, - and _, and must not be "anonymous". ' +
   'Optional: "repositories":["releases"], "groupIds":["com.acme"] and "lifetimeMs".'
 
 export const listTokens = endpoint({
@@ -132,13 +132,13 @@ export const createToken = endpoint({
 export const keepPassword = endpoint({
   method: 'POST',
   path: '/kept-passwords',
-  summary: "Accept the name and password of another server's account as a token that expires",
+  summary: 'Import a user name and password from another server as an expiring token',
   right: 'administer',
   audit: { action: 'create' },
   body: PasswordRequest,
   usage:
-    'The body is as for a token with the role read or deploy, ' +
-    'and needs "lifetimeMs", "userName" and "password" too.',
+    'The request body must specify "name" and "role" (read or deploy), ' +
+    'as well as "lifetimeMs", "userName" and "password".',
   status: 201,
   response: Token,
 })

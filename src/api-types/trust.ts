@@ -7,7 +7,7 @@ const Text = z.string().check(z.regex(/^\P{C}{1,512}$/u, 'must be a line of 1 to
 /** A public key as in RFC 7517. */
 const PublicKey = z
   .looseObject({ kty: z.enum(['RSA', 'EC', 'OKP']) })
-  .check(z.refine((key) => !('d' in key), 'must be a public key, and this one is private'))
+  .check(z.refine((key) => !('d' in key), 'must be a public key, not a private key'))
 
 /** Gives a role to every CI job whose OIDC token has this issuer, audience and claims. */
 export const TrustRule = z.strictObject({

@@ -83,7 +83,9 @@ export const signInCallback = endpoint({
   summary: "Forward the OpenID provider's response to the console or aether login",
   right: 'anyone',
   query: z.object({ state: RandomText }),
-  otherStatuses: { 303: 'To the console, or to the loopback port with which `state` begins' },
+  otherStatuses: {
+    303: 'Redirects to the console, or to the loopback port at the start of `state`',
+  },
   response: { mediaType: 'text/plain' },
 })
 
@@ -154,7 +156,7 @@ export const removeUser = endpoint({
 export const disableUser = endpoint({
   method: 'POST',
   path: '/users/{name}/disable',
-  summary: 'Reject the sign-ins and personal tokens of a user, and delete nothing',
+  summary: "Disable a user's sign-in and personal tokens without deleting anything",
   right: 'administer',
   audit: { action: 'disable', subject: 'user:{name}' },
   response: User,
@@ -163,7 +165,7 @@ export const disableUser = endpoint({
 export const enableUser = endpoint({
   method: 'POST',
   path: '/users/{name}/enable',
-  summary: 'Accept the sign-ins and personal tokens of a disabled user again',
+  summary: "Re-enable a disabled user's sign-in and personal tokens",
   right: 'administer',
   audit: { action: 'enable', subject: 'user:{name}' },
   response: User,

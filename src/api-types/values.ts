@@ -11,7 +11,7 @@ function valueEndpoints<const Path extends string>(
   right: Right,
   value: Payload,
 ) {
-  const otherStatuses = { 304: 'The value has the ETag in If-None-Match' }
+  const otherStatuses = { 304: "The value's ETag matches If-None-Match" }
   const change = { path, right, audit: false } as const
   return {
     get: endpoint({
@@ -31,7 +31,7 @@ export type ValueEndpoints<Path extends string> = ReturnType<typeof valueEndpoin
 
 export const controlValue = valueEndpoints(
   '/control/{key*}',
-  'a key below user/ of the control state',
+  'a control state key under user/',
   'administer',
   { mediaType: 'text/plain; charset=utf-8' },
 )
@@ -45,7 +45,7 @@ export const mapValue = valueEndpoints(
 
 export const sliceMapValue = valueEndpoints(
   '/maps/{map}/{key+}',
-  "an entry of a map of the instance's blueprint",
+  "an entry in a map of the instance's blueprint",
   'instance',
   { mediaType: 'application/json' },
 )

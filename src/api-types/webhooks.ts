@@ -50,8 +50,8 @@ export const addWebhook = endpoint({
     groupId: z.optional(z.string().check(z.regex(/^[\w-]+(\.[\w-]+)*$/), z.maxLength(500))),
   }),
   usage:
-    'A webhook has a name of lowercase letters, digits, - and _, and an http or https URL. ' +
-    'It may name the events deploy, delete or advisory, a repository, and a groupId like com.acme.',
+    'A webhook needs a name of lowercase letters, digits, - and _, and an http or https URL. ' +
+    'Optional filters: events (deploy, delete or advisory), a repository, and a groupId like com.acme.',
   status: 201,
   response: z.extend(Webhook, { secret: Word }),
 })
