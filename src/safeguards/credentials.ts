@@ -5,15 +5,15 @@ import { shellWord } from '../base/shell-word.ts'
 import { isLoopbackUrl } from './user-text.ts'
 
 export const CLUSTER_TOKEN_NOTE =
-  'This is a cluster token, not a personal one: it stays valid when its creator leaves.'
+  'This is a cluster token, not a personal token: it stays valid when its creator leaves.'
 
 export const ADMIN_TOKEN_IN_BUILDS =
-  "builds run other people's code, and get an administrator's token"
+  "builds run third-party code, which would get an administrator's token"
 
 /** Explains why a build with this new cluster token may get 403 for its dependencies. */
 export function limitedReadingNote({ name, groupIds, repositories }: Token): string | undefined {
   if ((groupIds ?? repositories) === undefined) return undefined
-  return `The limits hold for reading too. For a build's other libraries: aether grant token:${shellWord(name)} read`
+  return `The limits also apply to reading. To let builds read their other dependencies: aether grant token:${shellWord(name)} read`
 }
 
 /** Names the cluster tokens that outlive the removal, reset or disabling of their creator. */
@@ -25,5 +25,5 @@ export function remainingTokensWarning({ name, clusterTokens = [] }: User): stri
 
 export function clearTextWarning(url: string): string | undefined {
   if (!url.startsWith('http:') || isLoopbackUrl(url)) return undefined
-  return `${url} has no TLS: others can read your password`
+  return `${url} does not use TLS: others can read your password`
 }

@@ -56,7 +56,7 @@ export async function lockoutWarning(
 const NO_WAY_BACK = 'Only another administrator can give you access again'
 
 const OWN_RESET =
-  'this is your own account. You are signed out, and need the new link to sign in again'
+  'this is your own account. You will be signed out, and will need the new link to sign in again'
 
 function subjectOf(userName: string): string {
   return `user:${userName.trim().normalize().toLowerCase()}`
@@ -68,7 +68,7 @@ function lossOfPermission(
   after: AccessLists,
 ): string | undefined {
   if (!isAdministrator(caller, before) || isAdministrator(caller, after)) return undefined
-  return `this ends your own permission to administer. ${NO_WAY_BACK}`
+  return `this removes your own administrator permission. ${NO_WAY_BACK}`
 }
 
 function isAdministrator(name: string, { users, tokens, grants }: AccessLists): boolean {

@@ -2,7 +2,7 @@
 import type { Deployed } from '../api-types/repositories.ts'
 
 export const CACHE_WRITERS_NOTE =
-  'Whoever may write to it can put code into the builds of others. Let CI write, and others read'
+  "Anyone with write access can inject code into other users' builds. Give CI write access, and everyone else read access"
 
 export const JOINS_PUBLIC_NOTE =
   'It is a member of public, so every build that uses public can get its files.'
@@ -23,6 +23,6 @@ export function textOfDeployed(
   const hidden = groups.size - GROUPS_MAX
   if (hidden > 0) lines.splice(GROUPS_MAX, hidden, `  and ${hidden} more groups`)
   if (!isComplete) lines.push('  and others')
-  const head = `${name} is not asked for what was deployed here, nor for newer versions of it:`
+  const head = `${name} will not be queried for any version of these artifacts, because they were deployed here:`
   return [head, ...lines]
 }

@@ -11,7 +11,9 @@ const LIST = 'aether claim list'
 export function checkClaims(facts: Facts): Finding[] {
   if (!hasProxies(facts)) return []
   if (isServiceOld(facts)) {
-    return [notChecked('artifact-repo is too old to tell', 'aether infra upgrade artifact-repo')]
+    return [
+      notChecked('artifact-repo is too old for this check', 'aether infra upgrade artifact-repo'),
+    ]
   }
   return given(facts.claims, ({ claims, isComplete }) => {
     // The copies of an artifact that was shared on purpose say nothing against its group's claim.
@@ -26,14 +28,18 @@ export function checkClaims(facts: Facts): Finding[] {
         hides.map((upstream) =>
           warning(
             `the claim on ${target} hides its versions in ${upstream}`,
-            `name the group in private_groups if it is your own, or else: ${shareCommand(target, upstream)}`,
+            `add the group to private_groups if you own it; otherwise: ${shareCommand(target, upstream)}`,
           ),
         ),
       )
     const findings = hiding.slice(0, NAMED_MAX)
-    if (hiding.length > NAMED_MAX) findings.push(warning('further claims hide versions', LIST))
+    if (hiding.length > NAMED_MAX)
+      findings.push(warning('more claims hide upstream versions', LIST))
     if (!isComplete) findings.push(notChecked('not all claims were read', LIST))
-    return orGood(findings, 'none hides a fetched library; for a patched one: aether claim share')
+    return orGood(
+      findings,
+      'no claim hides a cached library; if you deploy a patched library: aether claim share',
+    )
   })
 }
 
@@ -41,7 +47,7 @@ export function checkStoppedCopies(facts: Facts): Finding[] {
   if (!hasProxies(facts) || isServiceOld(facts)) return []
   return given(facts.stoppedCopies, ({ copies: [first] }) => {
     if (first === undefined) return []
-    const summary = `private_groups stops files that builds have fetched, such as ${first.path} from ${first.repository}`
+    const summary = `private_groups blocks files that builds have fetched, such as ${first.path} from ${first.repository}`
     return [warning(summary, 'aether claim copies')]
   })
 }

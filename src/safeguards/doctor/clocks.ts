@@ -7,13 +7,15 @@ export function describeClocks({ clocks, hasQuorum }: ClusterStatus): string[] {
   if (clocks === undefined || !hasQuorum) return []
   const { isKnown, offsets, jump } = clocks
   if (!isKnown) {
-    return ['clocks: too few voters report their time, so this node deletes nothing for its age']
+    return [
+      'clocks: too few voters report their time, so age-based deletion is paused on this node',
+    ]
   }
   if (jump !== undefined) {
     const jumped = `JUMPED ${roughDuration(Math.abs(jump.byMs))}`
     const how = jump.byMs > 0 ? `${jumped} forward, or the machine was off` : `${jumped} back`
     const wait = `for another ${roughDuration(jump.waitMs)}`
-    return [`clock: ${how}; ${wait} deletions go by the earlier time. Check the machine's date.`]
+    return [`clock: ${how}; deletions use the earlier time ${wait}. Check the machine's date.`]
   }
   const wrong = offsets
     .filter(({ aheadMs }) => Math.abs(aheadMs) > CLOCK_OFFSET_MAX_MS)
@@ -21,6 +23,6 @@ export function describeClocks({ clocks, hasQuorum }: ClusterStatus): string[] {
       return `${node} is ${roughDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`
     })
   if (wrong.length === 0) return []
-  const next = "Check the machines' time service."
-  return [`clocks: DIFFER, ${wrong.join(', ')}; deletions go by the time of the majority. ${next}`]
+  const next = 'Check time synchronization on each machine.'
+  return [`clocks: DIFFER, ${wrong.join(', ')}; deletions use the majority's time. ${next}`]
 }

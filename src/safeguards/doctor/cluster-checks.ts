@@ -11,15 +11,15 @@ export function checkFounding(facts: Facts): Finding[] {
     if (!foundsAlone) return []
     const address = members.find(({ id }) => id === node)?.address
     return problem(
-      'with an empty data directory, its settings would found a second cluster',
+      'this node would create a second cluster if started with an empty data directory',
       `add advertise = "${address}" to its [cluster], without auto_join, ${THEN_RESTART}`,
     )
   })
-  return orGood(findings, 'no node would found a second cluster after losing its disk')
+  return orGood(findings, 'no node would create a second cluster after losing its disk')
 }
 
 export function checkSharedSettings({ cluster }: Facts): Finding[] {
-  const next = `make it the same on all nodes, ${THEN_RESTART}`
+  const next = `use the same value on all nodes, ${THEN_RESTART}`
   const differences = cluster.ok ? describeSettingDifferences(cluster.value) : []
   return differences.map((difference) => problem(difference, next))
 }

@@ -46,17 +46,17 @@ export function checkBackup(facts: Facts): Finding[] {
     for (const { node, backup } of diagnosed) {
       if (!backup?.isOnDataDisk) continue
       const next = `set directory in [backup] to another disk or to s3://<bucket>, ${THEN_RESTART}`
-      findings.push(warning(`${node}: ${backup.directory} is on the disk of the data`, next))
+      findings.push(warning(`${node}: ${backup.directory} is on the same disk as the data`, next))
     }
     findings.push(...unanswered(silent))
     if (lastMs === undefined) {
       return [
-        problem('there has never been one', `${create}, or schedule them in [backup]`),
+        problem('no backup has been created', `${create}, or schedule backups in [backup]`),
         ...findings,
       ]
     }
     const ageMs = facts.nowMs - lastMs
-    const summary = `the last one began ${roughDuration(ageMs)} ago`
+    const summary = `the last backup started ${roughDuration(ageMs)} ago`
     const intervals = schedules.map(({ everyMs }) => everyMs)
     const everyMs = intervals.length > 0 ? Math.min(...intervals) : USUAL_BACKUP_INTERVAL_MS
     return [ageMs > 2 * everyMs ? problem(summary, create) : good(summary), ...findings]
@@ -70,7 +70,7 @@ export function checkBackupKey(facts: Facts): Finding[] {
     const { directory, keyFile, keyId, isKeyInData } = backup
     const verify = `aether backup verify ${shellWord(directory)} --key ${shellWord(keyFile)}`
     if (isKeyInData) {
-      const next = `move it, set key_file in [backup], ${THEN_RESTART}`
+      const next = `move the key file, set key_file in [backup], ${THEN_RESTART}`
       return problem(`${keyFile} would be lost with the data directory`, next)
     }
     const wanted = schedules.find((schedule) => schedule.node === node)?.keyId
@@ -78,7 +78,7 @@ export function checkBackupKey(facts: Facts): Finding[] {
     if (keyId === wanted) return good(`${keyFile} is the key of the newest backup`)
     return problem(
       `${keyFile} is not the key of the newest backup`,
-      `put your copy there, then: ${verify}`,
+      `replace the file with your copy of the key, then: ${verify}`,
     )
   })
   const next = 'on another machine: aether backup verify <directory> --key <your copy>'
@@ -91,9 +91,9 @@ export function checkCopies({ cluster }: Facts): Finding[] {
     if (reason !== undefined) return [problem(reason, STATUS)]
     const holders = status.members.filter(({ replicas }) => replicas > 0).length
     const copies = Math.min(holders, status.partitions?.replicas ?? COPIES_MIN)
-    if (copies >= COPIES_MIN) return [good(`everything has its ${copies} copies`)]
-    const summary = `everything has only ${copies === 1 ? 'one copy' : `${copies} copies`}`
-    return [warning(summary, 'for each further node: aether cluster invite')]
+    if (copies >= COPIES_MIN) return [good(`all data has ${copies} copies`)]
+    const summary = `the data has only ${copies === 1 ? 'one copy' : `${copies} copies`}`
+    return [warning(summary, 'for each additional node: aether cluster invite')]
   })
 }
 
@@ -117,7 +117,7 @@ export function checkClocks({ cluster }: Facts): Finding[] {
 }
 
 export function checkDisks({ cluster }: Facts): Finding[] {
-  const next = 'enlarge the disk, or see what takes the space: aether usage'
+  const next = 'enlarge the disk, or check disk usage: aether usage'
   return given(cluster, ({ members }) => {
     const findings = members.flatMap(({ id, state, vitals }) => {
       if (state === 'down' || !vitals?.diskTotalBytes) return unanswered([id])
@@ -136,8 +136,13 @@ export function checkObjectStore({ storage }: Facts): Finding[] {
     const failures = nodes.flatMap(failuresOf).map((failure) => problem(failure, next))
     if (nodes.every((node) => node.storage === undefined)) return failures
     const unchecked = nodes.flatMap(({ node, storage }) => (storage?.isChecked ? [] : node))
-    const unknown = unchecked.map((node) => notChecked(`${node} has not read from it`, next))
-    return orGood([...failures, ...unknown, ...unanswered(silent)], 'every node can read it')
+    const unknown = unchecked.map((node) =>
+      notChecked(`${node} has not read from the object store`, next),
+    )
+    return orGood(
+      [...failures, ...unknown, ...unanswered(silent)],
+      'every node can read the object store',
+    )
   })
 }
 
@@ -145,30 +150,35 @@ export function checkLimits(facts: Facts): Finding[] {
   const files = onEachNode(facts, ({ openFilesMax = Infinity }) => {
     if (openFilesMax >= OPEN_FILES_MIN) return []
     const next =
-      'set LimitNOFILE=65536 in: systemctl edit aether; or before the start: ulimit -n 65536'
-    return warning(`only ${openFilesMax} files may be open, which limits connections`, next)
+      'set LimitNOFILE=65536 with: systemctl edit aether; or before starting the node: ulimit -n 65536'
+    return warning(`the open file limit is only ${openFilesMax}, which limits connections`, next)
   })
   const growth = given(facts.repositories, ({ repositories }) => {
     const hosted = repositories.filter((it) => it.type === 'hosted' && !it.adminOnly && !it.quota)
     const proxies = repositories.filter((it) => it.type === 'proxy' && !it.storageBytesMax)
     return [...unlimited(hosted, '--quota'), ...unlimited(proxies, '--storage-bytes-max')]
   })
-  return orGood([...files, ...growth], 'enough files may be open, and repositories have limits')
+  return orGood(
+    [...files, ...growth],
+    'the open file limit is sufficient, and repositories have size limits',
+  )
 }
 
 function unlimited(repositories: readonly { readonly name: string }[], flag: string): Finding[] {
   if (repositories.length === 0) return []
   const names = repositories.map(({ name }) => name).join(', ')
   const next = `for each: aether repo set <name> ${shellWord(flag)} <size>`
-  return [warning(`these can grow until the disks are full: ${names}`, next)]
+  return [warning(`these repositories can grow until the disks are full: ${names}`, next)]
 }
 
 export function checkJobs({ jobs }: Facts): Finding[] {
   return given(jobs, (listed) => {
     const failing = listed.jobs
       .filter(({ consecutiveFailures }) => consecutiveFailures > 0)
-      .map(({ node, name, lastError }) => `${node}: ${name} fails: ${lastError}`)
-      .map((summary) => warning(summary, 'read the log in: aether doctor --bundle'))
+      .map(({ node, name, lastError }) => `${node}: ${name} is failing: ${lastError}`)
+      .map((summary) =>
+        warning(summary, 'read the log in the support bundle: aether doctor --bundle'),
+      )
     return orGood([...failing, ...unanswered(listed.silent)], 'no background job is failing')
   })
 }
@@ -177,7 +187,7 @@ export function checkVersions({ diagnostics, services }: Facts): Finding[] {
   const ofNodes = given(diagnostics, ({ nodes, silent }) => {
     const versions = [...new Set(nodes.map(({ version }) => version))]
     const listed = nodes.map(({ node, version }) => `${node} runs ${version}`).join(', ')
-    const mixed = warning(listed, `install one version on all nodes, ${THEN_RESTART}`)
+    const mixed = warning(listed, `install the same version on all nodes, ${THEN_RESTART}`)
     return [...(versions.length > 1 ? [mixed] : []), ...unanswered(silent)]
   })
   const ofServices = given(services, (listed) =>
@@ -187,13 +197,13 @@ export function checkVersions({ diagnostics, services }: Facts): Finding[] {
       if (newer === undefined) return []
       const tried = failure?.version === newer ? `, but did not start on ${failure.node}` : ''
       return warning(
-        `${name} is at ${version}, and ${newer} is there${tried}`,
+        `${name} is at ${version}, and ${newer} is available${tried}`,
         `aether infra upgrade ${shellWord(name)}`,
       )
     }),
   )
   return orGood(
     [...ofNodes, ...ofServices],
-    'the nodes run one version, and the services their newest',
+    'all nodes run the same version, and all services are up to date',
   )
 }

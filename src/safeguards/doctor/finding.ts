@@ -34,7 +34,7 @@ export function notChecked(summary: string, next: string): Finding {
 }
 
 export const OLD_SERVER = notChecked(
-  'the server is too old to tell',
+  'the server is too old for this check',
   `install this version on all nodes, ${THEN_RESTART}`,
 )
 
@@ -54,7 +54,10 @@ export function given<T>(
   const isRefused = statusCode === 401 || statusCode === 403
   if (!isRefused) return [notChecked(message, next)]
   return [
-    notChecked('this needs an administrator', 'aether doctor --token <token of an administrator>'),
+    notChecked(
+      'this check requires administrator permissions',
+      'aether doctor --token <admin token>',
+    ),
   ]
 }
 
@@ -81,6 +84,9 @@ export function onEachNode(
 export function unanswered(silent: readonly string[]): Finding[] {
   if (silent.length === 0) return []
   return [
-    notChecked(`${silent.join(', ')}: down, slow or of an older version`, 'aether cluster status'),
+    notChecked(
+      `${silent.join(', ')}: down, slow or running an older version`,
+      'aether cluster status',
+    ),
   ]
 }

@@ -16,12 +16,12 @@ export function describeEncryption(encryption: Keys['encryption']): string {
   const { keyId, nextKeyId, waitingFor, withPreviousKey } = encryption
   const now = keyId === undefined ? 'OFF' : `on with the key ${keyId}`
   if (nextKeyId !== undefined) {
-    const change = `${now}, ${keyId === undefined ? 'begins with' : 'changes to'} the key ${nextKeyId}`
-    if (waitingFor.length === 0) return `${change} in a moment`
+    const change = `${now}, ${keyId === undefined ? 'will be enabled with' : 'will change to'} the key ${nextKeyId}`
+    if (waitingFor.length === 0) return `${change} shortly`
     return `${change} once every member has it: ${listOf(waitingFor)}`
   }
   if (keyId === undefined) {
-    return 'OFF, secrets are stored in the clear; give every node an encryption_key_file'
+    return 'OFF, secrets are stored unencrypted; give every node an encryption_key_file'
   }
   if (waitingFor.length > 0) return `${now}, not confirmed for every disk: ${listOf(waitingFor)}`
   if (withPreviousKey.length === 0) return now
@@ -36,7 +36,7 @@ export function describeSecretChange({
   if (withPreviousSecret.length === 0) return undefined
   if (waitingFor.length > 0) return `changing, keep previous_secret_file: ${listOf(waitingFor)}`
   const nodes = withPreviousSecret.join(', ')
-  return `every member has the new one; the old one works until you remove previous_secret_file from ${nodes}`
+  return `every member has the new secret; the old secret works until you remove previous_secret_file from ${nodes}`
 }
 
 function listOf(awaited: Keys['secret']['waitingFor']): string {

@@ -11,10 +11,10 @@ export function checkLinks(facts: Facts): Finding[] {
     const unchecked = links.filter(({ state }) => state === 'unchecked')
     const kinds = new Set(unchecked.map(({ service }) => service ?? 'the nodes'))
     if (kinds.size > 0) {
-      const summary = `some links of ${[...kinds].join(', ')} are new, or of an older version`
+      const summary = `some links of ${[...kinds].join(', ')} are new, or use an older version`
       findings.push(notChecked(summary, 'aether infra list'))
     }
-    return orGood(findings, `heartbeats are answered on ${showCount(links.length, 'link')}`)
+    return orGood(findings, `heartbeats succeed on ${showCount(links.length, 'link')}`)
   })
 }
 

@@ -27,7 +27,7 @@ export function failingLinks(links: readonly Link[]): LinkFault[] {
       const summary = `${describeFailingLink(link)} (${failure})`
       return {
         summary: effect === undefined ? summary : `${summary}: ${effect}`,
-        next: `check that the machine of ${from} can connect to ${address}, with large packets too`,
+        next: `check that the host of ${from} can connect to ${address}, including with large packets`,
       }
     })
 }
@@ -38,7 +38,7 @@ export function clearLinks(links: readonly Link[]): LinkFault[] {
   return [...Map.groupBy(clear, ({ service }) => service)].map(([service, own]) => {
     const pairs = new Set(own.map(({ from, to }) => [from, to].sort().join(' and ')))
     return {
-      summary: `${service ?? 'the nodes'} IN THE CLEAR between ${[...pairs].join(', ')}`,
+      summary: `${service ?? 'node traffic'} UNENCRYPTED between ${[...pairs].join(', ')}`,
       next:
         service === undefined
           ? 'install this version on all nodes, then: aether cluster rolling-restart'

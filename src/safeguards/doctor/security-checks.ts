@@ -24,13 +24,13 @@ export function checkTls(facts: Facts): Finding[] {
   return onEachNode(facts, ({ certificateEndsMs, isLocalOnly }) => {
     if (certificateEndsMs !== undefined) {
       const renew =
-        'replace the files of tls_certificate and tls_key, and after a minute: aether doctor'
+        'replace the tls_certificate and tls_key files, wait a minute, then: aether doctor'
       return certificate(certificateEndsMs - facts.nowMs, renew)
     }
-    if (facts.url.startsWith('https:')) return good(`TLS ends at the proxy ${facts.url}`)
-    if (isLocalOnly) return good('no TLS, and only its own machine can connect')
+    if (facts.url.startsWith('https:')) return good(`TLS terminates at the proxy ${facts.url}`)
+    if (isLocalOnly) return good('no TLS, but only local connections are accepted')
     const orProxy = 'Behind a proxy with TLS: aether doctor --server https://<proxy>'
-    return problem('no TLS, so tokens travel in the clear', `${next}. ${orProxy}`)
+    return problem('no TLS, so tokens are sent unencrypted', `${next}. ${orProxy}`)
   })
 }
 
@@ -38,15 +38,16 @@ export function checkClusterTls(facts: Facts): Finding[] {
   if (facts.cluster.ok && facts.cluster.value.members.length === 1) return []
   const settings = 'tls_certificate, tls_key and tls_authority in [cluster]'
   return onEachNode(facts, ({ clusterCertificateEndsMs: endsMs }) => {
-    if (endsMs === undefined) return good('no certificate between nodes that could end')
-    const renew = `replace the files of ${settings}, and after a minute: aether doctor`
+    if (endsMs === undefined)
+      return good('no cluster certificate is configured, so none can expire')
+    const renew = `replace the files set by ${settings}, wait a minute, then: aether doctor`
     return certificate(endsMs - facts.nowMs, renew)
   })
 }
 
 function certificate(leftMs: number, next: string): Finding {
-  if (leftMs <= 0) return problem(`the certificate ended ${roughDuration(-leftMs)} ago`, next)
-  const summary = `the certificate ends in ${roughDuration(leftMs)}`
+  if (leftMs <= 0) return problem(`the certificate expired ${roughDuration(-leftMs)} ago`, next)
+  const summary = `the certificate expires in ${roughDuration(leftMs)}`
   return leftMs < CERTIFICATE_WARNING_MS ? warning(summary, next) : good(summary)
 }
 
@@ -62,8 +63,8 @@ export function checkEncryption({ cluster }: Facts): Finding[] {
     }
     if (keyId === undefined) {
       const make = '(umask 077; openssl rand -hex 32 > encryption.key)'
-      const next = `${make}, name it in encryption_key_file on every node, ${THEN_RESTART}`
-      return [problem('secrets are stored in the clear', next)]
+      const next = `${make}, set encryption_key_file to that file on every node, ${THEN_RESTART}`
+      return [problem('secrets are stored unencrypted', next)]
     }
     if (waitingFor.length > 0) return [notChecked(summary, 'aether cluster status')]
     if (withPreviousKey.length === 0) return [good(summary)]
@@ -75,7 +76,7 @@ export function checkKeys(facts: Facts): Finding[] {
   const { cluster, diagnostics } = facts
   const findings = onEachNode(facts, ({ openKeyFiles }) =>
     openKeyFiles.map((file) =>
-      problem(`other users may read ${file}`, `chmod 600 ${shellWord(file)}`),
+      problem(`other users can read ${file}`, `chmod 600 ${shellWord(file)}`),
     ),
   )
   const secret = cluster.ok ? cluster.value.keys?.secret : undefined
@@ -95,10 +96,7 @@ export function checkKeys(facts: Facts): Finding[] {
       ),
     )
   }
-  return orGood(
-    findings,
-    'the keys for encryption, TLS, backups and the cluster are closed to other users',
-  )
+  return orGood(findings, 'other users cannot read the encryption, TLS, backup and cluster keys')
 }
 
 export function checkAnonymousAccess(facts: Facts): Finding[] {
@@ -107,7 +105,7 @@ export function checkAnonymousAccess(facts: Facts): Finding[] {
     return anonymous === 'read'
       ? warning('anyone may read without a token', `set anonymous_read = false, ${THEN_RESTART}`)
       : problem(
-          'every user of its machine, and of a proxy that adds no forwarding headers, may deploy and delete without a token',
+          "anyone can deploy and delete without a token from the node's machine, or through a proxy that adds no forwarding headers",
           'aether access require-tokens',
         )
   })
@@ -117,7 +115,7 @@ export function checkAnonymousAccess(facts: Facts): Finding[] {
     const actions = [...new Set(open.map(({ action }) => action))].join(', ')
     const judge = actions === 'read' ? warning : problem
     const next = 'aether access list anonymous, then: aether access revoke anonymous <action>'
-    return [judge(`grants allow this without a token: ${actions}`, next)]
+    return [judge(`grants allow these actions without a token: ${actions}`, next)]
   })
   return orGood([...bySettings, ...byGrants], 'every request needs a token')
 }
@@ -125,14 +123,15 @@ export function checkAnonymousAccess(facts: Facts): Finding[] {
 export function checkTokens({ tokens }: Facts): Finding[] {
   return given(tokens, (listed) => {
     const endless = listed.tokens.filter(({ expiresMs }) => expiresMs === undefined)
-    if (endless.length === 0) return [good('every token has an end')]
+    if (endless.length === 0) return [good('every token has an expiry date')]
     const names = endless.map(({ name, role }) => `${name} (${role})`).join(', ')
     // The server keeps one administrator's token without an end. The first one may be in a log.
     const isReplaced = endless.every(({ name, role }) => role === 'admin' && name !== 'admin')
-    if (endless.length === 1 && isReplaced) return [good(`only ${names} never ends, as one must`)]
+    if (endless.length === 1 && isReplaced)
+      return [good(`only ${names} never expires; one permanent admin token is required`)]
     const next =
       'for each: aether token create <new> --role <role> --expires 90d (one admin token without --expires), then: aether token revoke <old>'
-    return [warning(`these never end: ${names}`, next)]
+    return [warning(`these tokens never expire: ${names}`, next)]
   })
 }
 
@@ -143,9 +142,9 @@ export function checkPrivateGroups(facts: Facts): Finding[] {
     return onEachNode(facts, ({ settings }) => {
       const [, groups = ''] =
         Object.entries(settings).find(([name]) => /^private[_-]?groups$/i.test(name)) ?? []
-      if (`${groups}` !== '') return good(`no upstream is asked for ${groups}`)
+      if (`${groups}` !== '') return good(`upstreams are never queried for ${groups}`)
       const next = `set private_groups = ["com.example"], ${THEN_RESTART}`
-      return warning('upstreams are asked for your own groups too', next)
+      return warning('upstreams are also queried for your own groups', next)
     })
   })
 }

@@ -10,5 +10,5 @@ export function failuresOf({
   if (failure !== undefined) return [`${node}: ${failure}`]
   return deletionFailure === undefined
     ? []
-    : [`${node} deletes no unused objects: ${deletionFailure}`]
+    : [`${node} cannot delete unused objects: ${deletionFailure}`]
 }

@@ -39,7 +39,7 @@ export async function embeddedProjects(
     const key = `${groupId}:${artifactId}`
     descriptors.set(key, { groupId, artifactId, ...descriptors.get(key), [kind]: file })
     if (descriptors.size > DESCRIPTORS_MAX) {
-      return err(`holds more than ${DESCRIPTORS_MAX} Maven projects`)
+      return err(`contains more than ${DESCRIPTORS_MAX} Maven projects`)
     }
   }
   const projects: EmbeddedProject[] = []

@@ -47,10 +47,13 @@ function checkMaven4({ bytes }: NewPom): PomWarning | undefined {
   const children = ['modelVersion', 'parent']
   const project = parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children })
   if (!project.ok) return undefined
-  const next = 'Deploy it with mvn deploy, or name its consumer POM from target/ with --pom.'
+  const next = 'Deploy it with mvn deploy, or specify its consumer POM from target/ with --pom.'
   const [parent] = childrenOf(project.value, 'parent')
   if (parent && ['groupId', 'artifactId', 'version'].some((name) => !textOf(parent, name))) {
-    return { reason: 'its <parent> lacks coordinates, which only its own build can find', next }
+    return {
+      reason: 'its <parent> is missing coordinates, so only the original build can resolve it',
+      next,
+    }
   }
   const model = textOf(project.value, 'modelVersion') ?? '4.0.0'
   if (model === '4.0.0') return undefined
@@ -82,20 +85,20 @@ async function checkReferences(
       versionsIn(await read(`${groupId.replaceAll('.', '/')}/${artifactId}/${METADATA_FILE}`)),
   }).of(pom.gav)
   const [fault] = effective?.faults ?? []
-  const other = `name a POM that stands alone: aether deploy ${shellWord(pom.file)} --pom <file>`
+  const other = `specify a self-contained POM: aether deploy ${shellWord(pom.file)} --pom <file>`
   if (fault !== undefined && failure !== undefined) {
     const reason = `its parents and BOMs could not be checked (${failure.message})`
     return { reason, next: `Make sure that they are deployed, or ${other}` }
   }
   if (fault !== undefined && isAnyMissing) {
-    const next = `Unless builds get that from another server, deploy it too (aether deploy <its pom.xml>), or ${other}`
+    const next = `Unless builds get the missing POM from another server, deploy it too (aether deploy <its pom.xml>), or ${other}`
     return { reason: fault, next }
   }
   const open = effective?.dependencies.find(
     ({ version, scope }) => isUnknown(version) && ['compile', 'runtime'].includes(scope),
   )
   const reason =
-    fault ?? (open && `nothing gives its dependency ${open.groupId}:${open.artifactId} a version`)
+    fault ?? (open && `its dependency ${open.groupId}:${open.artifactId} has no version`)
   return reason === undefined ? undefined : { reason, next: `Fix the POM, or ${other}` }
 }
 

@@ -49,8 +49,8 @@ export function chooseProject(
     if (isMeant || isNamedSo || !/-[0-9]/.test(stem)) return ok(only)
     return err(
       rejection(
-        `the jar holds the Maven project ${only.groupId}:${only.artifactId} and is named after another`,
-        `Add --artifact ${shellWord(only.artifactId)} if it is that; otherwise --group, --artifact and --version.`,
+        `the jar contains the Maven project ${only.groupId}:${only.artifactId}, which does not match its file name`,
+        `Add --artifact ${shellWord(only.artifactId)} if that is the correct project; otherwise specify --group, --artifact and --version.`,
       ),
     )
   }
@@ -63,8 +63,8 @@ export function chooseProject(
   if (named.length > NAMED_MAX) list.push(`${named.length - NAMED_MAX} more`)
   return err(
     rejection(
-      `the jar holds ${named.length} Maven projects and is named after none: ${list.join(', ')}`,
-      'Say which one it is: --group, --artifact and --version.',
+      `the jar contains ${named.length} Maven projects, and none matches its file name: ${list.join(', ')}`,
+      'Specify the project with --group, --artifact and --version.',
     ),
   )
 }

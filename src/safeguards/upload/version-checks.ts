@@ -31,7 +31,7 @@ export function requiredExtension(pom: Uint8Array): string | undefined {
 }
 
 export function missingMainFile(pomFile: string, extension: string, repository: string): string {
-  return `${pomFile} describes a ${extension}, and ${repository} has none for it`
+  return `${pomFile} has packaging ${extension}, but the ${extension} file is missing from ${repository}`
 }
 
 /** Without a POM, Maven warns and takes the file; Gradle does not look for it. */
@@ -42,5 +42,5 @@ export function missingPomWarning(gav: Gav): string {
 /** Warns if builds get this version from an upstream. A fat jar's name may not give it away. */
 export function shadowingWarning({ artifact, found }: ArtifactSource): string | undefined {
   if (found?.url === undefined) return undefined
-  return `builds get ${artifact} from ${found.repository}, and this upload can replace it for all of them.`
+  return `builds get ${artifact} from ${found.repository}, and this upload can replace it for all builds.`
 }
