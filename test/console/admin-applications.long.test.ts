@@ -208,7 +208,7 @@ test('follows the log as text, and pauses it', async () => {
   await press(page, 'Pause')
   await answerOf('/logged/later')
   await fill(page, { Filter: 'LATER' })
-  await see(page, 'No line matches')
+  await see(page, 'No matching lines')
   await press(page, 'Follow')
   await see(page, 'GET /later')
 
@@ -226,7 +226,7 @@ test('shows why a version has failed, and keeps it in the history', async () => 
   const page = await open('/applications/fragile')
   await press(page, 'Update')
   await checkAndApply(page, { Blueprint: blueprintOf('fragile', { version: '3.0' }) })
-  await see(page, 'Revision 2 has failed')
+  await see(page, 'Revision 2 failed')
   await see(page, 'no database at db:5432')
   await checkPage(page, 'application-failed')
   await follow(page, 'History')
@@ -283,7 +283,7 @@ test('a service of one’s own gets forms and tables, and scaling is explained',
   await fill(page, { Share: '0.25' })
   await page.keyboard.press('Enter')
   await rows(page, 'Flags', '<i>new</i>', '25%', 'yes', 'web, app').waitFor()
-  await see(page, 'Without n2, which did not answer.')
+  await see(page, 'No response from n2, so this data may be incomplete.')
   await press(page, 'Details')
   await see(page, '12,345')
   await checkPage(page, 'service-details')
@@ -295,7 +295,7 @@ test('a service of one’s own gets forms and tables, and scaling is explained',
   await checkPage(page, 'applications')
   await follow(page, 'scaled')
   await see(page, 'scales 1 to 2')
-  await rows(page, 'Decisions of the autoscaler', '1 → 2').waitFor({ timeout: 60_000 })
+  await rows(page, 'Autoscaler decisions', '1 → 2').waitFor({ timeout: 60_000 })
   await checkPage(page, 'application-scaled')
 })
 
@@ -311,7 +311,7 @@ test('the token of a release gets its own application, and cannot delete it', as
     Blueprint: blueprintOf('released', { version: '2.0' }),
     Canary: '10',
   })
-  await submit(page, 'End canary')
+  await submit(page, 'Stop canary')
   await settled(page, 'released', '1.0')
   expect(await page.getByRole('button', { name: 'Delete' }).count()).toBe(0)
   expect(
@@ -330,10 +330,10 @@ test('a service that crashes is named with its error, also on the page of the cl
   writeFileSync(join(admin.home, 'needy.toml'), blueprint)
   await admin.ok('blueprint apply needy.toml --no-wait')
   const page = await open('/services')
-  await see(page, 'broken does not serve on node-1')
+  await see(page, 'broken is unavailable on node-1')
   await see(page, 'Error: <b>no</b> licence')
   await checkPage(page, 'service-outage')
   await follow(page, 'Cluster')
-  await see(page, 'broken does not serve on node-1')
+  await see(page, 'broken is unavailable on node-1')
   await admin.ok('blueprint delete needy')
 })

@@ -48,8 +48,8 @@ test('any node has the requests of all nodes, and shows when one is lost', async
   await arena.node('n3').kill()
   await rows(page, 'Nodes', 'n3', 'down').waitFor()
   await see(page, 'Not at full strength: n3 is down')
-  await see(page, 'Without n3, which did not answer')
-  await see(page, 'No answer from n3')
+  await see(page, 'No response from n3, so this data may be incomplete')
+  await see(page, 'No response from n3.')
   await checkPage(page, 'cluster-degraded')
 
   await arena.node('n2').kill()
@@ -65,10 +65,10 @@ test('adds a node that waits, shows the moves, and drains it', async () => {
   await arena.cluster.prepareJoiner('n4')
   arena.node('n4').launch()
   const page = await openCluster()
-  await see(page, 'waits to be added')
+  await see(page, 'is waiting to be added')
   await checkPage(page, 'cluster-waiting')
   await submit(page, 'Add n4')
-  await page.getByText('Moves under way').waitFor({ timeout: 90_000 })
+  await page.getByText('Moves in progress').waitFor({ timeout: 90_000 })
   await checkPage(page, 'cluster-moves')
 
   await submit(page, 'Drain node n4')

@@ -53,7 +53,7 @@ test('adds a proxy, refreshes, deletes and evicts its copies, and shares a claim
   await fill(page, { Name: 'central', URL: upstream.url })
   await checkPage(page, 'add-proxy')
   await press(page, 'Add')
-  await see(page, 'central is not asked for what was deployed here')
+  await see(page, 'central will not be queried for any version of these artifacts')
   await checkPage(page, 'new-proxy')
   publish('org.lib:lib:1', 'bad')
   await resolve('org.lib:lib:1')
@@ -72,7 +72,7 @@ test('adds a proxy, refreshes, deletes and evicts its copies, and shares a claim
   await submit(page, 'Evict copies of central')
   await see(page, 'Evicted 2 files')
   await press(page, 'Edit settings')
-  await fill(page, { 'Refuse jars with advisories': 'critical' })
+  await fill(page, { 'Reject jars with advisories': 'critical' })
   await checkPage(page, 'edit-proxy')
   writeFileSync(
     join(admin.home, 'other.zip'),
@@ -98,7 +98,7 @@ test('invites a user, resets her, and removes her with her cluster token', async
   await submit(page, 'Add user', { Name: 'olga', 'Existing groups': 'admins' })
   const own = await company.openSignedOut('/', [401])
   await own.goto(await shownSecret(page))
-  await fill(own, { 'New password': 'a password', 'Once more': 'a password' })
+  await fill(own, { 'New password': 'a password', 'Confirm password': 'a password' })
   await press(own, 'Set password and sign in')
   await follow(own, 'Access')
   await follow(own, 'Tokens')
@@ -220,7 +220,7 @@ test('takes a backup, reads the health checks and saves a support bundle', {
   await expect.poll(() => page.locator('tbody tr').count()).toBe(2)
   await checkPage(page, 'backups-now')
   await follow(page, 'Home')
-  await see(page, 'secrets are stored in the clear')
+  await see(page, 'secrets are stored unencrypted')
   const bundle = `${await downloadBy(page, () => press(page, 'Support bundle'))}`
   expect(JSON.parse(bundle).findings).toContainEqual(
     expect.objectContaining({ check: 'backup', status: 'ok' }),

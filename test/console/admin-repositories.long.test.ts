@@ -40,16 +40,16 @@ test('every page of a new node says what to do next', async () => {
   const steps = [
     ['Applications', 'aether run app.jar'],
     ['Services', 'aether infra install'],
-    ['http-routing', 'It does not run'],
+    ['http-routing', 'This service is not running'],
     ['Repositories', 'aether repo add central'],
     ['Trash', 'The trash is empty'],
     ['Blocks', 'Nothing is blocked'],
-    ['Access', 'No grant yet'],
+    ['Access', 'No grants yet'],
     ['Users', 'There are no users'],
-    ['CI jobs', 'No trust rule yet'],
-    ['Audit', 'Who changed what'],
-    ['Webhooks', 'No webhook yet'],
-    ['Backups', 'No node takes backups by itself'],
+    ['CI jobs', 'No trust rules yet'],
+    ['Audit', 'The log of all changes'],
+    ['Webhooks', 'No webhooks yet'],
+    ['Backups', 'No backups are scheduled'],
   ]
   for (const [link, text] of steps) {
     await follow(page, link)
@@ -108,7 +108,7 @@ test('adds, changes and removes an upstream', async () => {
   await see(page, `aether repo evict vendor --from ${upstream.url}`)
   await submit(page, 'Remove repository vendor')
   await see(page, 'vendor: Its copies stay')
-  await see(page, 'No upstream yet')
+  await see(page, 'No upstreams yet')
   expect(await vendor()).toBeUndefined()
   await submit(page, 'Add repository', { Name: 'vendor', URL: upstream.url })
   await see(page, 'It serves the copies that were fetched from')
@@ -130,7 +130,7 @@ test('previews a clean-up, runs it, and restores from the trash', { tags: ['ci']
 
   await submit(page, 'Save rules')
   await submit(page, 'Clean up now')
-  await follow(page, 'See or undo it.')
+  await follow(page, 'Review or undo.')
   await see(page, '27 items')
   expect([await statusOf('1.27'), await statusOf('1.28')]).toEqual([404, 200])
   await checkPage(page, 'trash')
@@ -155,7 +155,7 @@ test('a preview says what stays for others, and warns of minutes and of unknown 
   await see(page, 'parent of com.acme:user:1 in libraries')
   await see(page, 'Did you mean com.acme:base?')
   await checkPage(page, 'cleanup-needed')
-  await fill(page, { 'Keep what was deployed within': '6m' })
+  await fill(page, { 'Keep versions deployed within': '6m' })
   await press(page, 'Preview')
   await see(page, 'keep-age 6m means minutes')
 })
@@ -262,7 +262,7 @@ test('lists many grants and tokens, and changes trust rules', async () => {
     Role: 'deploy',
   })
   await press(page, 'Add')
-  await see(page, 'is not name=value')
+  await see(page, 'must have the form name=value')
   await checkPage(page, 'trust-add')
   await fill(page, { Claims: 'project_path = acme/shop\nref=v*\n' })
   await press(page, 'Add')
@@ -273,7 +273,7 @@ test('lists many grants and tokens, and changes trust rules', async () => {
     { role: 'deploy', claims: { project_path: 'acme/shop', ref: 'v*' } },
   ])
   await submit(page, 'Remove trust rule shop-ci')
-  await see(page, 'No trust rule yet')
+  await see(page, 'No trust rules yet')
 })
 
 test('filters and pages the audit log, and pings a webhook', async () => {
@@ -289,7 +289,7 @@ test('filters and pages the audit log, and pings a webhook', async () => {
   expect(await rows(page, 'Audit log').count()).toBe(60)
   await fill(page, { To: '2020-01-02' })
   await press(page, 'Filter')
-  await see(page, 'No entry matches')
+  await see(page, 'No matching entries')
 
   const receiver = await Upstream.start()
   onTestFinished(() => receiver.close())
@@ -302,7 +302,7 @@ test('filters and pages the audit log, and pings a webhook', async () => {
   expect(receiver.requests).toHaveLength(1)
   await checkPage(page, 'webhooks')
   await submit(page, 'Remove webhook chat')
-  await see(page, 'No webhook yet')
+  await see(page, 'No webhooks yet')
 })
 
 test('shows scheduled backups, and why they fail', async () => {
@@ -324,7 +324,7 @@ test('shows scheduled backups, and why they fail', async () => {
   writeFileSync(join(root, 'key'), 'not a key')
   await expect.poll(async () => (await status()).failure, { timeout: 60_000 }).toContain('key')
   await page.reload()
-  await see(page, 'The latest backup has failed')
+  await see(page, 'The latest backup failed')
   await checkPage(page, 'backups-failing')
   await server.stop()
 })
@@ -340,7 +340,7 @@ test('offers a reader and a team only what they may do', { tags: ['ci'] }, async
     await admin.ok(`delete com.acme.${group}:lib:1.0`)
   }
   const page = await open('/blocks', reader)
-  await see(page, 'Versions and files that no build gets')
+  await see(page, 'Versions and files that builds cannot download')
   expect(await page.getByRole('main').getByRole('button').count()).toBe(0)
   const links = await page.getByRole('link').allInnerTexts()
   expect(links).toContain('Cluster')

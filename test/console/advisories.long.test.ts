@@ -50,7 +50,7 @@ test('leads from the findings to an advisory, and to what has it', async () => {
   await rows(page, 'Hosted', 'com.acme:billing').waitFor()
   await see(page, /CC BY 4.0/)
   await checkPage(page, 'advisory')
-  await see(await open('/advisories/CVE-1999-1', [404]), 'This advisory is not known here')
+  await see(await open('/advisories/CVE-1999-1', [404]), 'Advisory not found')
 })
 
 test("an advisory's text stays text", async () => {
@@ -79,7 +79,7 @@ test('an artifact and an application show their findings, which can be dismissed
   const dismissed = await open('/findings/dismissed')
   await see(dismissed, 'Lookups are switched off')
   await checkPage(dismissed, 'dismissals')
-  await submit(dismissed, `Take back CVE-2021-44228 for ${SHOP}`)
+  await submit(dismissed, `Revoke the dismissal of CVE-2021-44228 for ${SHOP}`)
   await see(dismissed, 'Nothing is dismissed')
 })
 
@@ -98,7 +98,7 @@ test('shows probable findings, unknown classes, and the versions with gaps', asy
   await follow(page, 'Gaps')
   await rows(page, 'Gaps', 'scan aborted', 'com.vendor:cut:1').waitFor()
   await checkPage(page, 'gaps')
-  await see(await open('/artifacts/com.vendor/cut'), 'Parts of it were not read')
+  await see(await open('/artifacts/com.vendor/cut'), 'Some contents could not be read')
   const advisory = await open('/advisories/CVE-2021-44228')
   await rows(advisory, 'Unknown classes', 'com.vendor:web').waitFor()
   await checkPage(advisory, 'advisory-unknown-classes')
@@ -117,8 +117,8 @@ test('lists exemptions, and takes one back', async () => {
   const page = await open('/findings/exempt')
   await see(page, 'A plugin')
   await checkPage(page, 'exemptions')
-  await submit(page, `Take back the exemption of ${LOG4J}:2.14.1`)
-  await see(page, 'Nothing is exempt')
+  await submit(page, `Revoke the exemption of ${LOG4J}:2.14.1`)
+  await see(page, 'No exemptions')
 })
 
 test('says that nothing is checked while there are no advisories', async () => {

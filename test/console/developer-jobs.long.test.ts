@@ -118,7 +118,7 @@ test('creates a personal token and changes the password', async () => {
   await submit(page, 'Change password', {
     'Old password': 'a password',
     'New password': 'a better one',
-    'Once more': 'a better one',
+    'Confirm password': 'a better one',
   })
   await user.ok('login --user dev', 'a better one')
 })

@@ -201,9 +201,9 @@ test('shows and offers a reader only what the token allows', async () => {
     .allTextContents()
   expect(links).toEqual(['Home', 'Browse', 'Findings', 'My tokens', 'API', 'Blocks', 'Manual'])
   await page.goto(`${admin.url}/console${LEDGER_PAGE}`)
-  await see(page, 'This artifact is not here')
+  await see(page, 'This artifact was not found')
   await page.goto(`${admin.url}/console/upload`)
-  await see(page, 'auditor may not use this page')
+  await see(page, 'auditor does not have permission to view this page')
 })
 
 async function drop(page, files: Record<string, Buffer | string>): Promise<void> {

@@ -21,7 +21,7 @@ test('an empty node says on each page what to do next', async () => {
     'search-empty': ['/search?q=app', 'Nothing found'],
     'browse-empty': ['/browse', 'Nothing is here'],
     'upload-empty': ['/upload', 'Drop a jar here'],
-    'artifact-missing': ['/artifacts/com.acme/app', 'This artifact is not here'],
+    'artifact-missing': ['/artifacts/com.acme/app', 'This artifact was not found'],
     'not-found': ['/nowhere/at/all', 'There is no such page'],
     api: ['/api?filter=blueprint', '/api/v1/blueprints'],
   })

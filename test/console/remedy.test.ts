@@ -10,8 +10,8 @@ test.each([
   ],
   ['for each: aether repo set <name> --quota <size>', '', { href: '/repositories' }],
   [
-    'or else: aether claim share org.lib:lib --with central',
-    'or else:',
+    'otherwise: aether claim share org.lib:lib --with central',
+    'otherwise:',
     { href: '/artifacts/org.lib/lib?tab=versions' },
   ],
 ])('offers a button for "%s"', (message, text, remedy) => {

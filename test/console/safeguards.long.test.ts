@@ -75,14 +75,14 @@ describe('uploads', { tags: ['ci'] }, () => {
       'report-tool-2.0.jar',
       jarWith(['org.lib:text:1.9']),
       {},
-      'org.lib:text and is named after another',
+      'org.lib:text, which does not match its file name',
     ],
     ['tool-all.jar', jarWith(['org.lib:text:1.9']), {}, 'builds get org.lib:text:1.9 from central'],
     [
       'bundle-1.jar',
       jarWith(['org.a:a:1', 'org.b:b:1']),
       {},
-      '2 Maven projects and is named after none',
+      '2 Maven projects, and none matches its file name',
     ],
     [
       'orphan-1.jar',
@@ -90,10 +90,20 @@ describe('uploads', { tags: ['ci'] }, () => {
       {},
       'builds may fail on the POM of org.x:orphan:1',
     ],
-    ['four-1.jar', jarWith(['org.x:four:1'], '<parent/>'), {}, 'its <parent> lacks coordinates'],
+    [
+      'four-1.jar',
+      jarWith(['org.x:four:1'], '<parent/>'),
+      {},
+      'its <parent> is missing coordinates',
+    ],
     ['other-1.jar', jarWith(['org.x:other:1']), { Version: '2' }, 'the jar has version 1, not 2'],
     ['typo.jar', jarWith(['org.x:typo:1-snapshot']), {}, '1-snapshot is a release'],
-    ['alone-1.pom', pomOf('org.x:alone:1'), {}, 'describes a jar, and releases has none for it'],
+    [
+      'alone-1.pom',
+      pomOf('org.x:alone:1'),
+      {},
+      'has packaging jar, but the jar file is missing from releases',
+    ],
     [
       'docs-1-sources.jar',
       jarWith([]),
@@ -141,14 +151,14 @@ describe("an administrator's own access", { tags: ['ci'] }, () => {
       'users',
       'Groups of olga',
       { 'Member of': 'qa' },
-      'ends your own permission',
+      'removes your own administrator permission',
     ],
     [
       'access revoke group:admins admin',
       'grants',
       'Revoke the grant to group:admins',
       {},
-      'ends your own permission',
+      'removes your own administrator permission',
     ],
   ])('%s needs a confirmation', async (command, tab, button, fields, warning) => {
     const page = await open(`/access/${tab}`, olgasToken)
@@ -170,7 +180,7 @@ test('a confirmed reset of your own account leads to a new password', async () =
   await page.getByLabel('Continue anyway').check()
   await press(page, 'Reset')
   await page.getByRole('link', { name: 'Sign in' }).waitFor()
-  await fill(page, { 'New password': 'another password', 'Once more': 'another password' })
+  await fill(page, { 'New password': 'another password', 'Confirm password': 'another password' })
   await press(page, 'Set password and sign in')
   await see(page, 'this browser')
 })
@@ -188,21 +198,21 @@ test.each([
     '/repositories',
     'Add repository',
     { Name: 'b2', Type: 'cache', Size: '1GB' },
-    'can put code into the builds of others',
+    "can inject code into other users' builds",
   ],
   [
     'token create c1',
     '/access/tokens',
     'Create token',
     { Name: 'c2' },
-    'cluster token, not a personal one',
+    'cluster token, not a personal token',
   ],
   [
     'token create d1 --group com.acme',
     '/access/tokens',
     'Create token',
     { Name: 'd2', 'Maven groups': 'com.acme' },
-    'The limits hold for reading too',
+    'The limits also apply to reading',
   ],
   [
     'user add e1',
@@ -231,7 +241,7 @@ test.each([
     '/blocks',
     'Add block',
     { 'What to block': 'org.h:h:2', Reason: 'bad' },
-    'What has it already keeps it',
+    'Existing copies are not removed',
   ],
 ])('%s succeeds with a warning', async (command, path, button, fields, warning) => {
   const page = await open(path)

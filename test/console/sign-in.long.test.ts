@@ -15,7 +15,7 @@ test('asks for a token, refuses a wrong one, and asks again when it is revoked',
   const page = await openConsole(admin.url, '/', { refusals: [401] })
   await page.getByLabel('Token').fill('aether_wrong')
   await page.keyboard.press('Enter')
-  await see(page, 'This token is not known here')
+  await see(page, 'This token is not valid')
   await checkPage(page, 'sign-in')
 
   await page.getByLabel('Token').fill(` ${token} `)
@@ -83,21 +83,21 @@ test('a local user is added, sets and changes her password, and is reset and rem
 
   const page = await openConsole(admin.url, link.split('/console')[1])
   await page.getByLabel('New password').fill('first password')
-  await page.getByLabel('Once more').fill('first passwort')
+  await page.getByLabel('Confirm password').fill('first passwort')
   await page.keyboard.press('Enter')
-  await see(page, 'The two new passwords differ')
+  await see(page, 'The new passwords do not match')
   await checkPage(page, 'set-password')
-  await page.getByLabel('Once more').fill('first password')
+  await page.getByLabel('Confirm password').fill('first password')
   await page.keyboard.press('Enter')
   await see(page, 'deploy com.acme')
 
   await page.getByRole('button', { name: 'Change password' }).click()
   await page.getByLabel('Old password').fill('first password')
-  for (const label of ['New password', 'Once more']) {
+  for (const label of ['New password', 'Confirm password']) {
     await page.getByLabel(label).fill('second password')
   }
   await page.keyboard.press('Enter')
-  await see(page, 'Your password is changed')
+  await see(page, 'Your password has been changed')
   await checkPage(page, 'own-password')
   await page.getByRole('button', { name: 'Sign out' }).click()
   await page.getByLabel('User name').fill('ann')

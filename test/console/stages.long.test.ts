@@ -24,8 +24,8 @@ test('lists stages with their checks, and publishes or drops them', async () => 
   const faulty = await staged({ 'com.shop:app:2.0': { dependencies: ['org.x:lib:1-SNAPSHOT'] } })
   const page = await openConsole(ci.url, '/', { token: ci.token })
   await follow(page, 'Stages')
-  await rows(page, 'Stages', clean, 'no faults').waitFor()
-  await rows(page, 'Stages', faulty, '1 fault').waitFor()
+  await rows(page, 'Stages', clean, 'no errors').waitFor()
+  await rows(page, 'Stages', faulty, '1 error').waitFor()
   await checkPage(page, 'stages')
 
   await follow(page, faulty)

@@ -56,17 +56,17 @@ export function BackupsPage() {
               <ScheduleCard key={schedule.node} schedule={schedule} onStarted={status.reload} />
             ))}
             {schedules.length === 0 && (
-              <Card title="No node takes backups by itself">
+              <Card title="No backups are scheduled">
                 <p>
                   Add this to the <code>aether.toml</code> of a node, and restart it:
                 </p>
                 <CodeBlock text={SCHEDULE_EXAMPLE} label="the schedule" />
               </Card>
             )}
-            <Card title="Back up and restore by command">
+            <Card title="Back up and restore from the command line">
               <p>
-                The command line writes and reads the backup on the machine where it runs. A restore
-                needs an empty node or cluster, and the key of the backup.
+                These commands write and read the backup on the machine where you run them. A
+                restore needs an empty node or cluster, and the backup key.
               </p>
               <CodeBlock
                 label="the commands"
@@ -108,8 +108,8 @@ function ScheduleCard({ schedule, onStarted }: ScheduleProps) {
       onSubmit={start}
     >
       <p>
-        Builds keep working meanwhile. It counts towards the {showCount(keep, 'backup')} to keep, so
-        it may replace the oldest.
+        Builds keep working during the backup. The new backup counts towards the{' '}
+        {showCount(keep, 'backup')} to keep, so it may replace the oldest.
       </p>
     </DialogButton>
   )
@@ -120,7 +120,7 @@ function ScheduleCard({ schedule, onStarted }: ScheduleProps) {
     >
       {failure !== undefined && (
         <Notice tone="bad">
-          <strong>The latest backup has failed:</strong> {failure}
+          <strong>The latest backup failed:</strong> {failure}
         </Notice>
       )}
       <Facts
@@ -137,7 +137,7 @@ function ScheduleCard({ schedule, onStarted }: ScheduleProps) {
         keyOf={({ id }) => id}
         empty={
           failure === undefined && (
-            <Empty title="No backup yet">The first one begins when the node is ready.</Empty>
+            <Empty title="No backups yet">The first backup starts when the node is ready.</Empty>
           )
         }
       />

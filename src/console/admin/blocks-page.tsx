@@ -36,7 +36,7 @@ export function BlocksPage() {
     kind: 'actions',
     cell: ({ target }) => (
       <ConfirmButton verb="Unblock" subject={target} onConfirm={() => lift(target)}>
-        Builds get it again at once.
+        Builds can download it again immediately.
       </ConfirmButton>
     ),
   }
@@ -55,21 +55,21 @@ export function BlocksPage() {
         label="What to block"
         required
         placeholder="org.example:library:[2.0,2.17.1)"
-        hint="An artifact, with a version or a range of them, or the checksum of a file."
+        hint="An artifact, with a version or version range, or a file checksum."
       />
       <Field
         name="reason"
         label="Reason"
         required
         maxLength={300}
-        hint="Builds that need it fail at once, and show this text."
+        hint="Builds that request it fail immediately with this message."
       />
     </DialogButton>
   )
   return (
     <Page
       title="Blocks"
-      description="Versions and files that no build gets, from any repository."
+      description="Versions and files that builds cannot download from any repository."
       actions={mayChange && addButton}
     >
       <Loaded from={listed}>
@@ -82,8 +82,8 @@ export function BlocksPage() {
               keyOf={({ target }) => target}
               empty={
                 <Empty title="Nothing is blocked">
-                  {mayChange ? 'Add a block' : 'Ask an administrator for a block'} to keep a
-                  vulnerable or broken version from all builds.
+                  {mayChange ? 'Add a block' : 'Ask an administrator for a block'} to stop builds
+                  from downloading a vulnerable or broken version.
                 </Empty>
               }
             />
@@ -93,7 +93,7 @@ export function BlocksPage() {
       {added !== undefined && listed.value?.blocks.some(({ target }) => target === added) && (
         <>
           <Notice>
-            What has it already keeps it. These contain or use{' '}
+            Existing copies are not removed. The following contain or use{' '}
             <code class="breakable">{added}</code>:
           </Notice>
           <Affected target={added} />

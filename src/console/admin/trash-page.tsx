@@ -63,14 +63,17 @@ export function TrashPage() {
         isDangerous
         onSubmit={() => purge(isFiltered ? filter : { all: true })}
       >
-        <p>Those that you may delete are deleted for good. This cannot be undone.</p>
+        <p>
+          The items that you have permission to delete are deleted permanently. This cannot be
+          undone.
+        </p>
       </DialogButton>
     </>
   )
   return (
     <Page
       title="Trash"
-      description={`What was deleted or cleaned up can be restored for ${TRASH_DAYS} days.`}
+      description={`Items that were deleted or cleaned up can be restored for ${TRASH_DAYS} days.`}
       actions={actions}
     >
       <FilterBar
@@ -82,7 +85,7 @@ export function TrashPage() {
       <ProblemNotice problem={restore.problem} />
       {skipped.length > 0 && (
         <Notice tone="warning">
-          <strong>These stay in the trash:</strong>
+          <strong>These items remain in the trash:</strong>
           {skipped.map(({ name, repository, reason }) => (
             <p key={`${repository} ${name}`}>
               {name}: {reason}
@@ -121,7 +124,7 @@ function Items({ trash: { items, total }, isFiltered, onRestore, onPurge }: Item
             Restore
           </Button>
           <ConfirmButton verb="Purge" subject={name} onConfirm={() => onPurge(what)}>
-            It is deleted for good. This cannot be undone.
+            The item is deleted permanently. This cannot be undone.
           </ConfirmButton>
         </>
       )
@@ -131,7 +134,7 @@ function Items({ trash: { items, total }, isFiltered, onRestore, onPurge }: Item
     <Empty title="Nothing in the trash matches">Change or clear the filter.</Empty>
   ) : (
     <Empty title="The trash is empty">
-      Versions come here when they are deleted, or when a clean-up takes them.
+      Versions appear here when they are deleted or removed by cleanup.
     </Empty>
   )
   return (
@@ -182,7 +185,7 @@ const COLUMNS: readonly Column<Item>[] = [
     isOptional: true,
     cell: ({ by, cause }) => (
       <>
-        {by} {cause === 'clean-up' && <Badge>clean-up</Badge>}
+        {by} {cause === 'clean-up' && <Badge>cleanup</Badge>}
       </>
     ),
   },

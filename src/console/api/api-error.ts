@@ -17,14 +17,14 @@ export class ApiError extends Error {
 
 export const NO_ANSWER: Problem = {
   status: 0,
-  title: 'No answer',
+  title: 'No response',
   detail: 'The node cannot be reached. Check the network, and that Aether is running.',
 }
 
 const PROXY_ERRORS: Readonly<Record<number, string>> = {
   413: 'The file is too large for the proxy in front of Aether. For nginx, set client_max_body_size 0.',
   502: 'The proxy in front of Aether cannot reach it. Check that Aether is running.',
-  504: 'The proxy in front of Aether has stopped waiting. The request may still have had its effect.',
+  504: 'The proxy in front of Aether timed out. The request may still have succeeded.',
 }
 
 /** A proxy in between may answer with a page of its own instead of a problem. */

@@ -85,8 +85,8 @@ export function callRepository<Spec extends AdminSpec>(
 const OLD_REPOSITORY: Problem = {
   status: 501,
   title: 'Not available',
-  detail: 'The version of the service artifact-repo that runs here is too old for this page.',
-  next: 'An administrator upgrades it: aether infra upgrade artifact-repo',
+  detail: 'This page requires a newer version of the artifact-repo service.',
+  next: 'An administrator can upgrade it: aether infra upgrade artifact-repo',
 }
 
 async function sendJson(path: string, value: unknown, options: RequestOptions): Promise<unknown> {

@@ -64,7 +64,7 @@ export function RequireSignInButton({ onDone }: Pick<AdviceProps, 'onDone'>) {
       onSubmit={submit}
     >
       <p>
-        From now on, builds and scripts need a token, also on the server's own machine. Grants to
+        From now on, builds and scripts need a token, even on the server's own machine. Grants to
         anonymous still apply. Copy the build settings again afterwards: they will include
         credentials.
       </p>

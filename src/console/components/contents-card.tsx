@@ -22,7 +22,9 @@ export function ContentsCard({ title, contents, actions }: Props) {
       {doubts.length > 0 && (
         <Notice tone="warning">
           <details open={doubts.length <= DOUBTS_SHOWN}>
-            <summary>This list is incomplete, and what it lacks is not checked.</summary>
+            <summary>
+              This list is incomplete. Libraries that are not listed are not checked.
+            </summary>
             <ul class="anywhere">
               {doubts.map((doubt) => (
                 <li key={doubt}>{doubt}</li>
@@ -37,9 +39,7 @@ export function ContentsCard({ title, contents, actions }: Props) {
           columns={COLUMNS}
           rows={libraries}
           keyOf={(it) => `${nameOf(it)}:${it.version}`}
-          empty={
-            <Empty title="No other library was found in it, and it needs none that is known" />
-          }
+          empty={<Empty title="No bundled libraries or dependencies were found" />}
           isStacked
         />
       </Card>
@@ -66,7 +66,10 @@ const COLUMNS: readonly Column<LicensedComponent>[] = [
     sortBy: licenceOf,
     cell: (it) => licenceOf(it) || <span class="faint">unknown</span>,
   },
-  { title: 'How', cell: (it) => <span class="faint anywhere">{describeChain(it)}</span> },
+  {
+    title: 'How it is included',
+    cell: (it) => <span class="faint anywhere">{describeChain(it)}</span>,
+  },
 ]
 
 function nameOf({ groupId, artifactId }: LicensedComponent): string {

@@ -12,7 +12,7 @@ export function NewPasswordFields() {
         hint={`At least ${PASSWORD_LENGTH_MIN} characters`}
         {...secret}
       />
-      <Field label="Once more" name="repeated" {...secret} />
+      <Field label="Confirm password" name="repeated" {...secret} />
     </>
   )
 }
@@ -20,6 +20,6 @@ export function NewPasswordFields() {
 /** Throws if it was not typed twice alike. */
 export function newPasswordOf(values: FormValues): string {
   const password = values.exact('password')
-  if (password !== values.exact('repeated')) throw new Error('The two new passwords differ.')
+  if (password !== values.exact('repeated')) throw new Error('The new passwords do not match.')
   return password
 }

@@ -53,7 +53,7 @@ export function Affected({ target, isOthersOnly = false }: Props) {
               columns={RUNNING_COLUMNS}
               rows={pages[0].running}
               keyOf={(it) => JSON.stringify(it)}
-              empty={<Empty title="No application was found that runs with it" />}
+              empty={<Empty title="No running application was found that uses it" />}
               isStacked
             />
           </Card>
@@ -64,7 +64,7 @@ export function Affected({ target, isOthersOnly = false }: Props) {
               rows={pages.flatMap(({ hosted }) => hosted).filter(isShown)}
               keyOf={(it) => JSON.stringify({ ...it, versions: it.versions[0] })}
               rowsMax={Infinity}
-              empty={<Empty title="No hosted version was found that contains or needs it" />}
+              empty={<Empty title="No hosted version was found that contains or depends on it" />}
               isStacked
             />
           </Card>
@@ -76,7 +76,7 @@ export function Affected({ target, isOthersOnly = false }: Props) {
               columns={DOWNLOAD_COLUMNS}
               rows={pages[0].downloads}
               keyOf={({ library, repository }) => `${library} ${repository}`}
-              empty={<Empty title="No downloads were counted" />}
+              empty={<Empty title="No downloads were recorded" />}
               isStacked
             />
           </Card>
@@ -98,7 +98,7 @@ function Suspects({ answer: { suspects = [], totalSuspects = 0 } }: { readonly a
         isStacked
       />
       {totalSuspects > suspects.length && (
-        <p>These are the first of {showNumber(totalSuspects)}.</p>
+        <p>Showing the first of {showNumber(totalSuspects)} results.</p>
       )}
     </Card>
   )
@@ -115,7 +115,7 @@ const SUSPECT_COLUMNS: readonly Column<SuspectClasses>[] = [
 const LIBRARY_COLUMNS: readonly Column<{ readonly library: Match }>[] = [
   { title: 'Library', cell: ({ library }) => `${library.artifactId} ${library.version}` },
   {
-    title: 'How',
+    title: 'How it is included',
     cell: ({ library }) => <span class="faint anywhere">{describeChain(library)}</span>,
   },
 ]

@@ -10,12 +10,12 @@ export function ChangePassword({ onChanged }: { readonly onChanged: () => void }
   const change = async (values: FormValues) => {
     const body = { oldPassword: values.exact('oldPassword'), password: newPasswordOf(values) }
     await call<typeof changePassword>('POST', '/me/password', { body })
-    toast('Your password is changed')
+    toast('Your password has been changed')
     onChanged()
   }
   return (
     <DialogButton text="Change password" title="Change password" submit="Change" onSubmit={change}>
-      <p>Your other sign-ins end. The tokens of your builds stay.</p>
+      <p>Your other sessions will be signed out. Your build tokens remain valid.</p>
       <Field
         label="Old password"
         name="oldPassword"

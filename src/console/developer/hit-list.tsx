@@ -37,7 +37,7 @@ function Hit({ hit }: { readonly hit: SearchHit }) {
         </Link>
         <Badge>{version}</Badge>
         <BlockedBadge blocked={hit.blocked} />
-        {missingVersion && <Badge tone="warning">{missingVersion} is not here</Badge>}
+        {missingVersion && <Badge tone="warning">{missingVersion} was not found</Badge>}
       </div>
       <div class="faint small">
         {showCount(versions, 'version')} in {hit.repositories.join(', ')} ·{' '}

@@ -28,7 +28,8 @@ export function Home() {
       {isAnonymous && may('delete') && (
         <Notice>
           This server is open to everyone who can reach it. To set it up for a team,{' '}
-          <Link href="/sign-in">use the administrator's token</Link> that its first start printed.
+          <Link href="/sign-in">use the administrator's token</Link> that was printed when the
+          server first started.
         </Notice>
       )}
       <div class="split">
@@ -72,7 +73,9 @@ function Recent() {
       <Link href="/upload">upload a jar</Link>.
     </Empty>
   ) : (
-    <Empty title="No artifacts yet">What is deployed or fetched for a build appears here.</Empty>
+    <Empty title="No artifacts yet">
+      Artifacts appear here when they are deployed or fetched for a build.
+    </Empty>
   )
   return (
     <Card

@@ -13,5 +13,9 @@ export function BlockedBadge({ blocked }: Pick<SearchHit, 'blocked'>) {
 
 export function IndexingNotice({ isIndexing }: { readonly isIndexing: boolean }) {
   if (!isIndexing) return null
-  return <Notice>Stored artifacts are being indexed. Some may be missing here until then.</Notice>
+  return (
+    <Notice>
+      Stored artifacts are being indexed. Some may be missing until indexing finishes.
+    </Notice>
+  )
 }

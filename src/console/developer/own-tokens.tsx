@@ -34,7 +34,7 @@ export function OwnTokens() {
     <Page title="My tokens">
       <Card>
         <Empty title={`You are signed in with a token of ${name.replace(/^user:/, '')}`}>
-          Personal tokens need a sign-in as a user.{' '}
+          Sign in as a user to manage personal tokens.{' '}
           {may('administer') ? (
             <Link href="/access/tokens">Create a token for builds.</Link>
           ) : (
@@ -64,7 +64,7 @@ function PersonalTokens({ current }: { readonly current: string }) {
   return (
     <Page
       title="My tokens"
-      description="Tokens for your builds. They never have more rights than you, and end when you leave."
+      description="Tokens for your builds. They never have more permissions than you, and stop working when your account is disabled or removed."
       actions={
         <>
           {listed.value?.isLocalUser && <ChangePassword onChanged={listed.reload} />}
@@ -106,7 +106,7 @@ function columnsOf(current: string, onRevoked: () => void): readonly Column<Toke
         </span>
       ),
     },
-    { title: 'Rights', cell: rightsOf },
+    { title: 'Permissions', cell: rightsOf },
     { title: 'Last used', cell: ({ lastUsedMs }) => <Time ms={lastUsedMs} /> },
     { title: 'Expires', cell: ({ expiresMs }) => <Time ms={expiresMs} /> },
     {
@@ -123,7 +123,7 @@ function columnsOf(current: string, onRevoked: () => void): readonly Column<Toke
             isDangerous
             onSubmit={() => revoke(name)}
           >
-            <p>Whatever uses this token is refused from now on.</p>
+            <p>The token stops working immediately.</p>
           </DialogButton>
         ),
     },
@@ -131,7 +131,7 @@ function columnsOf(current: string, onRevoked: () => void): readonly Column<Toke
 }
 
 function rightsOf({ isLogin, role, groupIds, repositories }: Token): string {
-  if (isLogin) return 'all of yours'
+  if (isLogin) return 'all your permissions'
   const where = repositories && `in ${repositories.join(', ')}`
   return [role, groupIds?.join(', '), where].filter(Boolean).join(' ')
 }
@@ -143,7 +143,7 @@ function NewToken({ onCreated }: { readonly onCreated: (token: Created) => void 
   const roles = [
     { value: 'read', label: 'Read: resolve artifacts', isHeld: true },
     { value: 'deploy', label: 'Deploy: resolve and publish', isHeld: maySomewhere('deploy') },
-    { value: 'admin', label: 'All that you may do', isHeld: maySomewhere('delete') },
+    { value: 'admin', label: 'All your permissions', isHeld: maySomewhere('delete') },
   ]
   const create = async (values: FormValues) => {
     const days = values.optional('days')
@@ -178,14 +178,14 @@ function NewToken({ onCreated }: { readonly onCreated: (token: Created) => void 
         label="Only for these Maven groups"
         name="groupIds"
         placeholder="com.acme.shop"
-        hint="Leave it empty for all. The limit holds for reading too."
+        hint="Leave empty for all. The limit also applies to reading."
       />
       <Field
         label="Days until it expires"
         name="days"
         type="number"
         min={1}
-        hint="Leave it empty for as long as this server allows"
+        hint="Leave empty for the maximum that this server allows"
       />
     </DialogButton>
   )
@@ -205,7 +205,7 @@ function CreatedToken({
     <Dialog title="Your new token" isWide onClose={onClose}>
       <p>Copy it now: it is shown only once.</p>
       <CodeBlock text={token} label="the token" />
-      <CodeBlock text={variables} label="the variables for a shell" />
+      <CodeBlock text={variables} label="the shell variables" />
       <WarningList warnings={[warning, isAdministrator ? ADMIN_TOKEN_IN_BUILDS : undefined]} />
       <BuildSetup token={token} />
     </Dialog>
@@ -215,7 +215,7 @@ function CreatedToken({
 function Rights() {
   const rights = new Set(useSession().me.permissions.map(describePermission))
   return (
-    <Card title="Your rights">
+    <Card title="Your permissions">
       {rights.size === 0 && <p class="faint">None yet. Ask an administrator for a grant.</p>}
       <div class="row">
         {[...rights].map((right) => (

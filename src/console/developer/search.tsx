@@ -72,7 +72,7 @@ function ArtifactSearch({ q }: { readonly q: string }) {
             {answer.hasMore && (
               <div class="faint">
                 {answer.limit === HITS_MAX ? (
-                  'There are more. Add a word to narrow the search.'
+                  'There are more results. Add a word to narrow the search.'
                 ) : (
                   <Button onClick={() => widen(q)}>Show more</Button>
                 )}
@@ -102,8 +102,8 @@ function NoHits({ kind }: Pick<SearchAnswer, 'kind'>) {
   return (
     <Empty title="Nothing found">
       Try fewer words, paste a dependency from a build file, or <Link href="/browse">browse</Link>.
-      Artifacts of upstreams are found once a build has used them, and classes only in jars that
-      were deployed here.
+      Upstream artifacts appear once a build has used them. Class search covers only jars that were
+      deployed here.
     </Empty>
   )
 }

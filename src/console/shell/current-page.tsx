@@ -29,7 +29,7 @@ export function CurrentPage({ routes }: { readonly routes: readonly PageRoute[] 
   return (
     <Page title="Not found">
       <Empty title="There is no such page">
-        Search above, or go to the <Link href="/">start page</Link>.
+        Search above, or go to the <Link href="/">home page</Link>.
       </Empty>
     </Page>
   )
@@ -64,8 +64,9 @@ function Forbidden() {
   const { name } = useSession()
   return (
     <Page title="Not allowed">
-      <Empty title={`${name} may not use this page`}>
-        Ask an administrator for the right, or <Link href="/sign-in">sign in</Link> as someone else.
+      <Empty title={`${name} does not have permission to view this page`}>
+        Ask an administrator for permission, or <Link href="/sign-in">sign in</Link> as someone
+        else.
       </Empty>
     </Page>
   )

@@ -13,7 +13,8 @@ type Pending = { readonly state: string; readonly codeVerifier: string; readonly
 
 /** Sends the browser to the provider. `returnTo` is the path to show afterwards. */
 export async function leaveForProvider(returnTo: string): Promise<void> {
-  if (!isSecureContext) throw new Error('Single sign-on needs HTTPS. Open this page by https://.')
+  if (!isSecureContext)
+    throw new Error('Single sign-on requires HTTPS. Open this page with an https:// URL.')
   // By the start of the state, the node knows to send the browser back to the console.
   const pending: Pending = {
     state: `console.${randomText()}`,
@@ -42,7 +43,7 @@ export async function finishWithProvider(): Promise<{ token: string; returnTo: s
   history.replaceState(null, '', location.pathname)
   const stored = sessionStorage.getItem(PENDING_KEY)
   sessionStorage.removeItem(PENDING_KEY)
-  if (stored === null) throw new Error('This sign-in was not begun in this tab. Sign in again.')
+  if (stored === null) throw new Error('This sign-in was not started in this tab. Sign in again.')
   const { state, codeVerifier, returnTo }: Pending = JSON.parse(stored)
   const body = { callbackUrl, state, codeVerifier }
   const { token, warning } = await call<typeof finishSignIn>('POST', '/sign-in/code', {

@@ -19,7 +19,7 @@ export function SetPassword() {
     return (
       <Page title="Set your password">
         <Empty title="This link is incomplete">
-          Copy all of it, or ask an administrator for a new one.
+          Copy the whole link, or ask an administrator for a new link.
         </Empty>
       </Page>
     )

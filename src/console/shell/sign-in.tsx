@@ -59,7 +59,7 @@ export function SignIn() {
             const way = chosen ?? ways[0]
             return (
               <Card>
-                {hasSessionExpired() && <Notice>Your sign-in has expired or was revoked.</Notice>}
+                {hasSessionExpired() && <Notice>Your session has expired or was revoked.</Notice>}
                 <ProblemNotice problem={returning.problem} />
                 {way === 'token' && <TokenForm onToken={enter} />}
                 {way === 'password' && <PasswordForm onToken={enter} />}
@@ -85,7 +85,7 @@ export function SignIn() {
   )
 }
 
-const UNKNOWN_TOKEN = 'This token is not known here. It may be incomplete, or revoked.'
+const UNKNOWN_TOKEN = 'This token is not valid. It may be incomplete or revoked.'
 
 type FormProps = { readonly onToken: (token: string) => void }
 
@@ -113,8 +113,8 @@ function TokenForm({ onToken }: FormProps) {
         />
       </Form>
       <p class="faint small">
-        An administrator creates tokens under Access. The administrator's own was printed by the
-        first start; <code>aether start --new-admin-token</code> replaces it.
+        An administrator creates tokens under Access. The admin token was printed when the server
+        first started; <code>aether start --new-admin-token</code> replaces it.
       </p>
     </>
   )

@@ -24,7 +24,7 @@ export function AccessCheck() {
   }
   return (
     <>
-      <Card title="May somebody do this, and why?">
+      <Card title="Check a permission">
         <Form submit="Check" onSubmit={check}>
           <GrantFields withGroups />
         </Form>
@@ -46,18 +46,18 @@ function Explanation({ checked }: { readonly checked: Checked }) {
             <strong>
               {question.subject} {by ? 'may' : 'may not'} {what}
             </strong>
-            {by ? `, by ${by.source}.` : '.'}
+            {by ? `, allowed by ${by.source}.` : '.'}
           </Notice>
         )
       })}
-      <Card title={`All that ${question.subject} may do`}>
+      <Card title={`All permissions of ${question.subject}`}>
         {note && <p class="faint">{note}</p>}
         <Table
           label="Permissions"
           columns={COLUMNS}
           rows={[...permissions, ...artifactPermissions]}
           keyOf={(it) => `${describePermission(it)} ${it.source}`}
-          empty={<p>Nothing. Add a grant to change that.</p>}
+          empty={<p>No permissions. Add a grant to give access.</p>}
         />
       </Card>
     </>

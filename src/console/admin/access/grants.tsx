@@ -38,7 +38,8 @@ export function Grants() {
         review={() => review({ kind: 'revoke-grants', grants: [grant] })}
         onConfirm={() => revoke(grant)}
       >
-        {grant.subject} may no longer {describePermission(grant)}, unless something else allows it.
+        {grant.subject} will no longer be able to {describePermission(grant)}, unless another grant
+        or role allows it.
       </ConfirmButton>
     ),
   }
@@ -69,8 +70,8 @@ export function Grants() {
             rows={[...grants, ...artifactGrants]}
             keyOf={(grant) => `${grant.subject} ${describePermission(grant)}`}
             empty={
-              <Empty title="No grant yet">
-                Add one to let a team or a person read or deploy their part of the artifacts.
+              <Empty title="No grants yet">
+                Add a grant to let a team or user read or deploy specific artifacts.
               </Empty>
             }
           />
@@ -83,7 +84,7 @@ export function Grants() {
 const COLUMNS: readonly Column<Grant>[] = [
   { title: 'Who', sortBy: ({ subject }) => subject, cell: ({ subject }) => subject },
   {
-    title: 'May',
+    title: 'Permission',
     sortBy: describePermission,
     cell: ({ action, groupId = 'everything', repository }) => (
       <div class="breakable">

@@ -87,8 +87,8 @@ export function LocalUserActions({ user, onChange }: Props & { readonly user: Us
         change={{ kind: 'reset-user', name }}
         perform={reset}
       >
-        Their password and all their personal tokens end, also those of their builds. You get a new
-        link for them. Their groups and grants stay.
+        This revokes the user's password and all personal tokens, including tokens used by builds.
+        You get a new password link to send to the user. Groups and grants are kept.
       </EndAccessButton>
     </>
   )
@@ -110,7 +110,7 @@ function GroupsField({ groups }: Pick<User, 'groups'>) {
         value={text}
         onInput={({ currentTarget }) => setText(currentTarget.value)}
         placeholder="developers"
-        hint="User groups, with commas. A new name creates a group. Give it permissions under Grants."
+        hint="Comma-separated user groups. A new name creates a group. Give it permissions under Grants."
       />
       {others.length > 0 && (
         <Select
@@ -133,7 +133,8 @@ export function LinkDialog({ invitation, onClose }: LinkProps) {
   return (
     <SecretDialog title={`Link for ${user.name}`} secret={link} onClose={onClose}>
       <p>
-        Give them this link to set their password. It is good once, until {showDateTime(expiresMs)}.
+        Send the user this link to set their password. It can be used once, until{' '}
+        {showDateTime(expiresMs)}.
       </p>
       <WarningList warnings={remarksOnAddress(publicUrl ?? NODE_URL)} />
     </SecretDialog>

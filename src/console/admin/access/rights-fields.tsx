@@ -14,7 +14,12 @@ export function GrantFields({ withGroups = false }: { readonly withGroups?: bool
   return (
     <div class="fields">
       <SubjectField />
-      <Select name="action" label="Action" options={ACTIONS} hint="Each includes those above it." />
+      <Select
+        name="action"
+        label="Action"
+        options={ACTIONS}
+        hint="Each action includes the actions listed above it."
+      />
       <Select
         name="repository"
         label="Repository"
@@ -24,7 +29,7 @@ export function GrantFields({ withGroups = false }: { readonly withGroups?: bool
         name="groupId"
         label="Maven group or artifact"
         placeholder="com.acme"
-        hint="A group with all below it, or one artifact as com.acme:parent. Empty means all."
+        hint="A group (includes subgroups) or an artifact such as com.acme:parent. Leave empty for all."
       />
     </div>
   )
@@ -54,11 +59,11 @@ export function RoleFields() {
       {role === 'release' && <Field name="blueprint" label="Application" required />}
       {role !== 'admin' && (
         <>
-          <RepositoryPicker name="repositories" label="Repositories" hint="None means all." />
+          <RepositoryPicker name="repositories" label="Repositories" hint="Leave empty for all." />
           <Field
             name="groupIds"
             label="Maven groups"
-            hint="With all below them. Empty means all."
+            hint="Includes subgroups. Leave empty for all."
           />
         </>
       )}

@@ -31,7 +31,7 @@ export function SubjectField() {
           label="Name"
           required
           placeholder="group:payments"
-          hint="user:, group: or blueprint: with a name."
+          hint="Enter user:<name>, group:<name> or blueprint:<name>."
         />
       )}
     </>

@@ -46,7 +46,7 @@ export function Tokens() {
         review={() => review({ kind: 'revoke-token', name })}
         onConfirm={() => revoke(name)}
       >
-        Whatever uses it is refused from now on, and its grants are removed.
+        The token stops working immediately, and its grants are removed.
       </ConfirmButton>
     ),
   }
@@ -84,8 +84,9 @@ export function Tokens() {
             rows={tokens}
             keyOf={({ name }) => name}
             empty={
-              <Empty title="No token yet">
-                Create one for each build server or script, with the least role that it needs.
+              <Empty title="No tokens yet">
+                Create a token for each build server or script, with only the permissions that it
+                needs.
               </Empty>
             }
           />

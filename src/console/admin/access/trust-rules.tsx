@@ -29,7 +29,7 @@ export function TrustRules() {
     kind: 'actions',
     cell: ({ name }) => (
       <ConfirmButton verb="Remove" subject={`trust rule ${name}`} onConfirm={() => remove(name)}>
-        Its CI jobs are refused from now on, and its grants are removed.
+        CI jobs that use this rule lose access immediately, and its grants are removed.
       </ConfirmButton>
     ),
   }
@@ -51,7 +51,7 @@ export function TrustRules() {
           label="Audience"
           required
           defaultValue={NODE_URL}
-          hint="Jobs request their token for it."
+          hint="The audience that CI jobs specify when they request an OIDC token."
         />
       </div>
       <TextArea
@@ -60,7 +60,7 @@ export function TrustRules() {
         rows={3}
         required
         placeholder="project_path=acme/shop"
-        hint="One name=value a line. All must match; * stands for any text."
+        hint="One name=value per line. All claims must match; * matches any text."
       />
       <div class="fields">
         <RoleFields />
@@ -80,8 +80,9 @@ export function TrustRules() {
             rows={rules}
             keyOf={({ name }) => name}
             empty={
-              <Empty title="No trust rule yet">
-                Add one, and CI jobs deploy with their own OIDC token instead of a stored secret.
+              <Empty title="No trust rules yet">
+                Add a rule to let CI jobs deploy with their own OIDC token instead of a stored
+                secret.
               </Empty>
             }
           />
@@ -97,7 +98,7 @@ function ruleOf(values: FormValues): TrustRule {
   for (const line of text('claims').split(/\s*\n\s*/)) {
     const [, name, value] = /^([^=]+?)\s*=\s*(.+)$/.exec(line) ?? []
     if (name === undefined || value === undefined)
-      throw new Error(`The claim “${line}” is not name=value.`)
+      throw new Error(`The claim “${line}” must have the form name=value.`)
     if (claims.has(name)) throw new Error(`The claim ${name} is given twice. Use * or two rules.`)
     claims.set(name, value)
   }

@@ -109,7 +109,7 @@ export function UserActions({ user, onChange }: UserProps) {
       )}
       {disabledMs === undefined && !isSelf && (
         <EndAccessButton verb="Disable" user={user} perform={disable}>
-          They cannot sign in or use their personal tokens until you enable them again.
+          The user cannot sign in or use their personal tokens until you enable them again.
         </EndAccessButton>
       )}
       <EndAccessButton
@@ -118,7 +118,7 @@ export function UserActions({ user, onChange }: UserProps) {
         change={{ kind: 'remove-user', name }}
         perform={remove}
       >
-        Their personal tokens end and their grants are removed.{' '}
+        The user's personal tokens are revoked and their grants are removed.{' '}
         {!isLocal && 'They can sign in again for as long as the identity provider accepts them.'}
       </EndAccessButton>
       <ProblemNotice problem={unlock.problem ?? enable.problem} />
@@ -144,7 +144,7 @@ export function UserTokens({ user, onChange }: UserProps) {
       kind: 'actions',
       cell: ({ name }) => (
         <ConfirmButton verb="Revoke" subject={`token ${name}`} onConfirm={() => revoke(name)}>
-          Whatever uses it is rejected from now on.
+          The token stops working immediately.
         </ConfirmButton>
       ),
     },

@@ -59,8 +59,8 @@ export function Users() {
 
 const NO_USER = (
   <Empty title="There are no users">
-    Add local users here. Others appear with their first sign-in, once <code>aether.toml</code>{' '}
-    names an OpenID Connect provider or an LDAP server.
+    Add local users here. Other users appear after their first sign-in, once{' '}
+    <code>aether.toml</code> configures an OpenID Connect provider or an LDAP server.
   </Empty>
 )
 
@@ -96,7 +96,7 @@ const COLUMNS: readonly Column<User>[] = [
     cell: ({ groups, warning }) => (
       <div class="breakable">
         {groups.join(', ')}
-        {warning && <div class="faint small">Not known: {warning}.</div>}
+        {warning && <div class="faint small">Groups unknown: {warning}.</div>}
       </div>
     ),
   },

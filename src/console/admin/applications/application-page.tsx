@@ -163,9 +163,9 @@ function DeleteButton({ name }: { readonly name: string }) {
       onSubmit={remove}
     >
       <p>
-        All its instances stop, and its routes no longer answer. Its jars stay in the repository.
+        All its instances stop, and its routes no longer respond. Its jars stay in the repository.
       </p>
-      <Checkbox name="data" label="Also delete all its data, for good" />
+      <Checkbox name="data" label="Also delete all its data permanently" />
     </DialogButton>
   )
 }

@@ -31,7 +31,7 @@ function AllApplications() {
   return (
     <Page
       title="Applications"
-      description="What runs on the nodes, as its blueprints describe it."
+      description="Applications that run on the nodes, as defined by their blueprints."
       actions={<ApplyButton text="Apply blueprint" />}
     >
       <Loaded from={listed}>
@@ -56,8 +56,8 @@ function AllApplications() {
 }
 
 const NONE = (
-  <Empty title="Nothing runs yet">
-    Apply a blueprint that names a jar in a repository, or start one from your machine:{' '}
+  <Empty title="No applications yet">
+    Apply a blueprint that references a jar in a repository, or run a jar from your machine:{' '}
     <code>aether run app.jar</code>
   </Empty>
 )

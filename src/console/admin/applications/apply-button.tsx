@@ -81,7 +81,7 @@ function ApplyDialog(props: ApplyProps & { readonly onClose: () => void }) {
                   type="number"
                   min={1}
                   max={100}
-                  hint="The percentage of requests for the new version, beside the current one. Empty replaces the current one."
+                  hint="The percentage of requests to send to the new version. Leave empty to replace the current version."
                 />
               )}
               {checked && <Plan plan={checked.plan} />}

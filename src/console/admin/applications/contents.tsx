@@ -20,7 +20,7 @@ export function Contents({
     <Loaded from={loading}>
       {({ slices }) =>
         slices.length === 0 ? (
-          <Empty title="No jars of this application are known" />
+          <Empty title="No jars were found for this application" />
         ) : (
           slices.map(({ slice, artifact, role, contents }) => {
             const title = `${slice}: ${artifact}${role === 'desired' ? '' : ` (${role})`}`

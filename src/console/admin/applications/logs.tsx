@@ -47,14 +47,14 @@ export function Logs({ status: { name, instances } }: { readonly status: Bluepri
       <ProblemNotice problem={problem} />
       {shown === undefined && problem === undefined && <Spinner />}
       {shown?.length === 0 && (
-        <Empty title={filter === '' ? 'No output yet' : 'No line matches'}>
+        <Empty title={filter === '' ? 'No output yet' : 'No matching lines'}>
           New lines appear here as they are written.
         </Empty>
       )}
       {shown !== undefined && shown.length > 0 && <Lines lines={shown} blueprint={name} />}
       {lines?.length === LINES_MAX && (
         <p class="faint small">
-          The last {showNumber(LINES_MAX)} lines. For more:{' '}
+          Showing the last {showNumber(LINES_MAX)} lines. For more:{' '}
           <code>aether logs {shellWord(name)} --lines 10000</code>
         </p>
       )}

@@ -33,8 +33,8 @@ export function RestartButton({
       kind={slice === undefined ? 'plain' : 'quiet'}
       onConfirm={restart}
     >
-      New instances replace the running instances step by step, with the same jars and secret
-      values. Singletons and instances with data stop first.
+      New instances replace the running instances gradually, with the same jars and secret values.
+      Singletons and instances with data stop first.
     </ConfirmButton>
   )
 }

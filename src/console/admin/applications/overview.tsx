@@ -27,7 +27,7 @@ export function Overview({ status, onChange }: OverviewProps) {
           actions={<CanaryButtons name={name} onChange={onChange} />}
         >
           <Table
-            label="Slices of the canary"
+            label="Canary slices"
             columns={SLICES}
             rows={canary.slices}
             keyOf={(it) => it.name}
@@ -44,21 +44,23 @@ export function Overview({ status, onChange }: OverviewProps) {
           rows={instances}
           keyOf={({ id }) => id}
           empty={
-            <Empty title="No instance runs">They appear here as soon as a node starts them.</Empty>
+            <Empty title="No running instances">
+              Instances appear here as soon as a node starts them.
+            </Empty>
           }
         />
       </Card>
       {(isAutoscaled || scalingDecisions.length > 0) && (
         <Card title="Autoscaling">
           <Table
-            label="Decisions of the autoscaler"
+            label="Autoscaler decisions"
             columns={DECISIONS}
             rows={scalingDecisions.toReversed()}
             keyOf={({ atMs, slice }) => `${atMs} ${slice}`}
             rowsMax={5}
             empty={
-              <Empty title="No decision yet">
-                Each change of the number of instances will be listed here with its reason.
+              <Empty title="No decisions yet">
+                Each change to the instance count will be listed here with its reason.
               </Empty>
             }
           />
@@ -109,20 +111,20 @@ function Trouble({ status }: { readonly status: BlueprintStatus }) {
           <div class="stack tight">
             <p>
               <strong>
-                Revision {failure.revision} has failed in {failure.instance ?? failure.slice}:
+                Revision {failure.revision} failed in {failure.instance ?? failure.slice}:
               </strong>{' '}
               {failure.reason}
             </p>
-            {failure.revision !== status.revision && <p>The version before it runs instead.</p>}
+            {failure.revision !== status.revision && (
+              <p>The previous version is running instead.</p>
+            )}
             {failure.log.length > 0 && <CodeBlock text={failure.log.join('\n')} label="the log" />}
           </div>
         </Notice>
       )}
       {status.unplaced && <Notice tone="bad">{status.unplaced}</Notice>}
       {failedServices.length > 0 && (
-        <Notice tone="bad">
-          Services that it requires do not start: {failedServices.join(', ')}.
-        </Notice>
+        <Notice tone="bad">Required services failed to start: {failedServices.join(', ')}.</Notice>
       )}
       {waitingFor.length > failedServices.length && (
         <Notice>Waiting for {waitingFor.join(', ')} to start.</Notice>

@@ -32,8 +32,8 @@ export function RollBackButton({
       kind={revision === undefined ? 'plain' : 'quiet'}
       onConfirm={confirm}
     >
-      {revision === undefined ? 'The last other version that was healthy' : `Revision ${revision}`}{' '}
-      is applied as a new revision, and replaces the instances step by step.
+      {revision === undefined ? 'The previous healthy version' : `Revision ${revision}`} is applied
+      as a new revision, and replaces the instances gradually.
     </ConfirmButton>
   )
 }
@@ -46,13 +46,13 @@ export function CanaryButtons({ name, onChange }: RolloutProps) {
   return (
     <>
       <DialogButton
-        text="End canary"
-        title={`End the canary of ${name}?`}
-        submit="End canary"
+        text="Stop canary"
+        title={`Stop the canary of ${name}?`}
+        submit="Stop canary"
         isDangerous
         onSubmit={() => rollBack(name).then(onChange)}
       >
-        <p>Its instances stop, and the current version gets all requests again.</p>
+        <p>The canary instances stop, and the current version gets all requests again.</p>
       </DialogButton>
       <DialogButton
         text="Promote"
@@ -60,7 +60,7 @@ export function CanaryButtons({ name, onChange }: RolloutProps) {
         submit="Promote"
         onSubmit={promote}
       >
-        <p>It replaces the current version step by step, and gets all requests.</p>
+        <p>The canary gradually replaces the current version and receives all requests.</p>
       </DialogButton>
     </>
   )

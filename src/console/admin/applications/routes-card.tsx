@@ -34,7 +34,7 @@ export function RoutesCard() {
 }
 
 export const NO_ROUTE = (
-  <Empty title="No route">
+  <Empty title="No routes">
     To send requests to a slice, require <code>http-routing</code> and add a <code>[routing]</code>{' '}
     table to the blueprint.
   </Empty>

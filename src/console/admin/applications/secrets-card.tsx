@@ -41,7 +41,12 @@ export function SecretsCard() {
   ]
   const setButton = (
     <DialogButton text="Set secret" title="Set a secret" submit="Set" onSubmit={set}>
-      <Field name="name" label="Name" required hint="A secret of this name is replaced." />
+      <Field
+        name="name"
+        label="Name"
+        required
+        hint="Replaces any existing secret with this name."
+      />
       <Field
         name="value"
         label="Value"
@@ -63,8 +68,8 @@ export function SecretsCard() {
             keyOf={({ name }) => name}
             rowsMax={20}
             empty={
-              <Empty title="No secret">
-                Set one, and a blueprint can use it as <code>"secret:name"</code>.
+              <Empty title="No secrets">
+                Set a secret to use it in a blueprint as <code>"secret:name"</code>.
               </Empty>
             }
           />

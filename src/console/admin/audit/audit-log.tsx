@@ -15,7 +15,7 @@ import { type Filter, FilterBar } from '../components/filter-bar.tsx'
 type Query = Sent<typeof listAudit, 'query'>
 
 const FILTERS: readonly Filter[] = [
-  { name: 'subject', label: 'What', placeholder: 'Any part of it' },
+  { name: 'subject', label: 'What', placeholder: 'Contains text' },
   { name: 'by', label: 'Who' },
   { name: 'action', label: 'Action', placeholder: 'deploy' },
   { name: 'since', label: 'From', type: 'date' },
@@ -63,13 +63,13 @@ function Entries({
   })
   const isFiltered = Object.values(query).some((value) => value !== undefined)
   const empty = isFiltered ? (
-    <Empty title="No entry matches">
+    <Empty title="No matching entries">
       {next === undefined
         ? 'Change or clear the filter.'
         : 'Older entries have not been searched yet.'}
     </Empty>
   ) : (
-    <Empty title="Nothing was changed yet">
+    <Empty title="No changes yet">
       Deploys, deletes and all changes by administrators will be listed here.
     </Empty>
   )

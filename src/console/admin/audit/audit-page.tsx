@@ -11,7 +11,10 @@ export function AuditPage({ params: { tab } }: PageProps<'tab'>) {
     { label: 'Webhooks', href: '/audit/webhooks', isCurrent: !isLog },
   ]
   return (
-    <Page title="Audit" description="Who changed what, and who is told about deploys and deletes.">
+    <Page
+      title="Audit"
+      description="The log of all changes, and webhooks for deploys and deletions."
+    >
       <TabLinks label="Audit" tabs={tabs} />
       {isLog ? <AuditLog /> : <Webhooks />}
     </Page>

@@ -61,7 +61,7 @@ export function Webhooks() {
           Ping
         </Button>
         <ConfirmButton verb="Remove" subject={`webhook ${name}`} onConfirm={() => remove(name)}>
-          The messages that wait for it are dropped.
+          Its pending deliveries are discarded.
         </ConfirmButton>
       </>
     ),
@@ -77,11 +77,14 @@ export function Webhooks() {
     >
       <Field name="name" label="Name" required hint="Lowercase letters, digits, - and _." />
       <Field name="url" label="URL" type="url" required />
-      <Field name="repository" label="Repository" hint="Empty means all." />
-      <Field name="groupId" label="Maven group" hint="With all below it. Empty means all." />
+      <Field name="repository" label="Repository" hint="Leave empty for all." />
+      <Field name="groupId" label="Maven group" hint="Includes subgroups. Leave empty for all." />
       <Checkbox name="deploy" label="Send deploys" defaultChecked />
       <Checkbox name="delete" label="Send deletes" defaultChecked />
-      <Checkbox name="advisory" label="Send new advisories for what runs or was lately released" />
+      <Checkbox
+        name="advisory"
+        label="Send new advisories for running or recently released artifacts"
+      />
     </DialogButton>
   )
   return (
@@ -102,8 +105,8 @@ export function Webhooks() {
             rows={webhooks}
             keyOf={({ name }) => name}
             empty={
-              <Empty title="No webhook yet">
-                Add one to have another system told about each deploy, delete or new advisory.
+              <Empty title="No webhooks yet">
+                Add a webhook to notify another system of each deploy, deletion or new advisory.
               </Empty>
             }
           />
@@ -124,7 +127,7 @@ const COLUMNS: readonly Column<WebhookStatus>[] = [
         .filter(Boolean)
         .join(' '),
   },
-  { title: 'Waiting', kind: 'number', isOptional: true, cell: (it) => showNumber(it.pending) },
+  { title: 'Pending', kind: 'number', isOptional: true, cell: (it) => showNumber(it.pending) },
   {
     title: 'Last attempt',
     cell: ({ lastAttempt }) => (

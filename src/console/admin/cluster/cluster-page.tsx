@@ -26,7 +26,7 @@ export function ClusterPage() {
     <Page
       title="Cluster"
       status={value && cluster.problem === undefined && <Health status={value} />}
-      description={value && `${value.cluster}, as ${value.self} sees it`}
+      description={value && `${value.cluster}, as seen by ${value.self}`}
     >
       <Loaded from={cluster}>
         {(status) => (
@@ -64,8 +64,8 @@ function Trouble({ status }: { readonly status: ClusterStatus }) {
     const missing = members.filter((member) => member.role === 'voter' && mayBeOff(member))
     return (
       <Notice tone="bad">
-        <strong>No quorum.</strong> This node does not reach a majority of the voters, so nothing
-        can be changed. {missing.length > 0 && `Start ${missing.map(({ id }) => id).join(' or ')}.`}
+        <strong>No quorum.</strong> This node cannot reach a majority of the voters, so nothing can
+        be changed. {missing.length > 0 && `Start ${missing.map(({ id }) => id).join(' or ')}.`}
         {describeConflicts(status).map((conflict) => ` Conflict: ${conflict}.`)}
       </Notice>
     )
@@ -73,7 +73,7 @@ function Trouble({ status }: { readonly status: ClusterStatus }) {
   if (partitions?.lost !== undefined) {
     return (
       <Notice tone="bad">
-        <strong>{showCount(partitions.lost, 'partition')} lost.</strong> To go on without their
+        <strong>{showCount(partitions.lost, 'partition')} lost.</strong> To continue without their
         data: <code>aether cluster accept-loss</code>
       </Notice>
     )
@@ -81,16 +81,16 @@ function Trouble({ status }: { readonly status: ClusterStatus }) {
   if (partitions?.stranded !== undefined) {
     return (
       <Notice tone="bad">
-        <strong>{showCount(partitions.stranded, 'partition')} without a majority.</strong> To go on
-        with the remaining copies: <code>aether cluster accept-loss</code>
+        <strong>{showCount(partitions.stranded, 'partition')} without a majority.</strong> To
+        continue with the remaining copies: <code>aether cluster accept-loss</code>
       </Notice>
     )
   }
   if (copies?.damagedRecords || copies?.chunks.some((each) => each.copies === 0)) {
     return (
       <Notice tone="bad">
-        <strong>Some files have no good copy on the nodes that are up.</strong>{' '}
-        <code>aether verify</code> names them.
+        <strong>Some files have no intact copy on any running node.</strong>{' '}
+        <code>aether verify</code> lists them.
       </Notice>
     )
   }
@@ -115,7 +115,7 @@ function figuresOf(status: ClusterStatus): Figure[] {
     {
       label: 'Nodes up',
       value: `${up.length} of ${members.length}`,
-      note: spare > 0 ? `tolerates ${showCount(spare, 'failure')}` : 'tolerates no failure',
+      note: spare > 0 ? `tolerates ${showCount(spare, 'failure')}` : 'tolerates no failures',
     },
     {
       label: 'Copies',

@@ -21,7 +21,7 @@ export function JobsCard() {
         {({ jobs, silent }) => (
           <>
             {silent.length > 0 && (
-              <Notice tone="warning">No answer from {silent.join(', ')}.</Notice>
+              <Notice tone="warning">No response from {silent.join(', ')}.</Notice>
             )}
             <Table
               label="Background jobs"

@@ -9,8 +9,8 @@ export function MovesCard({ status: { partitions, members } }: { readonly status
   const drains = members.filter(({ isDraining }) => isDraining)
   if (moves === undefined && drains.length === 0) return null
   const changes = (moves?.nodes ?? []).map(({ node, incoming, outgoing }) => {
-    const gets = incoming > 0 ? `gets ${showCount(incoming, 'partition')}` : []
-    const gives = outgoing > 0 ? `gives up ${showCount(outgoing, 'partition')}` : []
+    const gets = incoming > 0 ? `receives ${showCount(incoming, 'partition')}` : []
+    const gives = outgoing > 0 ? `hands over ${showCount(outgoing, 'partition')}` : []
     return `${node} ${[gets, gives].flat().join(' and ')}`
   })
   const remains = drains.map(({ id, replicas, remaining = [] }) => {
@@ -19,7 +19,7 @@ export function MovesCard({ status: { partitions, members } }: { readonly status
     return `${id} is being drained: ${state}`
   })
   return (
-    <Card title="Moves under way">
+    <Card title="Moves in progress">
       {moves && (
         <Figures
           figures={[

@@ -39,7 +39,7 @@ export function NodesCard({ status, onChange }: NodesProps) {
     },
     { title: 'State', cell: (member) => <StateBadge state={stateOf(member)} /> },
     { title: 'Role', isOptional: true, cell: ({ role }) => role },
-    { title: 'Up for', isOptional: true, cell: uptimeOf },
+    { title: 'Uptime', isOptional: true, cell: uptimeOf },
     {
       title: 'Partitions',
       kind: 'number',
@@ -88,7 +88,7 @@ export function WaitingNodes({ status: { waiting }, onChange }: NodesProps) {
         <Notice key={id}>
           <div class="card-head">
             <span>
-              <strong>{id}</strong> at {address} waits to be added.
+              <strong>{id}</strong> at {address} is waiting to be added.
             </span>
             {mayAdd && (
               <DialogButton
@@ -97,7 +97,7 @@ export function WaitingNodes({ status: { waiting }, onChange }: NodesProps) {
                 submit="Add"
                 onSubmit={() => add(id)}
               >
-                <p>It becomes a member, and its share of the data is copied to it.</p>
+                <p>The node becomes a member, and its share of the data is copied to it.</p>
               </DialogButton>
             )}
           </div>
@@ -125,7 +125,7 @@ function NodeAction({
   if (state === 'down') {
     return (
       <ConfirmButton key="remove" verb="Remove" subject={`node ${id}`} onConfirm={remove}>
-        It can never return with its data. Its copies are rebuilt on the other nodes.
+        The node can never rejoin with its existing data. Its copies are rebuilt on the other nodes.
       </ConfirmButton>
     )
   }
@@ -139,13 +139,13 @@ function NodeAction({
         submit="Keep"
         onSubmit={keep}
       >
-        <p>The drain ends, and the node gets its share of the data back.</p>
+        <p>The drain is cancelled, and the node gets its share of the data back.</p>
       </DialogButton>
     )
   }
   return (
     <ConfirmButton key="drain" verb="Drain" subject={`node ${id}`} onConfirm={drain}>
-      Its data and instances move to the other nodes. Then it leaves the cluster for good.
+      Its data and instances move to the other nodes. Then it leaves the cluster permanently.
     </ConfirmButton>
   )
 }

@@ -40,7 +40,7 @@ export function FirstSteps({ facts, onChange }: StepsProps) {
     },
     {
       title: 'Add users',
-      purpose: 'Invite your team, and grant their groups what they need.',
+      purpose: 'Invite your team, and grant their groups the permissions they need.',
       isDone: use.hasUsers,
       action: (
         <Link class="button" href="/access/users">

@@ -44,7 +44,7 @@ function HealthChecks({ facts, onChange }: ChangeProps & { readonly facts: Facts
   const save = () => {
     const { name, text } = supportBundle(facts, findings)
     saveFile(new Blob([text]), name)
-    toast('The file has no secrets, but names of hosts, users and repositories.')
+    toast('The file contains no secrets, but includes host, user and repository names.')
   }
   return (
     <Card
@@ -59,7 +59,7 @@ function HealthChecks({ facts, onChange }: ChangeProps & { readonly facts: Facts
       }
     >
       {problem.length === 0 ? (
-        <p>No problem was found.</p>
+        <p>No problems found.</p>
       ) : (
         <FindingList findings={problem} onChange={onChange} />
       )}

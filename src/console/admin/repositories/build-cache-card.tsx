@@ -21,7 +21,7 @@ export function BuildCacheCards({ cache }: CacheProps) {
   ]
   return (
     <>
-      <Card title="Since it was added">
+      <Card title="Usage since creation">
         <Figures figures={figures} />
       </Card>
       <Card title="Connect a build">

@@ -34,7 +34,8 @@ export async function refusalWarning(
   if (!Array.isArray(severities)) return undefined
   const input = { repository, refuse: severities }
   const preview = await attempt(callRepository<typeof previewRefusal>('preview-refusal', input))
-  if (!preview.ok) return `it is unknown which builds this breaks. ${preview.error.message}`
+  if (!preview.ok)
+    return `could not determine which builds this would break. ${preview.error.message}`
   const { totalVersions, versions, days } = preview.value
   if (totalVersions === 0) return undefined
   const examples = firstOf(versions.map(({ component }) => component))

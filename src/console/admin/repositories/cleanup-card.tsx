@@ -58,8 +58,8 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
             onSubmit={() => save({ report, changes })}
           >
             <p>
-              The nodes apply them once a day, for the first time within ten minutes. Today they
-              take {amountOf(report)}.
+              The rules run once a day, starting within ten minutes. They would currently remove{' '}
+              {amountOf(report)}.
             </p>
           </DialogButton>
         )
@@ -84,11 +84,11 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
   }
   return (
     <>
-      <Card title="Clean-up">
+      <Card title="Cleanup">
         <p class="faint">
-          A version goes to the trash when at least one rule is set and none keeps it. The newest
-          version and the newest final release of each artifact always stay. So does what an
-          application runs, and what a version that stays needs.
+          If any rules are set, versions that no rule keeps are moved to the trash. Cleanup always
+          keeps the newest version and newest final release of each artifact, versions that
+          applications run, and dependencies of kept versions.
         </p>
         <div onInput={() => setOutcome(undefined)}>
           <Form submit="Preview" onSubmit={preview}>
@@ -104,7 +104,7 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
             keep {showNumber(outcome.report.keptVersions)}.
           </p>
           <Table
-            label="Versions that would go"
+            label="Versions to remove"
             columns={COLUMNS}
             rows={outcome.report.listed.toSorted((a, b) => compareNames(a.artifact, b.artifact))}
             keyOf={({ artifact }) => artifact}
@@ -122,9 +122,9 @@ function Needed({ report: { needed = [], neededVersions = 0 } }: { readonly repo
   if (needed.length === 0) return null
   return (
     <>
-      <p>Kept because others need them: {showCount(neededVersions, 'version')}.</p>
+      <p>Kept because other versions need them: {showCount(neededVersions, 'version')}.</p>
       <Table
-        label="Versions that others need"
+        label="Versions kept as dependencies"
         columns={NEEDED_COLUMNS}
         rows={needed.toSorted((a, b) => compareNames(a.artifact, b.artifact))}
         keyOf={({ artifact }) => artifact}
@@ -140,7 +140,7 @@ function Done({ report }: { readonly report: Report }) {
     <Notice tone="good">
       <p>
         Moved {amountOf(report)} to the trash, and kept {showNumber(keptVersions)}.{' '}
-        {deletion && <Link href={href`/trash?deletion=${deletion}`}>See or undo it.</Link>}
+        {deletion && <Link href={href`/trash?deletion=${deletion}`}>Review or undo.</Link>}
       </p>
     </Notice>
   )
@@ -157,7 +157,7 @@ const COLUMNS: readonly Column<Report['listed'][number]>[] = [
 
 const NEEDED_COLUMNS: readonly Column<NonNullable<Report['needed']>[number]>[] = [
   { title: 'Version', cell: ({ artifact }) => <span class="breakable">{artifact}</span> },
-  { title: 'Needed as', cell: ({ reason }) => <span class="breakable">{reason}</span> },
+  { title: 'Reason', cell: ({ reason }) => <span class="breakable">{reason}</span> },
 ]
 
 function amountOf({ versions, bytes }: Report): string {

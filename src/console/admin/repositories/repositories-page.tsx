@@ -25,7 +25,7 @@ export function RepositoriesPage() {
   return (
     <Page
       title="Repositories"
-      description="Builds deploy to hosted repositories, and resolve from a group of them and of upstreams."
+      description="Builds deploy to hosted repositories, and resolve from a group that combines hosted repositories and upstreams."
       actions={<AddRepositoryButton />}
     >
       <WarningList warnings={warnings} />
@@ -102,7 +102,7 @@ const HOSTED: readonly Column<Repository>[] = [
       </div>
     ),
   },
-  { title: 'Clean-up', isOptional: true, cell: cleanupOf },
+  { title: 'Cleanup', isOptional: true, cell: cleanupOf },
   { title: 'Size', kind: 'number', cell: (it) => <HostedSize repository={it} /> },
 ]
 
@@ -117,7 +117,7 @@ const UPSTREAMS: readonly Column<UpstreamSummary>[] = [
 
 const GROUPS: readonly Column<Repository>[] = [
   NAME,
-  { title: 'Members, in the order in which they are asked', cell: (it) => it.members?.join(', ') },
+  { title: 'Members, in lookup order', cell: (it) => it.members?.join(', ') },
 ]
 
 const isCache = ({ type }: Repository) => type === 'cache'
@@ -130,9 +130,9 @@ const CACHES: readonly Column<Repository>[] = [
 ]
 
 const NO_UPSTREAM = (
-  <Empty title="No upstream yet" action={<AddRepositoryButton text="Add proxy" kind="plain" />}>
-    Add a proxy of Maven Central, and builds need only this server. If you do not have its URL,{' '}
-    <code>aether repo add central</code> takes it from your Maven.
+  <Empty title="No upstreams yet" action={<AddRepositoryButton text="Add proxy" kind="plain" />}>
+    Add a proxy for Maven Central so that builds need only this server. If you do not have its URL,{' '}
+    <code>aether repo add central</code> reads it from your Maven installation.
   </Empty>
 )
 
@@ -175,8 +175,8 @@ function OfflineButton({ upstreams, onChange }: OfflineProps) {
     >
       <p>
         {offline
-          ? 'What was fetched before is served, and no upstream is asked. Builds that need anything else fail.'
-          : 'The upstreams are asked again, except those that are offline by their own settings.'}
+          ? 'Only cached files are served, and no upstream is contacted. Builds that need other files fail.'
+          : 'Requests to upstreams resume, except for proxies that are individually set to offline.'}
       </p>
     </DialogButton>
   )

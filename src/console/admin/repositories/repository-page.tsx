@@ -67,7 +67,9 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
           ) : (
             <>
               {repository.isDeclared && (
-                <Notice>It is declared in the nodes’ aether.toml, and is changed there.</Notice>
+                <Notice>
+                  This repository is defined in the nodes’ aether.toml. Edit that file to change it.
+                </Notice>
               )}
               <WarningList warnings={[...warnings]} />
               {repository.type === 'proxy' && (
@@ -122,9 +124,9 @@ function factsOf(repository: Repository, publicUrl: string, all: readonly Reposi
 
 const CONSEQUENCES = {
   hosted: 'Only an empty repository can be removed. Builds can no longer deploy to it.',
-  proxy: 'Its files are no longer served. They are served again if you add it again.',
-  group: 'Builds that resolve from it will fail. Its members stay.',
-  cache: 'Its entries are deleted. Builds that use it do all their work themselves.',
+  proxy: 'Its cached files are no longer served, unless you add the repository again.',
+  group: 'Builds that resolve from it will fail. Its member repositories are kept.',
+  cache: 'Its entries are deleted. Builds that use it will run without this cache.',
 }
 
 function RemoveButton({ repository: { name, type } }: { readonly repository: Repository }) {

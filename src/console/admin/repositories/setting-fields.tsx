@@ -13,7 +13,7 @@ type FieldsProps = {
 
 const SECTIONS = {
   login: 'Upstream credentials',
-  policy: 'What may be fetched',
+  policy: 'Download restrictions',
   connection: 'Connection and caching',
 }
 
@@ -58,7 +58,9 @@ function FieldGroup({ settings, repository }: FieldsProps) {
             label="Password"
             type="password"
             autocomplete="new-password"
-            hint={repository?.['password'] ? 'Empty keeps the stored one.' : undefined}
+            hint={
+              repository?.['password'] ? 'Leave empty to keep the current password.' : undefined
+            }
           />
         )}
       </div>

@@ -18,16 +18,16 @@ export function UpstreamCard({ upstream }: { readonly upstream: UpstreamSummary 
           <strong>
             {state === 'blocked'
               ? 'The upstream keeps failing'
-              : 'The upstream has asked for a back-off'}
+              : 'The upstream has requested a back-off'}
             {on && ` on ${on.join(', ')}`}.
           </strong>{' '}
-          {waitMs !== undefined && `It is asked again in ${showDuration(waitMs)}. `}
+          {waitMs !== undefined && `Requests resume in ${showDuration(waitMs)}. `}
           {advice}
         </Notice>
       )}
       {shownState(upstream) === 'failing' && (
         <Notice tone="warning">
-          <strong>The latest request to the upstream has failed.</strong> {advice}
+          <strong>The latest request to the upstream failed.</strong> {advice}
         </Notice>
       )}
       <Card>

@@ -49,8 +49,8 @@ export function UpstreamTestCard({ name, onReset }: Props) {
         </Notice>
       )}
       <p class="faint small">
-        A test sends one request from this node. A reset ends any pause on all nodes, and makes them
-        request missing files again.
+        A test sends one request from this node. A reset makes all nodes resume paused requests and
+        retry missing files.
       </p>
     </Card>
   )

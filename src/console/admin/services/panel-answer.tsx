@@ -27,7 +27,7 @@ type Row = { readonly key: string; readonly value: unknown }
 export function PanelAnswer({ label, view, answer, blueprint, actionsOf, onOpen }: AnswerProps) {
   const { figures = [], columns = [] } = view
   const missing = view.missing === undefined ? [] : rowsAt(answer, view.missing).map(textOf)
-  const empty = missing.length > 0 ? 'Not known now.' : (view.empty ?? 'Nothing yet.')
+  const empty = missing.length > 0 ? 'Currently unavailable.' : (view.empty ?? 'Nothing yet.')
   const [, state = empty, advice] = /^(.*?)\.(?:\s+(.*))?$/s.exec(empty) ?? []
   const warnings =
     blueprint === undefined ? rowsAt(answer, 'warnings').filter((it) => typeof it === 'string') : []

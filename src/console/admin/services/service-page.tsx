@@ -58,7 +58,7 @@ export function ServicePage({ params: { name } }: PageProps<'name'>) {
 function NotRunning({ name }: { readonly name: string }) {
   return (
     <Card>
-      <Empty title="It does not run">
+      <Empty title="This service is not running">
         It starts when a <Link href="/applications">blueprint</Link> has{' '}
         <code>requires = ["{name}"]</code>.
       </Empty>
@@ -69,12 +69,12 @@ function NotRunning({ name }: { readonly name: string }) {
 function Panels({ service: { name, version, isInside } }: { readonly service: Service }) {
   const panels = useLoad((signal) => loadPanels(name, signal), [name, version])
   const none = isInside ? (
-    <Empty title="It runs inside the nodes">
+    <Empty title="This service runs inside the nodes">
       Manage it under <Link href="/repositories">Repositories</Link>.
     </Empty>
   ) : (
-    <Empty title="It has no panels">
-      A service declares them in its <code>service.toml</code>. Its admin methods:{' '}
+    <Empty title="This service has no panels">
+      A service declares panels in its <code>service.toml</code>. To list its admin methods:{' '}
       <code>aether admin {shellWord(name)}</code>
     </Empty>
   )

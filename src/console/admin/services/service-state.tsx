@@ -25,7 +25,7 @@ export function ServiceOutages({ service: { name, outages = [] } }: { readonly s
       {outages.map(({ node, reason, error }) => (
         <Notice key={node} tone="warning">
           <strong>
-            {name} does not serve on {node}:
+            {name} is unavailable on {node}:
           </strong>{' '}
           {reason}. {error && <code>{error}</code>}
         </Notice>
@@ -41,7 +41,7 @@ export function ServiceChange({ service: { name, next, failure } }: { readonly s
       {failure && (
         <Notice tone="bad">
           <strong>
-            {name} {failure.version} has failed on {failure.node}:
+            {name} {failure.version} failed on {failure.node}:
           </strong>{' '}
           {failure.reason}
         </Notice>
@@ -76,9 +76,7 @@ export function UpgradeButton({
       submit="Upgrade"
       onSubmit={upgrade}
     >
-      <p>
-        One node after the other changes to the new version. If it fails on one, the change stops.
-      </p>
+      <p>The service is upgraded one node at a time. The upgrade stops if it fails on any node.</p>
     </DialogButton>
   )
 }

@@ -31,7 +31,7 @@ export function ServicesPage() {
   return (
     <Page
       title="Services"
-      description="What applications can require. A service runs on every node while a blueprint requires it."
+      description="Services that applications can require. A service runs on every node while a blueprint requires it."
     >
       <Loaded from={listed}>
         {({ services, installable = [] }) => (
@@ -68,7 +68,7 @@ export function ServicesPage() {
                 </div>
               )}
               <p class="faint">
-                For one of your own: <code>aether infra install my-service.jar</code>
+                To install your own service: <code>aether infra install my-service.jar</code>
               </p>
             </Card>
           </>

@@ -28,7 +28,7 @@ export function AdvisoryPage({ params: { name } }: PageProps<'name'>) {
     >
       {loading.problem?.status === 404 ? (
         <Card>
-          <Empty title="This advisory is not known here">{loading.problem.detail}</Empty>
+          <Empty title="Advisory not found">{loading.problem.detail}</Empty>
         </Card>
       ) : (
         <Loaded from={loading}>
@@ -53,9 +53,9 @@ function OsvRecord({ record }: { readonly record: AdvisoryDetails }) {
   return (
     <div class="split">
       <div class="stack">
-        <Card title={`Affected versions by ${id}`}>
+        <Card title={`Versions affected by ${id}`}>
           <Table
-            label={`Affected versions by ${id}`}
+            label={`Versions affected by ${id}`}
             columns={PACKAGE_COLUMNS}
             rows={record.packages}
             keyOf={({ name }) => name}

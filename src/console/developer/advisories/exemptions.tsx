@@ -30,13 +30,14 @@ export function Exemptions() {
     kind: 'actions',
     cell: ({ component }) => (
       <ConfirmButton
-        verb="Take back"
+        verb="Revoke"
         subject={`the exemption of ${component}`}
         onConfirm={() =>
           callRepository<typeof unexemptVersion>('unexempt', { component }).then(listed.reload)
         }
       >
-        Builds that download it fail at once where a repository refuses it.
+        Downloads of this version fail immediately in repositories that reject it for its
+        advisories.
       </ConfirmButton>
     ),
   }
@@ -74,8 +75,9 @@ export function Exemptions() {
             rows={exemptions.toReversed()}
             keyOf={({ component }) => component}
             empty={
-              <Empty title="Nothing is exempt from refusal">
-                An administrator can let builds have a version that a proxy would refuse.
+              <Empty title="No exemptions">
+                An administrator can let builds download a version that a proxy would otherwise
+                reject.
               </Empty>
             }
             isStacked
@@ -95,7 +97,7 @@ const COLUMNS: readonly Column<Listed>[] = [
     sortBy: ({ untilMs }) => untilMs,
     cell: ({ untilMs, hasEnded }) => (
       <span>
-        {showDateTime(untilMs)} {hasEnded && <Badge>ended</Badge>}
+        {showDateTime(untilMs)} {hasEnded && <Badge>expired</Badge>}
       </span>
     ),
   },

@@ -52,7 +52,7 @@ export function FindingsCard({ title, artifact, checked, onChange }: Props) {
     cell: (finding) => <DismissButton finding={finding} artifact={artifact} onChange={onChange} />,
   }
   const unchecked = doubts.slice(0, DOUBTS_SHOWN).map((doubt) => `Not checked: ${doubt}.`)
-  if (doubts.length > DOUBTS_SHOWN) unchecked.push('The tab Contents has the others.')
+  if (doubts.length > DOUBTS_SHOWN) unchecked.push('See the Contents tab for the rest.')
   return (
     <>
       <Doubts doubts={unchecked} />
@@ -97,8 +97,9 @@ export function FindingsNotice({ checked, href }: NoticeProps) {
   return (
     <Notice tone="warning">
       <p>
-        {length > 0 && `It has ${showCount(length, 'finding')} of high severity or worse. `}
-        {isUnread && 'Parts of it were not read, and so not checked. '}
+        {length > 0 &&
+          `This version has ${showCount(length, 'finding')} of high severity or worse. `}
+        {isUnread && 'Some contents could not be read and were not checked. '}
         <Link href={href}>Show the findings</Link>
       </p>
     </Notice>
@@ -124,7 +125,7 @@ const DISMISSAL: Column<LocatedFinding> = {
 }
 
 const CHOICES = [
-  { value: '', label: 'It is affected, and the risk is accepted' },
+  { value: '', label: 'Affected, and the risk is accepted' },
   ...JUSTIFICATIONS.map((value) => ({
     value,
     label: `Not affected: ${value.replaceAll('_', ' ')}`,
@@ -159,8 +160,20 @@ function DismissButton({ finding, artifact, onChange }: DismissProps) {
     >
       <Select name="artifact" label="For" options={scopes} />
       <Select name="justification" label="Statement" options={CHOICES} />
-      <Field name="reason" label="Reason" required maxLength={500} hint="It is audited." />
-      <Field name="until" label="Until" required defaultValue="90d" hint="A time, or YYYY-MM-DD." />
+      <Field
+        name="reason"
+        label="Reason"
+        required
+        maxLength={500}
+        hint="Recorded in the audit log."
+      />
+      <Field
+        name="until"
+        label="Until"
+        required
+        defaultValue="90d"
+        hint="A duration such as 90d, or a date as YYYY-MM-DD."
+      />
     </DialogButton>
   )
 }

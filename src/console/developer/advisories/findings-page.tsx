@@ -39,7 +39,7 @@ export function FindingsPage({ params: { tab } }: PageProps<'tab'>) {
   return (
     <Page
       title="Findings"
-      description="Known flaws in what runs and what is hosted, worst first."
+      description="Known vulnerabilities in running and hosted artifacts, most severe first."
       actions={<LoadAdvisoriesButton onLoaded={() => setLoads(loads + 1)} />}
     >
       <TabLinks label="Findings" tabs={tabs} />
@@ -78,7 +78,9 @@ function Findings({ running }: { readonly running: boolean }) {
                 isStacked
               />
             </Card>
-            {total > findings.length && <p>These are the worst of {showNumber(total)}.</p>}
+            {total > findings.length && (
+              <p>Showing the most severe of {showNumber(total)} findings.</p>
+            )}
             <p class="faint small anywhere">{advisories.attribution.join(' ')}</p>
           </>
         )
@@ -112,15 +114,16 @@ function Dismissals() {
     kind: 'actions',
     cell: ({ advisory, artifact }) => (
       <ConfirmButton
-        verb="Take back"
-        subject={`${advisory} for ${artifact}`}
+        verb="Revoke"
+        subject={`the dismissal of ${advisory} for ${artifact}`}
         onConfirm={() =>
           callRepository<typeof undismissFinding>('undismiss', { advisory, artifact }).then(
             listed.reload,
           )
         }
       >
-        It is reported again at once, and refused where a repository refuses it.
+        The finding is reported again immediately, and repositories that reject such advisories
+        block the download.
       </ConfirmButton>
     ),
   }
@@ -135,7 +138,7 @@ function Dismissals() {
             keyOf={({ advisory, artifact }) => `${advisory} ${artifact}`}
             empty={
               <Empty title="Nothing is dismissed">
-                An administrator dismisses a finding on the page of its artifact.
+                An administrator can dismiss a finding on the artifact's page.
               </Empty>
             }
             isStacked
@@ -156,7 +159,7 @@ const DISMISSAL_COLUMNS: readonly Column<Listed>[] = [
     sortBy: ({ untilMs }) => untilMs,
     cell: ({ untilMs, hasEnded }) => (
       <span>
-        {showDateTime(untilMs)} {hasEnded && <Badge>ended</Badge>}
+        {showDateTime(untilMs)} {hasEnded && <Badge>expired</Badge>}
       </span>
     ),
   },

@@ -35,7 +35,7 @@ export function Gaps() {
             />
           </Card>
           {coverage.incomplete > versions.length && (
-            <p>These are the worst of {showNumber(coverage.incomplete)}.</p>
+            <p>Showing the most serious gaps of {showNumber(coverage.incomplete)} versions.</p>
           )}
         </>
       )}
@@ -66,5 +66,5 @@ const COLUMNS: readonly Column<PartlyKnown>[] = [
     },
   },
   { title: 'Repository', cell: ({ repository }) => repository },
-  { title: 'What', cell: (it) => <span class="small anywhere">{describeWorstDoubt(it)}</span> },
+  { title: 'Details', cell: (it) => <span class="small anywhere">{describeWorstDoubt(it)}</span> },
 ]

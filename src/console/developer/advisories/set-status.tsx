@@ -14,7 +14,7 @@ export function SetAge({ status }: { readonly status: SetStatus }) {
   const age = (
     <>
       {showCount(records, 'advisory', 'advisories')} from {source}, as of <Time ms={checkedMs} />.
-      The newest is of {new Date(newestMs).toISOString().slice(0, 10)}. {stale}
+      The newest is dated {new Date(newestMs).toISOString().slice(0, 10)}. {stale}
     </>
   )
   if (stale === undefined) return <p class="faint small anywhere">{age}</p>
@@ -26,7 +26,7 @@ export function NoAdvisories() {
   return (
     <Card>
       <Empty title="No advisories are loaded, so nothing is checked">
-        An administrator loads them{' '}
+        An administrator can load them{' '}
         {path.startsWith('/findings') ? (
           'on this page'
         ) : (

@@ -86,7 +86,7 @@ function Details({ shown, onChange }: DetailsProps) {
         </Notice>
       )}
       {current === '' && <FindingsNotice checked={findings.checked} href={`${own}?tab=findings`} />}
-      <TabLinks label="Parts of the artifact" tabs={links} />
+      <TabLinks label="Artifact details" tabs={links} />
       {current === 'findings' ? findings.content : <Content shown={shown} />}
       {current === 'versions' && <ClaimCard name={shown.name} />}
     </Page>
@@ -134,8 +134,12 @@ function NotHere({ id, version }: { readonly id: ArtifactId; readonly version: s
   return (
     <Page title={`${id.artifactId} ${version}`.trim()} crumbs={browseCrumbs(id.groupId.split('.'))}>
       <Card>
-        <Empty title={`This ${version === '' ? 'artifact' : 'version'} is not here`} action={next}>
-          It was never deployed or fetched, it was deleted, or you may not read it.
+        <Empty
+          title={`This ${version === '' ? 'artifact' : 'version'} was not found`}
+          action={next}
+        >
+          It was never deployed or fetched, it was deleted, or you do not have permission to read
+          it.
         </Empty>
       </Card>
       <ClaimCard name={`${id.groupId}:${id.artifactId}`} />

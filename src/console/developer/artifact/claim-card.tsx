@@ -36,8 +36,8 @@ export function ClaimCard({ name }: { readonly name: string }) {
       onSubmit={share}
     >
       <p>
-        Whoever can publish this name there can then supply versions to your builds. Maven remembers
-        what was missing: run it with <code>-U</code>.
+        Anyone who can publish under this name on the upstream can then supply versions to your
+        builds. Maven caches failed lookups, so run it with <code>-U</code>.
       </p>
       <Select
         name="upstream"
@@ -53,7 +53,7 @@ export function ClaimCard({ name }: { readonly name: string }) {
         A deploy has claimed {claim.target}.{' '}
         {shared.length > 0
           ? `It is shared with ${shared.join(', ')}.`
-          : 'If it is a library of others, an administrator can let an upstream supply it too.'}
+          : 'If it is a third-party library, an administrator can let an upstream supply it too.'}
       </p>
       {mayShare &&
         claims.flatMap(({ target, sharedWith }) =>
@@ -65,7 +65,7 @@ export function ClaimCard({ name }: { readonly name: string }) {
                 subject={`${target} with ${upstream}`}
                 onConfirm={() => unshare(target, upstream)}
               >
-                Builds that name a fetched version still get it, unless you block it.
+                Builds that request an already cached version still get it, unless you block it.
               </ConfirmButton>
             </div>
           )),

@@ -55,7 +55,9 @@ export function Dependents({ shown: { name, artifact, version, isOneVersion } }:
     <>
       {isOneVersion && (
         <p>
-          <Link href={`${artifactHref(artifact)}?tab=used-by`}>Show the users of all versions</Link>
+          <Link href={`${artifactHref(artifact)}?tab=used-by`}>
+            Show dependents of all versions
+          </Link>
         </p>
       )}
       <Affected target={one === undefined ? name : `${name}:${one}`} isOthersOnly />
@@ -91,7 +93,9 @@ function BuildDependents(input: {
               rows={pages.flatMap(({ dependents }) => dependents).filter(isForBuilds)}
               keyOf={(it) => [it.repository, it.groupId, it.artifactId, it.scope].join(':')}
               rowsMax={Infinity}
-              empty={<Empty title="No POM was found that has it as parent or BOM, or for tests" />}
+              empty={
+                <Empty title="No POM was found that uses it as a parent, BOM or test dependency" />
+              }
             />
           </Card>
         )}
@@ -104,7 +108,7 @@ function BuildDependents(input: {
 const DEPENDENT_COLUMNS: readonly Column<Dependent>[] = [
   { title: 'Artifact', cell: (it) => <Name artifact={it} isHere /> },
   { title: 'Its version', cell: ({ version }) => version },
-  { title: 'Asks for', cell: ({ requires }) => requires ?? <span class="faint">unknown</span> },
+  { title: 'Requires', cell: ({ requires }) => requires ?? <span class="faint">unknown</span> },
   { title: 'Scope', isOptional: true, cell: ({ scope }) => <span class="faint">{scope}</span> },
 ]
 

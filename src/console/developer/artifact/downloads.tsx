@@ -19,7 +19,7 @@ export function Downloads({ artifact }: { readonly artifact: string }) {
       const counts = new Map(days.map((it) => [it.day, hasFiles ? it.downloads : it.pomDownloads]))
       const shown = lastDays()
       return {
-        label: hasFiles ? 'Downloads' : 'Downloads of the POM',
+        label: hasFiles ? 'Downloads' : 'POM downloads',
         // At the reader's midnight, so that each day keeps its date in all time zones.
         timesMs: shown.map((day) => Date.parse(`${day}T00:00`)),
         values: shown.map((day) => counts.get(day) ?? 0),

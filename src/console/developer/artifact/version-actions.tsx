@@ -153,7 +153,7 @@ function Preview({ planned }: { readonly planned: Infer<typeof promote.output> }
         {artifacts.map(({ artifact, bytes, isNew }) => (
           <li key={artifact}>
             <code class="breakable">{artifact}</code>
-            <span class="faint">{isNew ? showBytes(bytes) : 'is there already'}</span>
+            <span class="faint">{isNew ? showBytes(bytes) : 'already exists'}</span>
           </li>
         ))}
       </ul>

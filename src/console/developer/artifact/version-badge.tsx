@@ -36,7 +36,9 @@ export function VersionBadge({ artifact }: { readonly artifact: ArtifactDetails 
           <>
             <img class="version-badge" src={source} alt={`Latest version: ${latest}`} />
             {!isPublic && (
-              <p class="faint small">Others see it only if anyone may read this group.</p>
+              <p class="faint small">
+                The badge is visible to others only if this group allows anonymous reads.
+              </p>
             )}
           </>
         )}

@@ -30,7 +30,7 @@ export function Reference() {
     <Page
       title="API"
       status={loading.value && <Badge>{loading.value.info.version}</Badge>}
-      description="The management API, which the console and the aether command use. Refusals come as application/problem+json."
+      description="The management API, which the console and the aether command use. Errors are returned as application/problem+json."
       actions={
         <DownloadLink class="button" path={DOCUMENT} fileName="openapi.json">
           <Icon name="download" /> OpenAPI
@@ -57,7 +57,7 @@ function Operations({ document, filter }: { readonly document: OpenApi; readonly
     words.every((word) => `${method} ${path} ${summary}`.toLowerCase().includes(word)),
   )
   if (matching.length === 0)
-    return <Empty title="No request matches">Try a word such as token or search.</Empty>
+    return <Empty title="No matching requests">Try a word such as token or search.</Empty>
   const byTag = [...Map.groupBy(matching, ({ tags }) => tags[0] ?? '')]
   return (
     <>

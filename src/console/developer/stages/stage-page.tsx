@@ -78,7 +78,7 @@ function Actions({ stage, checks, isChecked, onDone }: ActionsProps) {
   return (
     <>
       <ConfirmButton verb="Drop" subject={`stage ${id}`} kind="danger" onConfirm={drop}>
-        Its files are deleted, and do not go to the trash.
+        Its files are deleted permanently, not moved to the trash.
       </ConfirmButton>
       <DialogButton
         text="Publish"
@@ -88,7 +88,7 @@ function Actions({ stage, checks, isChecked, onDone }: ActionsProps) {
         submit="Publish"
         onSubmit={publish}
       >
-        <p>Builds can use the release at once, and it never changes again.</p>
+        <p>Builds can use the release immediately. It cannot be changed afterwards.</p>
         <WarningList warnings={stage.warnings} />
       </DialogButton>
     </>
@@ -100,9 +100,9 @@ function Overview({ stage }: StageProps) {
   const isOpen = stage.state === 'open'
   const facts = {
     Repository: stage.repository,
-    Has: isOpen ? undefined : stage.artifact,
+    Contents: isOpen ? undefined : stage.artifact,
     'Opened by': stage.openedBy,
-    'Also for': stage.with.length > 0 ? stage.with.join(', ') : undefined,
+    'Shared with': stage.with.length > 0 ? stage.with.join(', ') : undefined,
     Opened: <Time ms={stage.openedMs} />,
     Expires: isOpen ? <Time ms={stage.expiresMs} /> : undefined,
     Outcome: stage.outcome,
@@ -138,7 +138,7 @@ function CheckFields({ checks, onChange }: FieldsProps) {
       {checks.failOn && (
         <Checkbox
           name="allowUnchecked"
-          label="Allow what could not be checked"
+          label="Allow contents that could not be checked"
           checked={checks.allowUnchecked ?? false}
           onChange={(event) => onChange({ ...checks, allowUnchecked: event.currentTarget.checked })}
         />
@@ -165,12 +165,12 @@ function Results({ stage: { faults, warnings } }: StageProps) {
       {faults.length === 0 ? (
         <Notice tone={warnings.length === 0 ? 'good' : 'neutral'}>
           {warnings.length === 0
-            ? 'It has no faults.'
-            : 'It can be published, but read the warnings first.'}
+            ? 'No errors found.'
+            : 'The stage can be published, but read the warnings first.'}
         </Notice>
       ) : (
         <Notice tone="bad">
-          <strong>It has {showCount(faults.length, 'fault')}:</strong>
+          <strong>The stage has {showCount(faults.length, 'error')}:</strong>
           {paragraphs(faults.map(({ detail }) => detail))}
         </Notice>
       )}
@@ -188,7 +188,7 @@ function Modules({ stage }: StageProps) {
         rows={stage.artifacts}
         keyOf={({ artifact }) => artifact}
         rowsMax={50}
-        empty={<Empty title="Nothing was deployed yet" />}
+        empty={<Empty title="Nothing has been deployed yet" />}
       />
     </Card>
   )

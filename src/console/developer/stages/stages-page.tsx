@@ -23,7 +23,7 @@ export function StagesPage() {
   return (
     <Page
       title="Stages"
-      description="Releases that wait to be published as a whole, and those that have ended in the last day."
+      description="Releases waiting to be published atomically, and stages that were closed in the last day."
     >
       <Loaded from={listed}>
         {({ stages }) => (
@@ -56,7 +56,7 @@ const NO_STAGE = (
 const COLUMNS: readonly Column<Stage>[] = [
   { title: 'Stage', cell: ({ id }) => <Link href={href`/stages/${id}`}>{id}</Link> },
   {
-    title: 'Has',
+    title: 'Contents',
     isOptional: true,
     cell: ({ artifact }) => <span class="breakable">{artifact}</span>,
   },
@@ -72,7 +72,7 @@ function Verdict({ stage }: { readonly stage: Stage }) {
   if (value === undefined) return <Badge>{problem ? 'not checked' : 'checking'}</Badge>
   const { files, faults, warnings } = value
   if (files === 0) return <Badge>empty</Badge>
-  if (faults.length > 0) return <Badge tone="bad">{showCount(faults.length, 'fault')}</Badge>
-  if (warnings.length === 0) return <Badge tone="good">no faults</Badge>
+  if (faults.length > 0) return <Badge tone="bad">{showCount(faults.length, 'error')}</Badge>
+  if (warnings.length === 0) return <Badge tone="good">no errors</Badge>
   return <Badge tone="warning">{showCount(warnings.length, 'warning')}</Badge>
 }

@@ -27,7 +27,7 @@ export function DropZone({ isSmall, onFiles }: DropZoneProps) {
       <Icon name="upload" />
       <p>
         {isSmall
-          ? 'Drop further files here'
+          ? 'Drop more files here'
           : 'Drop a jar here, with its POM, sources and Javadoc if you have them'}
       </p>
       <Button onClick={() => input.current?.click()}>Choose files</Button>

@@ -38,7 +38,8 @@ export async function reviewUpload(upload: PlannedUpload): Promise<Warnings> {
   return [
     misspeltSnapshotWarning(gav.version),
     origin.ok ? shadowingWarning(origin.value) : undefined,
-    ofPom && `${ofPom.message} Upload what it needs first, or add a POM that stands alone.`,
+    ofPom &&
+      `${ofPom.message} Upload the POMs that it references first, or add a self-contained POM.`,
     hasPom ? undefined : missingPomWarning(gav),
   ]
 }
@@ -53,7 +54,7 @@ async function checkedPom({
 }: PlannedUpload): Promise<NewPom | undefined> {
   const project = ownProject(source, gav)
   if (source?.isPom && project === undefined) {
-    throw new Error(`${source.name} describes another artifact than the form names.`)
+    throw new Error(`The coordinates in ${source.name} do not match the form.`)
   }
   if (source === undefined || project === undefined) return undefined
   const mismatch = versionMismatch(project, gav.version, source.isPom ? 'the POM' : 'the jar')

@@ -52,7 +52,7 @@ export function Upload() {
   return (
     <Page
       title="Upload"
-      description="Store the files of one version. The rules are those of mvn deploy."
+      description="Upload the files of one version. The same rules apply as for mvn deploy."
     >
       <DropZone isSmall={rows.length > 0} onFiles={add} />
       <ProblemNotice problem={choose.problem} />
@@ -70,7 +70,7 @@ export function Upload() {
             {guess?.doubt && (
               <Notice tone="warning">
                 <strong>Enter the coordinates yourself:</strong> {guess.doubt}. A fat jar must not
-                be stored as a library that it contains.
+                be stored under the coordinates of a library that it contains.
               </Notice>
             )}
             <Target
