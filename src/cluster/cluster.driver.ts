@@ -140,7 +140,8 @@ export type Cluster = {
 }
 
 const KEPT =
-  'no other node could take over these partitions: they are not served until one does or this node is back'
+  'no other node could take over these partitions: ' +
+  'they are unavailable until another node takes over or this node returns'
 
 /**
  * Opens the data directory and everything in it. Rejects with an AetherError when it cannot be
@@ -334,7 +335,8 @@ async function handOver({ roles }: ClusterMember, report: Report): Promise<void>
 const DAMAGED =
   'a stored record is damaged, and stays unreadable unless another node has it; check the disk of this node'
 const DAMAGED_ALONE =
-  'a stored record is damaged; check the disk, and run aether verify. What that cannot mend takes a backup, or aether salvage'
+  'a stored record is damaged; check the disk, and run aether verify. ' +
+  'If that cannot repair it, restore a backup or run aether salvage'
 const REPAIRED =
   'damaged or missing records were repaired from other nodes; check the disk of this node'
 
@@ -386,8 +388,9 @@ async function start(member: ClusterMember, listen: string | undefined): Promise
   } catch (cause) {
     throw new AetherError(
       'listen-refused',
-      `this node cannot listen for the others on ${listen}: ${errorMessage(cause)}`,
-      'Stop the other program that does, or set `listen` in [cluster] to an address of this machine.',
+      `this node cannot listen for cluster connections on ${listen}: ${errorMessage(cause)}`,
+      'Stop the program that uses this port, ' +
+        'or set `listen` in [cluster] to an address of this machine.',
       cause,
     )
   }

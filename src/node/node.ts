@@ -71,10 +71,11 @@ export type NodeOptions = {
 }
 
 const STOP_DELAY =
-  'waiting for load balancers to notice that this node is not ready; another signal ends it at once'
+  'waiting for load balancers to notice that this node is not ready; ' +
+  'send another signal to stop immediately'
 
 const OPEN_SECRET =
-  'other users of this machine may read the secret of the cluster: close its file to them'
+  "other users of this machine can read the cluster secret: restrict the file's permissions"
 
 /** The bundled program is as deep below the root as this file. */
 const CONSOLE = new URL('../../dist/console/', import.meta.url)

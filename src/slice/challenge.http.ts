@@ -28,7 +28,7 @@ export function challengeOf(
     return { problem: { status: 401, title: 'Token needed', detail }, headers: CHALLENGE }
   }
   const missing =
-    needed === undefined ? '' : ` It needs the right to ${describePermission(needed)}.`
+    needed === undefined ? '' : ` It needs permission to ${describePermission(needed)}.`
   const hint = needed === undefined ? '' : grantHint(instanceOf)
   const detail = `The token '${name}' does not allow this.${missing}${hint}`
   return { problem: { status: 403, title: 'Forbidden', detail }, headers: {} }

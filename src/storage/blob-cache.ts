@@ -58,7 +58,7 @@ export class BlobCache {
    */
   pin(digest: Digest): () => void {
     const entry = this.#entries.get(digest)
-    assert(entry !== undefined, 'only what is in the cache is pinned')
+    assert(entry !== undefined, 'only cached entries can be pinned')
     const charge = entry.bytes.length + ENTRY_BYTES
     if (entry.pinCount++ === 0) this.#pinnedBytes += charge
     return () => {

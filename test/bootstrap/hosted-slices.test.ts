@@ -140,7 +140,9 @@ test('a path belongs to one slice at a time', async () => {
   const [first, second] = [slicesOf('alpha'), slicesOf('greedy')]
   for (const slices of [first, second]) await slices.load()
   await first.start(platform)
-  await expect(second.start(platform)).rejects.toThrow('greedy cannot serve /alpha/: alpha does')
+  await expect(second.start(platform)).rejects.toThrow(
+    'greedy cannot serve /alpha/: it is already served by alpha',
+  )
   expect(await statusOf('/alpha/')).toBe(200)
   await first.stop()
 })

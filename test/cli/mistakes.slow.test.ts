@@ -16,7 +16,7 @@ afterAll(() => server.stop())
 test('a deploy outside the group of its token names the right to deploy', async () => {
   const ci = await admin.createToken('ci --role deploy --group com.acme')
   const { stderr } = await ci.run(`deploy ${await appJar()}`)
-  expect(stderr).toContain('needs the right to deploy org.acme in releases')
+  expect(stderr).toContain('needs permission to deploy org.acme in releases')
   expect(await admin.ok('access list token:ci')).toContain('also has the permissions of its role')
 })
 

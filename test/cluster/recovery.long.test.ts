@@ -58,11 +58,11 @@ test('one survivor of three goes on with all files, refuses the others, and grow
   const [n1, n2, n3] = [...cluster.nodes.values()] as [ClusterNode, ClusterNode, ClusterNode]
   expect((await recover(n2, '--others-are-off')).stderr).toContain('another process uses')
   await Promise.all([n1.kill(), n2.kill()])
-  expect((await recover(n2, '--others-are-off')).stderr).toContain('n3 is not off')
+  expect((await recover(n2, '--others-are-off')).stderr).toContain('n3 may still be running')
   await n3.kill()
   expect(await recover(n2)).toMatchObject({
     exitCode: 1,
-    stdout: expect.stringMatching(/Refused from then on: n1, n3[\s\S]*all 1024 partitions/),
+    stdout: expect.stringMatching(/These nodes will be rejected: n1, n3[\s\S]*all 1024 partitions/),
     stderr: expect.stringContaining('nothing was changed'),
   })
   expect(await recover(n2, '--others-are-off')).toMatchObject({ exitCode: 0 })

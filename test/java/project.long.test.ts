@@ -96,7 +96,7 @@ describe.skipIf(isMissing)('a new project in Java', () => {
     const { cwd } = project
     const { child, says, told } = develop(project)
     try {
-      await says(/running after.*Ctrl-C ends this/s)
+      await says(/running after.*Press Ctrl-C to stop/s)
       const [url] = /http:\/\/\S+\/api\/place-order/.exec(told())
       expect(await order(url)).toBe('book')
 
@@ -158,7 +158,7 @@ describe.skipIf(lacksGradle)('a new project for Gradle', { timeout: 600_000 }, (
     const debugPort = await freePort()
     const { child, says, told } = develop(project, '--debug-port', `${debugPort}`)
     try {
-      await says(/running after.*a debugger attaches to place-order.*Ctrl-C ends this/s)
+      await says(/running after.*attach a debugger to place-order.*Press Ctrl-C to stop/s)
       const [url] = /http:\/\/\S+\/api\/place-order/.exec(told())
       expect(await greetDebugger(debugPort)).toBe('JDWP-Handshake')
 

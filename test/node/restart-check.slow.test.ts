@@ -76,5 +76,5 @@ test('a rolling restart rejects a version that is too old for the data', async (
   const env = { AETHER_TOKEN: token[0] }
   const ran = await aether(['cluster', 'rolling-restart', '--server', node.origin], { env })
   expect(ran.stderr).toContain('it would run 0.4.0, which is too old')
-  expect(ran.stdout).not.toContain('node-1 restarts')
+  expect(ran.stdout).not.toContain('node-1 is restarting')
 })

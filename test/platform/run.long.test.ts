@@ -76,7 +76,7 @@ async function runHello(...flags: string[]) {
 
 async function deleteHello(): Promise<void> {
   await run('blueprint', 'delete', 'hello')
-  await until(async () => (await run('blueprint', 'list')).stdout.includes('no blueprint'))
+  await until(async () => (await run('blueprint', 'list')).stdout.includes('No blueprints'))
 }
 
 test('a jar runs with one command', async () => {
@@ -230,7 +230,7 @@ test('a service of your own is installed from its jar, without a POM', async () 
 test('a blueprint that is deleted leaves nothing running', async () => {
   const ask = await runHello()
   expect((await run('blueprint', 'delete', 'hello')).exitCode).toBe(0)
-  await expect.poll(async () => (await run('blueprint', 'list')).stdout).toContain('no blueprint')
+  await expect.poll(async () => (await run('blueprint', 'list')).stdout).toContain('No blueprints')
   await until(() =>
     ask('/').then(
       () => false,
@@ -247,5 +247,5 @@ test('the last routed blueprint is gone as soon as it has answered its requests'
   expect(await answer).toBe('hello /slow /hello')
   await expect
     .poll(async () => (await run('blueprint', 'list')).stdout, { timeout: 15_000 })
-    .toContain('no blueprint')
+    .toContain('No blueprints')
 })

@@ -23,7 +23,7 @@ export async function sendBadge(
   if (!maySomewhere(principal, 'read')) return forbidden()
   const [, groupId, artifactId, query] = TARGET.exec(request.url ?? '') ?? []
   if (groupId === undefined) {
-    return refusal('not-found', 'A badge is at /badge/<groupId>/<artifactId>.svg.')
+    return refusal('not-found', 'Badge URLs have the form /badge/<groupId>/<artifactId>.svg.')
   }
   const artifact = parseArtifactSelector(`${groupId}:${artifactId}`)
   if (!artifact.ok) return artifact.error

@@ -18,7 +18,7 @@ export type ComponentItemParts = ComponentListParts & DeleteRequestParts
 /** What an id names: an asset's file, or for a component the place of its POM. */
 type Item = { readonly kind: ItemKind; readonly repository: string; readonly layout: LayoutPath }
 
-const NO_SUCH_ITEM = refusal('not-found', 'Nothing has this id. It may have been deleted.')
+const NO_SUCH_ITEM = refusal('not-found', 'No item has this ID. It may have been deleted.')
 
 /** Answers, or returns why not. */
 export async function answerItem(
@@ -30,7 +30,10 @@ export async function answerItem(
   const item = itemOf(kind, id)
   if (item === undefined) {
     const list = `GET /service/rest/v1/${kind}?repository=<name>`
-    return refuseAsNexus(exchange, `This is no id of this server. Take it from ${list}`)
+    return refuseAsNexus(
+      exchange,
+      `This ID was not issued by this server. Get a valid ID from ${list}`,
+    )
   }
   if (exchange.request.method === 'DELETE') return deleteItem(parts, exchange, item)
   const files = await filesOfItem(parts, exchange, item)

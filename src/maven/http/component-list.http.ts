@@ -38,9 +38,10 @@ export async function listAsNexus(
 ): Promise<Refusal | undefined> {
   const { principal } = exchange
   const name = parameters.get('repository')
-  if (!name) return refuseAsNexus(exchange, `Name the repository: /${kind}?repository=<name>`)
+  if (!name) return refuseAsNexus(exchange, `Specify the repository: /${kind}?repository=<name>`)
   const unknown = [...parameters.keys()].find((key) => !PARAMETERS.includes(key))
-  if (unknown !== undefined) return refusal('invalid', `${unknown} filters nothing here. ${SEARCH}`)
+  if (unknown !== undefined)
+    return refusal('invalid', `${unknown} is not supported as a filter here. ${SEARCH}`)
   const repository = findBrowsable(parts.repositories, principal, repositoryNameFor(name), '')
   if (!repository.ok) return repository.error
   const members = membersOf(repository.value)
@@ -70,7 +71,10 @@ const PARAMETERS = ['repository', 'continuationToken']
 
 const SEARCH = 'To filter, use /service/rest/v1/search.'
 
-export const FOREIGN_TOKEN = refusal('invalid', 'This continuationToken is not one of this server.')
+export const FOREIGN_TOKEN = refusal(
+  'invalid',
+  'This continuationToken was not issued by this server.',
+)
 
 /** With the status that Nexus has for a missing parameter and a malformed id. */
 export function refuseAsNexus(exchange: Exchange, detail: string): undefined {

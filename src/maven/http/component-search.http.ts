@@ -92,7 +92,8 @@ async function redirect(
     `${directory}:${coordinates.classifier}:${coordinates.extension}`
   const isOne = query.checksums.length > 0 || files.every((it) => nameOf(it) === nameOf(first))
   if (!isOne && query.sort === undefined) {
-    const mend = 'name maven.extension and maven.classifier, and add sort=version to get the newest'
+    const mend =
+      'specify maven.extension and maven.classifier, and add sort=version to get the newest'
     return refusal('invalid', `Several files match: ${mend}.`)
   }
   // From here to the root of the server, which may have a prefix.

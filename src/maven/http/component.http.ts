@@ -78,7 +78,9 @@ export class ComponentHttp {
     const form = formOf(request)
     if (form === undefined) return err(refusal('invalid', NO_FORM))
     if (this.#forms >= FORMS_MAX) {
-      return err(refusal('unavailable', `${FORMS_MAX} forms are under way already. Try again.`))
+      return err(
+        refusal('unavailable', `${FORMS_MAX} form uploads are already in progress. Try again.`),
+      )
     }
     this.#forms += 1
     const from = clientAddressOf(exchange)
@@ -97,9 +99,13 @@ export class ComponentHttp {
 }
 
 const ONLY_THIS =
-  'Of the Nexus interface, only this is supported: POST /service/rest/v1/components?repository=<name>, GET and DELETE .../components/<id> and .../assets/<id>, and GET .../components, .../assets, .../search, .../search/assets, .../search/assets/download, .../repositories and .../status.'
+  'Only these Nexus API endpoints are supported: ' +
+  'POST /service/rest/v1/components?repository=<name>, ' +
+  'GET and DELETE .../components/<id> and .../assets/<id>, and GET .../components, ' +
+  '.../assets, .../search, .../search/assets, .../search/assets/download, ' +
+  '.../repositories and .../status.'
 
-const ONE_REPOSITORY = 'The address names several repositories. Name one.'
+const ONE_REPOSITORY = 'The URL specifies several repositories. Specify only one.'
 
 const NO_FORM = 'Send a form (multipart/form-data), as curl does with -F.'
 
@@ -116,7 +122,7 @@ async function readForm(
     for await (const { name = '', content } of formParts(body, form)) {
       count += 1
       if (count > PARTS_MAX) {
-        return err(refusal('too-large', `A form has at most ${PARTS_MAX} fields and files.`))
+        return err(refusal('too-large', `A form can have at most ${PARTS_MAX} fields and files.`))
       }
       const taken =
         typeof content === 'string' ? upload.field(name, content) : await upload.file(name, content)

@@ -19,7 +19,8 @@ export type DeleteRequestParts = {
 
 /** With an empty variable in its URL a script would delete all versions instead of one. */
 const NOT_EXACT =
-  'To delete something, write its path without ".", ".." and "//". Is a variable in it empty?'
+  'The path to delete must not contain ".", ".." or "//". ' +
+  'Check whether a variable in the path is empty.'
 
 /** Moves a file or directory to the trash and answers the request, or returns why not. */
 export async function answerDelete(

@@ -155,7 +155,10 @@ export class MavenHttp {
     if (!found.ok) return found.error
     const via = viaOf(exchange.request.headers)
     if (via !== undefined && hasPassed(via, serverId)) {
-      return refusal('looped', 'This server has asked for the file itself.')
+      return refusal(
+        'looped',
+        'The request came from this server itself, so the proxies form a loop.',
+      )
     }
     if (path === '') return redirectToListing(exchange, name)
     if (prefixes !== undefined) {
@@ -242,13 +245,13 @@ export class MavenHttp {
       return refusal('invalid', 'This is a directory. Add the name of the file.')
     }
     if (prefixesAt(parseLayout(target.path)) !== undefined) {
-      return refusal('read-only', 'The server makes this file itself.')
+      return refusal('read-only', 'The server generates this file itself.')
     }
     const announced = announcementOf(exchange)
     if (!announced.ok) return announced.error
     if (announced.value.history && !(await this.#parts.keepsHistory())) return NO_HISTORY_YET
     if (this.#uploads >= UPLOADS_MAX) {
-      return refusal('unavailable', `${UPLOADS_MAX} uploads are under way already. Try again.`)
+      return refusal('unavailable', `${UPLOADS_MAX} uploads are already in progress. Try again.`)
     }
     this.#uploads += 1
     try {
@@ -301,11 +304,11 @@ function prefixesAt(layout: LayoutPath): Buffer | undefined {
 const ROOT = /^\/repository\/+(?:\?|$)/
 
 /** A request is carried out or refused; nothing in it is ignored. */
-const NO_QUERY = 'A repository path takes no query here: leave out "?" and what follows it.'
+const NO_QUERY = 'A query string is not allowed here: remove "?" and everything after it.'
 
 const NO_HISTORY_YET = refusal(
   'unavailable',
-  'Some nodes have yet to be updated to an Aether that keeps the dates of imported files.',
+  'Some nodes must be upgraded before the dates of imported files can be preserved.',
 )
 
 /** Builds may still have the name that the repository had in Nexus. */
@@ -330,7 +333,9 @@ type Announcement = Pick<UploadRequest, 'sizeBytes' | 'sha256' | 'precondition' 
 function announcementOf({ request, principal }: Exchange): Result<Announcement, Refusal> {
   const { headers } = request
   if (headers['content-encoding'] !== undefined || headers['content-range'] !== undefined) {
-    return invalid('Send the whole file as it is: no Content-Encoding, no Content-Range.')
+    return invalid(
+      'Content-Encoding and Content-Range are not supported. Send the whole file unencoded.',
+    )
   }
   const length = headers['content-length']
   const sizeBytes = length === undefined ? undefined : Number(length)

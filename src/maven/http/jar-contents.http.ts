@@ -165,7 +165,7 @@ const TARGET = /^(?:https?:\/\/[^/]*)?\/(javadoc|sources)\/([^?]*)(\?[!-~]*)?$/
 function parseTarget(url: string): Result<Target, Refusal> {
   const [, kind, path = '', query = ''] = TARGET.exec(url) ?? []
   const classifier = kind === 'sources' ? kind : 'javadoc'
-  const usage = `Write /${classifier}/<groupId>/<artifactId>/<version or ${LATEST}>/.`
+  const usage = `Use /${classifier}/<groupId>/<artifactId>/<version or ${LATEST}>/.`
   const segments = decoded(path.split('/'))
   const [groupId = '', artifactId = '', version = '', ...rest] = segments
   const file = parseCoordinates(`${groupId}:${artifactId}:jar:${classifier}:${version}`)

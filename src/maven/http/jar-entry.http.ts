@@ -131,5 +131,5 @@ async function* exactly(sizeBytes: number, body: AsyncIterable<Uint8Array>) {
     if (left < 0) break
     yield piece
   }
-  if (left !== 0) throw new Error('the entry has another size than its jar says')
+  if (left !== 0) throw new Error('the entry size differs from the size that the jar declares')
 }

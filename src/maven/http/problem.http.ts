@@ -62,7 +62,7 @@ function lackOf(needed: Permission | undefined): string {
   if (needed === undefined) return 'may not do this'
   const what = needed.groupId === undefined ? '' : ' this groupId'
   const where = needed.repository === undefined ? '' : ' in this repository'
-  return `lacks the right to ${needed.action}${what}${where}`
+  return `has no permission to ${needed.action}${what}${where}`
 }
 
 function problemOf(refusal: Refusal): ProblemResponse {

@@ -50,7 +50,7 @@ export class StageReadHttp {
       return forbidden({ action: 'read', repository, groupId: groupIdOfFile(layout) })
     if (!isUnderWay(stage)) return ended(stage)
     if (isDirectory || path === '') {
-      const detail = `A stage has no listings. See: aether stage show ${shellWord(id)}`
+      const detail = `A stage has no directory listings. See: aether stage show ${shellWord(id)}`
       return refusal('not-found', detail)
     }
     const staged = this.#repositoryOf(stage)

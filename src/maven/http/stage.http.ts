@@ -118,6 +118,6 @@ export class StageHttp {
 }
 
 function rejectMethod(exchange: Exchange, id: string): undefined {
-  const detail = `A stage takes GET, HEAD and PUT. To delete it: aether stage drop ${shellWord(id)}`
+  const detail = `A stage accepts GET, HEAD and PUT. To delete it: aether stage drop ${shellWord(id)}`
   exchange.refuse({ status: 405, title: 'Method not allowed', detail }, { Allow: 'GET, HEAD, PUT' })
 }

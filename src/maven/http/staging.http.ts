@@ -9,7 +9,8 @@ export function isStaging({ request }: Exchange): boolean {
   return STAGING.test(request.url ?? '')
 }
 
-const TITLE = 'No staging of Nexus here - remove the plugin, and run aether stage run -- mvn deploy'
+const TITLE =
+  'Nexus staging is not supported - remove the plugin, and run aether stage run -- mvn deploy'
 
 const DETAIL =
   'This server stages releases without the staging plugin. Remove it, or pass -DskipStaging, ' +

@@ -40,7 +40,9 @@ export class LocationBackfill {
       name: 'location-backfill',
       intervalMs: INTERVAL_MS,
       run: (signal) => this.run(signal),
-      failure: 'groups ask a majority for some files that they could serve alone',
+      failure:
+        'file locations could not be indexed, ' +
+        'so group repositories still need a quorum read for some files',
     })
   }
 

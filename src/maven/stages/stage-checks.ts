@@ -150,7 +150,7 @@ function faultsOf(plan: ModulePlan, destination: string): readonly StageFault[] 
     ...faultsIn(
       'rule',
       refusals.map(({ needed, detail }) =>
-        needed === undefined ? detail : `It needs the right to ${describePermission(needed)}.`,
+        needed === undefined ? detail : `It needs permission to ${describePermission(needed)}.`,
       ),
     ),
     ...faultsIn('exists', isTaken ? [exists] : clashes.map(({ detail }) => detail)),

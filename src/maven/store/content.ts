@@ -58,7 +58,7 @@ export async function bytesOf(
 export function readRefusal(error: Missing | Corrupt | Unavailable): Refusal {
   switch (error.kind) {
     case 'missing':
-      return refusal('corrupt', 'The stored bytes of this file are gone.')
+      return refusal('corrupt', 'The stored content of this file is missing.')
     case 'corrupt':
       return refusal('corrupt', `The stored bytes of this file are damaged: ${error.reason}.`)
     case 'unavailable':

@@ -6,7 +6,7 @@ import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ArtifactStore } from './store.ts'
 
 const CONTENDED = err(
-  refusal('unavailable', 'Many requests are changing this repository. Try again.'),
+  refusal('unavailable', 'Too many requests are changing this repository. Try again.'),
 )
 
 /** One entry of the map that holds JSON, and that several nodes change. */

@@ -39,7 +39,7 @@ export function checkPrecondition(
   record: FileRecord | undefined,
 ): Result<void, Refusal> {
   if ([ifMatch, ifNoneMatch].some((value) => value !== undefined && !ETAGS.test(value))) {
-    return err(refusal('invalid', 'If-Match and If-None-Match take * or ETags in quotes.'))
+    return err(refusal('invalid', 'If-Match and If-None-Match must be * or quoted ETags.'))
   }
   const etag = record === undefined || isQuarantined(record) ? undefined : record.sums.sha256
   if (ifMatch !== undefined && (etag === undefined || !namesEtag(ifMatch, etag, 'strongly'))) {
@@ -47,7 +47,7 @@ export function checkPrecondition(
     return err(refusal('precondition', detail))
   }
   if (ifNoneMatch !== undefined && etag !== undefined && namesEtag(ifNoneMatch, etag, 'weakly')) {
-    const detail = 'A file that If-None-Match excludes exists already. Nothing was changed.'
+    const detail = 'An existing file matches If-None-Match. Nothing was changed.'
     return err(refusal('precondition', detail))
   }
   return ok(undefined)
@@ -57,7 +57,8 @@ export function checkPrecondition(
 export function notConditional(): Refusal {
   return refusal(
     'invalid',
-    'If-Match and If-None-Match are for single files: not for directories, metadata and checksums, nor for a name with ' +
-      'SNAPSHOT, under which every upload is a new build. Send this without them.',
+    'If-Match and If-None-Match apply only to single files, not to directories, metadata, ' +
+      'checksums or SNAPSHOT names (where every upload is a new build). ' +
+      'Send the request without these headers.',
   )
 }

@@ -70,7 +70,7 @@ async function directoryAt(from: string, directory: string): Promise<Result<Sour
   const tree = new DirectoryTree(directory)
   const stores = await blobStoresIn(tree)
   if (stores.length > 0) {
-    return ok({ kind: 'Nexus blobs', isSingle: false, findings: () => blobsIn(tree, stores) })
+    return ok({ kind: 'blobs of Nexus', isSingle: false, findings: () => blobsIn(tree, stores) })
   }
   const cache = await gradleCacheIn(tree, directory.split(sep))
   if (cache) return ok({ kind: GRADLE, isSingle: true, findings: () => filesOfCache(tree, cache) })

@@ -68,7 +68,7 @@ function lacksRight(principal: Principal, endpoint: Endpoint): ApiRefusal {
   const refusal = challengeOf(principal)
   const named = rightsOf(endpoint).flatMap((right) => GRANTABLE[right] ?? [])
   if (principal.isAnonymous || named.length === 0) return refusal
-  const detail = `${refusal.problem.detail} It needs the right to ${named.join(' or ')}.`
+  const detail = `${refusal.problem.detail} It needs permission to ${named.join(' or ')}.`
   return { ...refusal, problem: { ...refusal.problem, detail } }
 }
 

@@ -33,7 +33,7 @@ export type Config = Omit<z.output<typeof Settings>, 'cluster'> & {
 /** A URL or a port would never match, since requests are compared by name. */
 const HostName = z
   .string()
-  .regex(/^(?:[\w.-]+|\[[0-9a-f:.]+\])$/i, 'a host name alone, without scheme, port and path')
+  .regex(/^(?:[\w.-]+|\[[0-9a-f:.]+\])$/i, 'must be a host name without a scheme, port or path')
 
 /** A variable has them as one text. */
 const Texts = z.union([z.array(z.string()), z.string().transform(splitList)], {
@@ -43,7 +43,7 @@ const Texts = z.union([z.array(z.string()), z.string().transform(splitList)], {
 const HostNames = Texts.pipe(z.array(HostName))
 
 const Network = z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], {
-  error: 'an IP address, or a network like "10.0.0.0/8"',
+  error: 'must be an IP address, or a network like "10.0.0.0/8"',
 })
 
 /** It is sent in quotes, and Ivy does not undo escapes there. */
@@ -51,13 +51,13 @@ const Realm = z
   .string()
   .regex(
     /^(?:(?!["$\\])[ -~]){1,200}$/,
-    'up to 200 ASCII characters, without quotes, $ and backslashes',
+    'must be up to 200 ASCII characters, without quotes, $ or backslashes',
   )
 
 const PublicKey = z.string().transform((given, { issues }) => {
   const key = readPublicKey(given)
   if (key !== undefined) return key
-  const message = 'a public key as "aether mirror key <file>" prints it'
+  const message = 'must be a public key as printed by "aether mirror key <file>"'
   issues.push({ code: 'custom', message, input: given })
   return z.NEVER
 })
@@ -180,7 +180,9 @@ export function readConfig(flags: Flags, env: Variables): Result<Config, ConfigR
   const { tlsCertificate, tlsKey } = settings
   if ((tlsCertificate === undefined) !== (tlsKey === undefined)) {
     const only = tlsKey === undefined ? 'tls_certificate' : 'tls_key'
-    return refuse(given.locate('tls_certificate and tls_key go together', [only], SETTING_NAMES))
+    return refuse(
+      given.locate('tls_certificate and tls_key must be set together', [only], SETTING_NAMES),
+    )
   }
   const keys = readEncryptionKeys(settings)
   if (!keys.ok) return refuse(given.locate(keys.error.detail, [keys.error.setting], SETTING_NAMES))

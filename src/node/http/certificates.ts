@@ -127,7 +127,7 @@ export class Certificates {
     this.#warnOnce(faults)
     if (isDeepStrictEqual(before, this.#current)) return
     this.#renewed()
-    this.#report('info', 'changed certificates are in use', {
+    this.#report('info', 'changed certificates were reloaded', {
       names: [...new Set(this.#current.flatMap(({ names }) => names))],
     })
   }
@@ -171,10 +171,11 @@ function hasExpired({ untilMs }: FoundCertificate): boolean {
   return untilMs < Date.now()
 }
 
-const NO_PAIR = 'there is no certificate with its key'
+const NO_PAIR = 'no certificate with a matching key was found'
 const EXPIRED = 'it has expired'
-const UNUSABLE = 'a certificate is unusable; if there was another one in its place, that is used'
+const UNUSABLE = 'a certificate is unusable; the previous certificate, if any, remains in use'
 const PEM_NEEDED =
-  'Name PEM files with a certificate and its key. Where a setting takes folders, one such as /etc/letsencrypt/live will do.'
+  'Specify PEM files with a certificate and its key. ' +
+  'Settings that accept directories can point to one such as /etc/letsencrypt/live.'
 const RIGHTS_NEEDED =
-  'Start the node as root, or have the files copied to where its user may read them.'
+  "Start the node as root, or copy the files to a location that the node's user can read."

@@ -12,8 +12,10 @@ export const SILENT_MS = 120_000
 /** Maven asks again after a 503, and shows the title. */
 const OVERDUE: Problem = {
   status: 503,
-  title: 'No answer in time; try again',
-  detail: `The answer was not ready after ${SILENT_MS / 1_000} s. A file of another server may be waiting for its turn, and is still fetched.`,
+  title: 'Timed out; try again',
+  detail:
+    `The response was not ready after ${SILENT_MS / 1_000} s. ` +
+    'An upstream download may be queued, and will continue in the background.',
 }
 
 /**

@@ -69,7 +69,11 @@ export class HttpExchange implements Exchange {
     const { requestId, bodyHeldBack } = this
     const page = problem.status === 401 ? consolePageFor(this.request) : undefined
     if (page !== undefined) {
-      const redirect = { status: 302, title: 'Found', detail: 'The console opens this file.' }
+      const redirect = {
+        status: 302,
+        title: 'Found',
+        detail: 'Redirecting to the console to open this file.',
+      }
       this.refuse(redirect, { Location: page, 'Cache-Control': 'no-store' })
       return
     }

@@ -22,7 +22,9 @@ export class Mounts {
   set(prefix: string, mount: Mount): void {
     const present = this.#byPrefix.get(prefix)
     if (present?.isOpen && present.owner !== mount.owner) {
-      throw new Error(`${mount.owner} cannot serve ${prefix}: ${present.owner} does`)
+      throw new Error(
+        `${mount.owner} cannot serve ${prefix}: it is already served by ${present.owner}`,
+      )
     }
     this.#byPrefix.set(prefix, mount)
   }

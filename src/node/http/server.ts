@@ -375,7 +375,9 @@ const GUARD_PROBLEMS = {
 const TOKEN_NEEDED: Problem = {
   status: 401,
   title: 'Token needed',
-  detail: 'Send a token as `Bearer <token>` or as the password of Basic. Only /health/ needs none.',
+  detail:
+    'Send a token as `Bearer <token>` or as the Basic authentication password. ' +
+    'Only /health/ is available without a token.',
 }
 
 /** HAProxy's default method is OPTIONS, for `/` or a configured path. */
@@ -390,5 +392,5 @@ const PROBE = /^\/health\/[\w/-]*(?:\?|$)/
 const INTERNAL_ERROR: Problem = {
   status: 500,
   title: 'Internal error',
-  detail: 'The server failed to answer. Its log has more under this request id.',
+  detail: 'The server could not process the request. Search its log for this request ID.',
 }

@@ -144,7 +144,9 @@ test('config apply changes nothing if a name is refused, and tells what was take
 test('a repository that is made anew with --no-public is no member any more', async () => {
   await admin.ok('repo add staging --type hosted')
   await admin.ok('repo remove staging')
-  expect(await admin.ok('repo add staging --type hosted --no-public')).toContain('not in public')
+  expect(await admin.ok('repo add staging --type hosted --no-public')).toContain(
+    'not in the public group',
+  )
   expect(await admin.deploy('com.acme:staged:1', 'staging')).toBe(201)
   expect(await admin.status(`public/${pomPath('com.acme:staged:1')}`)).toBe(404)
 })

@@ -59,6 +59,6 @@ describe('a node whose aether.toml names a certificate', () => {
     const versions = ['versions', 'org.tls:app', '--server']
     expect((await aether([...versions, url], false)).stderr).toContain('NODE_EXTRA_CA_CERTS')
     const plain = await aether([...versions, url.replace('https:', 'http:')])
-    expect(plain.stderr).toContain('If the server speaks TLS, write https://')
+    expect(plain.stderr).toContain('If the server uses TLS, use https://')
   })
 })

@@ -72,7 +72,7 @@ test('nothing shows until the stage is published, and then all does', async () =
   expect(JSON.stringify(await node.json('claim', 'list'))).not.toContain('com.acme.shop')
   expect(await node.get(upstream.jar)).toBe('com.acme.shop:old:0.9')
   expect((await stage('ci', 'list')).stdout).toMatch(`${id}  open   releases    com.acme.shop:`)
-  expect((await stage('ci', 'show', url)).stdout).toContain('It has no faults.')
+  expect((await stage('ci', 'show', url)).stdout).toContain('No problems found.')
   expect(receiver.requests).toEqual([])
 
   const { stdout } = await stage('ci', 'publish', id)

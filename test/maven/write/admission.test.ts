@@ -58,7 +58,7 @@ test('a restore obeys blocks, the version policy and the type of the repository'
   expect((await restore()).detail).toMatch(/^Blocked/)
   block()
   takeOnly('snapshot')
-  expect((await restore()).detail).toMatch(/takes SNAPSHOT versions only/)
+  expect((await restore()).detail).toMatch(/accepts SNAPSHOT versions only/)
   repositories.use([{ name: 'staging', settings: { type: 'proxy' } }])
   expect((await restore()).detail).toMatch(/is a deployed file, but 'staging' is a proxy/)
   takeOnly('release')

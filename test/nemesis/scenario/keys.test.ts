@@ -146,7 +146,7 @@ test('a node that joins without the key stops and says why, and takes part once 
     const joiner = await arena.cluster.prepareJoiner('n2')
     await joiner.start()
     const ended = joiner.ends()
-    await status().toContain('waits to be added')
+    await status().toContain('is waiting to be added')
     await run('cluster add n2')
     expect((await ended).code).toBe(1)
     expect(joiner.logTail()).toContain('and this node has none')

@@ -49,7 +49,7 @@ test(
       await arena.until('n1', ({ partitions }) => partitions?.moves !== undefined)
       const status = await cluster(arena, 'n1', 'status')
       expect(status.stdout).toMatch(
-        /\nmoves: \d+ partitions, .* to copy at .*\n {2}n1 gives up \d+/,
+        /\nmoves: \d+ partitions, .* to copy at .*\n {2}n1 hands over \d+/,
       )
 
       const ended = arena.node('n1').ends()

@@ -24,7 +24,7 @@ test('every node becomes a new one in the same process, and is asked while all o
   expect(load.count).toBeGreaterThan(100)
   expect(run).toMatchObject({ exitCode: 0 })
   expect(run.stdout).toMatch(
-    /n1 restarts\nn1 is back after [\d.]+ s\n(.*waiting\n)*n2 restarts\nn2 is back after [\d.]+ s\n(.*waiting\n)*n3 restarts\nn3 is back after [\d.]+ s\n(.*waiting\n)*3 nodes restarted/,
+    /n1 is restarting\nn1 is back after [\d.]+ s\n(.*waiting\n)*n2 is restarting\nn2 is back after [\d.]+ s\n(.*waiting\n)*n3 is restarting\nn3 is back after [\d.]+ s\n(.*waiting\n)*3 nodes restarted/,
   )
   expect(NODES.map((id) => cluster.node(id).pid)).toEqual(pids)
   const after = await bootsOf('n1')
@@ -68,7 +68,7 @@ test.each([
   const boot = (await bootsOf('n1')).get(id)
   const run = await roll('n1')
   expect(run).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(reason) })
-  expect(run.stderr).toContain(`${id} goes on running, since it would not start again`)
+  expect(run.stderr).toContain(`${id} was left running because it would not start again`)
   expect((await bootsOf('n1')).get(id)).toBe(boot)
 })
 
@@ -80,7 +80,7 @@ test('with a node down nothing is restarted', async () => {
   expect(JSON.parse(run.stdout)).toMatchObject({
     error: { message: expect.stringContaining('n3 is down'), next: expect.any(String) },
   })
-  expect(run.stderr).toContain('restarted before: none')
+  expect(run.stderr).toContain('already restarted: none')
   expect((await bootsOf('n1')).get('n1')).toBe(boots.get('n1'))
   await cluster.node('n3').start()
   await cluster.node('n3').ready()

@@ -59,7 +59,7 @@ test('the command line deploys and resolves with a limited token', async () => {
 
 test('a refused upload names the right that is missing', async () => {
   const { text } = await shop.send('PUT', `releases/${SECRET}`, 'other bytes')
-  expect(text).toContain('It needs the right to deploy com.acme.payments in releases.')
+  expect(text).toContain('It needs permission to deploy com.acme.payments in releases.')
   expect(await shop.deploy('com.acme.shop:cart:1.0', 'infra')).toBe(403)
 })
 
@@ -174,7 +174,7 @@ test('the list of repositories, the search and aether why show only what may be 
   expect(await reader.ok('why com.acme.shop:cart:1.0')).toContain('comes from releases')
   expect((await reader.run('why com.acme.payments:ledger:1.0')).stderr).toContain('403')
   await admin.ok('grant token:searcher read --repository central')
-  expect(await reader.ok('why com.acme.shop:cart:9.0')).toContain('central is not asked')
+  expect(await reader.ok('why com.acme.shop:cart:9.0')).toContain('central is not queried')
   const whyOf = async (artifact: string) => (await shop.ok(`why ${artifact}`)).replace(artifact, '')
   expect(await whyOf('com.acme.payments:ledger:1.0')).toBe(await whyOf('org.none:absent:1.0'))
 })
@@ -280,7 +280,7 @@ test.each([
   ['delete com.acme.shop:cart:1.0', 'delete'],
   ['token list', 'administer'],
 ])('the refusal of aether %s names the missing right', async (line, right) => {
-  expect((await shop.run(line)).stderr).toContain(`It needs the right to ${right}.`)
+  expect((await shop.run(line)).stderr).toContain(`It needs permission to ${right}.`)
 })
 
 test('access check explains the decision for each member of a group', async () => {
@@ -288,12 +288,12 @@ test('access check explains the decision for each member of a group', async () =
   expect(check.stdout.split('\n')).toEqual([
     'no: token:shop may not read org.lib in releases',
     'no: token:shop may not read org.lib in snapshots',
-    'yes: token:shop may read org.lib in central, by the grant to token:shop (read everything in central)',
+    'yes: token:shop may read org.lib in central, via the grant to token:shop (read everything in central)',
     '',
   ])
   const refused = await admin.run(`access check token:shop deploy releases/${SECRET}`)
   expect(refused.exitCode).toBe(1)
-  expect(refused.stdout).toContain('  deploy com.acme.shop, by the role deploy of token:shop')
+  expect(refused.stdout).toContain('  deploy com.acme.shop, via the role deploy of token:shop')
 })
 
 test.each([
@@ -309,11 +309,11 @@ test.each([
   ['grant token:shpo read', 1, 'did you mean shop?'],
   ['grant group:a read --artifact com.acme', 2, 'needs group:artifact'],
   ['grant group:a read --artifact com.acme:parent:1.0', 2, 'without * or version'],
-  ['grant group:a read --artifact com.acme:parent --group com.acme', 2, 'a grant has one'],
+  ['grant group:a read --artifact com.acme:parent --group com.acme', 2, 'a grant accepts only one'],
   ['grant anonymous admin', 1, 'Only user:<name> and group:<name>'],
   ['grant group:a admin --group com.acme', 1, 'cannot be restricted'],
   ['token create a --role admin --group com.acme', 1, 'cannot be restricted'],
-  ['token create a --expires 90', 2, 'is not a time'],
+  ['token create a --expires 90', 2, 'is not a valid duration'],
   ['access revoke group:a read', 1, 'There is no grant to group:a'],
   ['login', 1, 'has no identity provider'],
 ])('%s is refused', async (command, exitCode, message) => {

@@ -59,7 +59,7 @@ test('guesses are limited, without locking out the jobs that have the password',
 })
 
 test.each([
-  ['secret', '--role deploy', /has to expire/],
+  ['secret', '--role deploy', /requires an expiry/],
   ['secret', '--expires 2y', /a year at most/],
   ['secret', '--role admin --expires 1d', /read or deploy/],
   ['', '--expires 1d', /password is empty/],

@@ -40,7 +40,7 @@ test('a person signs in with a browser, and has the rights of their groups', asy
   expect(await builds.deploy('com.acme.shop:cart:1.0')).toBe(403)
   expect(
     await admin.ok('access check user:alice deploy releases/com.acme.payments:ledger'),
-  ).toMatch(/^yes: .* by the grant to group:payments/)
+  ).toMatch(/^yes: .* via the grant to group:payments/)
 })
 
 test('a person on a machine without a browser pastes the answer', async () => {

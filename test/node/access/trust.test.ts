@@ -35,7 +35,7 @@ test('a job deploys with its own token, and only what its rule allows', async ()
   expect(await shop.deploy('com.acme.shop:cart:1.0')).toBe(201)
   expect(await shop.deploy('com.acme.payments:ledger:1.0')).toBe(403)
   expect(await shop.ok('whoami')).toBe(
-    'You are trust:shop, and may do this:\n  deploy com.acme.shop',
+    'You are trust:shop, and may do the following:\n  deploy com.acme.shop',
   )
   expect((await admin.audit()).join('\n')).toContain('admin trust trust:shop (deploy com.acme.shop')
 })

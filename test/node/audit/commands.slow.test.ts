@@ -70,7 +70,7 @@ test('deploys and deletes are in the audit log, checksums and repetitions are no
   ])
   expect((await run('audit', '--until', '2020-01-01')).stdout).toBe('Nothing matches.\n')
   expect((await run('audit', '--by', 'admn')).stdout).toBe(
-    'Nothing matches.\nNo recent entry has --by admn. Did you mean admin?\n',
+    'Nothing matches.\nNo recent entry matches --by admn. Did you mean admin?\n',
   )
   expect(await run('audit', '--since', 'yesterday')).toMatchObject({ exitCode: 2 })
 })
@@ -123,7 +123,7 @@ test('--repository narrows the audit log and a webhook, and --group means a grou
   const listed = await run('trash', '--repository', 'relases')
   const purged = await run('trash', 'purge', '--all', '--repository', 'relases')
   for (const { stderr } of [typo, listed, purged]) {
-    expect(stderr).toContain('relases is no hosted repository. Did you mean releases?')
+    expect(stderr).toContain('relases is not a hosted repository. Did you mean releases?')
   }
 })
 

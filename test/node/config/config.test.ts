@@ -85,21 +85,24 @@ test.each([
   ['port = ', 'test.toml'],
   ['log_level = "loud"', 'log_level: '],
   ['[repositories.x]\ntype = "hosted"', 'repositories.x.versions: '],
-  ['[repositories.x]\ntype = "group"\nmembers = ["nowhere"]', 'there are releases, snapshots'],
+  [
+    '[repositories.x]\ntype = "group"\nmembers = ["nowhere"]',
+    'available repositories: releases, snapshots',
+  ],
   [
     '[repositories.all]\ntype = "group"\nmembers = ["more"]\n[repositories.more]\ntype = "group"\nmembers = ["all"]',
     'the group all has the member more, which leads back to all',
   ],
   [
     '[repositories.Releases]\ntype = "hosted"\nversions = "any"',
-    'repositories.Releases: a name has only lowercase letters, digits, - and _, at most 63, and begins with neither - nor _',
+    'repositories.Releases: a name must have at most 63 lowercase letters, digits, - and _, and must not begin with - or _',
   ],
   ['hosts = ["https://repo.example/"]', 'hosts.0: '],
-  ['hosts = ["repo.example:443"]', 'without scheme, port and path'],
-  ['path_prefix = "https://repo.example/maven"', 'path_prefix: a path such as /maven'],
-  ['path_prefix = "/a/../b"', 'path_prefix: a path such as /maven'],
-  ['path_prefix = "repository/maven"', 'path_prefix: begins like a path of the node itself'],
-  ['tls_key = "k.pem"', 'tls_certificate and tls_key go together'],
+  ['hosts = ["repo.example:443"]', 'without a scheme, port or path'],
+  ['path_prefix = "https://repo.example/maven"', 'path_prefix: must be a path such as /maven'],
+  ['path_prefix = "/a/../b"', 'path_prefix: must be a path such as /maven'],
+  ['path_prefix = "repository/maven"', 'path_prefix: conflicts with a built-in path'],
+  ['tls_key = "k.pem"', 'tls_certificate and tls_key must be set together'],
 ])('%j is refused with what is wrong', async (toml, detail) => {
   expect(await configure({ config: fileWith(toml) })).toMatchObject({
     error: { kind: 'bad-config', detail: expect.stringContaining(detail) },
@@ -166,7 +169,9 @@ test('a variable and a flag are named when their values do not fit', async () =>
     error: { detail: expect.stringMatching(/^AETHER_UPLOAD_BYTES_MAX: .*, not "plenty"$/) },
   })
   expect(await configure({}, { AETHER_HOTS: 'x' })).toMatchObject({
-    error: { detail: expect.stringMatching(/AETHER_HOTS names no .*did you mean host\?$/) },
+    error: {
+      detail: expect.stringMatching(/AETHER_HOTS does not match any .*did you mean host\?$/),
+    },
   })
 })
 

@@ -80,7 +80,7 @@ test('a renewed certificate is in use once it fits its key; an expired one never
   const live = join(directory, 'live/shop.test')
   writeFileSync(join(live, 'privkey.pem'), text('shop-rsa.key'))
   await said(`${live}/fullchain.pem`)
-  expect(log.join()).toContain('its private key is neither in it nor beside it')
+  expect(log.join()).toContain('its private key was not found in the file or next to it')
   expect(certificates.current).toEqual(before)
   issue(directory, 'shop.test', 2, 'expired')
   await said('it has expired')
@@ -93,7 +93,9 @@ test('a renewed certificate is in use once it fits its key; an expired one never
 test('says at the start what is wrong with a place', async () => {
   const directory = temporaryDirectory()
   await expect(follow(join(directory, 'none'))).rejects.toThrow('no such file')
-  await expect(follow(directory)).rejects.toThrow('there is no certificate with its key')
+  await expect(follow(directory)).rejects.toThrow('no certificate with a matching key was found')
   copyFileSync(join(FIXTURES, 'shop-ec.pem'), join(directory, 'shop.pem'))
-  await expect(follow(directory)).rejects.toThrow('its private key is neither in it nor beside it')
+  await expect(follow(directory)).rejects.toThrow(
+    'its private key was not found in the file or next to it',
+  )
 })

@@ -158,7 +158,7 @@ test('keeps a connection for longer between two requests than within one', async
   await second
   expect(socket.timeout).toBe(120_000)
   socket.emit('timeout')
-  expect(`${await rest(client)}`).toMatch(/^HTTP\/1.1 503 No answer in time/)
+  expect(`${await rest(client)}`).toMatch(/^HTTP\/1.1 503 Timed out/)
   expect(socket.destroyed).toBe(true)
 
   const idle = connect(port, '127.0.0.1')

@@ -134,7 +134,7 @@ test.each([
   expect(text).not.toBe(ORDERS)
   expect(read(text)).toEqual(read(ORDERS))
   expect(read(text.replace('name = "order-system"', 'name = order-system'))).toEqual([
-    { line: 2, detail: expect.stringContaining('text stands in quotes') },
+    { line: 2, detail: expect.stringContaining('put text in quotes') },
   ])
 })
 

@@ -107,8 +107,10 @@ test('services of 0.4.0 are named as clear, encrypt after their upgrade, and fol
   const at = NODES.find((it) => it !== node)
   site.arena.node(node).pause()
   const shown = async (...args: string[]) => (await site.run([...args, 'shop'], { at })).stdout
-  await expect.poll(() => shown('blueprint', 'status'), SLOW).toMatch(/UNKNOWN .* does not answer/)
-  expect(await shown('logs')).toContain(`${id} -- its output is missing, since ${node} does not`)
+  await expect
+    .poll(() => shown('blueprint', 'status'), SLOW)
+    .toMatch(/UNKNOWN .* is not responding/)
+  expect(await shown('logs')).toContain(`${id} -- its output is missing because ${node} is not`)
   site.arena.node(node).resume()
 }, 600_000)
 

@@ -63,7 +63,7 @@ test('a visitor signs in below a prefix, and stays so on every node', {
   for (const id of NODES) {
     const asked = ['route', 'test', 'GET', '/shop/']
     const tested = async () => (await site.run(asked, { at: id })).stdout
-    await expect.poll(tested).toMatch(/sticky\nanswered by \S+, \S+, \S+/)
+    await expect.poll(tested).toMatch(/sticky\nserved by \S+, \S+, \S+/)
   }
   await site.routed('/shop/health')
 
@@ -87,8 +87,8 @@ test('aether run prints an address that works, whatever the context path', async
     expect(await browse(address)).toEqual(['traces', address])
     return ran.stderr + (await site.run(['route', 'list', 'tracer'])).stdout
   }
-  expect(await run('1', '/tracer/')).toMatch(/lives below \/tracer\/.*keeps its prefix/s)
+  expect(await run('1', '/tracer/')).toMatch(/has the context path \/tracer\/.*keeps its prefix/s)
   const again = await run('2', '/tracer/')
   expect(again).toContain('keeps its prefix')
-  expect(again).not.toContain('lives below')
+  expect(again).not.toContain('has the context path')
 })

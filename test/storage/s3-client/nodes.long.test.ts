@@ -95,7 +95,7 @@ describe.each(SERVERS)('with %s as the store', (server) => {
       stdout: expect.stringContaining('cannot read from'),
     })
     expect((await node.run('doctor')).stdout).toMatch(/^PROBLEM +object-store +.*cannot read from/m)
-    await expect.poll(summary).toContain('get 503')
+    await expect.poll(summary).toContain('return 503')
     expect(await node.text('/metrics')).toContain('aether_storage_failing 1')
     expect((await node.run('verify')).stdout).toContain('not checked completely: cannot read from')
     store.link.heal()

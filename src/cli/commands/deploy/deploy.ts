@@ -148,7 +148,10 @@ function destinationOf(
 
 /** A deploy first reads what is stored, so the server names a smaller right than it takes. */
 function withDeployRight(failure: Failure): Failure {
-  const message = failure.message.replace('needs the right to read ', 'needs the right to deploy ')
+  const message = failure.message.replace(
+    /needs (?:permission|the right) to read /,
+    'needs permission to deploy ',
+  )
   return { ...failure, message }
 }
 

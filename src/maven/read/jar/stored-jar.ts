@@ -50,7 +50,7 @@ export class JarReader {
 
   async read(file: JarFile): Promise<Result<StoredJar, Refusal>> {
     const jar = await this.#reads.take(() => this.#read(file))
-    return jar ?? err(refusal('unavailable', 'Many jars are being opened. Try again.'))
+    return jar ?? err(refusal('unavailable', 'Too many jars are being opened. Try again.'))
   }
 
   async #read({ place, stored }: JarFile): Promise<Result<StoredJar, Refusal>> {

@@ -69,8 +69,8 @@ test('init over the settings of a lost cluster keeps them, with a new secret and
 })
 
 test.each([
-  [['--advertise', '0.0.0.0'], 'cannot reach this one'],
-  [['--advertise', 'http://localhost'], 'cannot reach this one'],
+  [['--advertise', '0.0.0.0'], 'cannot reach this node'],
+  [['--advertise', 'http://localhost'], 'cannot reach this node'],
   [['--advertise', 'localhost:8080'], 'is the HTTP port'],
   [['--id', 'Node 1'], 'is not a valid node name'],
 ])('init %j is refused, and writes nothing', async (flags, message) => {
@@ -87,7 +87,9 @@ test('init refuses a port that is taken', async () => {
   const server = createServer().listen(port, '127.0.0.1')
   onTestFinished(() => void server.close())
   await once(server, 'listening')
-  expect((await init()).stderr).toContain(`could not listen for the others on 127.0.0.1:${port}`)
+  expect((await init()).stderr).toContain(
+    `could not listen for cluster connections on 127.0.0.1:${port}`,
+  )
   expect(readdirSync(cwd)).toEqual([])
 })
 
@@ -98,5 +100,5 @@ test('a node with data keeps its name, and cannot join another cluster', async (
   expect((await init('--data', data, '--id', 'a')).stderr).toContain('whose name is node-1')
   const invitation = `127.0.0.1:${port}/${'0'.repeat(48)}`
   const joined = await aether(['cluster', 'join', invitation, '--data', data], { cwd })
-  expect(joined.stderr).toContain('only an empty one can join')
+  expect(joined.stderr).toContain('joining requires an empty data directory')
 })

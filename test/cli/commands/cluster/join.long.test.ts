@@ -53,7 +53,7 @@ test('a single node with data grows to three, and is replaced', { tags: ['ci'] }
   expect((await b.cluster('join', mistyped)).stderr).toContain('does not know this invitation')
   vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 90_000 })
   const early = await b.cluster('join', first).finally(() => vi.useRealTimers())
-  expect(early.stderr).toMatch(/the clock of this machine is \d+ s ahead of that of node-1/)
+  expect(early.stderr).toMatch(/the clock of this machine is \d+ s ahead of the clock of node-1/)
   const other = createServer().listen(b.node.httpPort, '127.0.0.1')
   expect((await b.cluster('join', first)).stderr).toContain('could not listen for clients')
   other.close()
@@ -68,7 +68,7 @@ test('a single node with data grows to three, and is replaced', { tags: ['ci'] }
   appendFileSync(c.node.config, 'realm = "other"\n')
   expect(await c.cluster('join', await invite(b), '--id', 'c')).toMatchObject({
     exitCode: 0,
-    stderr: expect.stringContaining('realm differs from node-2, and was kept'),
+    stderr: expect.stringContaining('realm differs from the value on node-2, and was kept'),
   })
   await c.start()
 

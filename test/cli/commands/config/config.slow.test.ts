@@ -106,14 +106,14 @@ test('names all faults with their lines, and changes nothing', async () => {
     /^7 .*did you mean keep_versions/,
     /^8 .*must be a size/,
     /^9 .*member nowhere/,
-    /^14 .*without user/,
+    /^14 .*without a username/,
     /^15 .*passwords are not allowed/,
     /^16 .*its type cannot be changed/,
     /^20 .*cannot be blocked/,
     /^21 .*aether token create gone/,
-    /^24 .*become administrators/,
+    /^24 .*be granted administrator permissions/,
     /^27 .*public is a group/,
-    /^31 .*perhaps of strangers/,
+    /^31 .*other people's jobs/,
     /^36 .*did you mean webhooks/,
   ]
   expect(found).toEqual(expected.map((pattern) => expect.stringMatching(pattern)))
@@ -166,7 +166,7 @@ test('shows that a repository joins public and leaves it, and who cannot read it
   await run('grant anonymous read --repository staging')
   const { stdout } = await config('plan --prune', '[blocks]\n"g:a" = "old"')
   expect(stdout).toContain('It is removed from the public group')
-  expect(stdout).not.toContain('would hold for the next')
+  expect(stdout).not.toContain('would apply to a new')
   const added = await node.run('repo add later --type hosted'.split(' '))
   expect(added.stderr).toContain('aether grant anonymous read --repository later')
 })
@@ -179,7 +179,7 @@ test('shows the rights that a name brings along, limits that delete, and idle se
   const snapshots = '[repositories.snapshots]\ntype = "hosted"\nversions = "snapshot"\n'
   const text = `${STAGING}cleanup_include = ["g"]\n${snapshots}snapshot_builds_max = 3`
   const { stdout } = await config('plan', text)
-  expect(stdout).toContain('The grant of deploy to group:old still holds')
+  expect(stdout).toContain('The grant of deploy to group:old still applies')
   expect(stdout).toContain('have no effect without a rule')
   expect(stdout).toContain('permanently deletes all but its newest 3 builds')
 })
@@ -192,7 +192,7 @@ test('warns of a variable where none is replaced, with its line', async () => {
   const { stderr, exitCode } = await config('plan', vendor + login + hooks)
   expect(exitCode).toBe(4)
   expect(stderr.trim().split('\n')).toEqual([
-    expect.stringContaining('a.toml:4: repositories.vendor: username is taken as it is written'),
-    expect.stringContaining('a.toml:9: webhooks.b: url is taken as it is written'),
+    expect.stringContaining('a.toml:4: repositories.vendor: username is used literally'),
+    expect.stringContaining('a.toml:9: webhooks.b: url is used literally'),
   ])
 })

@@ -78,7 +78,7 @@ test('a dry run of rules changes nothing, and a clean-up can be undone', async (
   expect(used).toMatchObject({ versions: 0, keptVersions: 4 })
   expect((await node.run(['repo', 'cleanup', 'nightly'])).stderr).toContain('no clean-up rules')
   const wrong = await node.run(['repo', 'set', 'nightly', '--keep-used', '90'])
-  expect(wrong.stderr).toContain('must be a time with its unit')
+  expect(wrong.stderr).toContain('must be a duration with a unit')
 
   expect(await output('repo', 'set', ...rules)).toContain('keep-versions 2')
   const { deletion } = await node.json('repo', 'cleanup', 'nightly')

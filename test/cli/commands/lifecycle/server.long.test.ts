@@ -153,7 +153,7 @@ test('limits of rules, weeks and exemptions exclude the artifact-repo 0.3.0, and
   expect((await goBack()).status).toBe(202)
   for (const setting of settings) {
     expect((await node.run('repo', 'set', ...setting)).stderr).toMatch(
-      /would ignore this|unknown|not a setting|must be a time/,
+      /would ignore this|unknown|not a setting|must be a (time|duration)/,
     )
   }
 })

@@ -134,7 +134,9 @@ describe.concurrent('aether stop', () => {
     }
     expect(await aether(['stop'], { env })).toMatchObject({
       exitCode: 1,
-      stderr: expect.stringMatching(/n1 has answered. Nothing was stopped[\s\S]*stop --node n1/),
+      stderr: expect.stringMatching(
+        /the request reached n1. Nothing was stopped[\s\S]*stop --node n1/,
+      ),
     })
     expect((await aether(['stop', '--node', 'n2'], { env })).stderr).toContain('not n2')
     expect(cluster.running()).toHaveLength(2)

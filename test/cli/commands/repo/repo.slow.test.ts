@@ -145,7 +145,10 @@ describe('a remote repository', () => {
     expect(listed.stdout).toContain('"username": "ci"')
     expect(added.stdout + listed.stdout).not.toContain('s3cret')
     const moved = await repo('set', 'private', '--url', 'http://127.0.0.1:1/')
-    expect(moved).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('another server') })
+    expect(moved).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('a different server'),
+    })
     expect((await repo('list')).stdout).toContain('username ci')
     expect((await repo('set', 'private', '--username', '')).stdout).not.toContain('username')
     await repo('remove', 'private')
@@ -236,7 +239,7 @@ describe('where an artifact comes from', () => {
     expect(own.stdout).toMatch(
       /comes from releases: deployed by.*central is not queried.*deployed/s,
     )
-    expect((await why('org.denied:lib:1.0')).stdout).toContain('its deny names this group')
+    expect((await why('org.denied:lib:1.0')).stdout).toContain('its deny list includes this group')
     expect((await why('org.why:lib')).exitCode).toBe(2)
     await repo('set', 'central', '--offline')
     expect((await why('org.why:lib:3.0')).stdout).toMatch(/no upstream.*it is offline/s)
@@ -265,8 +268,8 @@ test.each([
   [['remove', 'central'], "no repository 'central'"],
   [['remove', 'releases'], 'is built in'],
   [['add', 'releases', '--url', 'http://127.0.0.1/'], 'already'],
-  [['add', 'other', '--url', 'ftp://127.0.0.1/'], 'address of a Maven repository'],
-  [['add', 'other', '--url', 'http://me:secret@127.0.0.1/'], 'without user'],
+  [['add', 'other', '--url', 'ftp://127.0.0.1/'], 'URL of a Maven repository'],
+  [['add', 'other', '--url', 'http://me:secret@127.0.0.1/'], 'without a username'],
   [
     ['add', 'other', '--url', 'http://127.0.0.1/', '--header', 'Job-Token: x'],
     'only the header name',
@@ -290,7 +293,7 @@ test.each([
   ],
   [['add', 'other'], 'aether repo add other --url'],
   [['add', 'central'], 'aether repo add central --url'],
-  [['add', 'other', '--members', 'nowhere'], 'nowhere, which is no repository'],
+  [['add', 'other', '--members', 'nowhere'], 'nowhere, which does not exist'],
   [['set', 'releases', '--deny', 'com.acme'], 'deny is only for proxy repositories'],
   [['set', 'releases'], 'nothing to change'],
   [['set', 'none', '--offline'], "no repository 'none'"],

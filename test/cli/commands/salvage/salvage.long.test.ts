@@ -148,7 +148,10 @@ test('refuses a running node, and a target that is in use or inside the director
   expect(aether('salvage', `${intact}/new`, '--data', intact).stderr).toContain('is inside')
   const server = await startServer()
   const refused = aether('salvage', `${used}/new`, '--data', server.data)
-  expect([refused.status, refused.stderr]).toEqual([1, expect.stringContaining('a node runs on')])
+  expect([refused.status, refused.stderr]).toEqual([
+    1,
+    expect.stringContaining('a node is running on'),
+  ])
   await server.stop()
 })
 

@@ -98,7 +98,7 @@ test('reads a local file behind a launch script, and refuses one that is no jar'
   writeFileSync(text, 'text')
   expect((await readLocalJar(jar)).value.archives[1].declared).toEqual(['a:c:1'])
   expect((await readLocalJar(text)).error.message).toMatch(
-    /is no jar, war, ear, zip, tar or tar.gz/,
+    /is not a jar, war, ear, zip, tar or tar.gz/,
   )
   expect((await readLocalJar(missing)).error.message).toMatch(/no such file/)
 })

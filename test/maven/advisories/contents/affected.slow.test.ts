@@ -103,7 +103,7 @@ describe('affected', () => {
     expect(text).toContain(`(by checksum); needed through ${WEB}`)
     expect(text).toContain('perhaps in odd.jar → lib/log-core-2.3.jar')
     expect(text).toContain('1.10 (latest), 1.9')
-    expect(text).toContain('These are the first 7. See all: --limit 8')
+    expect(text).toContain('Showing the first 7. See all: --limit 8')
     expect(text).toContain(
       'Only partly known: 1 of 12 hosted versions, for example of com.acme:odd',
     )

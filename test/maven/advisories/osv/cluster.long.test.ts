@@ -168,7 +168,7 @@ test('a site gets the advisories in a signed part, which older programs refuse b
   expect((await site.run('mirror', 'import', `${newer}.changed`)).stderr).toMatch(/damaged/)
   expect((await site.run('mirror', 'verify', `${newer}.changed`)).stderr).toMatch(/has changed/)
   const { stdout } = await site.run('mirror', 'import', files, newer, older, newer)
-  expect(stdout).toMatch(/in force now.*has newer ones.*in force already/s)
+  expect(stdout).toMatch(/now active.*has newer advisories.*already active/s)
   const { advisories: outside } = await n1.json('advisories', 'status')
   expect((await site.json('advisories', 'status')).advisories).toMatchObject({
     records: 2,
@@ -184,7 +184,9 @@ test('a site gets the advisories in a signed part, which older programs refuse b
     return spawnSync(process.execPath, [launcher, 'mirror', ...args], { env, encoding: 'utf8' })
   }
   const imported = oldCli(oldSite.url, oldSite.token, 'import', '--allow-untrusted', newer, files)
-  expect(imported.stderr).toMatch(/format 2, which a newer Aether writes.*1 files, 1 of them new/s)
+  expect(imported.stderr).toMatch(
+    /format 2, which requires a newer version of Aether.*1 files, 1 of them new/s,
+  )
   expect((await oldSite.run('mirror', 'import', '--allow-untrusted', newer)).stderr).toMatch(
     /format 2/,
   )

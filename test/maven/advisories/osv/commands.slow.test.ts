@@ -40,7 +40,9 @@ describe('an update', () => {
       '{',
     ])
     const updated = await node.run('advisories', 'update', node.write('osv.zip', file))
-    expect(updated.stdout).toMatch(/there were 3\.\n2 advisories from osv.zip, as of \d+ s ago/)
+    expect(updated.stdout).toMatch(
+      /previous count: 3\.\n2 advisories from osv.zip, last checked \d+ s ago/,
+    )
     expect(updated.stderr).toMatch(/not in the format of OSV: 1 file/)
     expect((await node.run('advisories', 'status')).stdout).toMatch(/GitHub Advisory.*CC BY 4.0/)
     const shown = await node.send('GET', '/api/v1/services/artifact-repo/advisory?name=X-2')
