@@ -46,7 +46,7 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} partitions and chunks lack copies."
+          summary: "{{ $value }} partitions and chunks are under-replicated."
           runbook_url: docs/operate/alerts.md#aethercopiesmissing
 
       - alert: AetherDataUnreadable
@@ -180,7 +180,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.service }} does not serve on {{ $labels.member }}."
+          summary: "{{ $labels.service }} is unavailable on {{ $labels.member }}."
           runbook_url: docs/operate/alerts.md#aetherservicedown
 
       - alert: AetherLinkFailing
@@ -188,7 +188,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "{{ or $labels.service \"Aether\" }} on {{ $labels.from }} does not reach {{ $labels.to }} at {{ $labels.address }}."
+          summary: "{{ or $labels.service \"Aether\" }} on {{ $labels.from }} cannot reach {{ $labels.to }} at {{ $labels.address }}."
           runbook_url: docs/operate/alerts.md#aetherlinkfailing
 
       - alert: AetherRequestsFailing

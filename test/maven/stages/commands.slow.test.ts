@@ -116,7 +116,7 @@ test('only the opener, those whom it names and administrators fill, publish and 
     )
   expect((await stage('stranger', 'list')).stdout).not.toContain(id)
   expect((await stage('ci', 'publish', id)).stderr).toContain(
-    'right to deploy org.other in releases',
+    'permission to deploy org.other in releases',
   )
   expect((await stage('ci', 'open', '--repository', 'infra')).exitCode).toBe(1)
   expect((await stage('mac', 'publish', id)).exitCode).toBe(0)

@@ -60,7 +60,7 @@ test('guesses are limited, without locking out the jobs that have the password',
 
 test.each([
   ['secret', '--role deploy', /requires an expiry/],
-  ['secret', '--expires 2y', /a year at most/],
+  ['secret', '--expires 2y', /at most one year/],
   ['secret', '--role admin --expires 1d', /read or deploy/],
   ['', '--expires 1d', /password is empty/],
   ['aether_secret', '--expires 1d', /or a token/],

@@ -17,7 +17,7 @@ const signIn = (name: string, password = 'a password') =>
 test.each(['remove', 'reset'])('user %s lists the cluster tokens that stay', async (verb) => {
   const user = await addLocalUser(admin, `${verb}-1 --member-of admins`)
   const created = await user.run(`token create ${verb}-laptop --role admin --expires 1d`)
-  expect(created.stderr).toContain('cluster token, not a personal one')
+  expect(created.stderr).toContain('cluster token, not a personal token')
   const laptop = new Actor(admin.url, created.stdout.trim())
   await laptop.createToken(`${verb}-child`)
   expect(await admin.ok('token list')).toMatch(new RegExp(`${verb}-laptop .* user:${verb}-1`))

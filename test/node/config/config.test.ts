@@ -124,7 +124,7 @@ test.each([
   ['port = "8o"', '1: port: must be a whole number from 0 to 65535, not "8o"'],
   ['\n\nrequest_log = 1', '3: request_log: must be true or false, not 1'],
   ['repostories = 1', '1: unknown key repostories; settings are data'],
-  ['private_groups = ["com.acme.*"]', 'a groupId such as com.acme, which stands for all below'],
+  ['private_groups = ["com.acme.*"]', 'a groupId such as com.acme, which includes its subgroups'],
   ['repostories = 1', 'did you mean repositories?'],
   [
     REPOSITORY.replace('hosted', 'mirror'),

@@ -58,7 +58,7 @@ test('services of 0.4.0 are named as clear, encrypt after their upgrade, and fol
   install(THIS_VERSION)
   await run('cluster', 'rolling-restart')
   for (const service of ['caching', 'http-routing', 'messaging']) {
-    await expect.poll(status, SLOW).toContain(`${service} IN THE CLEAR between n1 and n2`)
+    await expect.poll(status, SLOW).toContain(`${service} UNENCRYPTED between n1 and n2`)
   }
 
   await underLoad(site, 'shop', async () => {
@@ -101,7 +101,7 @@ test('services of 0.4.0 are named as clear, encrypt after their upgrade, and fol
       await run('infra', 'upgrade', service, '0.4.0')
   })
   await expectServed()
-  expect(await status()).toContain('http-routing IN THE CLEAR')
+  expect(await status()).toContain('http-routing UNENCRYPTED')
 
   const [{ id, node }] = await site.healthy('shop')
   const at = NODES.find((it) => it !== node)

@@ -55,7 +55,7 @@ test('links of an old version are named as clear and unchecked, unless certifica
     next: { ...NEW, nodes: ['a', 'b'] },
   })
   expect(describeLinks(status())).toEqual([
-    expect.stringMatching(/caching IN THE CLEAR between a and c, b and c;.*infra upgrade caching$/),
+    expect.stringMatching(/caching UNENCRYPTED between a and c, b and c;.*infra upgrade caching$/),
   ])
   expect(doctor().map(({ status }) => status)).toEqual(['not-checked', 'warning'])
   facts.hasCertificates = true
@@ -68,7 +68,7 @@ test('a failing link is named with its hosts, its port and what fails by it', ()
   expect(describeLinks(status())).toEqual(['links: 6 up, all encrypted'])
   expect(weakness(status())).toBeUndefined()
   facts.reports[0].host.services.caching.links[0].failure = 'it does not answer'
-  const link = 'caching on a does not reach b at b.test:18080'
+  const link = 'caching on a cannot reach b at b.test:18080'
   const summary = `${link} (it does not answer): its caches fail`
   expect(describeLinks(status())).toEqual([`links: FAILING, ${summary}`])
   expect(weakness(status())).toBe(link)

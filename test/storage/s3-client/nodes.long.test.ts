@@ -60,7 +60,7 @@ describe.each(SERVERS)('with %s as the store', (server) => {
     await expect.poll(summary, SLOW).toMatch(/All content of large files is in the store/)
     await expect.poll(chunksOnDisks, SLOW).toEqual([])
     await expectAll(admins[2])
-    expect(await summary()).not.toContain('deletes no')
+    expect(await summary()).not.toContain('cannot delete')
     expect((await admin.run('verify')).exitCode).toBe(0)
 
     await configure(`${storage}\nmove_back = true`)
@@ -128,7 +128,7 @@ describe.each(SERVERS)('with %s as the store', (server) => {
 
     for (const directory of [copy, data]) {
       const node = await start({ cwd, data: directory })
-      await expect.poll(summaryOf(node), SLOW).toMatch(/deletes no unused objects: a copy of/)
+      await expect.poll(summaryOf(node), SLOW).toMatch(/cannot delete unused objects: a copy of/)
       expect(await node.text('/metrics')).toContain('aether_storage_failing 1')
       expect(await node.digest(jarPath('app'))).toBe(sha256(bytesOf('app', MiB)))
     }

@@ -147,7 +147,7 @@ test('status gives the cause for a member that runs and is not reached, and no a
   ]
   const { run } = await answering(200, { ...STATUS, hasQuorum: false, members })
   const { stdout } = await run(['status'])
-  expect(stdout).toContain('\nn2 runs, but: its certificate has expired: renew it\n')
+  expect(stdout).toContain('\nn2 is running, but: its certificate has expired: renew it\n')
   expect(stdout).not.toMatch(/Start n2|cluster recover/)
 })
 

@@ -21,5 +21,5 @@ test('says how long a single node waits after a jump', () => {
 })
 
 test('says when the time is unknown', () => {
-  expect(linesOf({ isKnown: false, offsets: [] })[0]).toContain('deletes nothing')
+  expect(linesOf({ isKnown: false, offsets: [] })[0]).toContain('deletion is paused')
 })

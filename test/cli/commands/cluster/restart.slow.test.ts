@@ -142,15 +142,18 @@ const FETCHING = { ...LACKING, storage: { isCatchingUp: true, lostChunks: 0 } }
 
 const WEAKNESSES: readonly [string, (cluster: Cluster, member: Member) => void][] = [
   ['n2 is down', (_, member) => Object.assign(member, { state: 'down' })],
-  ['n1 does not reach n2', (_, member) => Object.assign(member, { isConnected: false })],
+  ['n1 cannot reach n2', (_, member) => Object.assign(member, { isConnected: false })],
   ['n2 is not ready', (_, { vitals }) => Object.assign(vitals, { isReady: false })],
-  ['n2 has not applied all decisions', (_, member) => Object.assign(member, { behindSlots: 101 })],
+  [
+    'n2 has not applied all cluster decisions',
+    (_, member) => Object.assign(member, { behindSlots: 101 }),
+  ],
   ['n2 is behind in 7 parti', (_, member) => Object.assign(member, { replicasBehind: 7 })],
-  ['n2 lacks 4 chunks', (_, { vitals }) => Object.assign(vitals, FETCHING)],
+  ['n2 is missing 4 chunks', (_, { vitals }) => Object.assign(vitals, FETCHING)],
   ['n2 is checking its chunks', (_, { vitals }) => Object.assign(vitals, { hasAllChunks: false })],
   ['9 of 1024 partitions', (cluster) => Object.assign(cluster, { underReplicated: 9 })],
   [
-    '2 chunks lack copies, counted 2 s ago',
+    '2 chunks are under-replicated, counted 2 s ago',
     (cluster) => Object.assign(cluster, { lackingChunks: 2 }),
   ],
 ]
@@ -176,7 +179,7 @@ test('chunks that were missing before only cause a warning', async () => {
   const { exitCode, stdout } = await cluster.run('--timeout', '1')
   expect([exitCode, cluster.asked.length]).toEqual([0, 3])
   expect(stdout.match(/^warning: .*/gm)).toEqual([
-    'warning: n2 lacks 4 chunks; continuing, because this problem existed before the restart',
+    'warning: n2 is missing 4 chunks; continuing, because this problem existed before the restart',
   ])
   expect(stdout).not.toContain('all are healthy')
 })
@@ -194,7 +197,7 @@ test.each([
   }
   const { exitCode, stdout } = await cluster.run('--timeout', '1')
   expect([exitCode, cluster.asked.length]).toEqual([expected, 3])
-  expect(stdout).toContain('2 chunks lack copies')
+  expect(stdout).toContain('2 chunks are under-replicated')
 })
 
 const OUTAGE = { service: 'caching', node: 'n1', reason: 'it keeps failing' }
@@ -203,7 +206,7 @@ test('a service that did not serve before only causes a warning', async () => {
   const cluster = Object.assign(new Cluster(), { serviceOutages: [OUTAGE] })
   const { exitCode, stdout } = await cluster.run('--timeout', '1')
   expect([exitCode, cluster.asked.length]).toEqual([0, 3])
-  expect(stdout).toContain('warning: caching does not serve on n1: it keeps failing; going on')
+  expect(stdout).toContain('warning: caching is unavailable on n1: it keeps failing; going on')
 })
 
 test('a service that does not serve after a restart ends it', async () => {
@@ -215,7 +218,7 @@ test('a service that does not serve after a restart ends it', async () => {
   }
   const { exitCode, stderr } = await cluster.run('--timeout', '1')
   expect([exitCode, cluster.asked.length]).toEqual([1, 1])
-  expect(stderr).toContain('caching does not serve on n1: it keeps failing')
+  expect(stderr).toContain('caching is unavailable on n1: it keeps failing')
 })
 
 test('a link that fails after a restart ends it, and one that failed before does not', async () => {
@@ -228,10 +231,10 @@ test('a link that fails after a restart ends it, and one that failed before does
   }
   const ended = await cluster.run('--timeout', '1')
   expect([ended.exitCode, cluster.asked.length]).toEqual([1, 1])
-  expect(ended.stderr).toContain('caching on n2 does not reach n1 at n1:18080')
+  expect(ended.stderr).toContain('caching on n2 cannot reach n1 at n1:18080')
   const { exitCode, stdout } = await cluster.run('--timeout', '1')
   expect(exitCode).toBe(0)
-  expect(stdout).toContain('warning: caching on n2 does not reach n1 at n1:18080; going on')
+  expect(stdout).toContain('warning: caching on n2 cannot reach n1 at n1:18080; going on')
 })
 
 test('an upgrade from a release that names no outages is not ended by one', async () => {

@@ -49,7 +49,7 @@ test.each<[string, EmbeddedProject[], object, RegExp]>([
     'service-1.0-all.jar',
     [library],
     {},
-    /org\.acme:lib and is named after another.*--artifact lib/,
+    /org\.acme:lib, which does not match its file name.*--artifact lib/,
   ],
   ['x.jar', [app, library], {}, /2 Maven projects.*org\.acme:app, org\.acme:lib/],
   ['noextension', [app], {}, /no extension/],

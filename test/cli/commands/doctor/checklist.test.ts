@@ -41,13 +41,13 @@ test('nothing is good when nothing could be read', () => {
 test('judges the certificate of each node, and names equal ones together', () => {
   const ending = (days: number) => ({ certificateEndsMs: NOW_MS + days * DAY_MS })
   expect(findings('tls', nodes(ending(60), ending(3), ending(60), ending(-2), {}))).toEqual([
-    'ok: n1, n3: the certificate ends in 60 d',
-    'warning: n2: the certificate ends in 3 d',
-    'problem: n4: the certificate ended 2 d ago',
-    'problem: n5: no TLS, so tokens travel in the clear',
+    'ok: n1, n3: the certificate expires in 60 d',
+    'warning: n2: the certificate expires in 3 d',
+    'problem: n4: the certificate expired 2 d ago',
+    'problem: n5: no TLS, so tokens are sent unencrypted',
   ])
   expect(findings('tls', nodes({}), 'https://repo')).toEqual([
-    'ok: n1: TLS ends at the proxy https://repo',
+    'ok: n1: TLS terminates at the proxy https://repo',
   ])
 })
 
@@ -59,16 +59,19 @@ test.each([
 ])('a backup of %i days ago with the schedules %j is %s', (days, schedules, status) => {
   const backup = ok({ lastMs: NOW_MS - days * DAY_MS, schedules, silent: [] })
   expect(findings('backup', { backup })).toEqual([
-    expect.stringMatching(`^${status}: the last one`),
+    expect.stringMatching(`^${status}: the last backup`),
   ])
 })
 
 test.each([
   [[], 'ok: every request needs a token'],
-  [[{ subject: 'anonymous', action: 'read' }], 'warning: grants allow this without a token: read'],
+  [
+    [{ subject: 'anonymous', action: 'read' }],
+    'warning: grants allow these actions without a token: read',
+  ],
   [
     [{ subject: 'anonymous', action: 'deploy' }],
-    'problem: grants allow this without a token: deploy',
+    'problem: grants allow these actions without a token: deploy',
   ],
 ])('with the grants %j anonymous access is %s', (grants, finding) => {
   const answers = { ...nodes({ anonymous: 'none' }), grants: ok({ grants }) }
@@ -119,7 +122,7 @@ test('a clock that differs is a problem, and one that is unknown is not checked'
   ])
   expect(findings('clocks', clusterWith(5))).toEqual([
     'ok: the clocks of n1, n2 agree',
-    'not-checked: n3: down, slow or of an older version',
+    'not-checked: n3: down, slow or running an older version',
   ])
 })
 
@@ -129,7 +132,7 @@ test('names a node that would found a second cluster, and a setting that differs
   const cluster = ok({ members, settingDifferences })
   const answers = { ...nodes({ foundsAlone: true }, { foundsAlone: false }), cluster }
   expect(findings('founding', answers)).toEqual([
-    'problem: n1: with an empty data directory, its settings would found a second cluster',
+    'problem: n1: this node would create a second cluster if started with an empty data directory',
   ])
   expect(findings('shared-settings', answers)).toEqual([
     'problem: offline differs: one value on n1, another on n2',

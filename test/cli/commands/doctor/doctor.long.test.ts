@@ -23,7 +23,7 @@ test('a node as it first starts has problems, each with its command', async () =
   const node = await startNode()
   const { exitCode, stdout } = await node.run('doctor')
   expect(exitCode).toBe(1)
-  expect(stdout).toMatch(/^PROBLEM +backup +there has never been one\n +→ aether backup create/m)
+  expect(stdout).toMatch(/^PROBLEM +backup +no backup has been created\n +→ aether backup create/m)
   expect(await findingsOf(node)).toEqual(
     expect.arrayContaining([
       'encryption: problem',
@@ -89,8 +89,8 @@ test('a node that is down is not checked, and the others are', async () => {
   const token = arena.cluster.credentials.Authorization.replace('Bearer ', '')
   const admin = new Admin(arena.node('n1').origin, token, temporaryDirectory())
   const report = async () => (await admin.run('doctor')).stdout
-  await expect.poll(report, SLOW).toContain('everything has its 3 copies')
-  expect(await report()).toMatch(/^ok +cluster-tls +.*no certificate between nodes/m)
+  await expect.poll(report, SLOW).toContain('all data has 3 copies')
+  expect(await report()).toMatch(/^ok +cluster-tls +.*no cluster certificate is configured/m)
   await arena.node('n3').kill()
   await expect.poll(report, SLOW).toMatch(/^PROBLEM +copies +n3 is down/m)
   expect(await report()).toMatch(/^not checked +tls +n3: down/m)

@@ -17,7 +17,7 @@ test('an administrator sees the server, their rights and the problems on one scr
   expect(stdout).toMatch(
     /^Server: http.* \(Aether \d.*, ready\)\nYou are admin, and may do the following:\n/,
   )
-  expect(stdout).toContain('  problem (backup): there has never been one')
+  expect(stdout).toContain('  problem (backup): no backup has been created')
   expect(stdout.split('\n').length).toBeLessThanOrEqual(24)
   expect(exitCode).toBe(1)
 })

@@ -100,12 +100,12 @@ describe('affected', () => {
       { library: LOG, downloads: 1, users: [{ name: 'ci' }, { name: 'admin' }] },
     ])
     const text = await admin.ok(`affected ${RANGE} --repository releases --limit 7`)
-    expect(text).toContain(`(by checksum); needed through ${WEB}`)
-    expect(text).toContain('perhaps in odd.jar → lib/log-core-2.3.jar')
+    expect(text).toContain(`(by checksum); required via ${WEB}`)
+    expect(text).toContain('possibly in odd.jar → lib/log-core-2.3.jar')
     expect(text).toContain('1.10 (latest), 1.9')
     expect(text).toContain('Showing the first 7. See all: --limit 8')
     expect(text).toContain(
-      'Only partly known: 1 of 12 hosted versions, for example of com.acme:odd',
+      'Only partly analysed: 1 of 12 hosted versions, for example com.acme:odd',
     )
   })
 

@@ -53,7 +53,7 @@ test('lists findings worst first, with their fixes and with what has them', asyn
     `critical | CVE-2021-44228 | ${LOG4J}:2.11.0 | 2.12.2 | 1 version of org.other:tool`,
     'moderate | X-yaml | org.y:yaml:1 | none | shop.shop | 3 versions of com.acme:next, com.acme:shop and 1 more',
   ])
-  expect(listed.stdout).toMatch(/2 advisories from all.zip, as of/)
+  expect(listed.stdout).toMatch(/2 advisories from all.zip, last checked/)
   expect(rowsOf(await node.run('advisories', 'list', '--running'))).toHaveLength(2)
   expect(rowsOf(await node.run('advisories', 'list', '--repository', 'snapshots'))).toHaveLength(1)
 })

@@ -43,7 +43,7 @@ describe('an update', () => {
     expect(updated.stdout).toMatch(
       /previous count: 3\.\n2 advisories from osv.zip, last checked \d+ s ago/,
     )
-    expect(updated.stderr).toMatch(/not in the format of OSV: 1 file/)
+    expect(updated.stderr).toMatch(/skipped 1 file not in OSV format/)
     expect((await node.run('advisories', 'status')).stdout).toMatch(/GitHub Advisory.*CC BY 4.0/)
     const shown = await node.send('GET', '/api/v1/services/artifact-repo/advisory?name=X-2')
     expect(shown.status).toBe(404)
@@ -180,10 +180,10 @@ describe('a repository that refuses', () => {
     await get(`${LOG4J}:2.13.0`, '.pom', token)
     const { stdout } = await node.run('repo', 'set', 'central', '--refuse', 'critical', '--dry-run')
     expect(stdout).toMatch(/log4j-core:2.14.1 +CVE-2021-44228 \(critical\) +2.15.0 .*team-a/)
-    expect(stdout).toMatch(/would refuse 1 version /)
+    expect(stdout).toMatch(/would reject 1 version /)
     expect((await get(OLD)).status).toBe(200)
     const misspelt = await node.run('repo', 'set', 'central', '--refuse', 'critcal')
-    expect(misspelt.stderr).toMatch(/must be some of malicious, critical/)
+    expect(misspelt.stderr).toMatch(/must be one or more of malicious, critical/)
   })
 
   test('serves a library again while it is dismissed, which is audited and exported', async () => {
