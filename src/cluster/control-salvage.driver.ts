@@ -46,7 +46,7 @@ export async function salvageControl(options: ControlSalvageOptions): Promise<Co
   const { consensus } = copy
   try {
     if (consensus.stalled !== undefined) {
-      const next = 'Use the version that this node has run.'
+      const next = 'Use the Aether version that this node last ran.'
       throw new AetherError('data-format-newer', consensus.stalled, next)
     }
     if (hasDiverged(copy)) return diverged(peering)
@@ -68,8 +68,8 @@ function hasDiverged({ identity, clocks, consensus }: ConsensusDirectory): boole
 
 function diverged(peering: Peering | undefined): 'diverged' {
   if (peering !== undefined) return 'diverged'
-  const next = 'Name the file with which the node was started: --config <file>'
-  throw new AetherError('settings-refused', 'the settings have no [cluster]', next)
+  const next = 'Specify the config file that the node was started with: --config <file>'
+  throw new AetherError('settings-refused', 'the configuration has no [cluster] section', next)
 }
 
 /** Undefined when it is damaged. */
@@ -94,7 +94,7 @@ async function forgetChunkIndex(consensus: Consensus): Promise<void> {
     requestId,
   })
   if (written.ok) return
-  const next = 'Check that the disk of the new directory works and has room.'
+  const next = 'Check that the disk of the new directory works and has free space.'
   throw new AetherError('disk-failed', 'the control state of the copy cannot be written', next)
 }
 
@@ -107,7 +107,7 @@ async function lost({ to, peering }: ControlSalvageOptions): Promise<'lost'> {
 function mayHaveOthers({ id }: Peering): AetherError {
   return new AetherError(
     'data-directory-foreign',
-    `${id} is a member of a cluster, to which a salvaged copy could not keep its promises`,
+    `${id} is a member of a cluster, and a salvaged copy cannot safely rejoin it`,
     `${replacement(id)}\nIf no other member has the data, restore a backup: aether backup restore`,
   )
 }

@@ -80,7 +80,11 @@ async function begin(storage: Storage, options: RecoveryOptions): Promise<boolea
   await old.consensus.close()
   const { machine, stalled } = old.consensus
   if (stalled !== undefined) {
-    throw new AetherError('data-format-newer', stalled, 'Use the version that this node has run.')
+    throw new AetherError(
+      'data-format-newer',
+      stalled,
+      'Use the Aether version that this node last ran.',
+    )
   }
   const before = decodeTable(machine.state.get(TABLE_KEY)?.value ?? '')
   if (!before.ok) throw hasNoData(directory)
@@ -146,7 +150,7 @@ async function salvageReplicas({ engine }: Storage): Promise<void> {
 function hasNoData(directory: string): AetherError {
   return new AetherError(
     'data-directory-foreign',
-    `${directory} holds no data of a cluster`,
-    "Name the survivor's settings with --config, or restore a backup: aether backup restore",
+    `${directory} contains no cluster data`,
+    "Specify the surviving node's config file with --config, or restore a backup: aether backup restore",
   )
 }

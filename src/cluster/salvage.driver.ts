@@ -108,7 +108,7 @@ export async function salvageDirectory(options: SalvageOptions): Promise<Salvage
     onStep('copying records')
     const copy = await copyEngine({ from, to: engine, scratch: `${to}/sorting` })
     await upgradeRecords(engine)
-    onStep('looking for what is missing')
+    onStep('checking for missing data')
     const { lostKeys, outdatedKeys, lostWrites } = await repairHistories(engine, from)
     const brokenBlobs = await findBrokenBlobs(storage)
     await check(dataOf(engine, brokenBlobs))

@@ -63,7 +63,8 @@ export type TakeoverLogOptions = {
 }
 
 const SERVED = 'this node has taken over partitions and serves them'
-const NOT_SERVED = 'this node cannot take over partitions yet: too few of their replicas answer'
+const NOT_SERVED =
+  'this node cannot take over partitions yet: too few of their replicas are responding'
 
 const POLL_INTERVAL_MS = 20
 

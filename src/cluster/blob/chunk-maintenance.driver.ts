@@ -270,11 +270,11 @@ export class ChunkMaintenance {
     const job = (name: string, failure: string, run: (signal: AbortSignal) => Promise<void>) =>
       jobs.add({ name, intervalMs, backOff: BACK_OFF, run, failure })
     return [
-      job('chunk-references', 'the references of chunks could not be recorded', async (signal) => {
+      job('chunk-references', 'could not record chunk references', async (signal) => {
         await this.backfill.advance(signal)
         if (this.isIndexed && this.#hasLostReferences) await this.#restoreReferences(signal)
       }),
-      job('chunk-replica-count', 'the copies of chunks could not be counted', async (signal) => {
+      job('chunk-replica-count', 'could not count chunk replicas', async (signal) => {
         if (this.isIndexed) await this.replicaCounter.advance(signal)
       }),
       job('chunk-check', 'the chunks of this node could not be checked', async (signal) => {
@@ -291,7 +291,7 @@ export class ChunkMaintenance {
           if (this.backfill.state !== 'unknown') await this.missingStore?.advance(signal)
         },
       ),
-      job('chunk-sweep', 'chunks that nothing refers to stay for now', async (signal) => {
+      job('chunk-sweep', 'could not remove unreferenced chunks; will retry', async (signal) => {
         if (this.isIndexed && !this.#hasLostReferences) await this.sweeper.advance(signal)
       }),
     ]

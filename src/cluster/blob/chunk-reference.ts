@@ -77,7 +77,7 @@ export function decodeReference({ partitionKey, sortKey, value }: StoredEntry): 
   if (found !== FORMAT && found !== FORMAT_OFFLOADED) {
     throw new AetherError(
       'data-format-newer',
-      `a chunk reference has format ${found}, this version knows up to ${FORMAT_OFFLOADED}`,
+      `a chunk reference has format ${found}, but this version supports only formats up to ${FORMAT_OFFLOADED}`,
       'start the version of Aether that wrote this data directory, or a later one',
     )
   }

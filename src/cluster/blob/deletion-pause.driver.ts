@@ -58,14 +58,15 @@ export class DeletionPause {
       let isDone = false
       try {
         const released = await this.#releaseDeferred(signal)
-        if (!released.ok) return err({ reason: `the map refuses: ${released.error.kind}` })
+        if (!released.ok)
+          return err({ reason: `the map rejected the write: ${released.error.kind}` })
         isDone = released.value
         return undefined
       } finally {
         if (!isDone) this.checkLater()
       }
     }
-    const failure = 'files that were deleted during a backup keep their space for now'
+    const failure = 'could not yet free the space of files that were deleted during a backup'
     this.#job = options.jobs.start({ name: 'deferred-deletion', run, backOff: 'none', failure })
   }
 

@@ -248,7 +248,7 @@ function kindOf(page: Uint8Array): number {
   if (!isReadable(page)) {
     throw new AetherError(
       'data-format-newer',
-      `a blob manifest has format ${format}, this version knows up to ${REFERENCES_FORMAT}`,
+      `a blob manifest has format ${format}, but this version supports only formats up to ${REFERENCES_FORMAT}`,
       'start the version of Aether that wrote this data directory, or a later one',
     )
   }

@@ -74,7 +74,7 @@ export class Releases<Refusal> {
     }
     if (this.#left.size === 0) return undefined
     return err({
-      reason: `the space of ${showCount(this.#left.size, 'deleted file')} is not freed`,
+      reason: `could not free the space of ${showCount(this.#left.size, 'deleted file')}`,
     })
   }
 }

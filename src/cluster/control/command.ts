@@ -44,7 +44,7 @@ export function assertCommand({ operations, preconditions, requestId }: ControlC
 }
 
 function assertText(text: string, bytesMax: number, what: string): void {
-  assert(text.isWellFormed(), `a ${what} with half a surrogate pair`)
+  assert(text.isWellFormed(), `a ${what} with an unpaired surrogate`)
   const isShort = text.length * UTF8_BYTES_MAX <= bytesMax
   assert(
     isShort || (text.length <= bytesMax && utf8(text).length <= bytesMax),

@@ -140,7 +140,7 @@ export class Consensus {
     if (snapshot !== undefined) this.#rabia.step({ kind: 'restore', snapshot: parse(snapshot) })
     let records = 0
     const replay = (record: LogRecord): void => {
-      if (snapshot === undefined) throw logMissing('the snapshot that it continues is missing')
+      if (snapshot === undefined) throw logMissing('the snapshot that it is based on is missing')
       records++
       for (const effect of this.#rabia.step({ kind: 'replay', record })) {
         if (effect.kind === 'stalled') this.#stalled = effect.reason
@@ -156,7 +156,7 @@ export class Consensus {
     const expected = incarnation ?? (records > 0 ? 'unknown' : found)
     if (found === expected) return
     await log.close()
-    throw logMissing(`it is ${found}, and the directory belongs to ${expected}`)
+    throw logMissing(`it is ${found}, but the directory belongs to ${expected}`)
   }
 
   /** Throws an AetherError unless this node has the key in use, and that of every stored value. */

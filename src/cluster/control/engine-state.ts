@@ -70,7 +70,7 @@ function checkEntries({ entries, history }: ControlStateSnapshot): void {
   for (const { key, value, revision } of changes.values()) {
     const expected = value === undefined ? undefined : revision
     if (found.get(key)?.revision === expected) continue
-    throw writesLost(`a key is not as revision ${revision} has left it`)
+    throw writesLost(`a key does not match revision ${revision}`)
   }
 }
 
@@ -103,7 +103,7 @@ function readerOf(value: Uint8Array): BinaryReader {
   if (format === FORMAT) return reader
   throw new AetherError(
     'data-format-newer',
-    `control state of format ${format}, where this version of Aether knows format ${FORMAT}`,
+    `the control state has format ${format}, but this version of Aether supports format ${FORMAT}`,
     'start the version of Aether that wrote this data directory, or a later one',
   )
 }

@@ -13,7 +13,7 @@ const SALVAGE =
 export function rolledBack(self: NodeId): AetherError {
   return new AetherError(
     'membership-lost',
-    'other nodes remember what this one has promised, and its disk does not: an older copy of the data directory was put back',
+    "this node's disk is missing state that other nodes have seen: the data directory was restored from an older copy",
     `${SALVAGE}\n${replacement(self)}`,
   )
 }
@@ -24,11 +24,11 @@ export function excluded(
   reason: 'removed' | 'other-incarnation',
   peer?: NodeId,
 ): AetherError {
-  const who = peer === undefined ? 'the cluster' : `the cluster, by ${peer},`
+  const who = peer === undefined ? 'the cluster' : `the cluster (reported by ${peer})`
   if (reason === 'removed') {
     return new AetherError('membership-lost', `${who} has removed ${self}`, readdition(self))
   }
-  const what = `${who} knows another disk under the name ${self} than the one in this data directory`
+  const what = `${who} has a different disk registered for ${self} than this data directory`
   return new AetherError('membership-lost', what, replacement(self))
 }
 
@@ -37,7 +37,7 @@ export function removed(self: NodeId, cluster: string): AetherError {
   return new AetherError(
     'membership-lost',
     `${self} was removed from the cluster ${cluster}`,
-    `Its data directory is of no use to the cluster any more. To take the machine in again:\n${readdition(self)}`,
+    `The cluster can no longer use its data directory. To add the machine again:\n${readdition(self)}`,
   )
 }
 
@@ -55,10 +55,10 @@ export function replacement(self: NodeId): string {
 /** The commands for a node that is no longer a member. */
 function readdition(self: NodeId): string {
   return [
-    'Here end what still runs with `aether stop --data <directory>`, empty the data directory,',
-    'run the command that `aether cluster invite` prints on another node, and start.',
+    'On this machine, stop any remaining processes with `aether stop --data <directory>`, empty the data directory,',
+    'run the command that `aether cluster invite` prints on another node, and start the node.',
     'With hand-written settings, set `join = true` in [cluster] and start; then on another node run',
-    `\`aether cluster add ${shellWord(self)}\`. The others give it what it needs.`,
+    `\`aether cluster add ${shellWord(self)}\`. The other nodes copy the data to it.`,
     'With `auto_join` it is enough to empty the data directory and start.',
   ].join('\n')
 }

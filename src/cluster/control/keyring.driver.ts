@@ -74,11 +74,11 @@ function keyMissing(keyId: string, own: readonly string[]): AetherError {
   const has = own.length === 0 ? 'none' : `only ${own.join(' and ')}`
   const remedy =
     own.length === 0
-      ? 'Name its file in encryption_key_file, or set AETHER_ENCRYPTION_KEY.'
-      : 'Name its file in encryption_key_file or, to change the key, in previous_encryption_key_file.'
+      ? 'Set encryption_key_file to the key file, or set AETHER_ENCRYPTION_KEY.'
+      : "Set encryption_key_file to that key's file, or previous_encryption_key_file if you are rotating the key."
   return new AetherError(
     'settings-refused',
-    `the secrets of this cluster are encrypted with the key ${keyId}, and this node has ${has}`,
+    `the secrets of this cluster are encrypted with the key ${keyId}, but this node has ${has}`,
     `${remedy} Nothing was changed. If the key is lost, restore a backup into empty data directories: aether backup restore`,
   )
 }
@@ -87,7 +87,7 @@ function altered(key: string, cause: unknown): AetherError {
   return new AetherError(
     'data-damaged',
     `the encrypted value of ${key} was altered`,
-    'restore the data directory from a backup or, as one node of several, empty it and add the node anew',
+    'restore the data directory from a backup or, in a multi-node cluster, empty it and add the node again',
     cause,
   )
 }

@@ -60,7 +60,7 @@ export type OrderedResult =
 export function encodeOrdered(command: ProposedCommand): string {
   const said = command.kind === 'write' ? listOf(command) : { format: FIRST_LEVEL, ...command }
   const text = JSON.stringify(said)
-  assert(fitsIntoRecord(text), 'a write of more than the log can hold as one record')
+  assert(fitsIntoRecord(text), 'the write is too large for one log record')
   return text
 }
 

@@ -87,7 +87,7 @@ export class ReplicatedControlStore implements ControlStore {
     if (result.kind === 'conflict') return err(result)
     if (result.kind === 'refused' && result.why === 'state-full') return err(FULL)
     const why = result.kind === 'refused' ? result.why : result.kind
-    return err({ kind: 'unavailable', reason: `the cluster refuses the command: ${why}` })
+    return err({ kind: 'unavailable', reason: `the cluster rejected the command: ${why}` })
   }
 
   /** Whether all members know the feature, so that messages and commands of it may be sent. */
@@ -149,7 +149,7 @@ export class ReplicatedControlStore implements ControlStore {
     for (const [client, write] of this.#writes) {
       if (write.deadline > this.#tick) break
       this.#writes.delete(client)
-      const reason = 'the cluster did not answer in time'
+      const reason = 'the cluster did not respond in time'
       write.resolve(err({ kind: 'outcome-unknown', reason }))
     }
     for (const [id, read] of this.#reads) {
@@ -254,7 +254,7 @@ const READS_MAX = 65_536
 
 const CUT_OFF: Unavailable = {
   kind: 'unavailable',
-  reason: 'too few nodes of the cluster answer to know the latest state',
+  reason: 'too few cluster nodes are responding to read the latest state',
 }
 
 const FULL: Unavailable = {

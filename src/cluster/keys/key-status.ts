@@ -51,7 +51,7 @@ function encryptionStatus(members: readonly Member[], keyId: string | undefined)
 function secretStatus(members: readonly Member[]): SecretStatus {
   const withPreviousSecret = idsWith(members, (keys) => keys.hasPreviousSecret)
   const next = members.find(({ id }) => id === withPreviousSecret[0])?.vitals?.keys?.secret
-  const hasOther = ({ secret }: Keys) => (secret === next ? undefined : 'has another secret')
+  const hasOther = ({ secret }: Keys) => (secret === next ? undefined : 'has a different secret')
   return { waitingFor: next === undefined ? [] : awaited(members, hasOther), withPreviousSecret }
 }
 

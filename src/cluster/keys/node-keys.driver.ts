@@ -60,13 +60,14 @@ export class NodeKeys {
       name: 'encryption',
       intervalMs: INTERVAL_MS,
       run: () => this.#run(),
-      failure: 'the stored secrets could not be encrypted; this is tried again',
+      failure: 'the stored secrets could not be encrypted; will retry',
     })
     this.#reloadJob = options.jobs.add({
       name: 'cluster-certificates',
       intervalMs: RELOAD_INTERVAL_MS,
       run: async () => this.#reloadCertificates(),
-      failure: 'the changed certificate files of [cluster] are unusable; the former ones are used',
+      failure:
+        'the new certificate files in [cluster] are unusable; still using the previous certificates',
       backOff: 'none',
     })
   }
@@ -126,7 +127,7 @@ export class NodeKeys {
   #reloadCertificates(): JobResult {
     const reloaded = this.#options.secrets?.tls?.reload()
     if (reloaded?.ok && reloaded.value === 'renewed') {
-      this.#options.report('info', 'the changed certificate files of [cluster] are in use', {})
+      this.#options.report('info', 'reloaded the certificate files in [cluster]', {})
     }
     return reloaded
   }

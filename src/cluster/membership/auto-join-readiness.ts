@@ -27,7 +27,7 @@ export class AutoJoinReadiness {
     const { isMember, status } = this.#options
     this.#isNewcomer &&= !isMember() || status().partitions?.underReplicated !== 0
     if (!this.#isNewcomer) return undefined
-    return 'has joined, and waits until all partitions have their copies'
+    return 'has joined and is waiting until all partitions are fully replicated'
   }
 
   /** A removed node can serve nothing, and load balancers would notice only seconds later. */

@@ -190,7 +190,7 @@ async function begin(
   throw new AetherError(
     'no-space',
     'the disk of the data directory is full',
-    'make room on it and start the node again; nothing is lost',
+    'free up disk space and start the node again; no data was lost',
   )
 }
 
@@ -207,8 +207,8 @@ function checkIdentity(
   if (identity === undefined || (identity.node === self && identity.cluster === cluster)) return
   throw new AetherError(
     'data-directory-foreign',
-    `the data directory belongs to the node ${identity.node} in the cluster ${identity.cluster}, not of ${self} in ${cluster}`,
-    `In [cluster] set id = "${identity.node}" and name = "${identity.cluster}", or name another data directory with --data.`,
+    `the data directory belongs to the node ${identity.node} in the cluster ${identity.cluster}, not to ${self} in ${cluster}`,
+    `In [cluster] set id = "${identity.node}" and name = "${identity.cluster}", or specify another data directory with --data.`,
   )
 }
 
@@ -246,8 +246,8 @@ async function settleIdentity(
   const peers = members.map(({ id, address }) => `${id} = "${address}"`)
   throw new AetherError(
     'data-directory-foreign',
-    `this node has begun to form a cluster with other peers than [cluster.peers] names now: ${peers.join(', ')}`,
-    'Name these peers, without join. If that cluster was never formed, remove the directory `consensus` from the data directory of each of its nodes instead.',
+    `this node started forming a cluster with different peers than [cluster.peers] now lists: ${peers.join(', ')}`,
+    'List these peers and do not set join. If that cluster was never formed, remove the directory `consensus` from the data directory of each of its nodes instead.',
   )
 }
 
@@ -255,8 +255,8 @@ async function settleIdentity(
 function wasClustered(): AetherError {
   return new AetherError(
     'data-directory-foreign',
-    'this node is the last one of a cluster, and its settings have no [cluster] section',
-    'Start it with the section that it had; `peers` needs to name only the node itself.',
+    'this node is the last member of a cluster, but its configuration has no [cluster] section',
+    'Restore its previous [cluster] section; `peers` only needs to list the node itself.',
   )
 }
 
@@ -298,7 +298,7 @@ function partMissing(part: string): AetherError {
   return new AetherError(
     'data-damaged',
     `${part} is missing from the data directory`,
-    'restore the data directory from a backup or, as one node of several, empty it and add the node anew',
+    'restore the data directory from a backup or, in a multi-node cluster, empty it and add the node again',
   )
 }
 
@@ -313,8 +313,8 @@ function recoveryUnfinished(): AetherError {
 function waitsToJoin(): AetherError {
   return new AetherError(
     'data-directory-foreign',
-    'the data directory was created for joining a cluster, and [cluster] now says join = false',
-    'Set join = true, or name an empty data directory with --data.',
+    'the data directory was created for joining a cluster, but [cluster] now says join = false',
+    'Set join = true, or specify an empty data directory with --data.',
   )
 }
 
@@ -322,6 +322,6 @@ function wasAlone(): AetherError {
   return new AetherError(
     'data-directory-foreign',
     'the data directory holds the control state of a single node, which cannot become part of another cluster',
-    'To let that node grow, name only itself in [cluster.peers], with id = "node-1" and without join; then add the others to it. Or name an empty data directory with --data.',
+    'To grow that node into a cluster, list only the node itself in [cluster.peers], with id = "node-1" and without join; then add the other nodes. Or specify an empty data directory with --data.',
   )
 }

@@ -92,6 +92,6 @@ async function findMember(options: DiscoveryOptions): Promise<NodeId | undefined
 }
 
 const ASKS =
-  'this node has an empty data directory: it joins the cluster of any peer that has one, and founds one only when all have answered that they have none'
-const FOUNDS = 'no peer knows a cluster: this node founds it, and adds them'
-const JOINS = 'a peer knows the cluster: this node asks to join it'
+  'this node has an empty data directory: it will join an existing cluster, or create a new cluster once all peers confirm that none exists'
+const FOUNDS = 'no peer belongs to a cluster: creating the cluster and adding the peers'
+const JOINS = 'a peer belongs to the cluster: requesting to join'

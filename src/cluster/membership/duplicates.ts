@@ -46,6 +46,6 @@ export function duplicateHost(id: NodeId, health: readonly MemberHealth[]): stri
 const REMEMBERED_MS = 15_000
 
 const REFUSED =
-  'two processes claim to be the same member: the second, a clone at this host, is refused while the first answers; stop it'
+  'two processes claim to be the same member: the clone at this host is rejected while the original is responding; stop the clone'
 const DUPLICATED =
-  'a second process, a clone at this host, claims to be this node and is refused; stop it before this node stops, or it takes its place'
+  'a clone at this host claims to be this node and was rejected; stop the clone before this node stops, or it will replace this node'

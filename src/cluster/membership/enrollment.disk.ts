@@ -33,14 +33,18 @@ export async function enroll(disk: Disk, data: string, enrollment: Enrollment): 
   await disk.syncDirectory(data)
   const { file } = await open(disk, data)
   if ((await file.save(utf8(JSON.stringify(enrollment)))).ok) return
-  throw new AetherError('no-space', `the disk of ${data} is full`, 'Make room, and run this again.')
+  throw new AetherError(
+    'no-space',
+    `the disk of ${data} is full`,
+    'Free up disk space and run the command again.',
+  )
 }
 
 export function notEnrolled(data: string): AetherError {
   const next = [
     'If this node had data, mount its disk. Otherwise:',
     '  to join the existing cluster:  aether cluster join <from aether cluster invite on a member>',
-    '  to found a new, empty cluster: aether cluster init',
+    '  to start a new, empty cluster: aether cluster init',
   ]
   const message = `the data directory ${data} belongs to no cluster`
   return new AetherError('not-enrolled', message, next.join('\n'))

@@ -35,9 +35,13 @@ export class Eviction {
     this.#departure = new Departure({
       members: home.consensus.machine.membership,
       stays: (peers) =>
-        report('warn', 'this node was removed, and keeps running until these nodes know it', {
-          peers,
-        }),
+        report(
+          'warn',
+          'this node was removed, and keeps running until these nodes learn of the removal',
+          {
+            peers,
+          },
+        ),
       leave: () => this.#leave(),
     })
   }

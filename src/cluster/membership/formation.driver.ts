@@ -65,7 +65,7 @@ export class Formation {
       const reason = explainFormation(this.awaited, this.#options.founders.length + 1)
       if (waitedMs >= QUIET_MS && reason !== logged) {
         logged = reason
-        this.#options.report('warn', 'this node does not form a cluster yet', { reason })
+        this.#options.report('warn', 'this node is waiting to form a cluster', { reason })
       }
       // If the disk fails, the command stays untaken and says so.
       await this.#takeCommand().catch(() => {})
@@ -79,7 +79,11 @@ export class Formation {
       const path = skipFile(directory, id)
       if (!(await disk.exists(path))) continue
       await disk.unlink(path)
-      report('warn', 'an operator has said to form the cluster without a founder', { founder: id })
+      report(
+        'warn',
+        'forming the cluster without one of its founding nodes, as requested by an operator',
+        { founder: id },
+      )
       this.#awaited.delete(id)
       this.#skipped.add(id)
       this.#passOnTo(founders)

@@ -79,7 +79,7 @@ export class IdentityFile {
     throw new AetherError(
       'no-space',
       'the disk of the data directory is full',
-      'make room on it and start the node again; nothing is lost',
+      'free up disk space and start the node again; no data was lost',
     )
   }
 

@@ -119,7 +119,7 @@ export class Liveness {
     if (this.isWithdrawn === this.#wasWithdrawn) return
     this.#wasWithdrawn = this.isWithdrawn
     if (this.isWithdrawn) this.#options.report('warn', WITHDRAWN, {})
-    else this.#options.report('info', 'this node takes part in the cluster again', {})
+    else this.#options.report('info', 'this node has rejoined the cluster', {})
   }
 
   #step(input: DetectorInput): void {
@@ -139,7 +139,7 @@ export class Liveness {
     if (this.isWithdrawn || this.#wasWithdrawn) return
     if (id === self) {
       if (state === 'down') report('warn', CUT_OFF, { withoutContact: without })
-      else if (was === 'down') report('info', 'this node is in contact with the others again', {})
+      else if (was === 'down') report('info', 'this node has reconnected to the other nodes', {})
       return
     }
     const member = { member: id, silentMs: Math.round(silentMs) }
@@ -150,7 +150,7 @@ export class Liveness {
     else if (state === 'down') report('warn', DOWN, { ...member, withoutContact: without })
     else if (state === 'suspected')
       report('warn', SUSPECTED, { ...member, withoutContact: without })
-    else report('info', 'a member is in contact again', { member: id })
+    else report('info', 'a member is reachable again', { member: id })
   }
 
   #hasWithdrawn(member: NodeId): boolean {
@@ -164,7 +164,7 @@ export class Liveness {
   #logLeaver(member: NodeId, state: MemberState): void {
     const { report } = this.#options
     if (state === 'leaving') report('info', 'a member is about to stop', { member })
-    else if (state === 'down') report('info', 'a member has stopped, as announced', { member })
+    else if (state === 'down') report('info', 'a member has stopped gracefully', { member })
   }
 }
 
@@ -178,8 +178,9 @@ export type LivenessOptions = {
 const CUT_OFF =
   'this node has lost contact with a majority of the voters, and the others consider it down'
 const DOWN =
-  'a member is down: a majority of the voters has no contact with it, and others take over its partitions'
-const DISK_STALLED = 'a member is down: its disk has stalled, and others take over its partitions'
-const WITHDRAWN = 'this node withdraws from the cluster until its disk is fast again'
+  'a member is down: a majority of the voters cannot reach it, so other nodes are taking over its partitions'
+const DISK_STALLED =
+  'a member is down: its disk has stalled, so other nodes are taking over its partitions'
+const WITHDRAWN = 'this node is withdrawing from the cluster until its disk recovers'
 const SUSPECTED =
-  'this node has no contact with a member; it is down if a majority of the voters has none either'
+  'this node has no contact with a member; the member is marked down if a majority of the voters also lose contact'

@@ -128,7 +128,7 @@ export class MemberChanges {
   #watchStranding(isStranded: boolean): void {
     this.#strandedTicks = isStranded ? this.#strandedTicks + MAINTENANCE_TICKS : 0
     if (this.#strandedTicks !== STRANDED_TICKS) return
-    this.#options.report('warn', 'this node is left behind', {
+    this.#options.report('warn', 'this node has missed membership changes and cannot catch up', {
       reason: this.#options.unavailableReason(),
     })
   }
@@ -222,10 +222,10 @@ type ChangeOutcome =
   | { readonly kind: 'refused'; readonly why: MembershipRefusal }
   | undefined
 
-const ADDED = 'a node that has asked to join is a member now, since auto_join is set'
+const ADDED = 'added a node that requested to join, because auto_join is set'
 
 const ALL_UPGRADED =
-  'all members run a version that knows more: what is new is used from now on, and no node may go back'
+  'all members are upgraded: new cluster features are now enabled, and nodes can no longer be downgraded'
 
 /** Half a second: soon enough for promotions. */
 const MAINTENANCE_TICKS = 500 / TICK_MS

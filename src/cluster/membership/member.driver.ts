@@ -186,7 +186,7 @@ export class ClusterMember implements ClusterAdmin {
       send: (to, message) => this.#send(to, message),
       applied: () => this.#stateMayHaveChanged(),
       violated: (peer, reason) =>
-        this.#options.report('warn', 'a node has broken the protocol', { peer, reason }),
+        this.#options.report('warn', 'a node violated the cluster protocol', { peer, reason }),
       ticked: () => this.#ticked(),
       isAlone: this.#isAlone,
     })

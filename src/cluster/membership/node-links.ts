@@ -29,7 +29,8 @@ export function nodeLinks({ self, members, health, hears, linkTo }: LinkObservat
       const isEncrypted = from.own?.isEncrypted !== false && own?.isEncrypted !== false
       const link = { from: from.id, to, address, isEncrypted }
       const isHeard = hears(to, from.id)
-      if (isHeard === false) return { ...link, state: 'failing', failure: 'nothing arrives there' }
+      if (isHeard === false)
+        return { ...link, state: 'failing', failure: 'messages are not arriving' }
       return { ...link, state: isHeard ? 'up' : 'unchecked' }
     }),
   )

@@ -200,7 +200,7 @@ export class PeerLinks {
 }
 
 const NO_CONTACT =
-  'messages do not pass both ways; check the firewalls, and whether large packets get lost (MTU)'
+  'messages do not get through in both directions; check the firewalls, and whether large packets are dropped (MTU)'
 
 export type PeerLinksOptions = Pick<
   TransportCallbacks,

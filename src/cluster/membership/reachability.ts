@@ -10,9 +10,10 @@ const MISTRUSTED_MAX = 64
 const ADDRESSES_MAX = 4
 
 const DUPLICATE =
-  'another process with the same id and a copy of this data directory is in the cluster: this one is refused while that one answers'
+  'another process with the same id and a copy of this data directory is in the cluster: this process is rejected while the other is responding'
 
-const CLEAR = 'a node is refused, since it cannot encrypt and all members can: upgrade it'
+const CLEAR =
+  'rejected a node that does not support encryption, which all members use: upgrade that node'
 
 type Failure = FailedAttempt & { readonly reason: string }
 
@@ -88,7 +89,7 @@ export class Reachability {
 
   refused(peer: NodeId, reason: RefusalReason, epoch: number): void {
     if (this.#refusals.get(peer) !== reason) {
-      const message = reason === 'duplicate' ? DUPLICATE : 'a node does not admit this one'
+      const message = reason === 'duplicate' ? DUPLICATE : 'a peer rejected this node'
       this.#report('warn', message, { peer, reason, epoch })
     }
     this.#refusals.set(peer, reason)

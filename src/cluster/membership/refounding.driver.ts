@@ -86,8 +86,8 @@ export async function finishRefounding({ disk, directory }: DataDirectory): Prom
 export function noRoom(): AetherError {
   return new AetherError(
     'no-space',
-    'there is no room for the state of the recovered cluster',
-    'Make room on the disk of the data directory, and run this again.',
+    'not enough disk space for the state of the recovered cluster',
+    "Free up space on the data directory's disk and run the command again.",
   )
 }
 

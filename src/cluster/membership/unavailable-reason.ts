@@ -12,10 +12,11 @@ export function unavailableReason(view: MemberView): string | undefined {
   const { self, committed, refusals, stalled, unaware, latest } = view
   if (stalled !== undefined) return `a newer version of Aether is needed: ${stalled}`
   if (unaware !== undefined) {
-    const when = unaware.length > 0 ? `when enough of ${listed(unaware)} know it` : 'soon'
+    const when =
+      unaware.length > 0 ? `once enough of ${listed(unaware)} learn of the removal` : 'soon'
     return `was removed from the cluster, and stops ${when}`
   }
-  if (view.isRolledBack) return 'the disk of this node was rolled back, and the node stops'
+  if (view.isRolledBack) return 'the disk of this node was rolled back, and the node is stopping'
   if (view.isWithdrawn) return WITHDRAWN
   if (committed.epoch === 0) return explainJoining(view)
   const { awaitedFounders: awaited = [] } = view
@@ -27,19 +28,19 @@ export function unavailableReason(view: MemberView): string | undefined {
   if (missing === undefined) return undefined
   if ([...refusals.values()].includes('duplicate')) return explainDuplicate(self)
   const { absent, reached, voters, needed } = missing
-  const waits = `waits for ${listed(absent)}: ${reached} of ${voters} voters can be reached, and ${needed} are needed`
+  const waits = `is waiting for ${listed(absent)}: ${reached} of ${voters} voters can be reached, and ${needed} are needed`
   const stranded = latest === undefined ? [] : [explainStranding(view, latest, absent)]
   const causes = [...explainCauses(absent, view), ...stranded]
   if (causes.length > 0) return [waits, ...causes].join('; ')
-  return `${waits}. Start ${listed(absent)}; only if too many are gone for good, see \`aether cluster recover\``
+  return `${waits}. Start ${listed(absent)}; only if too many are permanently lost, see \`aether cluster recover\``
 }
 
 /** Why an empty founder waits for these of all `founders`, with the command if the rest is enough. */
 export function explainFormation(awaited: readonly NodeId[], founders: number): string {
-  const waits = `waits for ${listed(awaited)}: this node has an empty data directory, and forms a new cluster only when all founders have answered that they have none`
+  const waits = `is waiting for ${listed(awaited)}: this node has an empty data directory, and forms a new cluster only after all founding nodes confirm that none exists`
   if (founders - awaited.length < quorum(founders)) return waits
   const quotedFlags = awaited.map((id) => `--without ${shellWord(id)}`).join(' ')
-  return `${waits}. If it had data, stop it and mount its disk. Only if this cluster has never run, go on with \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
+  return `${waits}. If it had data, stop it and mount its disk. Only if this cluster has never run, continue with \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
 }
 
 export type MemberView = Pick<Observations, 'self' | 'connected'> & {
@@ -71,13 +72,13 @@ function explainStranding(
   { node, epoch }: Latest,
   absent: readonly NodeId[],
 ): string {
-  const known = `${node}, which this node does not know, is at epoch ${epoch} of the members, this node at ${committed.epoch}`
-  const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}; here empty the data directory, and join with an invitation. With hand-written settings, set \`join = true\` in [cluster], start, and run \`aether cluster add ${shellWord(self)}\` on ${node}`
-  return `${known}: if ${listed(absent, 'or')} does not come back with the disk that it had, ${way}`
+  const known = `${node}, which this node does not know, is at membership epoch ${epoch}, but this node is at epoch ${committed.epoch}`
+  const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}; then empty this node's data directory and join with an invitation. With hand-written settings, set \`join = true\` in [cluster], start, and run \`aether cluster add ${shellWord(self)}\` on ${node}`
+  return `${known}: if ${listed(absent, 'or')} does not come back with its original disk, ${way}`
 }
 
 function explainDuplicate(self: NodeId): string {
-  return `two processes claim to be ${self}, and this one is refused while the other answers: stop the clone. For a further node, give it an empty data directory, another id and \`join = true\``
+  return `two processes claim to be ${self}, and this process is rejected while the other is responding: stop the clone. To add it as a new node, give it an empty data directory, a different id and \`join = true\``
 }
 
 function explainCauses(nodes: readonly NodeId[], view: MemberView): string[] {
@@ -88,7 +89,7 @@ function explainCauses(nodes: readonly NodeId[], view: MemberView): string[] {
     const reason = refusals.get(node)
     if (reason !== undefined) return [`${node} ${REFUSALS[reason]}`]
     const cause = causeOf?.(node)
-    return cause === undefined ? [] : [`${node} runs, but: ${cause}`]
+    return cause === undefined ? [] : [`${node} is running, but: ${cause}`]
   })
 }
 
@@ -96,27 +97,28 @@ function explainJoining(view: MemberView): string {
   const { self, contacts, refusals, isAutoJoin } = view
   const reasons = [...refusals.values()]
   if (reasons.includes('other-incarnation') && isAutoJoin) {
-    return `the cluster has a member ${self} with another disk: mount that disk; only if it is lost, run \`aether cluster remove ${shellWord(self)}\` on another member, and this node takes its place`
+    return `the cluster has a member ${self} with a different disk: mount that disk; only if it is lost, run \`aether cluster remove ${shellWord(self)}\` on another member, and this node takes its place`
   }
   if (reasons.includes('other-incarnation')) {
-    return `the cluster has a member ${self} with another disk: choose another id for this node; only if that member has lost its disk, run \`aether cluster remove ${shellWord(self)}\`, then \`aether cluster add ${shellWord(self)}\`, on another member`
+    return `the cluster has a member ${self} with a different disk: choose another id for this node; only if that member has lost its disk, run \`aether cluster remove ${shellWord(self)}\`, then \`aether cluster add ${shellWord(self)}\`, on another member`
   }
   if (reasons.includes('not-a-member')) {
-    if (isAutoJoin) return 'waits to be added, which members with a quorum and `auto_join` do'
-    return `waits to be added: run \`aether cluster add ${shellWord(self)}\` on ${listed([...refusals.keys()], 'or')}`
+    if (isAutoJoin)
+      return 'is waiting to be added, which happens automatically once the members have a quorum and `auto_join` is set'
+    return `is waiting to be added: run \`aether cluster add ${shellWord(self)}\` on ${listed([...refusals.keys()], 'or')}`
   }
   const [refused] = refusals
   if (refused !== undefined) return `${refused[0]} ${REFUSALS[refused[1]]}`
-  const waits = `waits for an answer of ${listed(contacts, 'or')}`
+  const waits = `is waiting for a response from ${listed(contacts, 'or')}`
   return [waits, ...explainCauses(contacts, view)].join('; ')
 }
 
 const REFUSALS: Readonly<Record<RefusalReason, string>> = {
-  'not-a-member': 'does not know this node as a member',
-  'other-incarnation': 'knows another disk under the name of this node',
+  'not-a-member': 'does not recognize this node as a member',
+  'other-incarnation': 'has a different disk registered for this node',
   removed: 'says that this node was removed',
-  'foreign-cluster': 'belongs to a cluster with another name',
-  'foreign-roster': 'forms a cluster with other [cluster.peers]',
+  'foreign-cluster': 'belongs to a cluster with a different name',
+  'foreign-roster': 'is forming a cluster with different [cluster.peers]',
   duplicate: 'is connected to another process with the id and the data of this node',
 }
 
@@ -126,7 +128,7 @@ const CONFLICTS: Readonly<Record<HistoryConflict, string>> = {
 }
 
 const WITHDRAWN =
-  'the disk of this node has stalled, and the others go on without it until its syncs are fast again'
+  'the disk of this node has stalled, and the other nodes continue without it until its syncs are fast again'
 
 function listed(nodes: readonly NodeId[], word: 'and' | 'or' = 'and'): string {
   return nodes.length < 2

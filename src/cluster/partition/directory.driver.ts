@@ -344,11 +344,11 @@ const FULL_TICKS = Math.ceil(5_000 / ROLES_TICK_MS)
 const FORMING_TICKS_MAX = Math.ceil(3_000 / ROLES_TICK_MS)
 
 const SENTENCES: Readonly<Record<RoleChange['kind'], string>> = {
-  failover: 'failover: a member is down, and others lead its partitions now',
-  'hand-over': 'hand-over: a member is about to stop, and others lead its partitions now',
-  relief: 'relief: the disk of a member is full, and others lead its partitions now',
-  'slow-disk': 'the disk of a member is slow, and others lead its partitions now',
-  return: 'return: a member is well again, and leads its partitions again',
+  failover: 'failover: a member is down, so other nodes now lead its partitions',
+  'hand-over': 'hand-over: a member is about to stop, so other nodes now lead its partitions',
+  relief: 'relief: the disk of a member is full, so other nodes now lead its partitions',
+  'slow-disk': 'the disk of a member is slow, so other nodes now lead its partitions',
+  return: 'return: a member has recovered and leads its partitions again',
 }
 
 /** Members that led partitions as their preferred primaries, still are that, and no longer lead. */

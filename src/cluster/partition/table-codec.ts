@@ -52,20 +52,23 @@ export function encodeTable(table: PartitionTable): string {
 export function decodeTable(text: string): Result<PartitionTable, TableFault> {
   const [format = '', head = '', names = '', ...lines] = text.split('\n')
   if (/^\d+$/.test(format) && Number(format) > FORMAT) {
-    return err({ kind: 'newer', reason: `format ${format}, this program knows ${FORMAT}` })
+    return err({
+      kind: 'newer',
+      reason: `format ${format}, but this version supports format ${FORMAT}`,
+    })
   }
   const words = head.split(' ')
   const [factor = 0, version = 0] = words.map(Number)
   const nodes = names.split(' ') as NodeId[]
   const rows = lines.map((line) => parseRow(line, nodes)).filter((row) => row !== undefined)
   if (rows.length !== PARTITION_COUNT) {
-    return err({ kind: 'malformed', reason: `${rows.length} of ${lines.length} rows are sound` })
+    return err({ kind: 'malformed', reason: `${rows.length} of ${lines.length} rows are valid` })
   }
   const table = { factor, version, rows, excluded: parseExclusions(words.slice(2), nodes) }
   // The parsing above is loose, so the text must equal the encoded result.
   return encodeTable(table) === text && factor >= 1 && version >= 1
     ? ok(table)
-    : err({ kind: 'malformed', reason: 'not as it would be written' })
+    : err({ kind: 'malformed', reason: 'unexpected encoding' })
 }
 
 function formatOf({ factor, rows, excluded }: PartitionTable): number {

@@ -80,7 +80,7 @@ export function formTable(factor: number, placement: Placement): PartitionTable 
 
 export function rowOf(table: PartitionTable, partition: PartitionId): PartitionRow {
   const row = table.rows[partition]
-  assert(row !== undefined, 'no number of a partition')
+  assert(row !== undefined, 'invalid partition number')
   return row
 }
 

@@ -64,8 +64,8 @@ export function decodeRecord(bytes: Uint8Array): LogRecord {
     default:
       throw new AetherError(
         'data-format-newer',
-        `a consensus log record has format ${bytes[0]}, this program reads up to ${FORMAT}`,
-        'start the node with the version of the program that wrote its data',
+        `a consensus log record has format ${bytes[0]}, but this version supports only formats up to ${FORMAT}`,
+        'start the node with the version of Aether that wrote its data',
       )
   }
 }

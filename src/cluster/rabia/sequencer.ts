@@ -287,7 +287,7 @@ const FORFEITS_BEFORE_FORWARD = 3
 function missing(slot: SlotNumber, found: SlotNumber): AetherError {
   return new AetherError(
     'data-damaged',
-    `the consensus log goes on with slot ${found}, where slot ${slot} should follow`,
+    `the consensus log continues with slot ${found}, but slot ${slot} was expected`,
     'remove this node from the cluster and add it again with an empty data directory',
   )
 }

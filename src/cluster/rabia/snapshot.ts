@@ -57,8 +57,8 @@ export function decodeSnapshot(bytes: Uint8Array): SnapshotContent {
   if (!FORMATS.includes(head.format)) {
     throw new AetherError(
       'data-format-newer',
-      `a snapshot has format ${head.format}, this program reads up to ${NEWER_FORMAT}`,
-      'start the node with the version of the program that wrote its data',
+      `a snapshot has format ${head.format}, but this version supports only formats up to ${NEWER_FORMAT}`,
+      'start the node with the version of Aether that wrote its data',
     )
   }
   const { slot, digest, floor, sessions } = head

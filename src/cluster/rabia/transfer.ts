@@ -107,7 +107,7 @@ export class Transfer {
         this.#out.push({
           kind: 'violation',
           from: arrival.from,
-          reason: 'a snapshot that is not the one it offered',
+          reason: 'a different snapshot than it offered',
         })
         break
       case 'complete':
@@ -162,7 +162,7 @@ export class Transfer {
   #receive(bytes: Uint8Array): void {
     if (!isReadable(bytes)) {
       this.#isOutdated = true
-      const reason = 'this node needs a snapshot that a newer program has made'
+      const reason = 'this node needs a snapshot that was created by a newer version of Aether'
       this.#out.push({ kind: 'stalled', slot: this.#ledger.slot, reason })
       return
     }

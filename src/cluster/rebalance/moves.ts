@@ -138,10 +138,10 @@ export class Moves {
     }
     const wasMoving = before.rows.some(({ target }) => target !== undefined)
     const partitions = table.rows.filter(({ target }) => target !== undefined).length
-    if (!wasMoving && partitions > 0) report('info', 'partitions begin to move', { partitions })
+    if (!wasMoving && partitions > 0) report('info', 'started moving partitions', { partitions })
     if (wasMoving && partitions === 0) report('info', 'all partitions have moved', {})
   }
 }
 
 const ABSENT =
-  'a member has been down for longer than replace_after: its copies are rebuilt on the others, if there are enough'
+  'a member has been down for longer than replace_after: rebuilding its replicas on other nodes, if enough nodes remain'

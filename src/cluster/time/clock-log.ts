@@ -4,9 +4,9 @@ import type { Report } from '../report.ts'
 import type { ClockStatus } from './cluster-clock.ts'
 
 const JUMPED =
-  'the clock has jumped, or this machine was off: deletions by age go by the earlier time until the wait is over; check the date of this machine'
+  'the clock has jumped, or this machine was off: age-based deletions use the earlier time until the waiting period ends; check the date on this machine'
 const DIFFERS =
-  'the clock of this node differs from the time that a majority of the voters has reached, which decides deletions; check the time service of the machines'
+  'the clock of this node differs from the cluster time, which a majority of the voters determines and deletions use; check time synchronization on all machines'
 const TRUSTED = 'the clock of this node is trusted again'
 
 /** Logs when this node's clock becomes doubtful, and when that ends. */

@@ -30,7 +30,7 @@ const TIMEOUTS_MS = { check: 5_000, findings: 12_000, holders: 12_000 }
 
 const OLDER_MEMBERS = err({
   kind: 'unavailable',
-  reason: 'this needs all members to have run a release that can check its data',
+  reason: 'all members must first be upgraded to a release that supports data verification',
 } as const)
 
 type Handlers = { readonly [N in CallName]: (input: Input<N>) => Promise<Output<N>> }

@@ -89,7 +89,7 @@ export class LocalCheck {
     await this.#checkChunks(signal)
     progress.state = 'repair'
     if (!(await this.#waitUntil(() => !maintenance.repair.totals.isCatchingUp, signal))) {
-      this.#addProblem('the repair of chunks makes no progress')
+      this.#addProblem('chunk repair is not making progress')
     }
     progress.repairedChunks = maintenance.fetcher.fetched - fetchedBefore
     maintenance.sweeper.schedule()

@@ -163,7 +163,7 @@ export class Acceptor {
         guest = introduced
         this.#admit(met.value).then(
           (admission) => this.#conclude(introduced, admission),
-          () => connection.end('this node could not decide on it'),
+          () => connection.end('this node could not decide whether to admit the peer'),
         )
       },
       onMessage: (channel, payload) => {

@@ -62,7 +62,7 @@ export class Calls {
     const load = this.#loadOf(to)
     const { number, frame, bytes } = request instanceof Uint8Array ? this.#copy(request) : request
     const { length } = bytes
-    assert(length <= CALL_BYTES_MAX, 'a request is larger than a message may be')
+    assert(length <= CALL_BYTES_MAX, 'the request exceeds the maximum message size')
     const isFull =
       load.asked.size >= this.#limits.asked ||
       (load.asked.size > 0 && load.askedBytes + length > this.#limits.askedBytes)
@@ -70,12 +70,12 @@ export class Calls {
     const { network, channel, clock = systemClock } = this.#options
     if (!network.send(to, channel, frame)) {
       return refused(
-        network.isConnected(to) ? `too much waits for ${to}` : `${to} cannot be reached`,
+        network.isConnected(to) ? `too much data is queued for ${to}` : `${to} cannot be reached`,
       )
     }
     load.askedBytes += length
     const { promise, resolve } = Promise.withResolvers<Result<T, CallFailure>>()
-    const timer = clock.after(timeoutMs, () => end(noAnswer(`${to} does not answer`)))
+    const timer = clock.after(timeoutMs, () => end(noAnswer(`${to} is not responding`)))
     const end = (result: Result<T, CallFailure>) => {
       timer.cancel()
       load.asked.delete(number)
@@ -85,7 +85,7 @@ export class Calls {
     }
     const answer = (bytes: Uint8Array) => {
       const decoded = decode(bytes)
-      end(decoded === undefined ? noAnswer(`${to} sent an invalid answer`) : ok(decoded))
+      end(decoded === undefined ? noAnswer(`${to} sent an invalid response`) : ok(decoded))
       return decoded !== undefined
     }
     load.asked.set(number, { answer, fail: (failure) => end(err(failure)) })
@@ -121,7 +121,7 @@ export class Calls {
         asked?.fail({ kind: 'not-sent', reason: `${from} is overloaded` })
         return true
       case LOST:
-        asked?.fail({ kind: 'no-answer', reason: `${from} could not answer` })
+        asked?.fail({ kind: 'no-answer', reason: `${from} could not handle the request` })
         return true
       default:
         return false
@@ -179,7 +179,7 @@ export class Calls {
 
   #disconnected(peer: NodeId): void {
     this.#flush(peer)
-    this.#fail(peer, `the connection to ${peer} has ended`)
+    this.#fail(peer, `the connection to ${peer} was closed`)
     this.#options.disconnected?.(peer)
   }
 

@@ -14,7 +14,7 @@ export function isKeyRefused(code: string | undefined): boolean {
 
 /** Each node uses its certificate as a server and as a client. */
 export const BOTH_PURPOSES =
-  'is not for servers and clients both: issue it with extendedKeyUsage = serverAuth, clientAuth'
+  'is not valid for both server and client authentication: issue it with extendedKeyUsage = serverAuth, clientAuth'
 
 const FAULTS: Readonly<Record<string, string>> = {
   INVALID_PURPOSE: `its certificate ${BOTH_PURPOSES}`,

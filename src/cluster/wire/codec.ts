@@ -42,7 +42,7 @@ export function decodeMessage(bytes: Uint8Array): Result<Message, Malformed> {
     if (!isKind(kind)) return err({ kind: 'malformed', reason: 'an unknown kind of message' })
     return ok({ kind, ...FIELDS[kind].unpack(parts) } as Message)
   } catch (error) {
-    const reason = error instanceof MalformedError ? error.message : 'no msgpack'
+    const reason = error instanceof MalformedError ? error.message : 'invalid msgpack'
     return err({ kind: 'malformed', reason })
   }
 }
@@ -70,7 +70,7 @@ const batch: Field<Batch> = {
   pack: encodeBatch,
   unpack(packed) {
     const batch = decodeBatch(blob(PAYLOAD_BYTES_MAX).unpack(packed))
-    if (batch === undefined) throw new MalformedError('no batch')
+    if (batch === undefined) throw new MalformedError('invalid batch')
     return batch
   },
 }

@@ -41,7 +41,7 @@ export class Connection {
     // An error of several addresses has no message of its own.
     socket.on('error', ({ message, code }: NodeJS.ErrnoException) => {
       this.#errorCode = code
-      const fault = isKeyRefused(code) ? 'it refuses the key of this node' : certificateFault(code)
+      const fault = isKeyRefused(code) ? "it rejected this node's key" : certificateFault(code)
       this.end(fault ?? (message || `${code}`))
     })
     socket.on('end', () => this.end('closed by the other side'))
@@ -98,7 +98,7 @@ export class Connection {
   tick(): void {
     if (this.#frames === undefined || this.#hasEnded) return
     if (this.#silentTicks === SILENT_TICKS_MAX) {
-      this.end('the other side is silent')
+      this.end('the peer stopped responding')
     } else if (this.#isStuck) {
       this.#drop('malformed')
     } else {

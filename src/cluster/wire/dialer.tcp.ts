@@ -94,7 +94,7 @@ export class Dialer {
   #retryNow(address: string): void {
     if (this.#isStopped) return
     // While a peer is away, TCP repeats a pending attempt less and less often.
-    if (this.#connection?.isConnecting) this.#connection.end('it has come back')
+    if (this.#connection?.isConnecting) this.#connection.end('the peer is back online')
     if (this.#connection !== undefined) return
     this.#failures = 0
     this.#address = address
@@ -139,7 +139,7 @@ export class Dialer {
     const { dial, limits } = this.#options
     const address = parseAddress(this.#address)
     if (address === undefined) {
-      this.#failed(`${this.#address} is no host:port`, 'no-answer')
+      this.#failed(`${this.#address} is not a valid host:port`, 'no-answer')
       return
     }
     this.#isUngreeted = true
@@ -164,7 +164,7 @@ export class Dialer {
       },
       onMessage: () => {
         transport.counts.malformed++
-        connection.end('it sent a message on a connection on which it only receives')
+        connection.end('it sent a message on a receive-only connection')
       },
       onDropped: (reason) => transport.counts[reason]++,
       onDrain: () => this.#drain(),
@@ -197,7 +197,7 @@ export class Dialer {
         this.#isUnanswered = introduction.ok
         if (introduction.ok) return connection.sendPiece(introduction.value)
         transport.counts[introduction.error]++
-        return connection.end('it speaks another version of the protocol')
+        return connection.end('it uses a different protocol version')
       }
       this.#isUnanswered = false
       const answer = handshake.conclude(piece)
@@ -208,16 +208,16 @@ export class Dialer {
       const { hello, admission, keys } = answer.value
       // A refusal may stop a node for good, so only one from the peer itself counts.
       if (hello.node !== this.#peer.id)
-        return connection.end(`${hello.node} answers at its address`)
+        return connection.end(`a different node, ${hello.node}, is listening at its address`)
       if (!admission.admit) {
         transport.onRefused(this.#peer.id, admission.reason, hello.epoch)
         if (admission.reason === 'duplicate') this.#options.onDuplicate()
-        return connection.end(`it refuses this node: ${admission.reason}`)
+        return connection.end(`it rejected this node: ${admission.reason}`)
       }
       connection.open(needsMacs(this.#isEncrypted, transport) ? keys : undefined)
       this.#admit(hello).then(
         (admission) => this.#decided(connection, hello, admission),
-        () => connection.end('this node could not decide on it'),
+        () => connection.end('this node could not decide whether to admit the peer'),
       )
     }
   }
@@ -229,7 +229,7 @@ export class Dialer {
     if (!decision.admit || !isSame(this.#peer, hello.incarnation)) {
       transport.counts.refused++
       const reason = decision.admit ? 'other-incarnation' : decision.reason
-      connection.end(`this node refuses it: ${reason}`)
+      connection.end(`this node rejected it: ${reason}`)
       return
     }
     clearTimeout(this.#deadline)
@@ -277,7 +277,7 @@ export class Dialer {
     if (!isTurnedAway || tls === undefined) return ''
     return hasExpired(tls.certificate, Date.now())
       ? '; the certificate of this node has expired: renew it'
-      : '; does it take the certificate of this node? If not, its log says why'
+      : "; does it accept this node's certificate? If not, see its log for the reason"
   }
 
   #failed(reason: string, kind: FailedAttempt['kind']): void {
@@ -328,7 +328,7 @@ export class Dialer {
 
 const TIMED_OUT = 'it did not complete the handshake in time'
 
-const CANNOT_ENCRYPT = 'it cannot encrypt, which this cluster requires: upgrade it'
+const CANNOT_ENCRYPT = 'it does not support encryption, which this cluster requires: upgrade it'
 
 export type DialerOptions = {
   readonly transport: TransportOptions

@@ -66,7 +66,7 @@ export function list<T>(field: Field<T>): Field<readonly T[]> {
   return {
     pack: (values) => values.map((value) => field.pack(value)),
     unpack(packed) {
-      if (!Array.isArray(packed)) throw new MalformedError('no list')
+      if (!Array.isArray(packed)) throw new MalformedError('expected a list')
       return packed.map((one) => field.unpack(one))
     },
   }
@@ -93,12 +93,12 @@ export function record<T extends object>(
     pack: (value) => parts.map(({ key, field }) => field.pack(value[key])),
     unpack(packed) {
       if (!Array.isArray(packed) || packed.length !== parts.length) {
-        throw new MalformedError(`no list of ${parts.length}`)
+        throw new MalformedError(`expected a list of ${parts.length}`)
       }
       const value: Partial<T> = {}
       let at = 0
       for (const { key, field } of parts) value[key] = field.unpack(packed[at++])
-      if (!isConsistent(value as T)) throw new MalformedError('parts that do not go together')
+      if (!isConsistent(value as T)) throw new MalformedError('inconsistent fields')
       return value as T
     },
   }

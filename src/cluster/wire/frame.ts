@@ -103,7 +103,7 @@ export class FrameWriter {
   frame(messages: readonly Message[]): readonly Uint8Array[] {
     const [first] = messages
     const bodyBytes = messages.reduce((sum, { payload }) => sum + LABEL_BYTES + payload.length, 0)
-    assert(bodyBytes <= LABEL_BYTES + PAYLOAD_BYTES_MAX, 'a frame holds more than it may')
+    assert(bodyBytes <= LABEL_BYTES + PAYLOAD_BYTES_MAX, 'a frame exceeds the size limit')
     const isAlone = messages.length === 1 && first !== undefined
     const head = transientBytes(BODY_AT + (isAlone ? LABEL_BYTES : bodyBytes))
     const view = new DataView(head.buffer, head.byteOffset)

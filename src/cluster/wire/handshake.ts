@@ -202,7 +202,7 @@ function admissionOf(verdict: number | undefined): Admission | undefined {
 }
 
 function encodeHello(hello: Hello): Uint8Array {
-  assert(isValid(hello), 'what a node says of itself is none of the values a peer accepts')
+  assert(isValid(hello), "this node's handshake contains values that peers do not accept")
   return encodeBinary((writer) =>
     writer
       .sizedText(hello.cluster)

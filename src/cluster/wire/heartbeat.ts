@@ -31,7 +31,7 @@ export function decodeHeartbeat(bytes: Uint8Array): Result<Heartbeat, Malformed>
   try {
     return ok(fields.unpack(packr.unpack(bytes)))
   } catch (error) {
-    const reason = error instanceof MalformedError ? error.message : 'no msgpack'
+    const reason = error instanceof MalformedError ? error.message : 'invalid msgpack'
     return err({ kind: 'malformed', reason })
   }
 }

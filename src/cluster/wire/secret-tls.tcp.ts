@@ -88,18 +88,18 @@ export function dialInvited(
   const socket = connect(address)
   const giveUp = () => {
     socket.destroy()
-    reject(new Error('it does not answer'))
+    reject(new Error('it is not responding'))
   }
   signal.addEventListener('abort', giveUp)
   const connection = new Connection(socket, {
     onPiece: (greeting) => {
-      if (!offersTls(greeting)) return connection.end('it takes no invitations')
+      if (!offersTls(greeting)) return connection.end('it does not accept invitations')
       const options = preSharedClientOptions(keyOf(invitation))
       const secure = connectTls({ socket: connection.release(), ...options })
       secure.once('secureConnect', () => resolve(secure)).on('error', reject)
     },
     onMessage: () => {},
-    onDropped: () => connection.end('it is no cluster port of Aether'),
+    onDropped: () => connection.end('it is not an Aether cluster port'),
     onEnd: (reason) => reject(new Error(reason)),
   })
   return promise.finally(() => signal.removeEventListener('abort', giveUp))

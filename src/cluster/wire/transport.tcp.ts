@@ -33,7 +33,7 @@ export class TcpTransport implements Transport {
   #standingBack: NodeJS.Timeout | undefined
 
   constructor(options: TransportOptions) {
-    assert(options.secret.length >= SECRET_BYTES_MIN, 'the secret of the cluster is too short')
+    assert(options.secret.length >= SECRET_BYTES_MIN, 'the cluster secret is too short')
     this.#options = options
     this.#limits = { ...TRANSPORT_LIMITS, ...options.limits }
     this.#dial = dialWith(options.tls)
@@ -67,7 +67,7 @@ export class TcpTransport implements Transport {
    * of the two kept the peers that it has reached first, both could vote in the node's name.
    */
   #standBack(): void {
-    this.#setPeers([], 'another process speaks for this node')
+    this.#setPeers([], 'another process claims to be this node')
     // Random, so that two processes that stand back together do not return together.
     const pauseMs = this.#limits.backOffMaxMs * (1 + Math.random())
     this.#standingBack = setTimeout(() => {

@@ -27,7 +27,7 @@ test('releases what was refused once there is room, and nothing twice', async ()
   await releases.release('x' as Digest, b)
   await expect.poll(() => attempts).toBeGreaterThan(4)
   expect(released).toEqual([])
-  expect(jobs.statuses()[0].lastError).toBe('the space of 2 deleted files is not freed')
+  expect(jobs.statuses()[0].lastError).toBe('could not free the space of 2 deleted files')
   isFull = false
   await expect.poll(() => released).toEqual(['x a', 'x b'])
   const done = attempts

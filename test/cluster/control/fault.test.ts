@@ -88,7 +88,7 @@ test('a write that no record of the log can hold is a bug of its caller, and of 
   )
   const requestId = 'large' as RequestId
   const { control } = home.consensus
-  await expect(control.write(operations, { requestId })).rejects.toThrow('a write of')
+  await expect(control.write(operations, { requestId })).rejects.toThrow('the write is too large')
   expect(await control.write(operations.slice(0, 16), { requestId })).toMatchObject({ ok: true })
   await home.consensus.close()
   await storage.close()

@@ -140,8 +140,8 @@ test('a node without the key, or with another, says so and writes nothing', asyn
   await node.put('secret/b', 'b')
   await node.close()
   const before = await stored(disk)
-  await expect(open(disk)).rejects.toThrow(/encrypted with the key \w{12}, and this node has none/)
-  await expect(open(disk, SECOND)).rejects.toThrow(/and this node has only \w{12}/)
+  await expect(open(disk)).rejects.toThrow(/encrypted with the key \w{12}, but this node has none/)
+  await expect(open(disk, SECOND)).rejects.toThrow(/but this node has only \w{12}/)
   expect(await stored(disk)).toBe(before)
 })
 

@@ -32,7 +32,11 @@ test.each([
   ],
   ['B', [AT_B, 'down'], 'not confirmed for every disk: n2 is down'],
   ['B', [AT_B, AT_B], 'the previous key is no longer needed: remove it from n1, n2'],
-  [undefined, [NEW_SECRET, { secret: 'old' }], 'keep previous_secret_file: n2 has another secret'],
+  [
+    undefined,
+    [NEW_SECRET, { secret: 'old' }],
+    'keep previous_secret_file: n2 has a different secret',
+  ],
   [undefined, [NEW_SECRET, { secret: 'new' }], 'until you remove previous_secret_file from n1'],
 ])('with the key %s in use and the members %j the status says: %s', (keyId, members, line) => {
   expect(linesOf(keyId, ...members)).toContain(line)

@@ -74,7 +74,7 @@ test('the first node founds the cluster when all others have answered, and adds 
   await allVote()
   // These members hold no data, so no partition ever gets its copies.
   expect(member('n2').readiness.newcomerReason()).toContain(
-    'until all partitions have their copies',
+    'until all partitions are fully replicated',
   )
   expect(member('n1').readiness.newcomerReason()).toBeUndefined()
   expect([...running.keys()].filter((id) => member(id).isFounder)).toEqual(['n1'])

@@ -84,7 +84,7 @@ test('a removed node stays until those that remain know it, however often it is 
   const { member, said } = await start({ ...setting, disk })
   await expect.poll(() => said).toContainEqual(expect.stringContaining('keeps running until'))
   expect(said.join()).toContain('{"peers":["n2"]}')
-  expect(member.unavailableReason()).toContain('stops when enough of n2 know it')
+  expect(member.unavailableReason()).toContain('stops once enough of n2 learn of the removal')
   let met = 0
   const n2Node = peerAt(n2, other, {
     says: { epoch: 6 },
@@ -95,7 +95,7 @@ test('a removed node stays until those that remain know it, however often it is 
   })
   await n2Node.start()
   await expect.poll(() => met).toBeGreaterThan(5)
-  expect(member.unavailableReason()).toContain('stops when enough of n2 know it')
+  expect(member.unavailableReason()).toContain('stops once enough of n2 learn of the removal')
   n2Node.says = { ...n2Node.says, epoch: 7 }
   await expect.poll(() => member.unavailableReason()).toContain('stops soon')
   expect(await member.failed).toMatchObject({
@@ -149,18 +149,18 @@ test('a member that was away while all others were replaced says so, and how to 
   const disk = await diskAt(setting, { epoch: 3, members })
   const { member, said } = await start({ ...setting, disk })
   expect(member.unavailableReason()).toBe(
-    'waits for n2: 1 of 2 voters can be reached, and 2 are needed. Start n2; only if too many are gone for good, see `aether cluster recover`',
+    'is waiting for n2: 1 of 2 voters can be reached, and 2 are needed. Start n2; only if too many are permanently lost, see `aether cluster recover`',
   )
   const n2Node = peerAt(n2, other, { says: { epoch: 9 } })
   await n2Node.start()
   n2Node.transport.setPeers([{ id: n1, address: setting.address, incarnation: undefined }])
   await expect
     .poll(() => member.unavailableReason())
-    .toContain('epoch 9 of the members, this node at 3')
+    .toContain('membership epoch 9, but this node is at epoch 3')
   expect(member.unavailableReason()).toContain(
-    'run `aether cluster remove n1` on n2; here empty the data',
+    "run `aether cluster remove n1` on n2; then empty this node's data",
   )
-  const log = () => said.filter((line) => line.startsWith('this node is left behind'))
+  const log = () => said.filter((line) => line.startsWith('this node has missed membership'))
   await expect.poll(log, { timeout: 10_000 }).toHaveLength(1)
   expect(log()[0]).toContain('aether cluster add n1')
 }, 20_000)
@@ -183,7 +183,7 @@ test('the only founder stops when its disk was emptied and one of those that it 
   expect(await member.failed).toMatchObject({
     code: 'membership-lost',
     message:
-      'the cluster, by n2, knows another disk under the name n1 than the one in this data directory',
+      'the cluster (reported by n2) has a different disk registered for n1 than this data directory',
     next: expect.stringContaining('aether cluster remove n1'),
   })
 })

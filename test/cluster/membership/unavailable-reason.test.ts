@@ -31,25 +31,27 @@ function refusals(...said: [string, RefusalReason][]) {
 
 test('a node says for whom it waits', () => {
   expect(unavailableReason(view({}))).toBe(
-    'waits for n2 and n3: 1 of 3 voters can be reached, and 2 are needed. Start n2 and n3; only if too many are gone for good, see `aether cluster recover`',
+    'is waiting for n2 and n3: 1 of 3 voters can be reached, and 2 are needed. Start n2 and n3; only if too many are permanently lost, see `aether cluster recover`',
   )
   expect(unavailableReason(view({ connected: new Set(['n3' as NodeId]) }))).toBeUndefined()
 })
 
 test('it says what those who refuse it have said', () => {
   const refused = view({ refusals: refusals(['n3', 'foreign-roster']) })
-  expect(unavailableReason(refused)).toContain('; n3 forms a cluster with other [cluster.peers]')
+  expect(unavailableReason(refused)).toContain(
+    '; n3 is forming a cluster with different [cluster.peers]',
+  )
 })
 
 test('a node that joins says what to do next', () => {
   const joining = { self: 'n4' as NodeId, committed: { epoch: 0, members: [] }, contacts: ids }
-  expect(unavailableReason(view(joining))).toBe('waits for an answer of n1, n2 or n3')
+  expect(unavailableReason(view(joining))).toBe('is waiting for a response from n1, n2 or n3')
   const told = { ...joining, refusals: refusals(['n2', 'not-a-member']) }
   expect(unavailableReason(view(told))).toContain('`aether cluster add n4` on n2')
   const replaced = { ...joining, refusals: refusals(['n2', 'other-incarnation']) }
   expect(unavailableReason(view(replaced))).toContain('`aether cluster remove n4`, then')
   const foreign = { ...joining, refusals: refusals(['n2', 'foreign-cluster']) }
-  expect(unavailableReason(view(foreign))).toBe('n2 belongs to a cluster with another name')
+  expect(unavailableReason(view(foreign))).toBe('n2 belongs to a cluster with a different name')
 })
 
 test('a log that needs a newer program is named before all others', () => {

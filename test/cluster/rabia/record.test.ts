@@ -84,6 +84,8 @@ describe('a record of the log', () => {
   })
 
   test('of a newer program is refused with what to do', () => {
-    expect(() => decodeRecord(Uint8Array.of(4, 0))).toThrow('format 4, this program reads up to 3')
+    expect(() => decodeRecord(Uint8Array.of(4, 0))).toThrow(
+      'format 4, but this version supports only formats up to 3',
+    )
   })
 })

@@ -96,7 +96,7 @@ test('a log that begins too late after the snapshot is damaged', () => {
   cluster.crash(a)
   const { durable } = cluster.host(a)
   cluster.host(a).durable = durable.filter(({ slot }) => slot > 5)
-  expect(() => cluster.start(a)).toThrow('goes on with slot 6, where slot 5 should follow')
+  expect(() => cluster.start(a)).toThrow('continues with slot 6, but slot 5 was expected')
 })
 
 test('a ballot said after the snapshot holds after a restart, whether the disk told of the snapshot or not', () => {

@@ -140,7 +140,7 @@ test('the largest payload fits, and one byte more is a bug of the sender', () =>
   expect(receiver.received[0]?.payload.length).toBe(PAYLOAD_BYTES_MAX)
   const larger = new Uint8Array(PAYLOAD_BYTES_MAX + 1)
   expect(() => new FrameWriter(KEY).frame([{ channel: 1, payload: larger }])).toThrow(
-    'more than it may',
+    'exceeds the size limit',
   )
 })
 

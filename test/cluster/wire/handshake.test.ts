@@ -122,7 +122,7 @@ test.each<[string, Partial<Hello>]>([
   const dialer = new DialingHandshake(DIALER)
   const greeting = new AcceptingHandshake(ACCEPTOR).greet()
   expect(() => dialer.introduce(greeting, { ...TO_N2, hello: { ...N1, ...part } })).toThrow(
-    'a peer accepts',
+    'peers do not accept',
   )
 })
 

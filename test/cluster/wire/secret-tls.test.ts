@@ -52,7 +52,7 @@ test('a node that cannot encrypt is talked to in the clear, both ways', async ()
 test('once encryption is required, such a node is refused both ways, with the reason', async () => {
   const [a, old] = [await started('a', { requiresTls: () => true }), await started('old', CLEAR)]
   await overheard(a, old)
-  expect(await a.sees('old unreachable')).toContain('it cannot encrypt')
+  expect(await a.sees('old unreachable')).toContain('it does not support encryption')
   await a.sees('old is clear')
   expect([...a.log, ...old.log].filter((entry) => entry.startsWith('+'))).toEqual([])
 })

@@ -72,10 +72,10 @@ test('both sides are told of a certificate that is for servers alone, and what t
   ]
   a.transport.setPeers([b.peer()])
   b.transport.setPeers([a.peer()])
-  await b.sees('mistrusts: its certificate is not for servers and clients both: issue it with')
-  await a.sees(
-    'b unreachable: closed by the other side; does it take the certificate of this node?',
+  await b.sees(
+    'mistrusts: its certificate is not valid for both server and client authentication: issue it with',
   )
+  await a.sees("b unreachable: closed by the other side; does it accept this node's certificate?")
 })
 
 test('a node without TLS and one with it do not meet', async () => {

@@ -88,7 +88,7 @@ test('a peer that dials is dialed at once, however long the pause has become', a
 test('an address that is none is reported, not dialed', async () => {
   const a = await started('a')
   a.transport.setPeers([{ id: 'b' as never, address: 'nowhere', incarnation: undefined }])
-  expect(await a.sees('b unreachable')).toContain('nowhere is no host:port')
+  expect(await a.sees('b unreachable')).toContain('nowhere is not a valid host:port')
 })
 
 test('a node that is not a peer is refused, learns why, and is admitted once it is one', async () => {
@@ -212,7 +212,7 @@ test('a node that answers at the address of another is not taken for it', async 
   const [a, c] = [await started('a'), await started('c')]
   c.transport.setPeers([a.peer()])
   a.transport.setPeers([{ ...c.peer(), id: 'b' as never }, c.peer()])
-  expect(await a.sees('b unreachable')).toContain('c answers')
+  expect(await a.sees('b unreachable')).toContain('c, is listening')
 })
 
 test('a peer at whose address another one is looked for stays connected', async () => {
@@ -231,7 +231,7 @@ test('what another node than the peer says of this one does not count, nor does 
     const a = await started('a', other ? {} : refuses)
     const answers = other ?? a
     a.transport.setPeers([{ ...answers.peer(), id: 'b' as NodeId }])
-    await a.sees(`b unreachable: ${answers.id} answers at its address`)
+    await a.sees(`b unreachable: a different node, ${answers.id}, is listening at its address`)
     expect(a.log.filter((entry) => entry.includes('refuses'))).toEqual([])
   }
 })

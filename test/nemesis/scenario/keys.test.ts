@@ -149,7 +149,7 @@ test('a node that joins without the key stops and says why, and takes part once 
     await status().toContain('is waiting to be added')
     await run('cluster add n2')
     expect((await ended).code).toBe(1)
-    expect(joiner.logTail()).toContain('and this node has none')
+    expect(joiner.logTail()).toContain('but this node has none')
     configure(['n2'], withKey)
     arena.members = ['n1', 'n2']
     await arena.start(['n2'])

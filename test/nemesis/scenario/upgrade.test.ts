@@ -14,7 +14,7 @@ import { type Trial, trial } from './trial.ts'
 
 const NODES = ['n1', 'n2', 'n3']
 const THIS_VERSION = join(import.meta.dirname, '../../..')
-const ALL_UPGRADED = 'all members run a version that knows more'
+const ALL_UPGRADED = 'all members are upgraded'
 
 const said = ({ cluster }: Arena) =>
   NODES.map((id) => cluster.node(id).logTail(Number.POSITIVE_INFINITY)).join('')

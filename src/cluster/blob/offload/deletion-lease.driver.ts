@@ -64,7 +64,7 @@ const EXPIRY_DAYS = 30
 /** A write that has timed out may still arrive, so a name stays ours for this many renewals. */
 const RECENT_NAMES = 8
 
-const NOT_DELETING = 'unused objects are not deleted from the object store'
+const NOT_DELETING = 'deletion of unused objects from the object store is paused'
 
 export class DeletionLease {
   readonly #options: DeletionLeaseOptions
@@ -131,7 +131,7 @@ export class DeletionLease {
     if (rival === undefined) return undefined
     const url = `${store.url}/${rival.key}`
     const time = new Date(rival.modifiedMs).toISOString()
-    return `a copy of this data, or its original, has used the same store (lease of ${time}). Stop the copy for good. Then wait ${EXPIRY_DAYS} days, or run: aws s3 rm ${shellWord(url)}`
+    return `another cluster with a copy of this data has used the same object store (lease dated ${time}). Stop the copy permanently. Then wait ${EXPIRY_DAYS} days, or run: aws s3 rm ${shellWord(url)}`
   }
 
   async #read(): Promise<Leases> {

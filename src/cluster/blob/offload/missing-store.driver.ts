@@ -17,7 +17,7 @@ export type MissingStoreStatus = {
   readonly isCounted: boolean
 }
 
-const UNREADABLE = 'large files get 503 on this node'
+const UNREADABLE = 'requests for large files fail with 503 on this node'
 
 /** On a node without `[storage]`: notices content that is in an object store all the same. */
 export class MissingStore {
@@ -82,5 +82,5 @@ export class MissingStore {
 export async function describeMissingStore(control: Control): Promise<string> {
   const found = await control.get(URL_KEY)
   const store = (found.ok ? found.value?.value : undefined) ?? 'an object store'
-  return `content of large files is in ${store}, and this node has no [storage]. Keep the bucket, and put that section back. To give the store up, set move_back = true in it first.`
+  return `large files are stored in ${store}, but this node has no [storage] section. Keep the bucket and restore that section. To stop using the object store, first set move_back = true in [storage].`
 }

@@ -110,11 +110,13 @@ export class Offload {
         failure,
       })
     this.#jobs = [
-      job('object-store-move', 'chunks cannot move to or from the object store', (signal) =>
+      job('object-store-move', 'could not move chunks to or from the object store', (signal) =>
         this.#move(signal),
       ),
-      job('object-store-collect', 'unused objects stay in the object store for now', (signal) =>
-        this.#collect(signal),
+      job(
+        'object-store-collect',
+        'could not delete unused objects from the object store; will retry',
+        (signal) => this.#collect(signal),
       ),
       options.jobs.add({
         name: 'object-store-probe',

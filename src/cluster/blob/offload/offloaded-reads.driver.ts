@@ -35,10 +35,11 @@ const UNREADABLE = 'content cannot be read from the object store'
 
 const BUSY = err({
   kind: 'unavailable',
-  reason: 'too many reads wait for the object store',
+  reason: 'too many reads are waiting for the object store',
 } as const)
 
-const LOST = 'an object is missing or damaged in the object store; aether verify names the artifact'
+const LOST =
+  'an object is missing or damaged in the object store; run aether verify to find the affected artifact'
 
 /** Reads chunks from the object store, through the cache on this node's disk. */
 export class OffloadedReads {
@@ -131,7 +132,7 @@ export class OffloadedReads {
       report('warn', LOST, { store: objects.url, sha256: name.blob, chunk: name.chunk })
       return index.setOffloaded(name, false)
     }
-    throw new Error(`${objects.url} has no object of this cluster; check s3 in [storage]`)
+    throw new Error(`${objects.url} contains no objects from this cluster; check s3 in [storage]`)
   }
 
   async #noteOutcome(blob: Digest, chunk: Digest, download: Promise<Download>): Promise<Download> {

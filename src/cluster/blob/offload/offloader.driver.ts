@@ -177,4 +177,4 @@ export class Offloader {
   }
 }
 
-const NO_ROOM = 'the disk of this node has no room for the chunks that are to move back'
+const NO_ROOM = 'not enough disk space on this node to move chunks back from the object store'

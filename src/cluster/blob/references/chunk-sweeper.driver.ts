@@ -77,7 +77,7 @@ export class ChunkSweeper {
       return verdict === true
     })
     if (removed > 0 || !chunks.needsSweep) this.#fruitlessSweeps = 0
-    if (removed > 0) report('info', 'chunks that nothing refers to were removed', { removed })
+    if (removed > 0) report('info', 'removed unreferenced chunks', { removed })
   }
 
   async *#referenced(signal: AbortSignal): AsyncGenerator<Digest> {

@@ -101,7 +101,7 @@ export class IndexBackfill {
     const written = await untilAborted(writing, signal)
     if (!written?.ok) return false
     if (this.#done.size > 0) {
-      report('info', 'all chunks have their references recorded', { unreferencedBytes })
+      report('info', 'finished recording chunk references', { unreferencedBytes })
     }
     return true
   }

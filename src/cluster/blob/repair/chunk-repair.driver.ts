@@ -39,9 +39,9 @@ export type PartitionChunks = {
 const FEW_PARTITIONS = 16
 
 const DAMAGED =
-  'a chunk on the disk of this node is damaged; aether verify repairs it, or names the artifact'
+  "a chunk on this node's disk is damaged; run aether verify to repair it or find the affected artifact"
 const STILL_MISSING =
-  'this node lacks chunks and could not fetch them; aether cluster status names unreadable files'
+  'could not fetch chunks that are missing on this node; aether cluster status lists unreadable files'
 
 /**
  * Keeps this node's chunks complete. `count` finds what is missing: in all partitions after a
@@ -145,7 +145,7 @@ export class ChunkRepair {
     const before = fetcher.fetched
     await concurrently(due, FETCHES_AT_ONCE, (partition) => this.#fetchIn(partition, signal))
     const fetched = fetcher.fetched - before
-    if (fetched > 0) report('info', 'chunks that this node lacked were fetched', { fetched })
+    if (fetched > 0) report('info', 'fetched chunks that were missing on this node', { fetched })
     const { missing, lost, isCatchingUp } = this.totals
     if (isCatchingUp) return
     if (missing > this.#reportedMissing) report('warn', STILL_MISSING, { missing, lost })

@@ -47,7 +47,7 @@ const REST_AFTER_CHANGE_MS = 5_000
 /** While no member's state changes, only deploys and deletes change the numbers. */
 const REFRESH_MS = 60_000
 
-const UNREADABLE = 'some files have no readable copy; aether cluster status names them'
+const UNREADABLE = 'some files have no readable copy; aether cluster status lists them'
 
 /**
  * Counts the copies of chunks. Each primary does so for its partitions, so the sum over all nodes
