@@ -22,16 +22,13 @@ export class CacheMetrics {
 
   constructor(metrics: Metrics) {
     this.#counters = [
-      ['hits', metrics.counter('cache_hits_total', 'Reads that have found an entry.')],
-      ['misses', metrics.counter('cache_misses_total', 'Reads that have found none.')],
-      [
-        'evictions',
-        metrics.counter('cache_evictions_total', 'Entries that were removed to make room.'),
-      ],
+      ['hits', metrics.counter('cache_hits_total', 'Cache hits.')],
+      ['misses', metrics.counter('cache_misses_total', 'Cache misses.')],
+      ['evictions', metrics.counter('cache_evictions_total', 'Entries evicted to free memory.')],
     ]
     this.#gauges = [
-      ['entries', metrics.gauge('cache_entries', 'Entries of a cache.')],
-      ['sizeBytes', metrics.gauge('cache_bytes', 'Memory for all entries of a cache.')],
+      ['entries', metrics.gauge('cache_entries', 'Number of entries in a cache.')],
+      ['sizeBytes', metrics.gauge('cache_bytes', 'Memory used by all entries in a cache.')],
     ]
   }
 

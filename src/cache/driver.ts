@@ -50,7 +50,7 @@ export const slice: Slice = {
     const { configuration, environment, feed, log } = context
     const { bind = [], port = 0 } = environment.listeners['redis'] ?? {}
     files = new CacheFiles(process.cwd(), (reason) =>
-      log.warn({ reason }, 'a persistent cache cannot be written, and goes on in memory'),
+      log.warn({ reason }, 'cannot write a persistent cache to disk; continuing in memory only'),
     )
     const caches = new Caches({
       journals: files,
@@ -101,7 +101,7 @@ export const slice: Slice = {
     loopback = new LoopbackClients({ port, password, create })
     administration = new Administration(caches, () => group)
     jobs = serviceJobs(context)
-    const failure = 'background work has failed'
+    const failure = 'background work failed'
     jobs.start({ name: 'expiry', intervalMs: EXPIRY_MS, run: () => tidy(caches), failure })
     const metrics = new CacheMetrics(context.metrics)
     const show = () => metrics.show((group?.led() ?? caches.list()).map(reportOf))

@@ -43,14 +43,14 @@ export class Users {
     const holder = checked.value
     const space = holder.kind === 'administrator' ? name : holder.blueprint
     if (name !== NOBODY && name !== space) {
-      return `This token is for the blueprint '${space}': give that as the user, or none.`
+      return `This token is for the blueprint '${space}': use that name as the username, or omit the username.`
     }
     // Instances of a deleted blueprint finish their requests.
     if (holder.kind === 'application') return { name: `instance of ${space}`, space }
     if (space !== NOBODY && !this.#blueprints.includes(space)) {
       const all = this.#blueprints.join(', ')
-      const others = holder.kind === 'administrator' ? `; there are: ${all}` : ''
-      return `The user is a blueprint with requires = ["caching"], and '${space}' is none${others}.`
+      const others = holder.kind === 'administrator' ? `; available: ${all}` : ''
+      return `The username must be a blueprint with requires = ["caching"], but '${space}' is not${others}.`
     }
     return { name: holder.name, space, isRevoked: holder.isRevoked }
   }
@@ -60,5 +60,5 @@ export class Users {
 export const NOBODY = 'default'
 
 const WANTS_TOKEN =
-  "The password is a token: an administrator's, or a release token for the blueprint " +
-  'that is given as the user (aether token create).'
+  'The password must be an administrator token, or a release token for the blueprint ' +
+  'given as the username (aether token create).'

@@ -25,7 +25,7 @@ export type Administered = {
   endpoint(): string
 }
 
-const STARTING = err({ kind: 'unavailable', detail: 'The service files is starting.' })
+const STARTING = err({ kind: 'unavailable', detail: 'The files service is starting.' })
 
 const STOPPED = refuse('ServiceUnavailable', 'The purge was stopped. Run it again.')
 
@@ -100,7 +100,7 @@ export function adminMethods(current: () => Administered | undefined): AdminMeth
       const added = await service.publicNames.add({ name, blueprint, bucket })
       if (added.ok) return ok({ name, url: `${endpoint()}/${name}/` })
       if (added.error.kind !== 'BucketAlreadyExists') return unavailable(added.error)
-      const next = `Choose another: aether files publish ${shellWord(blueprint)} ${shellWord(bucket)} --as NAME`
+      const next = `Choose another name: aether files publish ${shellWord(blueprint)} ${shellWord(bucket)} --as NAME`
       return err({ kind: 'conflict', detail: added.error.detail, next })
     }),
 
@@ -164,7 +164,7 @@ function namesOf(published: readonly PublicName[], { blueprint, bucket }: OwnedB
 function unknown(blueprint: string, known: Iterable<string>) {
   return err({
     kind: 'not-found',
-    detail: `No blueprint '${blueprint}' requires files; these do: ${[...known].join(', ')}.`,
+    detail: `No blueprint '${blueprint}' requires files; blueprints that do: ${[...known].join(', ')}.`,
     next: 'Add requires = ["files"] to the blueprint, and apply it.',
   })
 }

@@ -31,8 +31,8 @@ const PUBLIC_HEADERS = {
 /** The same for a missing object, so that the answer tells nothing of private keys. */
 const NOT_PUBLIC = refuse(
   'AccessDenied',
-  'Without a signature only objects with the ACL public-read can be read, and there is none of ' +
-    'this name. Upload it with that ACL, or sign the request.',
+  'Unsigned requests can only read objects with the ACL public-read, and no such object ' +
+    'has this name. Upload it with that ACL, or sign the request.',
 )
 
 /** The bucket that has the public name in the request. */
@@ -46,7 +46,8 @@ export async function publicBucket(
   return refuse(
     'AccessDenied',
     `Requests must be signed, since no bucket has the public name '${name}'. To serve its ` +
-      `public-read objects, an administrator gives it one: aether files publish BLUEPRINT ${shellWord(name)}`,
+      'public-read objects, an administrator must publish the bucket: aether files publish ' +
+      `BLUEPRINT ${shellWord(name)}`,
   )
 }
 
@@ -57,7 +58,7 @@ export async function publicDownload(
   store: BlueprintStore,
 ): Promise<Outcome<Reply>> {
   if ([...request.query.keys()].some((name) => name.startsWith('response-'))) {
-    return refuse('InvalidRequest', 'Only a signed request can choose the headers of its answer.')
+    return refuse('InvalidRequest', 'Only a signed request can override response headers.')
   }
   const object = await store.objects.open({ bucket, key: request.key })
   if (!object.ok) return object.error.kind === 'NoSuchKey' ? NOT_PUBLIC : object

@@ -48,7 +48,7 @@ export const slice: Slice = {
     jobs = serviceJobs(context)
     const run = async (signal: AbortSignal) =>
       isCleaner ? service.cleanUp(log, signal) : undefined
-    const failure = 'removing unused data has failed'
+    const failure = 'could not remove unused data'
     jobs.start(
       { name: 'clean-up', intervalMs: CLEAN_UP_INTERVAL_MS, run, failure, backOff: 'none' },
       0,

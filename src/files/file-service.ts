@@ -122,7 +122,7 @@ export class FileService {
       const expiryMs = this.settingsOf(blueprint)?.abortUploadsAfter ?? ORPHANED_UPLOAD_MS
       const store = this.storeOf(blueprint)
       const report = (expired: Expired) => {
-        log.info({ blueprint, ...expired }, 'lifecycle rules have deleted what has expired')
+        log.info({ blueprint, ...expired }, 'lifecycle rules deleted expired data')
         const { bucket, objects, uploads } = expired
         const amount = `${showCount(objects, 'object')} and ${showCount(uploads, 'open upload')}`
         this.#host.auditPurge(`bucket ${blueprint}/${bucket}`, `${amount}, by lifecycle rules`)

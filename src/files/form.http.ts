@@ -13,12 +13,12 @@ const NO_FORM = refuse('InvalidArgument', 'A POST to a bucket must be multipart/
 
 const NO_FILE = refuse('InvalidArgument', 'The form has no field named file.')
 
-const MALFORMED = refuse('MalformedPOSTRequest', 'The body is no complete multipart/form-data.')
+const MALFORMED = refuse('MalformedPOSTRequest', 'The body is not complete multipart/form-data.')
 
 const FIELDS_TOO_LARGE = refuse(
   'MaxPostPreDataLengthExceededError',
-  `Before its file a form has at most ${PARTS_MAX - 1} fields and ${FIELDS_BYTES_MAX} bytes. ` +
-    'The file needs a file name: curl -F file=@photo.jpg',
+  `A form can have at most ${PARTS_MAX - 1} fields and ${FIELDS_BYTES_MAX} bytes before ` +
+    'the file. The file needs a file name: curl -F file=@photo.jpg',
 )
 
 /** Reads a form up to its file, and passes it to `use`. As in S3, later fields are ignored. */

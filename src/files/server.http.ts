@@ -61,7 +61,7 @@ export class S3Server {
     const logged = this.#unknownHeaders
     if (logged.has(header) || logged.size >= UNKNOWN_HEADERS_MAX) return
     logged.add(header)
-    this.#log.warn({ header, operation }, 'a client sends an unknown header, which has no effect')
+    this.#log.warn({ header, operation }, 'ignored an unknown request header')
   }
 
   async #answer(exchange: Exchange): Promise<void> {
@@ -79,7 +79,7 @@ export class S3Server {
       if (refusal?.kind !== 'InternalError') return
       this.#log.error({ requestId: exchange.id, operation }, refusal.detail)
     } catch (cause) {
-      this.#log.error({ requestId: exchange.id, error: errorStack(cause) }, 'a request has failed')
+      this.#log.error({ requestId: exchange.id, error: errorStack(cause) }, 'a request failed')
       exchange.refuse({ kind: 'InternalError', detail: 'See aether logs files.' })
       this.#count({ operation: '', result: 'InternalError' })
     }

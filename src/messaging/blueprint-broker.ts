@@ -115,8 +115,8 @@ export class BlueprintBroker implements Broker {
   /** Where a stream, queue or topic of this name is, or would be created. */
   place(kind: Kind, name: string): Outcome<Place> {
     if (!NAME.test(name)) {
-      const rule = 'it has up to 249 letters, digits, dots, dashes and underscores'
-      return refuse('invalid-name', `'${name.slice(0, 300)}' is no name for a ${kind}: ${rule}.`)
+      const rule = 'use up to 249 letters, digits, dots, dashes and underscores'
+      return refuse('invalid-name', `'${name.slice(0, 300)}' is not a valid ${kind} name: ${rule}.`)
     }
     const place = this.#shared.get(name) ?? { namespace: this.namespace, name }
     return ok(kind === 'stream' ? place : { ...place, name: `${kind}:${place.name}` })
@@ -160,7 +160,7 @@ export class BlueprintBroker implements Broker {
 
   async createTopic(name: string, options: TopicOptions = {}): Promise<Outcome<Topic | undefined>> {
     const isSharedAndThere = this.#shared.has(name) && this.topic(name) !== undefined
-    if (isSharedAndThere) return refuse('topic-exists', `'${name}' exists already.`)
+    if (isSharedAndThere) return refuse('topic-exists', `'${name}' already exists.`)
     const created = await this.#asOwner(name, () => this.namespace.create(name, options))
     return created.ok ? ok(this.topic(name)) : created
   }

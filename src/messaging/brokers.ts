@@ -47,7 +47,8 @@ export class Brokers {
     for (const [blueprint, { namespace }] of this.#namespaces) {
       const settings = assignment.settings.get(blueprint)
       if (settings !== undefined) namespace.settings = settings
-      else if (!this.#purging.has(blueprint)) namespace.close('this process is not their owner')
+      else if (!this.#purging.has(blueprint))
+        namespace.close('this process no longer owns the topics')
     }
     for (const [blueprint, broker] of this.#brokers) {
       const [old, now] = [before, assignment].map((it) => JSON.stringify(sharedWith(blueprint, it)))
@@ -84,7 +85,7 @@ export class Brokers {
     const outcome = await opened
     const purged = outcome.ok ? await namespace.purge() : outcome
     this.#purging.delete(blueprint)
-    namespace.close('they were purged')
+    namespace.close('the topics were purged')
     return purged
   }
 
@@ -143,7 +144,7 @@ export class Brokers {
     if (this.#running.has(name)) return
     this.#running.add(name)
     work()
-      .catch((cause) => this.#stores.logger.error({ name, cause: `${cause}` }, 'a task has failed'))
+      .catch((cause) => this.#stores.logger.error({ name, cause: `${cause}` }, 'a task failed'))
       .finally(() => this.#running.delete(name))
   }
 

@@ -73,7 +73,7 @@ class Messaging {
       kafka: (socket) => kafka.accept(socket),
       http: (socket) => api.accept(socket),
       unsupported: (protocol) =>
-        this.#warnOnce({ protocol }, 'a client speaks a protocol other than Kafka and HTTP'),
+        this.#warnOnce({ protocol }, 'a client used a protocol other than Kafka and HTTP'),
     })
     this.#listener = new ServiceListener({
       section: 'services.messaging',
@@ -99,7 +99,7 @@ class Messaging {
     const { feed, environment } = this.#context
     await this.#listener.listen(environment.listeners['api']?.bind ?? [])
     await feed.watch((view) => this.#use(view))
-    const failure = 'background work has failed'
+    const failure = 'background work failed'
     const maintain = () => {
       this.#brokers.maintain()
       this.#report()
@@ -130,7 +130,7 @@ class Messaging {
     this.router.use(ownership)
     this.#brokers.maintain()
     for (const share of ownership.malformedShares) {
-      this.#warnOnce(share, 'an entry of share is ignored: write it as "<name>:<blueprint>"')
+      this.#warnOnce(share, 'ignored an invalid share entry: write it as "<name>:<blueprint>"')
     }
     this.#status = {
       boot: this.#listener.boot,

@@ -31,12 +31,12 @@ export class Logins {
     if (user !== '' && user !== blueprint) {
       return refuse(
         'forbidden',
-        `This token is for the blueprint '${blueprint}': give that as user.`,
+        `This token is for the blueprint '${blueprint}': use that name as the username.`,
       )
     }
     if (!this.#blueprints.includes(blueprint)) {
-      const rule = `The user is a blueprint with requires = ["messaging"], and '${blueprint}' is none`
-      const others = holder.kind === 'administrator' ? `; there are: ${this.#blueprints}` : ''
+      const rule = `The username must be a blueprint with requires = ["messaging"], but '${blueprint}' is not`
+      const others = holder.kind === 'administrator' ? `; available: ${this.#blueprints}` : ''
       return refuse('forbidden', `${rule}${others}.`)
     }
     return ok({ blueprint, isRevoked: holder.isRevoked })
@@ -50,6 +50,6 @@ function refusalOf(refusal: TokenRefusal): Outcome<never> {
 
 const UNKNOWN_TOKEN = refuse(
   'forbidden',
-  'The token is unknown, or has no right to messages. ' +
-    "Use MESSAGING_TOKEN, a release token of the blueprint, or an administrator's.",
+  'The token is unknown, or has no permission to use messaging. Use MESSAGING_TOKEN, a ' +
+    'release token of the blueprint, or an administrator token.',
 )

@@ -27,7 +27,7 @@ const PARTITIONS_MAX = 1_000
 /** From this part of the quota on there are warnings, while there is still time to act. */
 const QUOTA_WARNING = 0.8
 
-const QUOTA_REMEDY = 'delete some, or raise quota in [services.messaging] of the blueprint'
+const QUOTA_REMEDY = 'delete messages, or raise quota in [services.messaging] of the blueprint'
 
 /** Topics that are opened at a time. Most have one partition. */
 const OPENING_MAX = 16
@@ -115,14 +115,17 @@ export class Namespace implements TopicOwner {
     if (!(used >= QUOTA_WARNING)) return undefined
     // In steps of 5 %, each of which is logged at once.
     const share = `${Math.floor(used * 20) * 5} % of its quota of ${showBytes(quota)}`
-    const state = `The messages of '${this.blueprint}' take ${share}`
-    return `${state}, beyond which sending is refused: ${QUOTA_REMEDY}.`
+    const state = `The messages of '${this.blueprint}' use ${share}`
+    return `${state}. New messages are rejected once the quota is full: ${QUOTA_REMEDY}.`
   }
 
   close(reason: string): void {
     if (this.isClosed) return
     this.closedBecause = reason
-    this.#stores.logger.info({ blueprint: this.blueprint, reason }, 'its topics were closed here')
+    this.#stores.logger.info(
+      { blueprint: this.blueprint, reason },
+      "closed the blueprint's topics on this node",
+    )
     for (const topic of this.#topics.values()) void topic.closeLogs()
     this.#closed.notify()
   }
@@ -140,7 +143,7 @@ export class Namespace implements TopicOwner {
     if (this.#usedBytes + sizeBytes > quota * quotaFactor) {
       const full = `The messages of '${this.blueprint}' fill its quota of ${showBytes(quota)}`
       const detail = `${full}: ${QUOTA_REMEDY}.`
-      this.#stores.warnings.warn({ reason: detail }, 'messages are refused')
+      this.#stores.warnings.warn({ reason: detail }, 'messages are rejected')
       return refuse('quota-exceeded', detail)
     }
     this.#usedBytes += sizeBytes
@@ -170,7 +173,7 @@ export class Namespace implements TopicOwner {
 
   create(name: string, options: TopicOptions): Promise<Outcome<void>> {
     return this.#changes.run(async () => {
-      if (this.#topics.has(name)) return refuse('topic-exists', `'${name}' exists already.`)
+      if (this.#topics.has(name)) return refuse('topic-exists', `'${name}' already exists.`)
       const { partitions = this.settings.partitions, validateOnly } = options
       const config = changeConfig({}, options.config ?? {})
       if (!config.ok) return config
@@ -253,7 +256,7 @@ export class Namespace implements TopicOwner {
     this.#countUsedBytes()
     await this.#expireOffsets()
     const reason = this.quotaWarning
-    if (reason) this.#stores.warnings.warn({ reason }, 'a quota is nearly used', HOURLY_MS)
+    if (reason) this.#stores.warnings.warn({ reason }, 'a quota is nearly full', HOURLY_MS)
   }
 
   /** The work that may take minutes. */
@@ -298,7 +301,7 @@ export class Namespace implements TopicOwner {
   #warnAbout(topic: string, changes: ConfigChanges): void {
     for (const reason of warningsAbout(changes)) {
       const fields = { blueprint: this.blueprint, topic, reason }
-      this.#stores.warnings.warn(fields, 'a setting of a topic does not work as in Kafka')
+      this.#stores.warnings.warn(fields, 'a topic setting behaves differently than in Kafka')
     }
   }
 
@@ -312,7 +315,7 @@ export class Namespace implements TopicOwner {
     }
     const used = this.topics().reduce((sum, { logs }) => sum + logs.length, 0)
     if (used + count - present <= PARTITIONS_MAX) return ok(undefined)
-    const limit = `A blueprint has at most ${PARTITIONS_MAX} partitions and queues`
+    const limit = `A blueprint can have at most ${PARTITIONS_MAX} partitions and queues`
     return refuse('quota-exceeded', `${limit}, and '${this.blueprint}' has ${used}.`)
   }
 

@@ -109,11 +109,14 @@ export class Offsets {
   async commit(records: readonly OffsetRecord[]): Promise<Outcome<void>> {
     if (!records.every(({ group }) => isGroupName(group))) return INVALID_GROUP
     if (records.some(({ metadata = '' }) => metadata.length > METADATA_LENGTH_MAX)) {
-      return refuse('too-large', `An offset's metadata has at most ${METADATA_LENGTH_MAX} bytes.`)
+      return refuse(
+        'too-large',
+        `An offset's metadata can have at most ${METADATA_LENGTH_MAX} bytes.`,
+      )
     }
     const added = records.filter((it) => this.get(it.group, it.topicId, it.partition) === undefined)
     if (added.length > 0 && this.#count + added.length > OFFSETS_MAX) {
-      const limit = `A blueprint has at most ${OFFSETS_MAX} committed offsets`
+      const limit = `A blueprint can have at most ${OFFSETS_MAX} committed offsets`
       const next = 'delete the groups that are no longer used, or lower offset_retention'
       return refuse('quota-exceeded', `${limit}: ${next} in the blueprint.`)
     }
@@ -150,7 +153,7 @@ function isGroupName(group: string): boolean {
 
 const INVALID_GROUP = refuse(
   'invalid-name',
-  `A group's name has at most ${GROUP_LENGTH_MAX} characters.`,
+  `A group name can have at most ${GROUP_LENGTH_MAX} characters.`,
 )
 
 function offsetKey({ group, topicId, partition }: Omit<OffsetRecord, 'offset'>): string {

@@ -27,7 +27,10 @@ export class Outages {
     if (first === undefined) return undefined
     const [blueprint, { reason }] = first
     const others = this.#outages.size > 1 ? ` and of ${this.#outages.size - 1} more` : ''
-    return `the messages of ${blueprint}${others} wait: ${reason}`.slice(0, PROBLEM_LENGTH_MAX)
+    return `the messages of ${blueprint}${others} are delayed: ${reason}`.slice(
+      0,
+      PROBLEM_LENGTH_MAX,
+    )
   }
 
   /** Takes all that are hindered now. Logs when an outage begins and when it ends. */
@@ -36,12 +39,15 @@ export class Outages {
     const outages = new Map([...hindered].filter(([, it]) => nowMs - it.sinceMs >= TOLERATED_MS))
     for (const [blueprint, { reason }] of outages) {
       if (this.#outages.has(blueprint)) continue
-      this.#log.warn({ blueprint, reason }, 'its messages are not served')
+      this.#log.warn({ blueprint, reason }, "a blueprint's messages are unavailable")
     }
     for (const [blueprint, { sinceMs }] of this.#outages) {
       if (outages.has(blueprint)) continue
       const seconds = Math.round((nowMs - sinceMs) / 1_000)
-      this.#log.info({ blueprint, seconds }, 'its messages no longer wait here')
+      this.#log.info(
+        { blueprint, seconds },
+        "a blueprint's messages are no longer delayed on this node",
+      )
     }
     this.#outages = outages
   }

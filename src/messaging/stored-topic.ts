@@ -151,13 +151,13 @@ export class StoredTopic implements LogOwner {
       const compacted = await compact(this.#stores, log, this.settings)
       if (compacted.ok || compacted.error.kind !== 'corrupt') continue
       const fields = { topic: this.record.name, ...compacted.error }
-      this.#stores.logger.warn(fields, 'a topic was not compacted')
+      this.#stores.logger.warn(fields, 'could not compact a topic')
     }
   }
 
   #auditExpired(): void {
     if (this.#expiredCount === 0) return
-    const detail = `${showCount(this.#expiredCount, 'message')}, by the retention`
+    const detail = `${showCount(this.#expiredCount, 'message')}, by the retention policy`
     this.#stores.auditPurge(`messages ${this.#owner.blueprint}/${this.record.name}`, detail)
     this.#expiredCount = 0
     this.#auditedMs = this.#stores.timers.nowMs()

@@ -52,11 +52,11 @@ export function changeConfig(config: TopicConfig, changes: ConfigChanges): Outco
 export function warningsAbout(changes: ConfigChanges): string[] {
   const warnings: string[] = []
   if (Number(changes['max.message.bytes']) > BATCH_BYTES_MAX) {
-    const limit = `max.message.bytes is set to ${BATCH_BYTES_MAX}, the most that Aether takes`
+    const limit = `max.message.bytes is set to ${BATCH_BYTES_MAX}, the most that Aether supports`
     warnings.push(`${limit}, and not to ${changes['max.message.bytes']}.`)
   }
   const idle = Object.keys(WITHOUT_EFFECT).filter((name) => typeof changes[name] === 'string')
-  if (idle.length > 0) warnings.push(`Without effect in Aether: ${idle.join(', ')}.`)
+  if (idle.length > 0) warnings.push(`These settings have no effect in Aether: ${idle.join(', ')}.`)
   return warnings
 }
 
@@ -96,7 +96,8 @@ function checkValue(name: string, value: string): Outcome<string> {
   const rule = RULES.get(name)
   if (rule === undefined) {
     const hint =
-      suggestion(name, [...RULES.keys()]) || `; there are ${Object.keys(HONOURED).join(', ')}.`
+      suggestion(name, [...RULES.keys()]) ||
+      `; valid settings: ${Object.keys(HONOURED).join(', ')}.`
     return refuse('invalid-config', `A topic has no setting '${name}'${hint}`)
   }
   if (!rule.isValid(value)) return refuse('invalid-config', `${name} must be ${rule.expected}.`)

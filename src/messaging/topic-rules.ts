@@ -21,7 +21,7 @@ const BOOLEAN: Rule = {
 
 const TEXT: Rule = {
   type: 'string',
-  expected: `a text of up to ${TEXT_LENGTH_MAX} characters`,
+  expected: `a string of up to ${TEXT_LENGTH_MAX} characters`,
   isValid: (value) => value.length <= TEXT_LENGTH_MAX,
 }
 

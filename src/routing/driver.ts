@@ -20,7 +20,7 @@ export const slice: Slice = {
     const [plain, secure] = ['http', 'https'].map((name) => {
       return listeners[name]?.bind.find((socket) => 'fd' in socket)
     })
-    if (plain === undefined) throw new Error('the node has given the router no socket')
+    if (plain === undefined) throw new Error('the node did not pass a socket to the router')
     router = new HttpRouter(log, Math.random, { feed, log })
     const port = await router.listenOn(plain.fd)
     const url = `http://${host.includes(':') ? `[${host}]` : host}:${port}`
@@ -37,4 +37,4 @@ export const slice: Slice = {
 }
 
 const RUNNER_TOO_OLD =
-  'no TLS yet: the process aether-runner is of an older version. End it, which restarts all instances of this node'
+  'TLS is not available yet: the aether-runner process is from an older version. Stop that process, which restarts all instances on this node'

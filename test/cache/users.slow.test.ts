@@ -49,14 +49,14 @@ test.each([
 })
 
 test.each([
-  ['shop', 'nobody', 'The password is a token'],
+  ['shop', 'nobody', 'The password must be an administrator token'],
   ['shop', 'expired', 'The token expired at 1970'],
-  ['shpo', 'admin', "'shpo' is none; there are: shop."],
-  ['shop/0', 'admin', 'is none'],
-  ['', 'admin', 'is none'],
+  ['shpo', 'admin', "'shpo' is not; available: shop."],
+  ['shop/0', 'admin', "' is not"],
+  ['', 'admin', "' is not"],
   ['other', 'release', "This token is for the blueprint 'shop'"],
   ['other', 'instance', "This token is for the blueprint 'shop'"],
-  ['default', 'stale', "'deleted' is none."],
+  ['default', 'stale', "'deleted' is not."],
 ])('the user %j with the token %s is refused', async (name, token, reason) => {
   const answer = await place.client().ask('auth', name, `of ${token}`)
   expect(answer).toMatch(/^-WRONGPASS/)
@@ -72,5 +72,5 @@ test('a login waits for the node when the view lacks its token', async () => {
 test('a token that cannot be checked gets TRYAGAIN, and never WRONGPASS', async () => {
   await node.stop()
   const answer = await place.client().ask('auth', 'shop', 'of somebody')
-  expect(answer).toMatch(/^-TRYAGAIN The node is away/)
+  expect(answer).toMatch(/^-TRYAGAIN The node is unreachable/)
 })

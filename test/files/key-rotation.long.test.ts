@@ -46,7 +46,7 @@ test('both keys work until the old one is retired, which waits for the instances
   await expect.poll(() => site.keyOf('shop')).not.toEqual(old)
   const fresh = await site.keyOf('shop')
   await expect.poll(() => outcomesWith(fresh)).toEqual(['ok', 'ok', 'ok'])
-  expect(await refusalOf('files rotate-key shop')).toContain('being changed already')
+  expect(await refusalOf('files rotate-key shop')).toContain('already being rotated')
   expect(await refusalOf('files retire-key shop')).toMatch(
     /shop\.idle\.\d.* may still have the old key/,
   )

@@ -53,7 +53,11 @@ test.each([
 
 test.each([
   ['/queues/q/receive', { waitMS: 1 }, "there is no field 'waitMS'; did you mean waitMs?"],
-  ['/queues/q/ack', { colour: 1, receipts: [] }, "there is no field 'colour'; there are receipts."],
+  [
+    '/queues/q/ack',
+    { colour: 1, receipts: [] },
+    "there is no field 'colour'; valid fields: receipts.",
+  ],
   ['/queues/q/ack', {}, 'receipts: is missing, and must be a list.'],
   ['/queues/q/receive', { delivery: 1 }, 'delivery: must be "at-least-once" or "at-most-once".'],
   ['/queues/q/send', { messages: [] }, 'messages: must have a length of at least 1.'],

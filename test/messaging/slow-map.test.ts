@@ -45,12 +45,12 @@ test('writes wait for a busy map, the topics stay open, and the service says so'
   }
   expect(await problemAfter(9_000)).toBeUndefined()
   expect(await problemAfter(60_000)).toBe(
-    'the messages of shop wait: the map is slow: too many writes',
+    'the messages of shop are delayed: the map is slow: too many writes',
   )
   world.intercept = pass
   expect(got(await settled(appended))).toBe(0)
   expect([broker.isClosed, await problemAfter(0)]).toEqual([false, undefined])
-  expect(world.logged).toEqual([expect.stringMatching(/not served.*too many writes/)])
+  expect(world.logged).toEqual([expect.stringMatching(/are unavailable.*too many writes/)])
 })
 
 test('topics are closed when the map cannot even be read, and the service says why', async () => {

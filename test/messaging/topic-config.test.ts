@@ -31,12 +31,12 @@ test('the log and the list warn before the quota is full, and when it refuses', 
     return (await call(broker, '/list')).warning
   }
   expect([await appendAndList(7_000), world.logged]).toEqual([undefined, []])
-  expect(await appendAndList(1_000)).toContain("'shop' take 80 % of its quota of 9.8 KB")
+  expect(await appendAndList(1_000)).toContain("'shop' use 80 % of its quota of 9.8 KB")
   await appendAndList(3_000)
   await appendAndList(3_000)
   expect(world.logged).toEqual([
-    expect.stringMatching(/^a quota is nearly used.*80 %.*raise quota/),
-    expect.stringMatching(/^messages are refused.*fill its quota/),
+    expect.stringMatching(/^a quota is nearly full.*80 %.*raise quota/),
+    expect.stringMatching(/^messages are rejected.*fill its quota/),
   ])
 })
 
@@ -47,7 +47,7 @@ test('a max.message.bytes that is too high is lowered with a warning', async () 
   expect(created.partitions).toHaveLength(3)
   expect(created.warnings).toEqual([
     expect.stringContaining('set to 3145728'),
-    'Without effect in Aether: remote.storage.enable.',
+    'These settings have no effect in Aether: remote.storage.enable.',
   ])
   expect(world.logged).toEqual(created.warnings.map((it) => expect.stringContaining(it)))
   const log = await logOf(broker)
@@ -61,7 +61,7 @@ test('creating a stream that exists says what it keeps', async () => {
   expect((await call(broker, '/streams/t/create', { partitions: 1 })).warnings).toBeUndefined()
   const asked = { partitions: 2, config: { 'retention.ms': -1 } }
   expect((await call(broker, '/streams/t/create', asked)).warnings).toEqual([
-    "'t' exists already, and keeps partitions=1, retention.ms=604800000.",
+    "'t' already exists, and keeps partitions=1, retention.ms=604800000.",
   ])
 })
 

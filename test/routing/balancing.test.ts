@@ -48,7 +48,7 @@ test('an instance that fails again and again gets no requests for a while, and t
   counts.good = 0
   for (let count = 0; count < 20; count++) await ask(port)
   expect(counts).toEqual({ bad: 5, good: 20 })
-  expect(warnings).toEqual([expect.stringMatching(/^web\.0:\d+ fails again and again.* 30 s$/)])
+  expect(warnings).toEqual([expect.stringMatching(/^web\.0:\d+ keeps failing.* 30 s$/)])
 })
 
 test('the only instance keeps its requests, however often it fails', async () => {

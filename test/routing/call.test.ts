@@ -113,7 +113,7 @@ test.each(['1,"id":"8"', '{}}', '{"a":1', '"a', ' ', '1/*"*/,"id":"8"/*"*/', "'a
 
 test.each([
   ['a form', { 'Content-Type': 'application/x-www-form-urlencoded' }, /Content-Type/],
-  ['a compressed body', { 'Content-Encoding': 'gzip' }, /without compression/],
+  ['a compressed body', { 'Content-Encoding': 'gzip' }, /uncompressed/],
 ])('%s is refused with what would do', async (_, headers, detail) => {
   expect(await ask('POST', '/orders', '{}', headers)).toMatchObject({
     ...{ status: 400, detail: expect.stringMatching(detail) },

@@ -29,7 +29,7 @@ test('a program that does not answer within the time of its route loses the requ
   client.socket.write('cd')
   await whole.promise
   vi.advanceTimersByTime(100)
-  expect(await client.ended()).toMatch(/^HTTP\/1.1 504 .*web has not answered within 100 ms/s)
+  expect(await client.ended()).toMatch(/^HTTP\/1.1 504 .*web did not respond within 100 ms/s)
   await closed.promise
   expect(router.busy).toHaveLength(0)
 })
@@ -56,7 +56,7 @@ test('a body that is too long is refused: at once when its length is told, else 
   })
   const { port } = await place.limitedRouter({ bodyBytesMax: 2_048 }, program)
   const announced = place.client(port, head('Content-Length: 2049', 'Expect: 100-continue'))
-  expect(await announced.ended()).toMatch(/^HTTP\/1.1 413 .*more than 2.0 KB/s)
+  expect(await announced.ended()).toMatch(/^HTTP\/1.1 413 .*larger than 2.0 KB/s)
   expect(received).toBe('')
   const client = place.client(port, head('Transfer-Encoding: chunked'))
   const chunk = `400\r\n${'a'.repeat(1_024)}\r\n`

@@ -92,7 +92,10 @@ export class CacheConnection {
       if (!(hello instanceof ReplyError)) return { connection, closed: closed.promise }
       connection.close()
       if (!hello.message.startsWith('LOST') || performance.now() > endMs) {
-        throw contextError('no-instance', `the caches of this node do not answer: ${hello.message}`)
+        throw contextError(
+          'no-instance',
+          `the caches of this node are not responding: ${hello.message}`,
+        )
       }
       await sleep(RETRY_MS)
     }

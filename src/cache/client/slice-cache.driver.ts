@@ -192,7 +192,7 @@ function jsonOf(value: unknown): string {
   if (text === undefined)
     throw contextError(
       'refused-input',
-      `a value is JSON, not ${typeof value}; delete removes an entry`,
+      `the value must be JSON, not ${typeof value}; use delete to remove an entry`,
     )
   return text
 }
@@ -208,6 +208,6 @@ function expiryOf({ ttl }: TtlOption = {}): readonly Argument[] {
   if (ms !== undefined && ms > 0) return ['px', Math.ceil(ms)]
   throw contextError(
     'refused-input',
-    `a ttl is a time such as '5m' or a number of milliseconds, not ${ttl}`,
+    `ttl must be a duration such as '5m' or a number of milliseconds, not ${ttl}`,
   )
 }

@@ -51,17 +51,18 @@ export function named({ caches, silent }: CacheList, name: string): Found {
   const [first, ...others] = found
   // A silent node may lead the cache, some of its partitions, or another of that name.
   const isCertain = first?.name === name && !first.settings['partitioned']
-  if (silent.length > 0 && !isCertain) return err(unanswered(silent, `'${name}' may be there`))
+  if (silent.length > 0 && !isCertain)
+    return err(unanswered(silent, `'${name}' may be stored there`))
   if (first !== undefined && others.length === 0) return ok(first)
   const names = (others.length > 0 ? found : caches).map((it) => it.name).join(', ')
   const detail =
     others.length > 0
-      ? `several blueprints have a cache '${name}'; name one of ${names}`
-      : `there is no cache '${name}'; ${names === '' ? 'none is in use yet' : `there are ${names}`}`
+      ? `several blueprints have a cache '${name}'; specify one of ${names}`
+      : `there is no cache '${name}'; ${names === '' ? 'none is in use yet' : `available: ${names}`}`
   return err({ kind: 'not-found', detail })
 }
 
 export function unanswered(silent: readonly string[], consequence: string): AdminRefusal {
-  const detail = `the caches on ${silent.join(', ')} did not answer, and ${consequence}`
+  const detail = `the caches on ${silent.join(', ')} did not respond, and ${consequence}`
   return { kind: 'unavailable', detail, next: 'aether cluster status' }
 }

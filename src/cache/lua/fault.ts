@@ -7,7 +7,7 @@ export class ScriptFault extends Error {
   readonly line: number
 
   constructor(value: unknown, line = 0) {
-    super(typeof value === 'string' ? value : 'not a text')
+    super(typeof value === 'string' ? value : 'not a string')
     this.value = value
     this.line = line
   }

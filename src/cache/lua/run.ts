@@ -87,13 +87,13 @@ export class Run {
 
   /** Refuses a text of this length before it is made, or pays for it. */
   size(length: number, line?: number): void {
-    if (length > TEXT_MAX) throw this.limit('a text is too long', line)
+    if (length > TEXT_MAX) throw this.limit('a string is too long', line)
     this.spend(length / TEXT_PER_STEP)
   }
 
   /** A text with something at its end; pays for that only. */
   append(text: string, end: string): string {
-    if (text.length + end.length > TEXT_MAX) throw this.limit('a text is too long')
+    if (text.length + end.length > TEXT_MAX) throw this.limit('a string is too long')
     this.spend(1 + end.length / TEXT_PER_STEP)
     return text + end
   }

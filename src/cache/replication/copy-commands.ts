@@ -171,7 +171,7 @@ function memberCommands({ caches, table, led, mayAnswer, heardFrom, copyTo }: Co
     'aether.reports': peerOnly(1, (client) =>
       mayAnswer()
         ? client.reply.text(JSON.stringify(led().map(reportOf)))
-        : client.reply.error('TRYAGAIN this node does not reach a majority'),
+        : client.reply.error('TRYAGAIN this node cannot reach a majority'),
     ),
     'aether.purge': peerOnly(2, (client) => {
       caches.purge(textIn(client.arg(1)))

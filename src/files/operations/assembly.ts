@@ -34,7 +34,10 @@ export function assemble(
   }
   const sizeBytes = parts.reduce((sum, part) => sum + part.sizeBytes, 0)
   if (Number(headers.get('x-amz-mp-object-size') ?? sizeBytes) !== sizeBytes) {
-    return refuse('InvalidRequest', `The parts have ${sizeBytes} bytes, not x-amz-mp-object-size.`)
+    return refuse(
+      'InvalidRequest',
+      `The parts total ${sizeBytes} bytes, which does not match x-amz-mp-object-size.`,
+    )
   }
   const checksum = checksumOf(headers, upload, parts)
   if (!checksum.ok) return checksum
@@ -61,7 +64,10 @@ function listedParts(document: XmlElement, stored: readonly PartRecord[]): Outco
     }
     const part = byNumber.get(number)
     if (part === undefined || part.etag !== unquote(etag) || !hasChecksum(element, part)) {
-      return refuse('InvalidPart', `Part ${number} is missing, or has another ETag or checksum.`)
+      return refuse(
+        'InvalidPart',
+        `Part ${number} is missing, or has a different ETag or checksum.`,
+      )
     }
     parts.push(part)
   }

@@ -34,7 +34,7 @@ export async function postObject(
 ): Promise<Outcome<Reply>> {
   const { bucket } = request
   const key = (form.fields.get('key') ?? '').replace(FILE_NAME_VARIABLE, () => form.file.name)
-  if (key === '') return refuse('InvalidArgument', 'The form needs a field key before its file.')
+  if (key === '') return refuse('InvalidArgument', 'The form needs a key field before the file.')
   if (isKeyTooLong(key)) return KEY_TOO_LONG
   const fields = new Map([...form.fields, ['key', key], ['bucket', bucket]])
   const sizes = checkPolicy(fields, store.partition.host.nowMs())
@@ -98,9 +98,10 @@ function sourceOf(
     verify() {
       const digests = payload.value.verify()
       if (!digests.ok) return digests
-      if (!file.isComplete()) return refuse('IncompleteBody', 'The form ends within its file.')
+      if (!file.isComplete())
+        return refuse('IncompleteBody', 'The form ended before the file was complete.')
       if (digests.value.sizeBytes >= sizes.bytesMin) return digests
-      return refuse('EntityTooSmall', `The policy asks for at least ${sizes.bytesMin} bytes.`)
+      return refuse('EntityTooSmall', `The policy requires at least ${sizes.bytesMin} bytes.`)
     },
   })
 }

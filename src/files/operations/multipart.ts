@@ -67,7 +67,7 @@ export const uploadPartCopy: Operation = async (call) => {
   const range = allowed.ok ? copyRangeOf(request.headers, object.value.record.sizeBytes) : allowed
   if (!range.ok) return range
   if (range.value.end - range.value.start > BODY_BYTES_MAX) {
-    return refuse('EntityTooLarge', `A part has at most ${BODY_BYTES_MAX} bytes.`)
+    return refuse('EntityTooLarge', `A part can have at most ${BODY_BYTES_MAX} bytes.`)
   }
   const { name, upload } = found.value
   const part = await store.uploads.copyPart(name, upload, object.value, range.value)

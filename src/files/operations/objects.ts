@@ -69,7 +69,7 @@ export const copyObject: Operation = async (call) => {
   const directive = headers.get('x-amz-metadata-directive') ?? 'COPY'
   const tagDirective = headers.get('x-amz-tagging-directive') ?? 'COPY'
   if ([directive, tagDirective].some((each) => each !== 'COPY' && each !== 'REPLACE')) {
-    return refuse('InvalidArgument', 'The directives for metadata and tags are COPY or REPLACE.')
+    return refuse('InvalidArgument', 'The metadata and tagging directives must be COPY or REPLACE.')
   }
   const isSame = from.value.bucket === request.bucket && from.value.key === request.key
   if (isSame && directive === 'COPY') {
@@ -84,7 +84,7 @@ export const copyObject: Operation = async (call) => {
     const allowed = checkCopySource(headers, source)
     if (!allowed.ok) return allowed
     if (algorithm !== undefined && algorithm !== source.checksum?.algorithm) {
-      return notImplemented('another checksum for a copy than that of its source')
+      return notImplemented('changing the checksum algorithm during a copy')
     }
     return ok({
       metadata: directive === 'COPY' ? source.metadata : given.value.metadata,
@@ -135,7 +135,7 @@ export function preconditionOf({ request }: Call): Precondition {
 
 export function copySourceOf(headers: Headers): Outcome<ObjectName> {
   const [path, query] = splitOnce(headers.get('x-amz-copy-source') ?? '', '?')
-  if (query !== '' && query !== 'versionId=null') return notImplemented('versions of objects')
+  if (query !== '' && query !== 'versionId=null') return notImplemented('object versioning')
   // The SDK for JavaScript leaves the encoding to its users, so the header may have raw UTF-8.
   const encoded = path.replace(/[\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16)}`)
   const name = parseName(encoded.replace(/^\//, ''))
@@ -152,7 +152,7 @@ async function deleteListed({ request, store }: Call, object: XmlElement): Promi
   const key = childText(object, 'Key') ?? ''
   if (isKeyTooLong(key)) return KEY_TOO_LONG
   if ((childText(object, 'VersionId') || 'null') !== 'null') {
-    return notImplemented('versions of objects')
+    return notImplemented('object versioning')
   }
   const other = object.children.find(({ name }) => !['Key', 'VersionId', 'ETag'].includes(name))
   if (other !== undefined) return notImplemented(`the condition <${other.name}>`)

@@ -187,7 +187,7 @@ export function route(signed: Request): Outcome<Routed> {
   if (found === undefined || other !== undefined) {
     return notImplemented(`${method}${other === undefined ? '' : ` ?${other}`} on the ${target}`)
   }
-  if ((query.get('versionId') ?? 'null') !== 'null') return notImplemented('versions of objects')
+  if ((query.get('versionId') ?? 'null') !== 'null') return notImplemented('object versioning')
   const unknown = checkHeaders(found, headers)
   return unknown.ok ? ok({ route: found, request, unknownHeaders: unknown.value }) : unknown
 }

@@ -38,7 +38,7 @@ export function isPublicByPolicy(document: XmlElement, owner: string): Outcome<b
       continue
     }
     if (childText(grantee, 'URI')?.trim() !== ALL_USERS || permission !== 'READ') {
-      return notImplemented(`other grants than FULL_CONTROL for ${owner} and READ for AllUsers`)
+      return notImplemented(`grants other than FULL_CONTROL for ${owner} and READ for AllUsers`)
     }
     isPublic = true
   }

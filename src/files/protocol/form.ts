@@ -80,7 +80,7 @@ function parsePolicy(encoded: string): Outcome<Policy> {
       const field = first.slice(1).toLowerCase()
       conditions.push({ field, value: `${second}`, isPrefix: name === 'starts-with' })
     } else {
-      return invalid(`${JSON.stringify(condition)} is no condition`)
+      return invalid(`${JSON.stringify(condition)} is not a valid condition`)
     }
   }
   return ok({ expiresMs, conditions, bytesMin, bytesMax })

@@ -34,7 +34,7 @@ export function metadataOf(headers: Headers): Outcome<Record<string, string>> {
     sizeBytes += name.length + value.length
   }
   if (sizeBytes <= METADATA_BYTES_MAX) return ok(metadata)
-  const detail = `The metadata have ${sizeBytes} bytes; ${METADATA_BYTES_MAX} are allowed.`
+  const detail = `The metadata has ${sizeBytes} bytes; the limit is ${METADATA_BYTES_MAX}.`
   return refuse('MetadataTooLarge', detail)
 }
 

@@ -145,7 +145,7 @@ function expectationOf(
   }
   const sizeBytes = size === undefined ? undefined : Number(size)
   if ((sizeBytes ?? 0) > bytesMax) {
-    return refuse('EntityTooLarge', `The body has ${size} bytes; ${bytesMax} are allowed.`)
+    return refuse('EntityTooLarge', `The body has ${size} bytes; the limit is ${bytesMax}.`)
   }
   const md5 = headers.get('content-md5')
   if (md5 !== undefined && !/^[A-Za-z0-9+/]{22}==$/.test(md5)) {

@@ -80,8 +80,8 @@ export function isBucketName(name: string): boolean {
 }
 
 export const BUCKET_NAME_RULE =
-  'A bucket name has 3 to 63 lower-case letters, digits, dots and hyphens, begins and ends ' +
-  'with a letter or digit, and is no IP address.'
+  'A bucket name must have 3 to 63 lower-case letters, digits, dots and hyphens, must ' +
+  'begin and end with a letter or digit, and must not be an IP address.'
 
 export const INVALID_BUCKET_NAME = refuse('InvalidBucketName', BUCKET_NAME_RULE)
 
@@ -91,7 +91,7 @@ export function isKeyTooLong(key: string): boolean {
 
 export const KEY_TOO_LONG = refuse(
   'KeyTooLongError',
-  `A key has at most ${KEY_BYTES_MAX} bytes in UTF-8.`,
+  `A key can have at most ${KEY_BYTES_MAX} bytes in UTF-8.`,
 )
 
 /** A parameter that is a whole number; `fallback` when it is absent. */

@@ -192,7 +192,7 @@ const OTHER_VERSION = refuse(
 
 const UNSIGNED_FORM = refuse(
   'AccessDenied',
-  'A form needs a signed policy, as createPresignedPost or generate_presigned_post makes it.',
+  'A form needs a signed policy; create it with createPresignedPost or generate_presigned_post.',
 )
 
 export const MUST_BE_SIGNED = refuse(
@@ -217,7 +217,7 @@ function claimOfHeader({ headers }: Request, nowMs: number): Outcome<Claim> {
   const signedMs = parseTime(time)
   if (Number.isNaN(signedMs)) return refuse('AccessDenied', 'A valid x-amz-date header is needed.')
   if (Math.abs(nowMs - signedMs) > SKEW_MS_MAX) {
-    const detail = `The request was signed at ${time}, and here it is ${formatTime(nowMs)}.`
+    const detail = `The request was signed at ${time}, but the server time is ${formatTime(nowMs)}.`
     return refuse('RequestTimeTooSkewed', detail)
   }
   const payloadHash = headers.get('x-amz-content-sha256')

@@ -54,7 +54,7 @@ export class Buckets {
       if (bucket === undefined) return noSuchBucket(name)
       const settings = { ...(await transaction.get(SETTINGS, bucket.id)), [setting]: value }
       if (SETTINGS.encode(settings).length > VALUE_BYTES_MAX) {
-        const detail = `The rules and tags of a bucket take at most ${VALUE_BYTES_MAX} bytes.`
+        const detail = `The rules and tags of a bucket must not exceed ${VALUE_BYTES_MAX} bytes.`
         return refuse('EntityTooLarge', detail)
       }
       transaction.put(SETTINGS, bucket.id, settings)
@@ -69,7 +69,10 @@ export class Buckets {
     if (!all.ok) return all
     if (all.value.some(({ key }) => key === name)) return ok(undefined)
     if (all.value.length >= BUCKETS_MAX) {
-      return refuse('TooManyBuckets', `${blueprint} has ${BUCKETS_MAX} buckets, the most it may.`)
+      return refuse(
+        'TooManyBuckets',
+        `${blueprint} has reached the limit of ${BUCKETS_MAX} buckets.`,
+      )
     }
     return this.#partition.transact([], async (transaction) => {
       if ((await transaction.get(BUCKETS, name)) === undefined) {

@@ -58,7 +58,7 @@ export async function putBlob(partition: Partition, source: Source): Promise<Out
 export async function takeBlob(transaction: Transaction, id: string): Promise<Outcome> {
   const pending = await transaction.get(GARBAGE, id)
   if (pending?.kind !== 'pending') {
-    return refuse('ServiceUnavailable', 'Storing the upload has taken too long. Try again.')
+    return refuse('ServiceUnavailable', 'Timed out while storing the upload. Try again.')
   }
   transaction.delete(GARBAGE, id)
   transaction.put(CONTENTS, id, { kind: 'blob', blob: pending.blob, uses: 1 })

@@ -29,7 +29,7 @@ const BACK_OFF = { firstMs: 2, maxMs: 100 }
 /** An unconfirmed write is sent again this often. Each attempt waits for a failover by itself. */
 const REPEATS_MAX = 2
 
-const BUSY = refuse('SlowDown', 'Too many requests change the same objects. Try again.')
+const BUSY = refuse('SlowDown', 'Too many requests are changing the same objects. Try again.')
 
 /**
  * Runs the transactions of one partition key, serializably. One write is in flight; the

@@ -60,7 +60,7 @@ export class Objects {
   async open(name: ObjectName): Promise<Outcome<OpenObject>> {
     const contended = refuse(
       'SlowDown',
-      'The object is replaced faster than it can be read. Try again.',
+      'The object is being replaced faster than it can be read. Try again.',
     )
     return retryOnConflict(contended, async () => {
       const found = await this.head(name)

@@ -86,6 +86,6 @@ export class PublicNames {
     const written = await this.#host.map.space(NAMES).write(NAMES, [operation], options)
     if (written.ok) return ok(undefined)
     if (written.error.kind !== 'conflict') return storeFailure(written.error)
-    return refuse('ServiceUnavailable', 'The name was changed meanwhile. Try again.')
+    return refuse('ServiceUnavailable', 'The name was changed by another request. Try again.')
   }
 }

@@ -91,8 +91,9 @@ export class Quota {
     const [taken, limit, size] = [this.#takenBytes, this.limitBytes, sizeBytes].map(showBytes)
     return refuse(
       'QuotaExceeded',
-      `The buckets of ${this.#partition.blueprint} take ${taken} of ${limit}, so ${size} more do ` +
-        'not fit. Delete objects, or raise quota in [services.files] of the blueprint.',
+      `The buckets of ${this.#partition.blueprint} use ${taken} of ${limit}, so another ` +
+        `${size} would exceed the quota. Delete objects, or raise quota in [services.files] of ` +
+        'the blueprint.',
     )
   }
 }

@@ -12,7 +12,10 @@ const DOCUMENTS_MAX = 16
 
 const WAITING_MAX = 1_024
 
-const BUSY = refuse('SlowDown', 'Too many uploads or downloads wait on this node. Try again.')
+const BUSY = refuse(
+  'SlowDown',
+  'Too many uploads or downloads are waiting on this node. Try again.',
+)
 
 /** Bounds a process's open blobs and large XML bodies. Further ones wait, and then are refused. */
 export class Transfers {

@@ -163,7 +163,10 @@ export class Uploads {
       const current = await transaction.get(UPLOADS, uploadKey(name))
       if (current === undefined) return NO_SUCH_UPLOAD
       if (current.revision !== upload.value.revision) {
-        return refuse('SlowDown', 'A part was stored while the upload was completed. Try again.')
+        return refuse(
+          'SlowDown',
+          'A part was stored while the upload was being completed. Try again.',
+        )
       }
       transaction.put(CONTENTS, name.id, { kind: 'parts', layout, uses: 1 })
       if (parts.length < stored.length) {

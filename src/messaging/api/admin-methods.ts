@@ -142,12 +142,12 @@ async function find(
   if (name === undefined) {
     return err({
       kind: 'invalid',
-      detail: `'${named.name}' is no name like orders or shop/orders.`,
+      detail: `'${named.name}' is not a valid name such as orders or shop/orders.`,
     })
   }
   const known = service.blueprints()
   if (given !== undefined && !known.includes(given)) {
-    const detail = `No blueprint '${given}' requires messaging; these do: ${known.join(', ')}.`
+    const detail = `No blueprint '${given}' requires messaging; blueprints that do: ${known.join(', ')}.`
     return err({ kind: 'not-found', detail })
   }
   const blueprints = given === undefined ? known : [given]
@@ -155,7 +155,7 @@ async function find(
   if (mayBeNew && blueprint && named.kind) return ok({ blueprint, kind: named.kind, name })
   const { destinations, unavailable } = await list(service, blueprints)
   if (unavailable.length > 0) {
-    const detail = `The messages of ${unavailable.join(', ')} cannot be reached just now.`
+    const detail = `The messages of ${unavailable.join(', ')} cannot be reached right now.`
     return err({ kind: 'unavailable', detail })
   }
   const found = destinations.filter((it) => it.name === name && it.kind === (named.kind ?? it.kind))
@@ -163,12 +163,15 @@ async function find(
   if (only !== undefined && others.length === 0) return ok(only)
   if (only !== undefined) {
     const all = found.map((it) => `the ${it.kind} ${fullName(it)}`).join(', ')
-    return err({ kind: 'invalid', detail: `'${name}' is ${all}: give the blueprint or --kind.` })
+    return err({
+      kind: 'invalid',
+      detail: `'${name}' matches ${all}: specify the blueprint or --kind.`,
+    })
   }
   const detail = `There is no ${named.kind ?? 'queue, topic or stream'} '${named.name}'.`
   const next = mayBeNew
     ? `To create it, name it <blueprint>/${name} and add --kind queue, topic or stream.`
-    : 'See what there is with: aether messaging list'
+    : 'List them with: aether messaging list'
   return err({ kind: 'not-found', detail, next })
 }
 

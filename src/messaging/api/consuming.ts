@@ -42,7 +42,7 @@ export const receive = operation(
     const { broker, caller, kind } = target
     const isAtMostOnce = delivery === 'at-most-once'
     if (isAtMostOnce && kind === 'stream') {
-      return refuse('invalid', 'A consumer group delivers at least once.')
+      return refuse('invalid', 'A consumer group supports only at-least-once delivery.')
     }
     const ignored = [
       kind !== 'stream' && from !== 'earliest' && 'from',
@@ -72,7 +72,7 @@ export const ack = operation({ receipts: Receipts }, (target, { receipts }) =>
 )
 
 export const nack = operation(
-  { receipts: Receipts, error: z._default(z.string(), 'A consumer has refused it.') },
+  { receipts: Receipts, error: z._default(z.string(), 'A consumer rejected the message.') },
   (target, { receipts, error }) =>
     withSource(target, (source) => source.nack(receipts, error.slice(0, ERROR_LENGTH_MAX))),
 )

@@ -20,7 +20,8 @@ export function describeIssue(issue: z.core.$ZodRawIssue): string | undefined {
     case 'unrecognized_keys': {
       const known = Object.keys((issue.inst as z.ZodMiniObject).shape)
       const name = (issue.keys[0] ?? '').slice(0, NAME_LENGTH_MAX)
-      const all = known.length === 0 ? '; this takes none' : `; there are ${known.join(', ')}`
+      const all =
+        known.length === 0 ? '; no fields are allowed' : `; valid fields: ${known.join(', ')}`
       return `there is no field '${name}'${suggestion(name, known) || all}`
     }
     case 'invalid_type': {

@@ -29,7 +29,7 @@ export const send = operation(
       const appended = await logs.value[partition]?.append(encodeBatch(records))
       if (!confirm && appended?.ok === false) {
         const fields = { [target.kind]: target.name, kind: appended.error.kind }
-        target.broker.warn(fields, 'messages that were sent with confirm: false were refused')
+        target.broker.warn(fields, 'messages that were sent with confirm: false were rejected')
       }
       for (const [at, index] of indexes.entries()) {
         if (appended?.ok) positions[index] = { partition, offset: appended.value + at }
@@ -42,7 +42,10 @@ export const send = operation(
     const refusal = refusals.find(({ error }) => error.kind === 'outcome-unknown') ?? refusals[0]
     if (refusal === undefined) return ok({ positions })
     if (positions.length === 0) return refusal
-    return refuse('outcome-unknown', `Only some partitions took theirs. ${refusal.error.detail}`)
+    return refuse(
+      'outcome-unknown',
+      `Only some partitions accepted their messages. ${refusal.error.detail}`,
+    )
   },
 )
 
@@ -80,7 +83,8 @@ export const reply = operation(
     const place = broker.place('queue', name)
     if (!place.ok) return place
     const answer = message === undefined ? error : recordOf(message, 0)
-    if (answer === undefined) return refuse('invalid', 'A reply has a message or an error.')
+    if (answer === undefined)
+      return refuse('invalid', 'A reply must have either a message or an error.')
     place.value.namespace.subscriptions.replies.reply(replyTo, answer)
     return ok({})
   },

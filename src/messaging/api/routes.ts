@@ -55,13 +55,13 @@ export async function runOperation(
   const run = operations && Object.hasOwn(operations, verb) ? operations[verb] : undefined
   if (run === undefined) {
     const detail = operations
-      ? `There is no operation '${verb}' here; there are ${Object.keys(operations).join(', ')}.`
-      : 'A path is /v1/queues/<name>/<operation>, or the same below /v1/topics or /v1/streams.'
+      ? `Unknown operation '${verb}'; valid operations: ${Object.keys(operations).join(', ')}.`
+      : 'The path must be /v1/queues/<name>/<operation>, or the same below /v1/topics or /v1/streams.'
     return err({ kind: 'unknown-operation', detail })
   }
   if (below !== undefined && !CONSUMER_NAME.test(consumer)) {
     const rule = 'up to 200 letters, digits, dots, dashes and underscores'
-    return refuse('invalid-name', `The names of ${below} have ${rule}.`)
+    return refuse('invalid-name', `The names of ${below} must consist of ${rule}.`)
   }
   return run({ broker, kind: kind as Kind, name, consumer, caller }, body)
 }

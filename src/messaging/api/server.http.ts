@@ -45,7 +45,7 @@ export class ApiServer {
     this.#parts = parts
     this.#server = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, (request, response) => {
       this.#serve(request, response).catch((cause) => {
-        if (!request.errored) parts.log.error({ cause: `${cause?.stack}` }, 'a request has failed')
+        if (!request.errored) parts.log.error({ cause: `${cause?.stack}` }, 'a request failed')
         response.destroy()
       })
     })
@@ -155,5 +155,8 @@ const NO_OPERATION: Answer<never> = err({
   kind: 'unknown-operation',
   detail: 'Every operation is a POST to a path below /v1, such as /v1/queues/jobs/send.',
 })
-const TOO_LARGE = refuse('too-large', 'A request has at most 8 MB: send fewer messages in one.')
-const OVERLOADED = refuse('overloaded', 'Too many requests are under way: try again.')
+const TOO_LARGE = refuse(
+  'too-large',
+  'A request must not exceed 8 MB: send fewer messages per request.',
+)
+const OVERLOADED = refuse('overloaded', 'Too many requests are in progress: try again.')

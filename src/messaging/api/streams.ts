@@ -30,8 +30,8 @@ export const create = operation(
     const warnings = warningsAbout(config)
     const differences = created.ok ? '' : differencesOf(topic, partitions, config).join(', ')
     if (differences !== '') {
-      broker.warn({ stream: name, keeps: differences }, 'create does not change a stream')
-      warnings.push(`'${name}' exists already, and keeps ${differences}.`)
+      broker.warn({ stream: name, keeps: differences }, 'create does not change an existing stream')
+      warnings.push(`'${name}' already exists, and keeps ${differences}.`)
     }
     return ok({ ...descriptionOf(topic), warnings: warnings.length > 0 ? warnings : undefined })
   },

@@ -98,7 +98,10 @@ export class Subscriptions {
       return deleted.ok ? this.ensure(id, consumer) : deleted
     }
     if (this.#all.size >= SUBSCRIPTIONS_MAX) {
-      return refuse('quota-exceeded', `A blueprint has at most ${SUBSCRIPTIONS_MAX} subscriptions.`)
+      return refuse(
+        'quota-exceeded',
+        `A blueprint can have at most ${SUBSCRIPTIONS_MAX} subscriptions.`,
+      )
     }
     const next = isQueue(id.source) ? log.value.startOffset : log.value.endOffset
     const progress = { next, deadNext: 0, redriveEnd: 0, unacked: [], policy: DEFAULT_POLICY }

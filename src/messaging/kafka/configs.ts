@@ -102,7 +102,7 @@ function refuseMalformed(changes: readonly Change[]): Failure | undefined {
     if (configOperation === OPERATION.delete) continue
     if (value === null) return invalid(`${name} has no value`)
     if (configOperation !== OPERATION.set && RULES.get(name)?.type !== 'list') {
-      return { errorCode: ERROR.invalidConfig, errorMessage: `${name} is no list` }
+      return { errorCode: ERROR.invalidConfig, errorMessage: `${name} is not a list` }
     }
   }
   return undefined
@@ -128,5 +128,6 @@ const NO_EFFECT = 'Aether keeps this setting, but it has no effect.'
 
 const ONLY_TOPICS = {
   errorCode: ERROR.invalidRequest,
-  errorMessage: 'only topics can be configured; the rest is [services.messaging] of the blueprint',
+  errorMessage:
+    'only topics can be configured; other settings are in [services.messaging] of the blueprint',
 }

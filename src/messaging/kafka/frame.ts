@@ -64,7 +64,7 @@ export class FrameSplitter {
 export function frameSizeOf(bytes: Uint8Array, bytesMax: number): Result<number, string> {
   const size = new WireReader(bytes).int32()
   if (size >= 0 && size <= bytesMax) return ok(size)
-  return err(`a request may have ${bytesMax} bytes, and this one has ${size}`)
+  return err(`the request has ${size} bytes, but the limit is ${bytesMax}`)
 }
 
 /** A refusal cannot be answered, since the layout of the answer is unknown. */
@@ -82,7 +82,7 @@ export function decodeRequest(frame: Uint8Array): Result<RequestFrame, string> {
       return ok({ name, version, correlationId, clientId: '', body })
     }
     if (version < min || version > max) {
-      return err(`${name} is served in the versions ${min} to ${max}, not in ${version}`)
+      return err(`${name} supports versions ${min} to ${max}, not ${version}`)
     }
     const clientId = reader.text(Math.max(0, reader.int16()))
     const layout = layoutOf(name, version)

@@ -54,7 +54,10 @@ export async function deleteRecords(
     name,
     partitions: await answerInTurn(partitions, async ({ partitionIndex, offset }) => {
       if (isOnlyCompacted(broker, name)) {
-        broker.warn({ topic: name }, 'DeleteRecords is refused, since cleanup.policy is compact')
+        broker.warn(
+          { topic: name },
+          'DeleteRecords is not allowed because cleanup.policy is compact',
+        )
         return { partitionIndex, lowWatermark: -1, errorCode: ERROR.policyViolation }
       }
       const deleted = await deleteBefore(name, partitionIndex, offset)

@@ -69,7 +69,7 @@ async function store(
 function refuseRequest({ acks, transactionalId }: Request<'Produce'>) {
   if (transactionalId) return err(TRANSACTION_FAILURE)
   if (acks >= -1 && acks <= 1) return undefined
-  return err({ errorCode: ERROR.invalidRequiredAcks, errorMessage: 'acks is all, 1 or 0' })
+  return err({ errorCode: ERROR.invalidRequiredAcks, errorMessage: 'acks must be all, 1 or 0' })
 }
 
 const TRANSACTION_FAILURE = { errorCode: ERROR.unsupportedVersion, errorMessage: NO_TRANSACTIONS }

@@ -98,7 +98,10 @@ export class KafkaServer implements KafkaProtocol {
     }
     const { groups, sockets } = this.#servedOf(broker)
     if (sockets.size >= CONNECTIONS_MAX) {
-      this.#warn(origin, `${broker.blueprint} has ${CONNECTIONS_MAX} connections already`)
+      this.#warn(
+        origin,
+        `${broker.blueprint} has reached the limit of ${CONNECTIONS_MAX} connections`,
+      )
       socket.destroy()
       return
     }
@@ -136,7 +139,7 @@ export class KafkaServer implements KafkaProtocol {
   }
 
   #fail(error: unknown): void {
-    this.#log.error({ error: (error as Error).stack }, 'a Kafka request has failed')
+    this.#log.error({ error: (error as Error).stack }, 'a Kafka request failed')
   }
 }
 

@@ -21,8 +21,8 @@ export async function createTopics(
         : (refuseMalformed(wanted) ?? (await createTopic(broker, wanted, validateOnly)))
     const { errorCode, errorMessage: reason } = answer
     if (errorCode !== ERROR.none && errorCode !== ERROR.topicAlreadyExists && !validateOnly) {
-      const next = 'its first use creates it with the defaults'
-      broker.warn({ topic: name, reason }, `a topic was not created as asked, and ${next}`)
+      const next = 'it will be created with the defaults on first use'
+      broker.warn({ topic: name, reason }, `could not create a topic as requested; ${next}`)
     }
     return { name, ...answer }
   })
@@ -79,15 +79,15 @@ function refuseMalformed(wanted: WantedTopic): Failure | undefined {
     return { errorCode: ERROR.invalidConfig, errorMessage: `${unset.name} has no value` }
   }
   if (assignments.length > 0 && (numPartitions !== DEFAULT || replicationFactor !== DEFAULT)) {
-    const errorMessage = 'with assignments, the partitions and the replication factor are -1'
+    const errorMessage = 'with assignments, the partition count and replication factor must be -1'
     return { errorCode: ERROR.invalidRequest, errorMessage }
   }
   if (replicationFactor < 1 && replicationFactor !== DEFAULT) {
-    const errorMessage = 'the replication factor is at least 1, or -1 for the default'
+    const errorMessage = 'the replication factor must be at least 1, or -1 for the default'
     return { errorCode: ERROR.invalidReplicationFactor, errorMessage }
   }
   const indexes = assignments.map(({ partitionIndex }) => partitionIndex).sort((a, b) => a - b)
   if (indexes.every((index, at) => index === at)) return undefined
-  const errorMessage = 'the assignments name each partition once, from 0 on'
+  const errorMessage = 'the assignments must list each partition once, starting at 0'
   return { errorCode: ERROR.invalidReplicaAssignment, errorMessage }
 }

@@ -141,7 +141,8 @@ export async function deleteEntries(
   for (let at = 0; at < sortKeys.length; at += OPERATIONS_MAX) {
     const operations = sortKeys.slice(at, at + OPERATIONS_MAX).map(deletion)
     const written = await stores.space.write(key, operations, { requestId: stores.newRequestId() })
-    if (!written.ok) return refuse('unavailable', `The map refuses: ${written.error.kind}.`)
+    if (!written.ok)
+      return refuse('unavailable', `The map rejected the write: ${written.error.kind}.`)
   }
   return ok(undefined)
 }

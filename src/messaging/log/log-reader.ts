@@ -98,5 +98,8 @@ export function outOfRange(
   { startOffset, endOffset }: { readonly startOffset: number; readonly endOffset: number },
 ): Outcome<never> {
   const range = `from ${startOffset} to ${endOffset}`
-  return refuse('offset-out-of-range', `The offset ${offset} is outside the log: it goes ${range}.`)
+  return refuse(
+    'offset-out-of-range',
+    `The offset ${offset} is outside the log, which ranges ${range}.`,
+  )
 }

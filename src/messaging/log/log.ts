@@ -186,7 +186,7 @@ export class Log implements Partition {
     if (this.#isClosed) return NOT_OWNER
     const { batchBytesMax } = this.#owner
     if (sizeBytes > batchBytesMax) {
-      const sizes = `${sizeBytes} bytes, and may take ${batchBytesMax}`
+      const sizes = `${sizeBytes} bytes, but the limit is ${batchBytesMax}`
       return refuse('too-large', `A batch of messages takes ${sizes} (max.message.bytes).`)
     }
     // The log takes any sequence of a producer that is new to it, so the order is kept here.
@@ -264,7 +264,10 @@ export class Log implements Partition {
     const facts = { endOffset, storedMs, firstStoredMs: this.state.tail[0]?.storedMs }
     const stored = await storeSegment(this.#stores.blobs, pieces, facts)
     if (!stored.ok) {
-      this.#stores.logger.warn({ log: this.#name, ...stored.error }, 'a tail was not sealed')
+      this.#stores.logger.warn(
+        { log: this.#name, ...stored.error },
+        'could not seal the tail of a log',
+      )
       return stored
     }
     const segment = stored.value
@@ -335,6 +338,9 @@ export class Log implements Partition {
 type Claimed = { readonly key: FencedKey; readonly state: LogState }
 
 const STALE = refuse('stale-producer-epoch', 'The producer has written with a later epoch.')
-const OUT_OF_ORDER = refuse('out-of-order-sequence', "The batch is not the producer's next one.")
+const OUT_OF_ORDER = refuse(
+  'out-of-order-sequence',
+  'The batch is out of sequence for this producer.',
+)
 const OVERLOADED = refuse('overloaded', 'Messages arrive faster than they are stored: slow down.')
-const DELETED_MEANWHILE = refuse('unavailable', 'The records were deleted meanwhile.')
+const DELETED_MEANWHILE = refuse('unavailable', 'The records were deleted in the meantime.')

@@ -20,7 +20,7 @@ const WAIT_MS_MAX = 300_000
  */
 export class MapWait implements Waiting {
   readonly sinceMs: number
-  reason = 'it has not answered yet'
+  reason = 'it has not responded yet'
   readonly #timers: MonotonicClock
   readonly #term: Term
   #failures = 0
@@ -52,7 +52,7 @@ export class MapWait implements Waiting {
     if (nowMs - (this.#unreadableSinceMs ?? nowMs) > UNREACHABLE_MS) {
       this.#term.close(`the map cannot be reached: ${reason}`)
     } else if (nowMs - this.sinceMs > WAIT_MS_MAX) {
-      this.#term.close(`the map takes no writes: ${reason}`)
+      this.#term.close(`the map is not accepting writes: ${reason}`)
     } else {
       const pauseMs = backOffMs(BACK_OFF, ++this.#failures)
       await new Promise<void>((resolve) => this.#timers.after(pauseMs, resolve))

@@ -115,6 +115,7 @@ function blocksOf(pieces: readonly Uint8Array[]): Block[] {
 }
 
 function unreadable(digest: Digest, kind: 'missing' | 'corrupt' | 'unavailable'): Outcome<never> {
-  if (kind === 'unavailable') return refuse(kind, 'No node that has the segment answers.')
+  if (kind === 'unavailable')
+    return refuse(kind, 'None of the nodes that store the segment is responding.')
   return refuse('corrupt', `The segment ${digest} is ${kind}: run aether verify.`)
 }

@@ -59,7 +59,7 @@ export function validateBatch(
   const refusal = refuseHeader(bytes, bytesMax)
   if (refusal !== undefined) return err(refusal)
   if (budget.unpackedBytes <= 0) {
-    return err({ kind: 'too-large', message: 'the request has too many bytes uncompressed' })
+    return err({ kind: 'too-large', message: 'the uncompressed request is too large' })
   }
   const { compression, recordCount } = batchHeader(bytes)
   const recordBytesMax = compression === 'none' ? Infinity : unpackedRecordBytesMax
@@ -73,7 +73,7 @@ export function validateBatch(
   } catch (error) {
     if (error instanceof MalformedError) return err({ kind: 'invalid', message: error.message })
     if (!(error instanceof OutputLimitError)) throw error
-    const message = `a batch may have ${UNPACKED_BYTES_MAX} bytes uncompressed; lower batch.size`
+    const message = `a batch must not exceed ${UNPACKED_BYTES_MAX} bytes uncompressed; lower batch.size`
     return err({ kind: 'too-large', message })
   }
   const view = headerView(bytes)
@@ -92,14 +92,16 @@ export function validateBatch(
 
 function refuseHeader(bytes: Uint8Array, bytesMax: number): BatchRefusal | undefined {
   if (bytes.length > bytesMax) {
-    const message = `the batch has ${bytes.length} bytes, and max.message.bytes is ${bytesMax}`
+    const message = `the batch has ${bytes.length} bytes, but max.message.bytes is ${bytesMax}`
     return { kind: 'too-large', message }
   }
   if (bytes[FIELD_AT.magic] !== MAGIC) return invalid('only record batches of format 2 are stored')
-  if (bytes.length < BATCH_HEADER_BYTES) return { kind: 'corrupt', message: 'the batch is cut off' }
+  if (bytes.length < BATCH_HEADER_BYTES)
+    return { kind: 'corrupt', message: 'the batch is truncated' }
   const header = batchHeader(bytes)
   const view = headerView(bytes)
-  if (header.sizeBytes !== bytes.length) return invalid('a partition takes one batch in a request')
+  if (header.sizeBytes !== bytes.length)
+    return invalid('a request can contain only one batch per partition')
   if (view.getUint32(FIELD_AT.crc) !== checksumOf(bytes)) {
     return { kind: 'corrupt', message: 'the CRC of the batch is wrong' }
   }
@@ -107,13 +109,15 @@ function refuseHeader(bytes: Uint8Array, bytesMax: number): BatchRefusal | undef
   if (attributes & ATTRIBUTE.transactional) {
     return { kind: 'transactional', message: 'the batch is part of a transaction' }
   }
-  if (attributes & ~ATTRIBUTE.compression) return invalid('the batch has attributes of a broker')
+  if (attributes & ~ATTRIBUTE.compression)
+    return invalid('the batch has attributes that only a broker may set')
   if (attributes >= COMPRESSIONS.length) return invalid(`the compression ${attributes} is unknown`)
   if (header.recordCount < 1) return invalid('the batch has no record')
   if (view.getInt32(FIELD_AT.lastOffsetDelta) !== header.recordCount - 1) {
-    return invalid('the batch has another number of offsets than of records')
+    return invalid("the batch's offset count does not match its record count")
   }
-  if (!Number.isSafeInteger(header.producerId)) return invalid('the producer id is not from here')
+  if (!Number.isSafeInteger(header.producerId))
+    return invalid('the producer id was not issued by this cluster')
   if (header.producerId >= 0 && (header.baseSequence < 0 || header.producerEpoch < 0)) {
     return invalid('the batch of an idempotent producer has no sequence or no epoch')
   }
@@ -142,7 +146,8 @@ function checkRecords(
     deltas.latestMs = Math.max(deltas.latestMs, deltaMs)
     if (reader.varint() !== index) throw new MalformedError(`record ${index} has a wrong offset`)
     const hasKey = skipNullable(reader)
-    if (requireKeys && !hasKey) throw new MalformedError('a compacted topic needs a key in records')
+    if (requireKeys && !hasKey)
+      throw new MalformedError('records in a compacted topic must have a key')
     skipNullable(reader)
     const headerCount = reader.varint()
     for (let header = 0; header < headerCount; header++) {
@@ -150,10 +155,10 @@ function checkRecords(
       skipNullable(reader)
     }
     if (headerCount < 0 || reader.position !== end) {
-      throw new MalformedError(`record ${index} has another size than it says`)
+      throw new MalformedError(`record ${index} does not match its declared size`)
     }
   }
-  if (reader.remaining > 0) throw new MalformedError('bytes follow the last record')
+  if (reader.remaining > 0) throw new MalformedError('unexpected bytes after the last record')
   return deltas
 }
 

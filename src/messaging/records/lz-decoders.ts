@@ -80,7 +80,8 @@ function decodeSnappyBlock(input: WireReader, output: Output): void {
       output.repeat(littleEndian(input, kind === 2 ? 2 : 4), 1 + upper)
     }
   }
-  if (output.size !== end) throw new MalformedError('a Snappy block has another size than it says')
+  if (output.size !== end)
+    throw new MalformedError('a Snappy block does not match its declared size')
 }
 
 function littleEndian(input: WireReader, size: number): number {

@@ -94,7 +94,7 @@ export class NodeLink {
     const request = { method: 'PUT', path: `/api/v1/self/${port}/traffic`, body }
     const signal = AbortSignal.timeout(TRAFFIC_INTERVAL_MS)
     const { status } = await askNode({ url, token }, request, signal)
-    return status < 300 ? undefined : err({ reason: `the node answers with ${status}` })
+    return status < 300 ? undefined : err({ reason: `the node responded with ${status}` })
   }
 }
 

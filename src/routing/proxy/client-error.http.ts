@@ -45,13 +45,13 @@ export function unreadableRequestOf(error: ClientError): UnreadableRequest | und
 }
 
 const TOO_LARGE =
-  `The URL and the headers have more than ${HEAD_BYTES_MAX / 1_024} KB. ` +
-  'In a browser, delete the cookies of this site.'
+  `The URL and headers exceed ${HEAD_BYTES_MAX / 1_024} KB. In a browser, delete the ` +
+  'cookies of this site.'
 
 const REFUSALS = new Map<string, readonly [UnreadableRequest['status'], string]>([
   ['HPE_HEADER_OVERFLOW', [431, TOO_LARGE]],
-  ['HPE_CHUNK_EXTENSIONS_OVERFLOW', [413, 'The extensions of a chunk are too long.']],
-  ['ERR_HTTP_REQUEST_TIMEOUT', [408, 'The headers of the request have not come in time.']],
+  ['HPE_CHUNK_EXTENSIONS_OVERFLOW', [413, 'The chunk extensions are too long.']],
+  ['ERR_HTTP_REQUEST_TIMEOUT', [408, 'Timed out waiting for the request headers.']],
 ])
 
 /** Enough of a request line to recognise it in the log. */

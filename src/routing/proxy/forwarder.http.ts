@@ -193,7 +193,7 @@ function limitTime({ request, response, body }: Incoming, slice: string, timeout
     timer = setTimeout(() => {
       // After an upgrade the connection is no longer the response's.
       if (response.socket === null) return
-      refuse(response, 504, `${slice} has not answered within ${timeoutMs} ms.`)
+      refuse(response, 504, `${slice} did not respond within ${timeoutMs} ms.`)
     }, timeoutMs)
   }
   if (body === undefined) start()

@@ -56,17 +56,17 @@ export function refuseFor(
   const refusal = INPUT_REFUSALS[outcome]
   if (refusal !== undefined) refuse(response, 400, refusal)
   else if (outcome === 'too-large')
-    refuse(response, 413, `The body has more than ${showBytes(bodyBytesMax)}.`)
+    refuse(response, 413, `The body is larger than ${showBytes(bodyBytesMax)}.`)
   else if (outcome === 'silence')
-    refuse(response, 504, `${slice} has not answered for five minutes.`)
-  else if (outcome === 'nonsense') refuse(response, 502, `${slice} did not answer in HTTP/1.`)
+    refuse(response, 504, `${slice} did not respond within five minutes.`)
+  else if (outcome === 'nonsense') refuse(response, 502, `${slice} did not respond in HTTP/1.`)
   else {
-    const hint = 'It may have done what was asked.'
-    refuse(response, 502, `${slice} closed the connection without an answer. ${hint}`)
+    const hint = 'The request may have been processed.'
+    refuse(response, 502, `${slice} closed the connection without a response. ${hint}`)
   }
 }
 
-const UNREACHED = 'Another node has not taken the request; see aether cluster status.'
+const UNREACHED = 'The request could not be forwarded to another node; see aether cluster status.'
 
 /** Answers when no program has taken the request, nor with `isElsewhere` another node's router. */
 export function refuseUnserved(
@@ -76,7 +76,7 @@ export function refuseUnserved(
 ): void {
   const unserved =
     blueprint === ''
-      ? `Nothing answers at ${slice} of this machine.`
+      ? `Nothing is responding on ${slice} of this machine.`
       : `No instance of ${slice} can take requests now. See: aether blueprint status ${shellWord(blueprint)}`
   const detail = isElsewhere ? `${UNREACHED} ${unserved}` : unserved
   refuse(response, 503, detail, { 'Retry-After': '1' })
@@ -84,8 +84,8 @@ export function refuseUnserved(
 
 /** Why a client's request cannot become a call. */
 const INPUT_REFUSALS: Readonly<Partial<Record<string, string>>> = {
-  path: 'The path is not valid: its encoding with % is not that of UTF-8.',
-  'content-type': 'The body has to be JSON, sent with "Content-Type: application/json".',
-  encoding: 'The body has to be JSON without compression.',
+  path: 'The path is not valid percent-encoded UTF-8.',
+  'content-type': 'The body must be JSON, sent with "Content-Type: application/json".',
+  encoding: 'The body must be uncompressed JSON.',
   'no-json': 'The body is not valid JSON.',
 }

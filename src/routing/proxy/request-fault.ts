@@ -28,8 +28,9 @@ export function faultOf(
 ): RequestFault | undefined {
   if (httpVersion === '1.0') {
     // RFC 9112 §6.1
-    if (headers['transfer-encoding'] !== undefined) return [400, 'HTTP/1.0 has no chunks.']
-  } else if (httpVersion !== '1.1') return [400, 'This takes HTTP/1.1 and HTTP/1.0.']
+    if (headers['transfer-encoding'] !== undefined)
+      return [400, 'HTTP/1.0 does not support chunked encoding.']
+  } else if (httpVersion !== '1.1') return [400, 'Only HTTP/1.1 and HTTP/1.0 are supported.']
   if (rawHeaders.length > 2 * (HEADERS_MAX + (isFromRouter ? HOP_HEADERS_MAX : 0)))
     return [431, `There are more than ${HEADERS_MAX} headers.`]
   let hosts = 0
@@ -37,11 +38,11 @@ export function faultOf(
     const name = rawHeaders[at] as string
     if (name.length === 4 && name.toLowerCase() === 'host') hosts++
   }
-  if (hosts > 1) return [400, 'The request has more than one header Host.']
+  if (hosts > 1) return [400, 'The request has more than one Host header.']
   if (httpVersion === '1.1') {
-    if (hosts === 0) return [400, 'The request has no header Host.']
+    if (hosts === 0) return [400, 'The request has no Host header.']
     if (headers.expect !== undefined && !/\b100-continue\b/i.test(headers.expect)) {
-      return [417, 'The only expectation that is known is 100-continue.']
+      return [417, 'The only supported Expect value is 100-continue.']
     }
   }
   return isHost(headers.host ?? '') ? undefined : [400, 'The host is not valid.']

@@ -226,14 +226,14 @@ export class HttpRouter {
     else if (fault !== undefined) refuse(response, ...fault)
     // Unlike 301 and 302 it has the client repeat the method and the body.
     else if (secure !== undefined)
-      refuse(response, 308, `This is at ${secure}.`, { Location: secure })
+      refuse(response, 308, `Redirecting to ${secure}.`, { Location: secure })
     else if (match === undefined) this.#refuseUnknown(response, target.path, headers.host)
     else if (
       expects !== 'upgrade' &&
       lacksSlash(method, target.path, match.prefix, headers.accept)
     ) {
       const page = `${client.prefix}${match.prefix}/${target.query}`
-      refuse(response, 302, `This is at ${page}.`, { Location: page })
+      refuse(response, 302, `Redirecting to ${page}.`, { Location: page })
     } else void this.#forwarder.forward(incoming, target, match)
   }
 
@@ -266,11 +266,11 @@ export class HttpRouter {
   #refuseUnknown(response: ServerResponse, path: string, host: string | undefined): void {
     const methods = this.#finder.methodsOf(path, host)
     if (methods.length === 0) {
-      refuse(response, 404, `Nothing is routed to ${path}.`)
+      refuse(response, 404, `No route matches ${path}.`)
       return
     }
     const allowed = methods.join(', ')
-    refuse(response, 405, `This takes ${allowed}.`, { Allow: allowed })
+    refuse(response, 405, `Allowed methods: ${allowed}.`, { Allow: allowed })
   }
 }
 

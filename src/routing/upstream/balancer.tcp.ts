@@ -189,7 +189,7 @@ export class Balancer {
     })
     if (upstream === undefined || !isAllowed) return
     const seconds = upstream.eject() / 1_000
-    const message = `${name} fails again and again: others get its requests for ${seconds} s`
+    const message = `${name} keeps failing: sending its requests to other instances for ${seconds} s`
     this.#log?.warn({ program: name, seconds }, message)
   }
 }

@@ -34,12 +34,12 @@ describe('on a node', () => {
       1 as never,
     )
     await expect(open('prices', { maxBytes: '1GB' }, 'stock', 's1').get('a')).rejects.toThrow(
-      "com.acme:stock wants the cache 'shop/prices' with eviction lru, maxBytes 1GB, but com.acme:shop uses it with eviction lfu, defaultTtl 5m, maxBytes 64MB",
+      "com.acme:stock opens the cache 'shop/prices' with eviction lru, maxBytes 1GB, but com.acme:shop uses it with eviction lfu, defaultTtl 5m, maxBytes 64MB",
     )
     const other = { maxBytes: '32MB' }
     expect(await open('prices', other, 'shop', 'd2').get('a')).toBe(1)
     await expect(open('prices', { maxBytes: 'much' }).get('a')).rejects.toThrow(
-      "'maxBytes' of a cache",
+      "the cache setting 'maxBytes'",
     )
   })
 

@@ -58,9 +58,9 @@ test('garbage does not count as memory of a script', async () => {
 })
 
 test.each([
-  ['while true do end', 'takes too long: it may compute for'],
+  ['while true do end', 'takes too long: the CPU time limit is'],
   ["while true do pcall(redis.call, 'keys', '*') end", 'takes too long'],
-  ["local s = 'x' while true do s = s .. s end", 'a text is too long'],
+  ["local s = 'x' while true do s = s .. s end", 'a string is too long'],
   ['local function f() return 1 + f() end f()', 'stack overflow'],
   ["redis.call('set', ('k'):rep(40000), 1)", 'larger than the cache'],
   ["while true do redis.call('rpush', 'list', ('x'):rep(1e5)) end", 'OOM'],
@@ -85,7 +85,7 @@ test.each([
 test('a script that keeps too much is stopped and undone', async () => {
   const client = await start({ scriptLimits: { ...SCRIPT_LIMITS, memoryBytes: 20 * 1_024 ** 2 } })
   const source = "redis.call('set', 'a', 1) local t = {} while true do t[#t + 1] = {} end"
-  expect(await client.ask('eval', source, '0')).toContain('too much memory: it may have 20 MB')
+  expect(await client.ask('eval', source, '0')).toContain('too much memory: the limit is 20 MB')
   expect(await client.ask('exists', 'a')).toBe(':0')
 })
 

@@ -83,7 +83,7 @@ test('a combination may replace one of its sets, or what is no set', async () =>
 test('replies that would never end are refused', async () => {
   await client.ask('sadd', 's', 'x'.repeat(100_000))
   expect(await client.ask('srandmember', 's', `-${2 ** 62}`)).toMatch(/^-ERR value is out of range/)
-  expect(await client.ask('srandmember', 's', '-900000')).toMatch(/^-ERR so many items/)
+  expect(await client.ask('srandmember', 's', '-900000')).toMatch(/^-ERR the requested items/)
   expect(await client.ask('scard', 's')).toBe(':1')
 })
 

@@ -178,7 +178,7 @@ test('random members may come again and again, but not without end', async () =>
   const many = await client.ask('zrandmember', 'a', '-3')
   expect(many).toMatch(/^\*3 \$1000000 x/)
   await expectReplies(
-    ['zrandmember a -100', '-ERR so many items of this size are more than 64 MB'],
+    ['zrandmember a -100', '-ERR the requested items would exceed 64 MB'],
     ['zrandmember a -1000001', '-ERR value is out of range, it must be at least -1000000'],
   )
 })

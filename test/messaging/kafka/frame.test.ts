@@ -62,7 +62,7 @@ test('a damaged request is refused with a reason or decoded, and never throws', 
       for (const [at, byte] of changed) frame[at % frame.length] = byte
       const decoded = decodeRequest(frame.subarray(0, frame.length - cut))
       if (decoded.ok) expect(DEFINITIONS).toHaveProperty(decoded.value.name)
-      else expect(decoded.error).toMatch(/malformed|does not support|is served in/)
+      else expect(decoded.error).toMatch(/malformed|does not support|supports versions/)
     }),
     { numRuns: rounds(1_500, 200_000) },
   )
@@ -86,7 +86,7 @@ test('gives the same frames however the stream is cut', () => {
 
 test.each([41, -1])('refuses a frame of %i bytes as soon as it is announced', (size) => {
   const pushed = new FrameSplitter(40).push(new WireWriter().int32(size).whole())
-  expect(pushed.error).toBe(`a request may have 40 bytes, and this one has ${size}`)
+  expect(pushed.error).toBe(`the request has ${size} bytes, but the limit is 40`)
 })
 
 test('refuses more elements than any client sends, before it builds them', () => {

@@ -66,11 +66,11 @@ const GET = 'GET /shop/a?secret HTTP/1.1\r\nHost: a\r\n'
 
 test.each([
   ['large cookies', `${GET}Cookie: a=${'b'.repeat(17_000)}\r\n\r\n`, 431, 'delete the cookies'],
-  ['a head of megabytes', `${GET}X-A: ${'b'.repeat(4 * MIB)}\r\n\r\n`, 431, 'more than 16 KB'],
-  ['a long query', GET.replace('secret', 'secret'.repeat(3_000)), 431, 'The URL and the headers'],
+  ['a head of megabytes', `${GET}X-A: ${'b'.repeat(4 * MIB)}\r\n\r\n`, 431, 'exceed 16 KB'],
+  ['a long query', GET.replace('secret', 'secret'.repeat(3_000)), 431, 'The URL and headers'],
   ['many headers', `${GET}${'X-A: b\r\n'.repeat(100)}\r\n`, 431, 'more than 100 headers'],
   ['a broken header', `${GET}X A: b\r\n\r\n`, 400, 'not valid HTTP: Invalid header token'],
-  ['no host', 'GET /shop/a HTTP/1.1\r\n\r\n', 400, 'no header Host'],
+  ['no host', 'GET /shop/a HTTP/1.1\r\n\r\n', 400, 'no Host header'],
   ['an unknown expectation', `${GET}Expect: more\r\n\r\n`, 417, '100-continue'],
 ])('a request with %s is told why, counted and logged', async (_, text, status, reason) => {
   const output = vi.spyOn(process.stdout, 'write').mockReturnValue(true)

@@ -25,7 +25,9 @@ function lcs(client: Client): undefined {
     return reply.error('ERR The specified keys must contain string values')
   }
   if (a.length * b.length > PAIRS_MAX) {
-    return reply.error('ERR the strings are too long: their sizes may be 11 KB each, or 1 and 128')
+    return reply.error(
+      'ERR the strings are too long: the limit is 11 KB each, or an equal product such as 1 KB and 128 KB',
+    )
   }
   const matches = matchesOf(a, b)
   const length = matches.reduce((sum, { size }) => sum + size, 0)

@@ -27,7 +27,7 @@ function object(client: Client): undefined {
   // Values are not shared.
   if (part === 'refcount') return reply.integer(1)
   if (part === 'encoding') return reply.text(encodingOf(client, engine.kindOf(entry)))
-  reply.error('ERR how often and when a key was last used is not known of single keys')
+  reply.error('ERR access frequency and idle time are not tracked per key')
 }
 
 const PARTS = new Set(['encoding', 'refcount', 'freq', 'idletime'])
@@ -36,7 +36,7 @@ const HELP = [
   'OBJECT <subcommand> <key>. Subcommands are:',
   'ENCODING: how Redis would keep the value.',
   'REFCOUNT: always 1.',
-  'FREQ, IDLETIME: not known.',
+  'FREQ, IDLETIME: not tracked.',
 ]
 
 /** As Redis 7.2 would keep a value of this size with its own settings. */

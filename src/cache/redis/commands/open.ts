@@ -24,13 +24,13 @@ export const OPEN_COMMANDS: Commands = {
     run: (client) => {
       const [name, given, slice, digest] = [1, 2, 3, 4].map((at) => textIn(client.arg(at)))
       if (!CACHE_NAME.test(name ?? '')) {
-        return client.reply.error('ERR a cache has a name like prices or page-parts')
+        return client.reply.error('ERR invalid cache name: use a name such as prices or page-parts')
       }
       const wanted = settingsIn(given ?? '')
       if (typeof wanted === 'string') return client.reply.error(`ERR ${wanted}`)
       const cache = `${client.space}/${name}`
       if (wanted.partitioned && isDatabase(cache)) {
-        return client.reply.error('ERR a database cannot be partitioned, only a cache with a name')
+        return client.reply.error('ERR a database cannot be partitioned; only a named cache can')
       }
       const use = { slice: slice ?? '', digest: digest ?? '', settings: { ...PLAIN, ...wanted } }
       const refusal =
@@ -91,17 +91,18 @@ function useCache({ service, nowMs }: Client, cache: string, use: CacheUse): str
 /** A text says what is wrong with them. */
 function settingsIn(text: string): Partial<CacheSettings> | string {
   const given = parseJsonObject(text)
-  if (given === undefined) return `settings are JSON, such as '{"defaultTtl":"5m"}', not ${text}`
+  if (given === undefined)
+    return `settings must be JSON, such as '{"defaultTtl":"5m"}', not ${text}`
   const unknown = Object.keys(given).find((name) => !Object.hasOwn(SETTINGS, name))
   if (unknown !== undefined) {
-    return `a cache has no setting '${unknown}'; there are ${Object.keys(SETTINGS).join(', ')}`
+    return `unknown cache setting '${unknown}'; valid settings: ${Object.keys(SETTINGS).join(', ')}`
   }
   const settings: Record<string, unknown> = {}
   for (const [name, value] of Object.entries(given)) {
     const [target, read, expected] = SETTINGS[name] as Setting
     const taken = read(value)
     if (taken === undefined)
-      return `'${name}' of a cache is ${expected}, not ${JSON.stringify(value)}`
+      return `the cache setting '${name}' must be ${expected}, not ${JSON.stringify(value)}`
     settings[target] = taken
   }
   const { replicas = 2, writeQuorum = 1 } = settings as Partial<CacheSettings>
@@ -123,7 +124,7 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
   defaultTtl: [
     'defaultTtlMs',
     (value) => (isText(value) ? parseDuration(value) : isCount(value, 2 ** 45)),
-    "a time such as '5m', or a number of milliseconds",
+    "a duration such as '5m', or a number of milliseconds",
   ],
   eviction: [
     'eviction',

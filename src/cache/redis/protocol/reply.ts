@@ -231,7 +231,7 @@ const encoder = new TextEncoder()
 
 /** The largest collection that fits into the memory that caches have by default. */
 const REPLY_BYTES_MAX = 128 * 1_024 ** 2
-const TOO_LARGE = `ERR the request has run, but its reply has more than ${REPLY_BYTES_MAX / 1_024 ** 2} MB: ask for less at a time`
+const TOO_LARGE = `ERR the command ran, but its reply exceeds ${REPLY_BYTES_MAX / 1_024 ** 2} MB: request less data at a time`
 
 /** Most answers fit, and thousands of clients have one each. */
 const BYTES_MIN = 4 * 1_024

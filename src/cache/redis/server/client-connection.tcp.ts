@@ -217,7 +217,7 @@ export class ClientConnection {
     if (forwarding?.isBound) {
       forwarding.send(client)
     } else if (place !== 'here' && this.#hasGivenUp()) {
-      client.fail('TRYAGAIN no node can answer for this cache at the moment')
+      client.fail('TRYAGAIN no node can serve this cache at the moment')
     } else if (place === 'nowhere') {
       this.#hold()
       this.#goOnSoon()
@@ -326,7 +326,9 @@ export class ClientConnection {
       return
     }
     for (let left = unanswered; left > 0; left--) {
-      this.#reply.error('UNKNOWN the node with this cache was lost: this may have been done or not')
+      this.#reply.error(
+        'UNKNOWN the node with this cache was lost: the command may or may not have run',
+      )
     }
     this.#send()
     this.#goOn()

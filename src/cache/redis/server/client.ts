@@ -238,7 +238,7 @@ export class Client {
     if (room === 'likely') this.service.beginUndoable()
     if (room !== 'none') return true
     this.reply.error(
-      `OOM this would take more of the memory than the cache '${this.cache.name}' gives to one key`,
+      `OOM this would exceed the per-key memory limit of the cache '${this.cache.name}'`,
     )
     return false
   }
@@ -280,7 +280,7 @@ export class Client {
   /** False, and answered, when it is too large. */
   put(key: Span, value: Span, kind: number, expiryMs: number): boolean {
     if (this.cache.put(key, value, kind, expiryMs)) return true
-    this.reply.error(`ERR the key or value is larger than the cache '${this.cache.name}' takes`)
+    this.reply.error(`ERR the key or value is larger than the cache '${this.cache.name}' allows`)
     return false
   }
 
@@ -289,7 +289,7 @@ export class Client {
     const size = this.requestBytes
     const cost = size + REQUEST_OVERHEAD_BYTES + this.count * ARGUMENT_OVERHEAD_BYTES
     if (this.queuedBytes + cost > QUEUED_BYTES_MAX) {
-      return this.refuse(`ERR a transaction may take ${QUEUED_BYTES_MAX / 1_024 ** 2} MB at most`)
+      return this.refuse(`ERR a transaction must not exceed ${QUEUED_BYTES_MAX / 1_024 ** 2} MB`)
     }
     this.queuedBytes += cost
     const bytes = new Uint8Array(size)

@@ -8,7 +8,7 @@ export function refusalWhileFull(client: Client, command: Command): string | und
   if (!client.cache.engine.isFull || FREEING.has(textOf(client.arg(0)).toLowerCase())) {
     return undefined
   }
-  return `OOM the cache '${client.cache.name}' is full, and was opened to give nothing up`
+  return `OOM the cache '${client.cache.name}' is full, and eviction is disabled`
 }
 
 /** Commands that need no more memory, or next to none. */

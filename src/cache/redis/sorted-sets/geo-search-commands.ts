@@ -76,7 +76,7 @@ function search(client: Client, key: Span, query: Query): undefined {
   const { target, hasDistance, hasCell, hasPosition, storesDistance, unitM } = query
   if (target !== undefined && (hasDistance || hasCell || hasPosition)) {
     return reply.error(
-      'ERR what is stored is not compatible with WITHDIST, WITHHASH and WITHCOORD options',
+      'ERR storing the result is not compatible with WITHDIST, WITHHASH and WITHCOORD options',
     )
   }
   const items = client.collection(key, SORTED_SET)

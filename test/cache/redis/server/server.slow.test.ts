@@ -41,7 +41,7 @@ test('a value that is too large is refused before it has come, and the connectio
   const size = 1_024 ** 2 + 1
   client.send(`*3\r\n$3\r\nSET\r\n$1\r\na\r\n$${size}\r\n`)
   expect(await client.reply()).toBe(
-    '-ERR a value may have 1 MB at most, and a request twice as much',
+    '-ERR a value is limited to 1 MB, and a request to twice that size',
   )
   client.send(Buffer.alloc(size))
   client.send('\r\n')
@@ -88,14 +88,14 @@ test.each(['{engine:persistent}', 'null', '5'])(
   'settings that are not JSON are refused: %s',
   async (text) => {
     expect(await client.ask('aether.open', 'prices', text, 'com.acme:shop', '1')).toMatch(
-      /^-ERR settings are JSON/,
+      /^-ERR settings must be JSON/,
     )
   },
 )
 
 test('names that all objects of JavaScript have are as unknown as others', async () => {
   const open = ['aether.open', 'prices', '{"toString":1}', 'com.acme:shop', '1']
-  expect(await client.ask(...open)).toMatch(/^-ERR a cache has no setting 'toString'/)
+  expect(await client.ask(...open)).toMatch(/^-ERR unknown cache setting 'toString'/)
   expect(await client.ask('constructor')).toMatch(/^-ERR unknown command/)
   expect(await client.ask('command', 'info', 'constructor')).toBe('*1 *-1')
 })
@@ -109,7 +109,7 @@ test('a cache that gives nothing up refuses more, and a script finishes its work
   const script = "for i = 1, 4 do redis.call('set', 'key' .. i, i) end"
   expect(await client.ask('eval', script, '0')).toBe('$-1')
   expect(await client.ask('dbsize')).toBe(':4')
-  const refusal = /^-OOM the cache 'default\/jobs' is full, and was opened to give nothing up/
+  const refusal = /^-OOM the cache 'default\/jobs' is full, and eviction is disabled/
   expect(await client.ask('rpush', 'list', 'a')).toMatch(refusal)
   expect(await client.ask('eval', script, '0')).toMatch(refusal)
   expect(await client.ask('del', 'key1', 'key2', 'key3')).toBe(':3')
