@@ -10,7 +10,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "No node of {{ $labels.job }} answers Prometheus."
+          summary: "No node of {{ $labels.job }} responds to Prometheus."
           runbook_url: docs/operate/alerts.md#aetherdown
 
       - alert: AetherNoQuorum
@@ -18,7 +18,7 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} reaches too few voters, and refuses deploys."
+          summary: "{{ $labels.instance }} reaches too few voters, and rejects deploys."
           runbook_url: docs/operate/alerts.md#aethernoquorum
 
       - alert: AetherMemberDown
@@ -117,7 +117,7 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} lacks a checked time, and deletes nothing by age."
+          summary: "{{ $labels.instance }} cannot verify its clock; age-based deletion is paused."
           runbook_url: docs/operate/alerts.md#aetherclockunknown
 
       - alert: AetherBackupOld
@@ -132,7 +132,7 @@ groups:
         expr: increase(aether_backup_failures_total[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "A backup by {{ $labels.instance }} has failed, or lacks damaged files."
+          summary: "A backup by {{ $labels.instance }} failed or skipped damaged files."
           runbook_url: docs/operate/alerts.md#aetherbackupfailing
 
       - alert: AetherObjectStoreFailing
@@ -170,7 +170,7 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.certificate }} of {{ $labels.instance }} ends within 14 days."
+          summary: "{{ $labels.certificate }} of {{ $labels.instance }} expires within 14 days."
           runbook_url: docs/operate/alerts.md#aethercertificateexpiring
 
       - alert: AetherServiceDown

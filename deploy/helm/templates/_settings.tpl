@@ -89,6 +89,6 @@
   {{- end -}}
 {{- end -}}
 {{- range $key, $_ := omit (.Values.settings.cluster | default dict) "name" "replace_after" -}}
-  {{- fail (printf "settings.cluster.%s is set by the chart; yours are name and replace_after" $key) -}}
+  {{- fail (printf "settings.cluster.%s is set by the chart; you can set only name and replace_after" $key) -}}
 {{- end -}}
 {{- end }}
