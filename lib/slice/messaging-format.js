@@ -15,7 +15,8 @@ import { msOf } from './quantity.js'
 export function encode(value, { key, headers }, format = 'json') {
   if (value === null) return { value, key, headers }
   if (format === 'bytes') {
-    if (!(value instanceof Uint8Array)) throw refusal('a value of bytes is a Uint8Array')
+    if (!(value instanceof Uint8Array))
+      throw refusal('a value in the bytes format must be a Uint8Array')
     /** @param {string | Uint8Array} field */
     const base64 = (field) => Buffer.from(field).toString('base64')
     const encoded = { key: key && base64(key), headers: headers && mapValues(headers, base64) }
@@ -72,7 +73,7 @@ export function positionOf(position) {
 export function durationMs(duration) {
   if (duration === undefined || duration === 0) return duration
   const ms = msOf(duration)
-  if (ms === undefined) throw refusal(`'${duration}' is no duration such as '30s'`)
+  if (ms === undefined) throw refusal(`'${duration}' is not a duration such as '30s'`)
   return ms
 }
 

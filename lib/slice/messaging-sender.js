@@ -44,7 +44,10 @@ export class Sender {
    */
   async #enqueue(message, confirm) {
     if (this.#waitingLength > WAITING_LENGTH_MAX) {
-      throw messagingError({ kind: 'overloaded', detail: 'too many messages wait to be sent' })
+      throw messagingError({
+        kind: 'overloaded',
+        detail: 'too many messages are waiting to be sent',
+      })
     }
     const { length } = JSON.stringify(message)
     const transport = currentTransport()

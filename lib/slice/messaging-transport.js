@@ -68,7 +68,7 @@ function exchange(path, json, signal) {
   return new Promise((resolve) => {
     /** @param {NodeJS.ErrnoException} error */
     const fail = ({ code, message }) => {
-      const detail = `the service at ${url} does not answer: ${message}`
+      const detail = `the service at ${url} is not responding: ${message}`
       if (code === 'ECONNREFUSED') resolve({ status: 503, answer: { kind: 'unavailable', detail } })
       else resolve({ status: 504, answer: { kind: 'outcome-unknown', detail } })
     }

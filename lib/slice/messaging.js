@@ -138,7 +138,7 @@ function responder(path, format, handler) {
     } catch (cause) {
       // An error of a call that the handler has made is not its answer.
       const isAnswer = cause instanceof CallError && cause.method === undefined
-      const error = isAnswer ? cause.message : 'The responder has failed; its error is in its log.'
+      const error = isAnswer ? cause.message : 'The responder failed; see its log for the error.'
       await transport.post(`${path}/reply`, { replyTo, error })
       if (!isAnswer) throw cause
     }

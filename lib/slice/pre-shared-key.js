@@ -55,7 +55,9 @@ export function preSharedClientOptions({ identity, key }) {
     checkServerIdentity: (_host, certificate) =>
       certificate?.raw === undefined
         ? undefined
-        : new Error('it shows a certificate instead of proving the secret'),
+        : new Error(
+            'the peer presented a certificate instead of authenticating with the shared secret',
+          ),
   }
 }
 

@@ -83,7 +83,9 @@ async function jsonOf(request, bytesMax) {
   const isJson = type === null || /^application\/(?:[\w.+-]+\+)?json\s*(?:;|$)/i.test(type)
   if (!isJson || headers.has('content-encoding')) throw new HttpError(415, NO_JSON)
   const text = await textOf(request, bytesMax).catch((cause) => {
-    throw cause instanceof HttpError ? cause : new HttpError(400, 'The body has not arrived.')
+    throw cause instanceof HttpError
+      ? cause
+      : new HttpError(400, 'The request body was not received.')
   })
   if (text === '') return undefined
   if (type === null) throw new HttpError(415, NO_JSON)
@@ -94,8 +96,7 @@ async function jsonOf(request, bytesMax) {
   }
 }
 
-const NO_JSON =
-  'The body has to be JSON without compression, with "Content-Type: application/json".'
+const NO_JSON = 'The body must be uncompressed JSON, with "Content-Type: application/json".'
 
 /**
  * @param {Request} request
@@ -133,5 +134,5 @@ function limit(bytesMax) {
 
 /** @param {number} bytesMax */
 function tooLarge(bytesMax) {
-  return new HttpError(413, `The body has more than ${bytesMax} bytes.`)
+  return new HttpError(413, `The body is larger than ${bytesMax} bytes.`)
 }

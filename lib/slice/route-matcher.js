@@ -43,7 +43,7 @@ export class RouteMatcher {
     if (there.length === 0) return problem(404, `Nothing is registered for ${path}.`)
     const methods = METHODS.filter((it) => there.some(({ route }) => takes(route.method, it)))
     const allowed = methods.join(', ')
-    return problem(405, `This takes ${allowed}.`, { headers: { Allow: allowed } })
+    return problem(405, `Allowed methods: ${allowed}.`, { headers: { Allow: allowed } })
   }
 }
 
@@ -130,14 +130,14 @@ async function answerWith({ route, names, pattern }, path, request, failed) {
   const [, ...texts] = /** @type {string[]} */ (pattern.exec(path))
   const values = texts.map((text = '') => decoded(text))
   if (values.includes(undefined)) {
-    return problem(400, 'The path is not valid: its encoding with % is not that of UTF-8.')
+    return problem(400, 'The path is not valid percent-encoded UTF-8.')
   }
   const params = Object.fromEntries(
     names.map((name, at) => [name, /** @type {string} */ (values[at])]),
   )
   const response = await route.answer(request, params).catch((cause) => {
-    failed(cause, `${request.method} ${route.path} has failed`)
-    return problem(500, 'It has failed; its log says why.')
+    failed(cause, `${request.method} ${route.path} failed`)
+    return problem(500, 'The request failed; see the application log for details.')
   })
   if (request.method !== 'HEAD') return response
   // Its end may be far away: an event stream has none.

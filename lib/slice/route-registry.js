@@ -33,7 +33,7 @@ export class RouteRegistry {
   async register(...routes) {
     const all = [...this.#routes, ...routes]
     const twice = all.find((it, at) => all.findIndex((other) => keyOf(it) === keyOf(other)) < at)
-    if (twice !== undefined) throw new TypeError(`${routeName(twice)} is registered already`)
+    if (twice !== undefined) throw new TypeError(`${routeName(twice)} is already registered`)
     this.#use(all)
     await this.#change()
   }

@@ -52,12 +52,14 @@ function routeOf(method, givenPath, ...given) {
   const known = { method, path, host: host && domainToASCII(host), ...limits }
   const unknown = Object.keys(schemas).find((key) => !Object.hasOwn(READERS, key))
   const fault = [
-    typeof handler !== 'function' && 'its last argument is the function that answers',
-    unknown !== undefined && `there is no option '${unknown}'; there are ${OPTIONS}`,
-    known.host === '' && `'${host}' is no host such as 'shop.example'`,
-    timeout !== undefined && !limits.timeoutMs && `'${timeout}' is no time such as '2s'`,
-    maxBody !== undefined && !limits.bodyBytesMax && `'${maxBody}' is no size such as '1MB'`,
-    schemas.body !== undefined && WITHOUT_BODY.includes(method) && `a ${method} has no body`,
+    typeof handler !== 'function' && 'the last argument must be the handler function',
+    unknown !== undefined && `unknown option '${unknown}'; valid options: ${OPTIONS}`,
+    known.host === '' && `'${host}' is not a host name such as 'shop.example'`,
+    timeout !== undefined && !limits.timeoutMs && `'${timeout}' is not a duration such as '2s'`,
+    maxBody !== undefined && !limits.bodyBytesMax && `'${maxBody}' is not a size such as '1MB'`,
+    schemas.body !== undefined &&
+      WITHOUT_BODY.includes(method) &&
+      `a ${method} request has no body`,
   ].find(Boolean)
   if (fault) throw new TypeError(`${method ?? 'any method'} ${path}: ${fault}`)
   /** @type {Route['answer']} */
@@ -82,8 +84,9 @@ function pathOf(given) {
   const rest = path.replace(/(?<=\/)\{[A-Za-z_][\w-]*\}(?=\/|$)/g, '')
   const isValid = /^\/(?:[^*?#\s{}]*|(?:[^*?#\s{}]*\/)?\*)$/.test(rest)
   if (isValid && (rest === path || !path.endsWith('*'))) return path
-  const forms = '"/orders", "/orders/{id}" for any one part, or "/orders/*" for all below it'
-  throw new TypeError(`"${given}" is not the path of a route: write ${forms}`)
+  const forms =
+    '"/orders", "/orders/{id}" to match one segment, or "/orders/*" to match all subpaths'
+  throw new TypeError(`"${given}" is not a valid route path: write ${forms}`)
 }
 
 /**
@@ -127,7 +130,7 @@ async function within(timeoutMs, answering) {
   let timer
   /** @type {Promise<never>} */
   const expired = new Promise((_, reject) => {
-    const refusal = new HttpError(504, `There was no answer in ${timeoutMs} ms.`)
+    const refusal = new HttpError(504, `The request timed out after ${timeoutMs} ms.`)
     timer = setTimeout(reject, timeoutMs, refusal)
   })
   return Promise.race([answering, expired]).finally(() => clearTimeout(timer))

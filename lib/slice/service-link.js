@@ -62,7 +62,7 @@ export class Link {
   get state() {
     if (this.connectEcho === undefined) return undefined
     if (Math.max(this.#silentTicks, this.#refusedTicks) > FAILING_TICKS) {
-      return { failure: this.#refusal ?? 'it does not answer' }
+      return { failure: this.#refusal ?? 'it is not responding' }
     }
     return this.#hasAnswered ? {} : undefined
   }
@@ -163,7 +163,7 @@ export class Link {
       const isDead = isLinkSilent
         ? watched.quietTicks >= DEADLINE_TICKS - 1 - SLACK_TICKS
         : watched.answersRegularly && watched.quietTicks >= DEADLINE_TICKS
-      if (isDead) socket.destroy(new Error(`the peer at ${this.address} does not answer any more`))
+      if (isDead) socket.destroy(new Error(`the peer at ${this.address} stopped responding`))
     }
   }
 }

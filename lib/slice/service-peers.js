@@ -139,10 +139,10 @@ export async function connectOnce({ peerSecret, tls, links }, peer, options) {
   let socket = dial(peer.address, tls?.cluster)
   /** @param {string} reason */
   const fail = (reason) => socket.destroy(new Error(reason))
-  const abort = () => fail('the attempt was given up')
+  const abort = () => fail('the connection attempt was aborted')
   const timers = [
-    setTimeout(() => socket.connecting && fail('it does not answer'), connectTimeoutMs).unref(),
-    setTimeout(fail, HANDSHAKE_TIMEOUT_MS, 'it does not answer').unref(),
+    setTimeout(() => socket.connecting && fail('it is not responding'), connectTimeoutMs).unref(),
+    setTimeout(fail, HANDSHAKE_TIMEOUT_MS, 'it is not responding').unref(),
   ]
   signal?.addEventListener('abort', abort)
   try {
@@ -203,10 +203,10 @@ function dial(address, cluster) {
  */
 async function agreeOnKey(socket, keys) {
   const offered = await exchange(socket, KEY_HELLO).catch(({ message }) => {
-    throw new WithoutKeys(`it does not encrypt: ${message}`)
+    throw new WithoutKeys(`it does not use TLS: ${message}`)
   })
   const key = keys.find(({ identity }) => offered.split(' ').includes(identity))
-  if (key === undefined) throw new Error('its node has another secret')
+  if (key === undefined) throw new Error('its node has a different secret')
   return key
 }
 
@@ -230,7 +230,7 @@ async function proveToListener(socket, hello, secret, expectedBoot = '') {
   const challenge = await exchange(socket, hello)
   // Signing any other text could give the listener its own proof, or one for another process.
   if (!/^[0-9a-f]{32,}$/.test(challenge) || !challenge.startsWith(expectedBoot)) {
-    throw new Error('another process listens in its place')
+    throw new Error('a different process is listening on its port')
   }
   const binding = socket.authorized ? channelBindingOf(socket) : ''
   const answer = await exchange(socket, proofRequest(secret, challenge + binding))
@@ -254,7 +254,7 @@ async function exchange(socket, request) {
     return replyIn(bytes)?.[0].length ?? (mayBeReply ? undefined : 0)
   })
   if (received === undefined) throw new Error('it has closed the connection')
-  const [, text, refusal = 'it speaks another protocol'] = replyIn(received) ?? []
+  const [, text, refusal = 'it uses a different protocol'] = replyIn(received) ?? []
   if (text === undefined) throw new Error(refusal)
   return text
 }
@@ -273,7 +273,7 @@ export async function challengeCaller(socket, { secret, boot, isBound }) {
   const { length } = expected
   const received = await readStart(socket, (bytes) => (bytes.length < length ? undefined : length))
   if (received === undefined || !timingSafeEqual(received.subarray(0, length), expected)) {
-    return refuse(socket, 'WRONGPASS the secret is not that of this service')
+    return refuse(socket, 'WRONGPASS wrong secret for this service')
   }
   socket.write(bulk(binding === '' ? boot : `${boot} ${hmac(secret, `server ${binding}`)}`))
   return true

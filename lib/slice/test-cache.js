@@ -38,7 +38,7 @@ export class MemoryCache {
   async set(key, value, { ttl } = {}) {
     const json = JSON.stringify(value)
     if (json === undefined)
-      throw refusal(`a value is JSON, not ${typeof value}; delete removes an entry`)
+      throw refusal(`the value must be JSON, not ${typeof value}; use delete to remove an entry`)
     this.#entries.set(key, { json, endMs: this.#endAfter(ttl) })
   }
 
@@ -100,7 +100,7 @@ export class MemoryCache {
    */
   async increment(key, by = 1) {
     const sum = Number(this.#find(key) ?? 0) + by
-    if (!Number.isFinite(sum)) throw refusal('the value is no number')
+    if (!Number.isFinite(sum)) throw refusal('the value is not a number')
     const { endMs = this.#endAfter() } = this.#entries.get(key) ?? {}
     this.#entries.set(key, { json: `${sum}`, endMs })
     return sum
@@ -175,6 +175,6 @@ export class MemoryCache {
 function ttlMs(ttl) {
   const ms = msOf(ttl)
   if (ms !== undefined) return ms
-  const text = `a ttl is a time such as '5m' or a number of milliseconds, not ${ttl}`
+  const text = `ttl must be a duration such as '5m' or a number of milliseconds, not ${ttl}`
   throw refusal(text)
 }

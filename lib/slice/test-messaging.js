@@ -46,7 +46,7 @@ export class MemoryMessaging {
     const [, kind = '', name = '', consumer = '', operation] = /** @type {string[]} */ (
       PATH.exec(path)
     )
-    if (!NAME.test(name)) throw refusal('invalid-name', `'${name}' is no name for a ${kind}`)
+    if (!NAME.test(name)) throw refusal('invalid-name', `'${name}' is not a valid ${kind} name`)
     const key = `${kind}/${name}`
     if (!this.#logs.has(key)) this.#logs.set(key, { kind, messages: [], readers: new Map() })
     const log = /** @type {MessageLog} */ (this.#logs.get(key))
@@ -94,7 +94,8 @@ export class MemoryMessaging {
         return { partitions: [{ startOffset: 0, endOffset: messages.length }] }
       case 'read': {
         const from = offsetOf(log, body.from)
-        if (from > messages.length) throw refusal('offset-out-of-range', `no offset ${from} yet`)
+        if (from > messages.length)
+          throw refusal('offset-out-of-range', `offset ${from} does not exist yet`)
         return { messages: messages.slice(from), nextOffset: messages.length }
       }
       case 'seek':
@@ -299,10 +300,10 @@ function readerOf(log, name, { from = 'earliest' }) {
 function append(log, messages) {
   for (const { value, encoding, headers = {} } of messages) {
     if (Buffer.byteLength(value ?? '', encoding) > MESSAGE_BYTES_MAX) {
-      throw refusal('too-large', `A message has at most ${MESSAGE_BYTES_MAX} bytes.`)
+      throw refusal('too-large', `A message must not exceed ${MESSAGE_BYTES_MAX} bytes.`)
     }
     if (Object.keys(headers).some((name) => name.startsWith('aether-'))) {
-      throw refusal('invalid', 'The name of a header must not begin with aether-.')
+      throw refusal('invalid', 'A header name must not begin with aether-.')
     }
   }
   return messages.map((message) => {

@@ -77,7 +77,7 @@ export async function startSlices(slices, { configuration = {} } = {}) {
  * @returns {never}
  */
 function needsNode(member) {
-  throw refusal(`context.${member} is for services, which are tested on a node`)
+  throw refusal(`context.${member} is only available to services; test them on a node`)
 }
 
 const TIMEOUT_MS = 10_000
@@ -145,7 +145,7 @@ class Platform {
       for (const [owner, known] of this.#routes) {
         const taken = routes.find((it) => known.some((other) => keyOf(it) === keyOf(other)))
         if (owner === name || taken === undefined) continue
-        throw refusal(`${routeName(taken)} is a route of '${owner}'`)
+        throw refusal(`${routeName(taken)} is already registered by '${owner}'`)
       }
       this.#routes.set(name, routes)
     })
@@ -187,7 +187,7 @@ class Platform {
       },
     }
     const timeout = new Promise((_, reject) => {
-      const text = `${method}: there was no answer in time`
+      const text = `${method}: the call timed out`
       expired.addEventListener('abort', () => reject(new CallError('timeout', text, { method })))
     })
     const sent = toJson(input)
@@ -204,7 +204,9 @@ class Platform {
         // An error of a call that the method has made is not its answer.
         const isAnswer = cause instanceof CallError && cause.method === undefined
         const kind = isAnswer ? cause.kind : 'failed'
-        const text = isAnswer ? cause.message : 'it has failed; its error is the cause of this one'
+        const text = isAnswer
+          ? cause.message
+          : 'the method failed; see the cause property of this error'
         throw new CallError(kind, `${method}: ${text}`, { method, cause })
       }),
       timeout,
@@ -220,7 +222,7 @@ class Platform {
     const slice = Object.hasOwn(this.#slices, name) ? this.#slices[name] : undefined
     if (slice === undefined) {
       const names = Object.keys(this.#slices).join(', ')
-      const text = `${name}.${method}: there is no slice or service '${name}'; there are ${names}`
+      const text = `${name}.${method}: there is no slice or service '${name}'; available: ${names}`
       throw new CallError('unknown', text, { method: `${name}.${method}` })
     }
     const methods = /** @type {Record<string, unknown>} */ (slice.methods ?? slice)
@@ -253,7 +255,7 @@ class MemoryMap {
   async set(key, value, condition) {
     const json = JSON.stringify(value)
     if (json === undefined || Buffer.byteLength(json) > VALUE_BYTES_MAX) {
-      throw refusal(`a value is JSON of at most ${VALUE_BYTES_MAX} bytes`)
+      throw refusal(`the value must be JSON of at most ${VALUE_BYTES_MAX} bytes`)
     }
     if (!this.#holds(checkedKey(key), condition)) return undefined
     const version = `${++this.#version}`
@@ -294,7 +296,7 @@ class MemoryMap {
 /** @param {string} key */
 function checkedKey(key) {
   if (typeof key === 'string' && key !== '' && Buffer.byteLength(key) <= KEY_BYTES_MAX) return key
-  throw refusal(`a key is text of 1 to ${KEY_BYTES_MAX} bytes`)
+  throw refusal(`the key must be a string of 1 to ${KEY_BYTES_MAX} bytes`)
 }
 
 /**

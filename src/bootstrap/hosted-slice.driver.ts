@@ -89,7 +89,7 @@ export class HostedSlice {
    * another jar.
    */
   async load(file?: string): Promise<void> {
-    assert(this.#state !== 'ACTIVE', `${this.name} is loaded while it runs`)
+    assert(this.#state !== 'ACTIVE', `cannot load ${this.name} while it is running`)
     this.#state = 'LOAD'
     await this.#perform(async () => {
       const path = file ?? (await this.#newestBundled())
@@ -169,7 +169,7 @@ export class HostedSlice {
     if (isolation !== 'inline') {
       throw new AetherError(
         'slice-refused',
-        `${file} asks for isolation '${isolation}', and ${this.name} runs inside the node`,
+        `${file} requests isolation '${isolation}', but ${this.name} runs inside the node`,
         'Its manifest needs Slice-Isolation: inline.',
       )
     }

@@ -292,7 +292,7 @@ export class Platform {
       intervalMs: TIDY_MS,
       run: () =>
         this.jars.keep(digestsIn(this.state.records), classPathListsIn(this.state.records)),
-      failure: 'jars that nothing needs could not be removed',
+      failure: 'could not remove unused jars',
     })
   }
 

@@ -22,7 +22,7 @@ export function unavailable(detail: string): PlatformRefusal {
 
 export const CONTENDED: PlatformRefusal = {
   kind: 'conflict',
-  detail: 'somebody else has changed it at the same time: check its state and try again',
+  detail: 'it was changed by another request at the same time: check its state and try again',
 }
 
 /** Turns a failed write to the control state into the result of an attempt of `retryOnConflict`. */
@@ -35,19 +35,19 @@ export function writeFailure(
 /** What nodes of an older release lack. They would misread the records, and might be the leader. */
 const LACKS = {
   instances: 'cannot run applications yet',
-  autoscaling: 'has no autoscaling yet',
+  autoscaling: 'does not support autoscaling yet',
   environments: 'supports neither environment nor route_host yet',
   'slice-options': 'supports neither named slices nor stop_timeout yet',
-  canaries: 'has no canaries yet',
-  'cache-settings': 'knows no [caches] yet',
-  routes: 'knows no hosts in routes yet',
-  'route-options': 'knows neither keep_prefix nor sticky yet',
-  'program-settings': 'knows neither files nor ports nor port = false yet',
-  'class-paths': 'runs no thin jars yet',
-  'config-secrets': 'knows no secrets in config yet',
+  canaries: 'does not support canaries yet',
+  'cache-settings': 'does not support [caches] yet',
+  routes: 'does not support hosts in routes yet',
+  'route-options': 'supports neither keep_prefix nor sticky yet',
+  'program-settings': 'does not support files, ports or port = false yet',
+  'class-paths': 'does not support thin jars yet',
+  'config-secrets': 'does not support secrets in config yet',
   'data-directories': 'does not track data directories yet',
-  'client-keys': 'cannot change the key of a blueprint yet',
-  'service-descriptors': 'knows no descriptors of services yet',
+  'client-keys': 'cannot rotate blueprint keys yet',
+  'service-descriptors': 'does not support service descriptors yet',
 }
 
 export type PlatformFeature = keyof typeof LACKS

@@ -24,7 +24,8 @@ export function challengeOf(
   readonly headers: Readonly<Record<string, string>>
 } {
   if (isAnonymous) {
-    const detail = 'This needs a token: send it as `Bearer <token>` or as the password of Basic.'
+    const detail =
+      'A token is required: send it as `Bearer <token>` or as the Basic authentication password.'
     return { problem: { status: 401, title: 'Token needed', detail }, headers: CHALLENGE }
   }
   const missing =

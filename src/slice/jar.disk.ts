@@ -54,7 +54,7 @@ export async function readSliceJar(path: string): Promise<Result<SliceJar, JarRe
     const { main } = manifest.value
     const module = await readEntry(zip, entries.get(main), MODULE_BYTES_MAX)
     if (module.length === 0) {
-      return err({ kind: 'malformed', detail: `Slice-Main names ${main}, which the jar lacks` })
+      return err({ kind: 'malformed', detail: `Slice-Main names ${main}, which is not in the jar` })
     }
     const digest = createHash('sha256').update(bytes).digest('hex')
     return ok({ manifest: manifest.value, digest, module })

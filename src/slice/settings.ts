@@ -110,7 +110,7 @@ function describe(issue: z.core.$ZodIssue, given: unknown): SchemaIssue[] {
   const path = spelt(issue.path, given)
   const name = path.join('.')
   if (issue.code === 'unrecognized_keys') {
-    const where = name === '' ? 'settings are' : `in ${name} there are`
+    const where = name === '' ? 'valid settings are' : `valid keys in ${name} are`
     return issue.keys.map((key) => ({
       path: [...path, key],
       message: `unknown key ${key}; ${where} ${issue.message}${suggestion(key, issue.message.split(', '))}`,
@@ -119,7 +119,7 @@ function describe(issue: z.core.$ZodIssue, given: unknown): SchemaIssue[] {
   if (issue.code === 'custom' && issue.params?.['isSentence'])
     return [{ path, message: issue.message }]
   const value = valueAt(given, path)
-  if (value === undefined) return [{ path, message: `${name}: ${issue.message}, and is missing` }]
+  if (value === undefined) return [{ path, message: `${name}: ${issue.message}, but is missing` }]
   const isSaid = issue.code === 'invalid_key' || issue.code === 'too_small'
   const found = isSaid ? '' : `, not ${shown(value)}`
   const hint = typeof value === 'string' ? suggestion(value, valuesOf(issue)) : ''

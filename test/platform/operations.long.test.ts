@@ -59,7 +59,7 @@ describe('one jar as web and worker', { tags: ['ci'], shuffle: false }, () => {
     )
     expect(await node.call('staging/web stageOf', 'billing/billing')).toBe('production')
     const copy = await node.apply('a-copy', sliceOf('billing', 'staging'))
-    expect(copy.stderr).toContain('keep going to billing/billing')
+    expect(copy.stderr).toContain('still go to billing/billing')
     expect(await node.call('web stageOf', 'billing')).toBe('production')
     await node.apply('a-copy', `environment = "staging"\n${sliceOf('billing', 'staging')}`)
     expect(await node.call('staging/web stageOf', 'billing')).toBe('staging')
@@ -91,7 +91,7 @@ describe('one jar as web and worker', { tags: ['ci'], shuffle: false }, () => {
 
   test('scale rejects instances that have no room', async () => {
     await node.apply('large', '[slices."com.acme:shop:1"]\ninstances = 0\nmemory = "500GB"')
-    expect((await node.run('blueprint scale large shop 100')).stderr).toContain('has no place')
+    expect((await node.run('blueprint scale large shop 100')).stderr).toContain('cannot be placed')
   })
 
   test('the status keeps the reason for a crash after the instance has recovered', async () => {

@@ -104,7 +104,7 @@ test('one that crashes a second after it has opened its port replaces nothing', 
   const pid = await ask('/pid')
   const brief = await slice('brief', 'setTimeout(() => process.exit(7), 1_000)')
   const { exitCode, stderr } = await run('run', brief)
-  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('ended with code 7')])
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('exited with code 7')])
   expect(await ask('/pid')).toBe(pid)
 })
 
@@ -119,7 +119,7 @@ test('a secret that is a variable cannot become binary', async () => {
   await runWith('mellon', 'secret', 'set', 'word')
   const ask = await runHello('--env', 'SECRET=secret:word')
   const { stderr } = await runWith(Buffer.from([255]), 'secret', 'set', 'word')
-  expect(stderr).toContain('hello has the secret "word" in a variable')
+  expect(stderr).toContain('hello uses the secret "word" in a variable')
   expect(await ask('/secret')).toBe('mellon')
 })
 
@@ -128,7 +128,7 @@ test('one that crashes starts again, and its log tells of it', async () => {
   await ask('/crash').catch(() => {})
   await expect.poll(() => ask('/')).toBe('hello / /hello')
   const { stdout } = await run('logs', 'hello')
-  expect(stdout).toMatch(/hello is up[\s\S]*ended with code 3[\s\S]*hello is up/)
+  expect(stdout).toMatch(/hello is up[\s\S]*exited with code 3[\s\S]*hello is up/)
 })
 
 test('it has no rights in the repository, though the node is open on loopback', async () => {

@@ -54,6 +54,6 @@ test('a client sends nothing to a server that shows a certificate, even a truste
   const options = preSharedClientOptions(keyOf('mellon'))
   await expect(echo(port, options)).rejects.toThrow('certificate')
   const trusting = { ...options, secureContext: undefined, ca: pem('localhost.pem') }
-  await expect(echo(port, trusting)).rejects.toThrow('it shows a certificate')
+  await expect(echo(port, trusting)).rejects.toThrow('the peer presented a certificate')
   expect(received).toEqual([])
 })

@@ -26,15 +26,17 @@ it('knows the types of what a handler gets', () => {
 
 it('refuses what is no route, and says what one is', () => {
   const nothing = () => undefined
-  expect(() => route.get('a', nothing)).toThrow('"a" is not the path of a route: write "/orders"')
-  expect(() => route.get('/a/{id}/*', nothing)).toThrow('not the path of a route')
-  expect(() => route.get('/a/{i d}', nothing)).toThrow('not the path of a route')
+  expect(() => route.get('a', nothing)).toThrow('"a" is not a valid route path: write "/orders"')
+  expect(() => route.get('/a/{id}/*', nothing)).toThrow('not a valid route path')
+  expect(() => route.get('/a/{i d}', nothing)).toThrow('not a valid route path')
   const options = { timeout: '1s', header: z.object({}) }
-  expect(() => route.get('/a', options, nothing)).toThrow("there is no option 'header'; there are")
-  expect(() => route.get('/a', { timeout: 'soon' }, nothing)).toThrow("'soon' is no time")
-  expect(() => route.get('/a', { maxBody: '0' }, nothing)).toThrow("'0' is no size")
-  expect(() => route.get('/a', { host: 'a b' }, nothing)).toThrow("'a b' is no host")
-  expect(() => route.get('/a', { body: z.string() }, nothing)).toThrow('GET /a: a GET has no body')
+  expect(() => route.get('/a', options, nothing)).toThrow("unknown option 'header'; valid options:")
+  expect(() => route.get('/a', { timeout: 'soon' }, nothing)).toThrow("'soon' is not a duration")
+  expect(() => route.get('/a', { maxBody: '0' }, nothing)).toThrow("'0' is not a size")
+  expect(() => route.get('/a', { host: 'a b' }, nothing)).toThrow("'a b' is not a host")
+  expect(() => route.get('/a', { body: z.string() }, nothing)).toThrow(
+    'GET /a: a GET request has no body',
+  )
 })
 
 it('does not start slices that have the same route', async () => {
@@ -46,6 +48,6 @@ it('does not start slices that have the same route', async () => {
     route.get('/a/:item', () => 2),
   )
   await expect(startSlices({ orders, stock })).rejects.toThrow(
-    "GET /a/{item} is a route of 'orders'",
+    "GET /a/{item} is already registered by 'orders'",
   )
 })

@@ -82,7 +82,7 @@ test('a proof for a process that has ended opens no other', async () => {
   const [ended, living] = [await start(PLAIN), await start(PLAIN)]
   const relay = createServer((near) => pipeline(near, connect(living.port, host), near, () => {}))
   const peer = { address: await addressOf(relay), boot: ended.boot }
-  await expect(connectToPeer(PLAIN, peer)).rejects.toThrow('another process listens')
+  await expect(connectToPeer(PLAIN, peer)).rejects.toThrow('a different process is listening')
 })
 
 test('a listener without the secret cannot have the caller make its proof', async () => {
@@ -94,13 +94,15 @@ test('a listener without the secret cannot have the caller make its proof', asyn
     })
   })
   const address = await addressOf(mirror)
-  await expect(connectToPeer(SECURE, { address })).rejects.toThrow('another process listens')
+  await expect(connectToPeer(SECURE, { address })).rejects.toThrow(
+    'a different process is listening',
+  )
 })
 
 test('an attempt ends with its signal, and says when nobody listens', async () => {
   const address = await addressOf(createServer((socket) => socket.resume()))
   await expect(connectToPeer(PLAIN, { address }, AbortSignal.timeout(1))).rejects.toThrow(
-    'given up',
+    'was aborted',
   )
   const gone = await start(PLAIN)
   await gone.listener.close()

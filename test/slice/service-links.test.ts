@@ -84,13 +84,13 @@ test('every step of a change of the secret connects, in both directions', async 
     }
   }
   const { connect } = await start(viewWith(['old']), viewWith(['new']))
-  await expect(connect()).rejects.toThrow('its node has another secret')
+  await expect(connect()).rejects.toThrow('its node has a different secret')
 })
 
 test('a process without keys takes part only while the view names an older node', async () => {
   const mixed = viewWith(['current'], ['b'])
   expect(await echo(await (await start(mixed, OLDER)).connect())).toBe('the marker')
-  await expect((await start(viewWith(), OLDER)).connect()).rejects.toThrow('it does not encrypt')
+  await expect((await start(viewWith(), OLDER)).connect()).rejects.toThrow('it does not use TLS')
 
   const { listener, peer, connect } = await start(mixed)
   expect((await connect()).encrypted).toBe(true)
@@ -123,9 +123,9 @@ test('forgotten connections are closed within 20 s, and those made since are spa
   const later = await connect()
   const talk = async () => void (await echo(later))
   expect(await secondsUntil(() => forgotten.destroyed, talk)).toBeLessThan(20)
-  expect(logged).toContain('the process on another node is not reached')
+  expect(logged).toContain('cannot reach this service on another node')
   await secondsUntil(isUp, talk)
-  expect(logged.at(-1)).toBe('the process on another node is reached again')
+  expect(logged.at(-1)).toBe('reconnected to this service on another node')
 })
 
 test('on a link that works, only a connection that should answer is closed for silence', async () => {
@@ -152,7 +152,7 @@ test('a path that loses large packets is reported', async () => {
   await secondsUntil(isUp)
   relay.bytesMax = 1_500
   expect(await secondsUntil(() => !isUp())).toBeLessThan(10)
-  expect(report().failure).toBe('it does not answer')
+  expect(report().failure).toBe('it is not responding')
 })
 
 test('connections outlast a missing status, and end with a changed address', async () => {

@@ -261,7 +261,7 @@ function graceMsOf({ blueprint, slice }: Task): number {
   return drainMs + (slice.stopTimeoutMs ?? DEFAULT_STOP_TIMEOUT_MS)
 }
 
-const PREPARING = 'its jar is being fetched and made ready'
+const PREPARING = 'its jar is being downloaded and prepared'
 
 /** By then every router has heard that it gets no more requests. */
 const REPORT_WAIT_MS = 1_000

@@ -44,7 +44,7 @@ export class JarFiles {
     const file = await this.path(list)
     if (!file.ok) return file
     const jars = await this.#listedIn(list)
-    if (jars === undefined) return err({ detail: 'the list of its dependencies cannot be read' })
+    if (jars === undefined) return err({ detail: 'its dependency list cannot be read' })
     let failure: { readonly detail: string } | undefined
     await concurrently(jars, FETCHES_MAX, async ({ artifact, digest }) => {
       const fetched = failure === undefined ? await this.path(digest) : undefined
@@ -115,7 +115,8 @@ export class JarFiles {
     } finally {
       reader.close()
     }
-    if (hash.digest('hex') !== digest) throw new Error('its bytes are not those that were applied')
+    if (hash.digest('hex') !== digest)
+      throw new Error('its content differs from the jar that was applied')
   }
 }
 

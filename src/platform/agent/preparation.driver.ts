@@ -168,7 +168,7 @@ export class Preparation {
 
 const OUTDATED_RUNNER = {
   detail:
-    'its node still runs instances with the runner of an older Aether, which knows neither files nor ports nor port = false: run aether stop there, and start it again',
+    'its node still uses the runner of an older Aether version, which does not support files, ports or port = false: run aether stop on that node, then start it again',
 }
 
 /** For its user alone. */

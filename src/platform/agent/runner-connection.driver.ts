@@ -93,4 +93,4 @@ export class RunnerConnection {
   }
 }
 
-const RUNNER_FAILED = 'the process that runs instances has failed and is started again'
+const RUNNER_FAILED = 'the instance runner failed and is being restarted'

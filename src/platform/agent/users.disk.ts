@@ -24,7 +24,7 @@ export class SliceUsers {
     const next = Math.max(UID_MIN - 1, ...this.#numbers.values()) + 1
     if (next > UID_MAX)
       throw new Error(
-        `this node has run ${next - UID_MIN} slices and has no user left for another one`,
+        `this node has run ${next - UID_MIN} slices and has no user IDs left for more`,
       )
     this.#numbers.set(owner, next)
     mkdirSync(dirname(this.#file), { recursive: true })

@@ -195,5 +195,5 @@ function reserve(placer: Placer, slice: DeployedSlice, count: number): number {
 
 const POLL_INTERVAL_MS = 2_000
 
-const SCALED = 'the autoscaler has decided on the instances of a slice'
-const NOT_SCALED = 'the autoscaler has failed, and tries again'
+const SCALED = 'the autoscaler made a scaling decision for a slice'
+const NOT_SCALED = 'the autoscaler failed; will retry'

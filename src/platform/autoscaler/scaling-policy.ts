@@ -58,10 +58,12 @@ function noteUnreported(facts: Facts): Verdict | undefined {
   if (recent.some((it) => (it === undefined) !== (latest === undefined))) return undefined
   if (latest === undefined) {
     const wasNoted = last?.reason.startsWith(UNREPORTED)
-    return wasNoted ? { to: current, reason: 'all figures in load are reported' } : undefined
+    return wasNoted
+      ? { to: current, reason: 'all metrics listed in load are now reported' }
+      : undefined
   }
   const others = latest.others.join(', ') || 'none'
-  const text = `${UNREPORTED} ${latest.names.join(', ')}, so no instance is removed; reported are: ${others}`
+  const text = `${UNREPORTED} ${latest.names.join(', ')}, so no instance is removed; reported metrics: ${others}`
   const reason = text.length > REASON_LENGTH_MAX ? `${text.slice(0, REASON_LENGTH_MAX)}…` : text
   // The list of the others changes with use, which the control state must not.
   const isNoted = last?.reason.split(';')[0] === reason.split(';')[0]
@@ -161,7 +163,7 @@ type Demand = {
 function demandOf(sample: Sample, { cpuCores, requests, load = {} }: Autoscaling): Demand {
   const figures = [
     { unit: 'cores in use', total: sample.cpuCores, target: cpuCores },
-    { unit: 'requests under way', total: sample.requests, target: requests },
+    { unit: 'requests in flight', total: sample.requests, target: requests },
     ...Object.entries(load).map(([unit, target]) => {
       return { unit, total: sample.load[unit] ?? 0, target }
     }),
@@ -183,5 +185,5 @@ function lastOf({ samples, nowMs }: Facts, periodMs: number): readonly Sample[] 
 function describe({ unit, total, target }: Demand, periodMs: number): string {
   const amount = Number(total.toFixed(total < 10 ? 2 : 0))
   const seconds = Math.round(periodMs / 1_000)
-  return `${amount} ${unit} for ${seconds} s, with a target of ${target} for each instance`
+  return `${amount} ${unit} for ${seconds} s, with a target of ${target} per instance`
 }

@@ -36,7 +36,9 @@ const COUNT_RULE = `must be a whole number from 1 to ${INSTANCES_MAX}`
 const Count = z.int(COUNT_RULE).min(1, COUNT_RULE).max(INSTANCES_MAX, COUNT_RULE)
 const Target = z.number('must be a number above 0').positive('must be a number above 0')
 const Period = Duration.check(z.refine((ms) => ms <= PERIOD_MS_MAX, 'must be at most "1h"'))
-const FigureName = z.string().max(FIGURE_NAME_MAX, `has at most ${FIGURE_NAME_MAX} characters`)
+const FigureName = z
+  .string()
+  .max(FIGURE_NAME_MAX, `must have at most ${FIGURE_NAME_MAX} characters`)
 
 const Range = z.strictObject({
   /** The minimum number of instances. */

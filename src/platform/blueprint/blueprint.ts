@@ -148,7 +148,10 @@ function routeTo(
   if (isFault(route)) return route
   const isToWorker = slices.some((it) => it.name === route.slice && it.isWorker)
   if (!isToWorker) return { ...route, host: route.host ?? file.blueprint.routeHost }
-  return { path: ['routing', key], detail: `${named} has port = false, and can take no requests` }
+  return {
+    path: ['routing', key],
+    detail: `${named} has port = false, so it cannot receive requests`,
+  }
 }
 
 function isFault(value: object): value is Fault {
@@ -184,7 +187,7 @@ function shared(table: object, routes: readonly (Route | Fault)[]): Fault[] {
     const first = seen.get(key)
     seen.set(key, written)
     if (first === undefined) return []
-    return [{ path: ['routing', written], detail: `"${first}" takes the same requests` }]
+    return [{ path: ['routing', written], detail: `"${first}" matches the same requests` }]
   })
 }
 

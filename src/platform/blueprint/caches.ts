@@ -99,7 +99,8 @@ const Table = z.strictObject({
 })
 
 const NAME = /^(?:[a-z][a-z0-9_-]{0,62}|\d|1[0-5])$/
-const NAME_RULE = 'is no database from 0 to 15, and no name of a cache such as prices or page-parts'
+const NAME_RULE =
+  'is not a database number from 0 to 15 or a cache name such as prices or page-parts'
 const DATABASES_ARE_WHOLE =
-  'databases cannot be partitioned, only the caches of slices, such as [caches.prices]'
+  'databases cannot be partitioned; only named caches such as [caches.prices] can'
 const NOT_REQUIRED = '[caches] needs requires = ["caching"] in [blueprint]'

@@ -55,10 +55,10 @@ export function registeredRoutes(
     const pattern = patternOf({ ...route, host: route.host ?? defaultHost })
     if (!pattern.ok) return err(pattern.error)
     const key = routeKey(pattern.value)
-    if (routes.has(key)) return err(`${routeText(pattern.value)} is there twice`)
+    if (routes.has(key)) return err(`${routeText(pattern.value)} is registered twice`)
     routes.set(key, { ...route, ...pattern.value })
   }
   const sorted = [...routes].sort(([a], [b]) => (a < b ? -1 : 1)).map(([_, route]) => route)
   if (utf8(JSON.stringify(sorted)).length <= BYTES_MAX) return ok(sorted)
-  return err(`all routes together have at most ${BYTES_MAX / 1_024} KiB as JSON`)
+  return err(`the routes must not exceed ${BYTES_MAX / 1_024} KiB of JSON in total`)
 }

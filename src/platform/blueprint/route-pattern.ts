@@ -26,15 +26,15 @@ export function patternOf({ method, host, path }: RoutePattern): Result<RoutePat
   const name = host === undefined ? undefined : hostOf(host)
   if (name !== undefined && !HOST.test(name)) {
     return err(
-      `"${host}" is not a valid host: write "shop.example" without a port, or "*.shop.example" for all names below it`,
+      `"${host}" is not a valid host: write "shop.example" without a port, or "*.shop.example" for all subdomains`,
     )
   }
   if (!/^\/(?:[^*?#\s\p{Cc}]*|(?:[^*?#\s\p{Cc}]*\/)?\*)$/u.test(path) || !path.isWellFormed()) {
-    return err(`"${path}" is not a valid path: write "/shop", or "/shop/*" for all below it`)
+    return err(`"${path}" is not a valid path: write "/shop", or "/shop/*" to match all subpaths`)
   }
   const parts = parametersIn(path)
   if (!parts.every((part) => NAME.test(part)) || /[{}]/.test(path.replace(PARAMETER, ''))) {
-    return err(`"${path}" is not a valid path: write "/orders/{id}" for any one part`)
+    return err(`"${path}" is not a valid path: write "/orders/{id}" to match one segment`)
   }
   if (parts.length > 0 && path.endsWith('/*')) {
     return err(`"${path}" has both {} and *: write "${path.replace(/\{.*/, '*')}"`)

@@ -60,7 +60,7 @@ export function routeOf(
     return refuse(`"${target}" is not a call: write "${target.split(':')[0]}:method(body)"`)
   }
   if (!names.includes(slice)) {
-    return refuse(`there is no slice "${slice}"; there are ${names.join(', ')}`)
+    return refuse(`there is no slice "${slice}"; available: ${names.join(', ')}`)
   }
   const route = { ...pattern.value, slice, ...(!rewrite && { skipsRewrite: true as const }) }
   // Other routes have no prefix to remove.
@@ -79,13 +79,14 @@ function faultIn(call: RoutedCall, { method, path }: Route) {
   if (odd !== undefined) return `"${text}" is not a call: "${odd}" is not a valid name`
   const twice = parameters.find((name, at) => parameters.indexOf(name) !== at)
   if (twice !== undefined) return `${text} has the parameter ${twice} twice`
-  if (path.endsWith('/*')) return `${text} is called with one path; "${path}" stands for many`
+  if (path.endsWith('/*')) return `${text} needs an exact path, but "${path}" is a wildcard`
   const parts = parametersIn(path)
-  if (parts.includes('body')) return `{body} in "${path}" needs another name: body is what is sent`
+  if (parts.includes('body'))
+    return `{body} in "${path}" needs a different name: body is reserved for the request body`
   const unused = parts.find((name) => !parameters.includes(name))
-  if (unused !== undefined) return `${text} does not take {${unused}} of "${path}"`
+  if (unused !== undefined) return `${text} has no parameter for {${unused}} in "${path}"`
   if (parameters.includes('body') && WITHOUT_BODY.has(method ?? '')) {
-    return `a ${method} has no body, which ${text} takes`
+    return `a ${method} request has no body, but ${text} expects a body`
   }
   return undefined
 }

@@ -26,11 +26,11 @@ const Instances = z.int(INSTANCES_RULE).min(0, INSTANCES_RULE).max(INSTANCES_MAX
 const Text = z
   .union([z.string(), z.number(), z.boolean()], 'must be text')
   .transform(String)
-  .refine((text) => !text.includes('\0'), 'must have no NUL character')
+  .refine((text) => !text.includes('\0'), 'must not contain a NUL character')
 
 const VariableName = z
   .string()
-  .regex(/^[A-Za-z_]\w*$/, 'the name of a variable has letters, digits and _')
+  .regex(/^[A-Za-z_]\w*$/, 'a variable name may contain only letters, digits and _')
 
 const PORT_NAME_RULE = 'must be a name of lowercase letters and digits, such as "admin"'
 const PortName = z.string(PORT_NAME_RULE).regex(/^[a-z][a-z0-9]{0,19}$/, PORT_NAME_RULE)
@@ -39,7 +39,7 @@ const FilePath = z
   .string()
   .refine(
     (path) => path.split('/').every((part) => /^(?!\.\.?$)[^\\\p{Cc}]{1,200}$/u.test(part)),
-    'a file lies below the working directory, such as "config/application.yml"',
+    'must be a path inside the working directory, such as "config/application.yml"',
   )
 
 const HEALTH = /^(?:([a-z][a-z0-9]*):)?(\/.*)$/s
@@ -67,7 +67,7 @@ const Settings = z.strictObject({
   /** The shutdown grace period, from SIGTERM to SIGKILL; 10 seconds by default. */
   stopTimeout: z.optional(StopTimeout),
   /** The version of Java, such as `21`. The default is the newest that is installed. */
-  java: z.int('must be the number of a Java version, such as 21').min(8).optional(),
+  java: z.int('must be a Java version number, such as 21').min(8).optional(),
   /** For a thin jar, `"pom"` or a list in the jar, such as `"gradle.lockfile"`. */
   classpath: z
     .string(CLASSPATH_RULE)
@@ -82,11 +82,11 @@ const Settings = z.strictObject({
   args: z.array(Text).default([]),
   /** Files to write to the working directory before each start, keyed by path. */
   files: z
-    .record(FilePath, z.string('must be text, and a name with a dot stands in quotes'))
+    .record(FilePath, z.string('must be text; put names that contain a dot in quotes'))
     .default({}),
   /** `false` for a worker that opens no port, and is healthy while it runs. */
   port: z
-    .boolean('must be false for a program that opens no port; Aether chooses the number')
+    .boolean('can only be false, for a program that opens no port; Aether assigns the port number')
     .default(true),
   /** The names of up to eight additional ports. */
   ports: z.array(PortName).max(PORTS_MAX, `must be at most ${PORTS_MAX} names`).default([]),
@@ -112,7 +112,7 @@ function nameOf(key: string, artifact: string | undefined): string | Fault {
   const coordinates = artifact ?? key
   const derived = sliceNameOf(parseSliceArtifact(coordinates)?.artifactId ?? '')
   if (derived === '') {
-    const detail = `"${coordinates}" is not "groupId:artifactId:version", or that with ":classifier"`
+    const detail = `"${coordinates}" is not "groupId:artifactId:version" with an optional ":classifier"`
     if (artifact !== undefined) return { path: [...path, 'artifact'], detail }
     return {
       path,
@@ -189,7 +189,7 @@ export function contradictionsIn(slice: SliceSpec): readonly Fault[] {
   }
   if (healthPort !== undefined) checkPort(healthPort, 'health')
   else if (slice.isWorker && health !== undefined) {
-    refuse(`with port = false there is no port on which to ask for ${health}`, 'health')
+    refuse(`the health check ${health} needs a port, but port = false is set`, 'health')
   }
   for (const [key, texts] of Object.entries({ env: slice.env, args: slice.args, files })) {
     for (const [at, text] of Object.entries(texts)) {
@@ -199,7 +199,7 @@ export function contradictionsIn(slice: SliceSpec): readonly Fault[] {
   for (const path of Object.keys(files)) {
     const inside = Object.keys(files).find((other) => other.startsWith(`${path}/`))
     if (inside !== undefined)
-      refuse(`${path} is a file, and the folder of ${inside}`, 'files', path)
+      refuse(`${path} cannot be both a file and the folder that contains ${inside}`, 'files', path)
   }
   return faults
 }

@@ -145,7 +145,7 @@ export class CallNames {
   #explain(name: string, from = ''): string {
     if (this.#isForgotten(from)) return `the calling blueprint ${from} was deleted`
     const matches = [...this.#callees].flatMap(([full, { slice }]) => (slice === name ? full : []))
-    const choice = `name ${matches.length > 1 ? 'one of ' : ''}${matches.join(', ')}`
+    const choice = `specify ${matches.length > 1 ? 'one of ' : ''}${matches.join(', ')}`
     if (this.#ownersOf(name, from).length > 1) {
       return `several blueprints have a slice '${name}'; ${choice}`
     }
@@ -160,7 +160,7 @@ export class CallNames {
     })
     const names = [...new Set(known)].sort()
     const meant = nearest(name, names)
-    const hint = meant === undefined ? `there are ${names.join(', ')}` : `did you mean '${meant}'?`
+    const hint = meant === undefined ? `available: ${names.join(', ')}` : `did you mean '${meant}'?`
     return `there is no slice or service '${name}'; ${hint}`
   }
 }

@@ -66,7 +66,7 @@ export class CallPeers {
 }
 
 const MIXED_CLUSTER =
-  'none is on this node, and others cannot be called before all nodes run this Aether'
+  'no instance runs on this node, and remote instances cannot be called until all nodes are upgraded'
 
 /** One other node. What the network does not take at once waits here. */
 class Peer {

@@ -170,7 +170,7 @@ export class PlatformCalls {
     this.#currentNames()
     const cut = name.indexOf('/')
     const port = this.#ports.get(name.slice(0, cut))
-    if (port === undefined) answer(unsent('no-instance', 'it has left'))
+    if (port === undefined) answer(unsent('no-instance', 'the instance has stopped'))
     else this.#at(port).call(name.slice(cut + 1), body, waitMs, answer)
   }
 

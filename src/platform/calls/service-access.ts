@@ -29,7 +29,7 @@ export function blueprintOfCall(
   if (blueprint !== undefined && clients.includes(blueprint)) return ok(blueprint)
   if (blueprint === undefined) {
     const usage = `aether call <blueprint>/${shellWord(service)} <method>`
-    const detail = `name the blueprint whose data to use: ${usage}. ${service} is required by ${clients.join(', ') || 'no blueprint'}`
+    const detail = `specify the blueprint whose data to use: ${usage}. ${service} is required by ${clients.join(', ') || 'no blueprint'}`
     return err({ kind: 'refused-input', detail })
   }
   if (!records.blueprints.has(blueprint)) {

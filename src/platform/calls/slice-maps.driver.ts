@@ -58,7 +58,7 @@ export class SliceMaps {
     { value, condition, requestId }: Write,
   ): Promise<Result<Version, Conflict | Unavailable | OutcomeUnknown | NoSpace | Full>> {
     if (value !== undefined && !(await this.#hasRoom(owner, sortKey.length + value.length))) {
-      const detail = `The maps of ${owner} hold ${BYTES_MAX / MB} MB, which is the most. Delete entries, or keep large data in a database.`
+      const detail = `The maps of ${owner} have reached the limit of ${BYTES_MAX / MB} MB. Delete entries, or keep large data in a database.`
       return err({ kind: 'full', detail })
     }
     const expected = condition === undefined ? {} : { condition }

@@ -188,7 +188,7 @@ function findDeletable(name: string, records: Records): Result<ListedDirectory, 
     return err({ kind: 'not-found', detail, next: 'aether blueprint data' })
   }
   if (other !== undefined) {
-    const next = `Add the node: aether blueprint delete-data ${shellWord(`${id}@${found.node}`)}`
+    const next = `Specify the node: aether blueprint delete-data ${shellWord(`${id}@${found.node}`)}`
     return err({
       kind: 'conflict',
       detail: `${found.node} and ${other.node} both have ${id}`,
@@ -200,7 +200,7 @@ function findDeletable(name: string, records: Records): Result<ListedDirectory, 
     return err({ kind: 'conflict', detail: `an instance uses the data directory ${id}`, next })
   }
   if (isNeededForRollback(found, records)) {
-    const detail = `${blueprint} is being rolled out, and needs ${id} if that fails`
+    const detail = `${blueprint} is being rolled out, and needs ${id} if the rollout fails`
     return err({
       kind: 'conflict',
       detail,

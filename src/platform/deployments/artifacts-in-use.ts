@@ -47,5 +47,5 @@ export async function artifactsInUse(
 }
 
 export function unreadable(key: string): Unavailable {
-  return { kind: 'unavailable', reason: `a newer Aether has written ${key}` }
+  return { kind: 'unavailable', reason: `${key} was written by a newer version of Aether` }
 }

@@ -95,8 +95,12 @@ export type Changed = {
 
 /** New instances would write data that is then deleted. */
 function stillCleaning(name: string, { services }: CleanupRecord): PlatformRefusal {
-  const detail = `${name} was deleted, and ${services.join(', ')} has yet to delete its data`
-  return { kind: 'conflict', detail, next: 'Try again in a moment. If it lasts: aether infra list' }
+  const detail = `${name} was deleted, but ${services.join(', ')} has not deleted its data yet`
+  return {
+    kind: 'conflict',
+    detail,
+    next: 'Try again in a moment. If the problem persists: aether infra list',
+  }
 }
 
 /** Serializes what blueprints compete for, and so must not change in two of them at once. */

@@ -32,15 +32,15 @@ export function withVersion(
     return ok(withOutgoing(record, { desired: version, good, state: 'changing', failed, scaled }))
   }
   if (record?.state !== 'healthy') {
-    const why = record === undefined ? 'does not run yet' : 'is not healthy'
-    return err(refusal(`${version.name} ${why}, and a canary runs beside a healthy version`))
+    const why = record === undefined ? 'is not running yet' : 'is not healthy'
+    return err(refusal(`${version.name} ${why}; a canary requires a healthy running version`))
   }
   const { desired, canary } = record
   if (version.environment !== desired.environment) {
     return err(refusal(`a canary cannot move ${version.name} to another environment`))
   }
   const changed = changedSlices(desired, version)
-  if (changed.length === 0) return err(refusal(`all slices of ${version.name} run as they are`))
+  if (changed.length === 0) return err(refusal(`no slice of ${version.name} has changed`))
   for (const slice of changed) {
     const { name } = slice
     const replaced = desired.slices.filter((it) => successorOf(it.name, desired, version) === name)

@@ -41,12 +41,12 @@ export function unreplacedSecrets({ slices, services }: Blueprint): readonly str
     args.flatMap((arg) => {
       const [, text] = /(?:^|=)(secret:.+)$/.exec(arg) ?? []
       if (text === undefined) return []
-      return `${name}: args gets the text "${text}", since every user of a machine can read arguments. Secrets go into env, files or config`
+      return `${name}: "${text}" in args is passed as literal text, because every user on a machine can read process arguments. Put secrets in env, files or config`
     }),
   )
   const inServices = secretsBelow(services, ['services']).map(
     ({ secret, path }) =>
-      `${path.join('.')} is the text "secret:${secret}": only slices get secrets`,
+      `${path.join('.')} is treated as the literal text "secret:${secret}": only slices can use secrets`,
   )
   return [...inArgs, ...inServices]
 }
@@ -59,7 +59,7 @@ export function unknownSecrets(
   return slices.flatMap(secretsIn).flatMap(({ secret, setting, path }) => {
     const found = secrets.get(secret)
     if (found === undefined) {
-      const detail = `there is no secret "${secret}"; make it with: aether secret set ${shellWord(secret)}`
+      const detail = `there is no secret "${secret}"; create it with: aether secret set ${shellWord(secret)}`
       return [{ path, detail }]
     }
     const isBinary = found.record.base64 !== undefined
@@ -84,7 +84,7 @@ export function invalidServiceSettings(
 
 /** Why a binary secret cannot be in `env` or `config`. */
 export function notText(secret: string): string {
-  return `the secret "${secret}" is not UTF-8 text, which a variable has to be: use it in files`
+  return `the secret "${secret}" is not UTF-8 text, so it cannot be an environment variable: use it in files`
 }
 
 /** Whether nodes and runners of an older release would start the slice wrongly. */
@@ -102,7 +102,7 @@ export function overreachOf(
   if (releases !== name) return `the token '${by}' may release ${releases}, not ${name}`
   if (current === undefined) return `an administrator has to apply ${name} first`
   if (environment !== current.environment || routeHost !== current.routeHost) {
-    return `the environment or route_host of ${name} differs: an administrator has to apply that`
+    return `the environment or route_host of ${name} has changed: an administrator must apply this change`
   }
   const textSecretsOf = (all: readonly SliceSpec[]) =>
     all.flatMap(secretsIn).flatMap((it) => (it.setting === 'files' ? [] : `secret:${it.secret}`))
@@ -117,20 +117,21 @@ export function overreachOf(
   const place = routes.map(placeOf).find((it) => !places.has(it))
   const added = secret ?? (unknownSlice && describeSlice(unknownSlice)) ?? service?.service ?? place
   if (added !== undefined) {
-    return `${name} has not used ${added} so far: an administrator has to apply that`
+    return `${name} has not used ${added} before: an administrator must apply this change`
   }
   if (JSON.stringify(caches) !== JSON.stringify(current.caches)) {
-    return `[caches] of ${name} differs: an administrator has to apply that`
+    return `[caches] of ${name} has changed: an administrator must apply this change`
   }
   if (JSON.stringify(services) !== JSON.stringify(current.services)) {
-    return `[services] of ${name} differs: an administrator has to apply that`
+    return `[services] of ${name} has changed: an administrator must apply this change`
   }
   const accessOf = (slice: SliceSpec | undefined) => JSON.stringify([slice?.files, slice?.ports])
   const changed = slices.find((slice) => {
     return accessOf(slice) !== accessOf(current.slices.find((old) => old.name === slice.name))
   })
   return (
-    changed && `the files or ports of ${changed.name} differ: an administrator has to apply that`
+    changed &&
+    `the files or ports of ${changed.name} have changed: an administrator must apply this change`
   )
 }
 
@@ -159,8 +160,8 @@ export function oversizeOf(
 ): string | undefined {
   const bytes = utf8(JSON.stringify(desired)).length
   if (bytes > DEPLOYMENT_BYTES_MAX) {
-    const sizes = `${Math.ceil(bytes / 1_024)} KB, of ${DEPLOYMENT_BYTES_MAX / 1_024} KB`
-    return `its ${desired.slices.length} slices take ${sizes} that one blueprint may have: split it into several`
+    const sizes = `${Math.ceil(bytes / 1_024)} KB, but the limit is ${DEPLOYMENT_BYTES_MAX / 1_024} KB`
+    return `its ${desired.slices.length} slices take ${sizes} per blueprint: split it into several blueprints`
   }
   const mostOf = (slice: DeployedSlice) => slice.autoscaling?.max ?? slice.instances
   const instances = running.reduce((sum, slice) => sum + mostOf(slice), 0)
@@ -168,7 +169,7 @@ export function oversizeOf(
     (slice) => mostOf(slice) * (desired.name.length + 2 * slice.name.length + ENTRY_BYTES),
   )
   if (entries.reduce((sum, size) => sum + size, 0) <= ENTRIES_BYTES_MAX) return undefined
-  return `${instances} instances are more than one blueprint may have: split it into several`
+  return `${instances} instances exceed the limit for one blueprint: split it into several blueprints`
 }
 
 const DEPLOYMENT_BYTES_MAX = 22 * 1_024
@@ -196,7 +197,9 @@ export function misfits(
     for (let count = 0; count < slice.instances; count++) {
       if (placer.take(wanted) !== undefined) continue
       const which =
-        slice.instances === 1 ? '' : `instance ${count + 1} of ${slice.instances} has no place: `
+        slice.instances === 1
+          ? ''
+          : `instance ${count + 1} of ${slice.instances} cannot be placed: `
       return [{ path: ['slices', keyOf(slice)], detail: which + placer.explain(wanted) }]
     }
     return []

@@ -56,9 +56,9 @@ export async function pinClassPath(
   if (program.lacksHost && !names.some((name) => name.startsWith(`${SLICE_LIBRARY}:`))) {
     const lack =
       list.value === undefined
-        ? `its POM lacks the dependency ${SLICE_LIBRARY} in the scope compile`
-        : `${list.value.name} lacks ${SLICE_LIBRARY}`
-    return err(`it has a Slice-Class, and ${lack}`)
+        ? `its POM is missing the dependency ${SLICE_LIBRARY} with scope compile`
+        : `${list.value.name} is missing ${SLICE_LIBRARY}`
+    return err(`it has a Slice-Class, but ${lack}`)
   }
   const classPath = await kept.keepClassPath(jars)
   return classPath.ok ? ok({ kept: classPath.value, artifacts: names, warnings }) : classPath
@@ -76,6 +76,6 @@ async function listOf(
   const list = await readDependencyList(path, classpath === undefined ? USUAL_LISTS : [classpath])
   if (!list.ok || list.value !== undefined || classpath === undefined) return list
   return err(
-    `classpath is "pom" or a file in the jar, which has no ${classpath}. Gradle adds one with: tasks.jar { from("gradle.lockfile") }`,
+    `classpath must be "pom" or a file in the jar, but the jar has no ${classpath}. To add a lockfile with Gradle: tasks.jar { from("gradle.lockfile") }`,
   )
 }

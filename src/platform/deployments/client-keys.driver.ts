@@ -57,7 +57,7 @@ export class ClientKeys {
         return err({ kind: 'not-found', detail, next: 'aether blueprint list' })
       }
       if (previous !== undefined) {
-        const detail = `the key of ${blueprint} is being changed already`
+        const detail = `the key of ${blueprint} is already being rotated`
         return err({
           kind: 'conflict',
           detail,
@@ -120,7 +120,7 @@ export class ClientKeys {
     const isConflict = kind === 'conflict'
     return err({
       kind,
-      detail: isConflict ? 'somebody else has just changed it' : written.error.reason,
+      detail: isConflict ? 'it was just changed by another request' : written.error.reason,
     })
   }
 }

@@ -167,12 +167,12 @@ export class Deployments {
       const detail =
         revision === undefined
           ? `${name} has no earlier version`
-          : `${name} has no revision ${revision}; there are ${kept.value.map((it) => it.revision).join(', ')}`
+          : `${name} has no revision ${revision}; available: ${kept.value.map((it) => it.revision).join(', ')}`
       return err({ kind: 'not-found', detail, next: `aether blueprint history ${shellWord(name)}` })
     }
     const faults = [...unknownSecrets(past, read.value), ...takenRoutes(past, read.value)]
     if (faults.length > 0) {
-      const detail = `revision ${past.revision} of ${name} cannot run any more`
+      const detail = `revision ${past.revision} of ${name} can no longer run`
       return err({ kind: 'invalid', detail, faults: faults.map((it) => ({ detail: it.detail })) })
     }
     return this.#applyAgain(past, author)
@@ -270,7 +270,7 @@ export class Deployments {
   /** For a name that no blueprint has. */
   unknown(name: string): PlatformRefusal {
     const names = [...this.#options.state.records.blueprints.keys()]
-    const there = names.length === 0 ? 'there is none yet' : `there are ${names.join(', ')}`
+    const there = names.length === 0 ? 'none exist yet' : `available: ${names.join(', ')}`
     return { kind: 'not-found', detail: `there is no blueprint "${name}"; ${there}` }
   }
 
@@ -358,7 +358,8 @@ function hasDataLeft(name: string, records: Records): boolean {
 
 const NO_REVISION = { revision: 0, appliedMs: 0, by: '', slices: [], requires: [], routes: [] }
 
-const NOT_KEPT = 'a version of a blueprint is missing in its history, and nobody can go back to it'
+const NOT_KEPT =
+  'a blueprint revision is missing from the history, so it is not available for rollback'
 const NOT_FORGOTTEN = 'old versions of a blueprint could not be removed'
 
 /** Each keeps its jars. */

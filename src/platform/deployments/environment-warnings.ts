@@ -26,7 +26,7 @@ function nameWarnings(next: Deployment, { blueprints }: RouteRecords): string[] 
     const owners = ownersOf(name, next.environment, blueprints)
     const other = owners.find((owner) => owner !== next.name)
     if (other === undefined) return []
-    const effect = owners.length > 1 ? 'fail' : `keep going to ${other}/${name}`
+    const effect = owners.length > 1 ? 'fail' : `still go to ${other}/${name}`
     return `the blueprint ${other} also has a slice ${name}, so other blueprints' calls to "${name}" ${effect}. Call this slice as ${next.name}/${name}, or set another environment in [blueprint]`
   })
 }

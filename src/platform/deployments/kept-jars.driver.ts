@@ -38,7 +38,7 @@ export class KeptJars {
     const { coordinates, found } = await this.#open(artifact)
     if (!found.ok) return err(found.error.detail)
     const stored = await this.#blobs.put(found.value.bytes, { digest: found.value.sha256 })
-    if (!stored.ok) return err(`its jar cannot be kept: ${stored.error.kind}`)
+    if (!stored.ok) return err(`its jar cannot be stored: ${stored.error.kind}`)
     const { digest, sizeBytes, reference } = stored.value
     return ok({ jar: { artifact, digest, reference, sizeBytes }, coordinates })
   }
@@ -79,7 +79,7 @@ export class KeptJars {
     const retained = await this.#blobs.retain(sha256)
     const isMissing = !retained.ok && retained.error.kind === 'missing'
     const stored = isMissing ? await this.#blobs.put(bytes, { digest: sha256 }) : retained
-    if (!stored.ok) return err(`${artifact} cannot be kept: ${stored.error.kind}`)
+    if (!stored.ok) return err(`${artifact} cannot be stored: ${stored.error.kind}`)
     const { digest, sizeBytes, reference } = stored.value
     return ok({ artifact, digest, reference, sizeBytes })
   }
@@ -99,7 +99,7 @@ export class KeptJars {
   async #retain(jar: Jar): Promise<Result<Jar, string>> {
     const retained = await this.#blobs.retain(jar.digest)
     if (retained.ok) return ok({ ...jar, reference: retained.value.reference })
-    return err(`the jar of ${jar.artifact} cannot be kept: ${retained.error.kind}`)
+    return err(`the jar of ${jar.artifact} cannot be stored: ${retained.error.kind}`)
   }
 
   /** Keeps each item with `keep`, and then their list. After a fault nothing stays. */
@@ -128,7 +128,7 @@ export class KeptJars {
       yield encodeClassPathList(jars)
     }
     const stored = await this.#blobs.put(bytes())
-    if (!stored.ok) return err(`the list of its dependencies cannot be kept: ${stored.error.kind}`)
+    if (!stored.ok) return err(`its dependency list cannot be stored: ${stored.error.kind}`)
     const { digest, reference } = stored.value
     const fingerprint = sha256Hex(jars.map((jar) => `${jar.artifact} ${jar.digest}`).join('\n'))
     return ok({ list: { digest, reference }, fingerprint: fingerprint.slice(0, 16) })

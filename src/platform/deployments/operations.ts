@@ -20,7 +20,7 @@ export function withRestart(record: BlueprintRecord, sliceName: string | undefin
     const next = `aether blueprint promote ${shellWord(name)}, or aether blueprint rollback ${shellWord(name)}`
     return err({
       kind: 'conflict',
-      detail: `${name} has a canary, which a restart would end`,
+      detail: `${name} has a canary, which a restart would cancel`,
       next,
     })
   }
@@ -54,7 +54,10 @@ export function withScale(record: BlueprintRecord, sliceName: string, instances:
     return err({ kind: 'conflict', detail, next })
   }
   if (instances > 1 && selected.value.some(({ isSingleton }) => isSingleton)) {
-    return err({ kind: 'invalid', detail: `${sliceName} is a singleton, and has 0 or 1 instances` })
+    return err({
+      kind: 'invalid',
+      detail: `${sliceName} is a singleton and can only have 0 or 1 instances`,
+    })
   }
   const slices = record.desired.slices.map((slice) =>
     slice.name === sliceName ? { ...slice, instances, applied: appliedOf(slice) } : slice,

@@ -137,7 +137,7 @@ export class Preflight {
     if (!required.ok) return err({ ...required.error, ...(faults.length > 0 && { faults }) })
     if (!planned.ok && faults.length === 0) return planned
     const detail =
-      fileFaults.length > 0 ? CANNOT_BE_APPLIED : `${blueprint.name} cannot run as it is`
+      fileFaults.length > 0 ? CANNOT_BE_APPLIED : `${blueprint.name} cannot run as configured`
     return err({ kind: 'invalid', detail, faults })
   }
 }

@@ -80,7 +80,7 @@ export function pinConditions(
     if (pinned.has(versionKey(secret, version))) continue
     const current = secrets.get(secret)
     if (current?.record.changedMs !== version) {
-      const detail = `the secret "${secret}" was changed at the same time`
+      const detail = `the secret "${secret}" was changed by another request at the same time`
       return err({ kind: 'conflict', detail, next: 'Run the command again.' })
     }
     conditions.set(secret, { key: SECRETS + secret, revision: current.revision })

@@ -46,7 +46,7 @@ export class Secrets {
   /** Stores a new value. Running revisions keep the value that they were applied with. */
   async set(name: string, bytes: Buffer): Promise<Result<Secret, PlatformRefusal>> {
     if (!NAME.test(name)) {
-      const detail = `"${name}" is not a valid name for a secret: use letters, digits, ., _ and -, at most 63`
+      const detail = `"${name}" is not a valid secret name: use up to 63 letters, digits, ., _ and -`
       return err({ kind: 'invalid', detail })
     }
     const isText = isUtf8(bytes) && !bytes.includes(0)
@@ -56,7 +56,7 @@ export class Secrets {
     return this.#change(name, (records) => {
       const user = isText ? undefined : this.#userOf(name, ['env', 'config'])
       if (user !== undefined) {
-        const detail = `${user} has the secret "${name}" in a variable or in config, so it has to be UTF-8 text`
+        const detail = `${user} uses the secret "${name}" in a variable or in config, so it must be UTF-8 text`
         return err({ kind: 'conflict', detail })
       }
       const previous = records.secrets.get(name)?.record
@@ -77,7 +77,7 @@ export class Secrets {
       const found = secrets.get(name)
       if (found === undefined) {
         const names = [...secrets.keys()].join(', ')
-        const there = names === '' ? 'there is none yet' : `there are ${names}`
+        const there = names === '' ? 'none exist yet' : `available: ${names}`
         return err({ kind: 'not-found', detail: `there is no secret "${name}"; ${there}` })
       }
       const user = this.#userOf(name)

@@ -24,7 +24,7 @@ export class HttpMap<Value> implements DurableMap<Value> {
 
   async set(key: string, value: Value, condition?: Condition): Promise<string | undefined> {
     const body = JSON.stringify(value)
-    if (body === undefined) throw contextError('refused-input', 'a value is JSON')
+    if (body === undefined) throw contextError('refused-input', 'the value must be JSON')
     const path = this.#at(key)
     const answer = await this.#node.ask({
       method: 'PUT',
@@ -61,7 +61,7 @@ export class HttpMap<Value> implements DurableMap<Value> {
     if (typeof key === 'string' && key !== '' && Buffer.byteLength(key) <= KEY_BYTES_MAX) {
       return `${this.#path}/${encodeURIComponent(key)}`
     }
-    throw contextError('refused-input', `a key is text of 1 to ${KEY_BYTES_MAX} bytes`)
+    throw contextError('refused-input', `the key must be a string of 1 to ${KEY_BYTES_MAX} bytes`)
   }
 
   #failure(answer: NodeResponse): CallError {

@@ -115,7 +115,7 @@ function fill(
 const fills = new SingleFlight<void>()
 
 function refuseBomb(zip: ZipFile, entries: ReadonlyMap<string, Entry>): void {
-  if (entries.size < zip.entryCount) throw new Error('it has two entries of one name')
+  if (entries.size < zip.entryCount) throw new Error('it has two entries with the same name')
   const sizeBytes = [...entries.values()].reduce((sum, it) => sum + it.uncompressedSize, 0)
   if (sizeBytes > EXTRACTED_BYTES_MAX) throw new Error(`it unpacks to ${sizeBytes} bytes`)
 }

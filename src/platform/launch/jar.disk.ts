@@ -54,7 +54,7 @@ async function inspect(
   const text = await readManifest(zip, entries)
   const attributes = parseAttributes(text)
   if (isThin && (attributes.has('slice-main') || attributes.has('start-class'))) {
-    return err({ detail: 'it contains all that it needs: leave out classpath' })
+    return err({ detail: 'it already contains all its dependencies: remove classpath' })
   }
   if (attributes.has('slice-main')) {
     const manifest = parseManifest(text)
@@ -62,7 +62,7 @@ async function inspect(
     const { main, groupId, artifactId, version } = manifest.value
     const artifact = `${groupId}:${artifactId}:${version}`
     if (entries.has(main)) return ok({ kind: 'module', main, artifact })
-    return err({ detail: `Slice-Main names ${main}, which the jar lacks` })
+    return err({ detail: `Slice-Main names ${main}, which is not in the jar` })
   }
   const sliceClass = attributes.get('slice-class')
   if (sliceClass !== undefined) return inspectSlice(zip, entries, sliceClass)
@@ -99,7 +99,7 @@ async function inspectSlice(
 ): Promise<Result<Program, JarRefusal>> {
   const file = classFileOf(sliceClass, entries)
   if (file === undefined)
-    return err({ detail: `Slice-Class names ${sliceClass}, which the jar lacks` })
+    return err({ detail: `Slice-Class names ${sliceClass}, which is not in the jar` })
   return ok({
     kind: 'java',
     mainClass: SLICE_HOST,
@@ -130,7 +130,7 @@ export function readDependencyList(
     if (name === undefined) return ok(undefined)
     const bytes = await readStart(zip, entries.get(name), LIST_BYTES_MAX + 1)
     if (bytes.length <= LIST_BYTES_MAX) return ok({ name, bytes })
-    return err(`${name} has more than ${LIST_BYTES_MAX} bytes`)
+    return err(`${name} is larger than ${LIST_BYTES_MAX} bytes`)
   }).catch(({ message }: Error) => err(`it is damaged (${message}): build or upload it again`))
 }
 
@@ -156,7 +156,7 @@ export async function readManifest(
 }
 
 function describeMissing(mainClass: string, attributes: ReadonlyMap<string, string>): string {
-  const missing = `Main-Class names ${mainClass}, which the jar lacks`
+  const missing = `Main-Class names ${mainClass}, which is not in the jar`
   const others = attributes.get('class-path')?.split(' ', 1)[0]
   if (others === undefined)
     return `${missing}: build it again, or set classpath = "pom" if a dependency has that class`

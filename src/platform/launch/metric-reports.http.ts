@@ -46,7 +46,7 @@ export class MetricReports implements Metrics {
     // A node that is away gets them the next time.
     const answer = await (await this.#node()).ask(sent).catch(() => undefined)
     if (answer === undefined || answer.status === 204) return
-    this.#log.warn({ answer: answer.body }, 'the node does not take the metrics')
+    this.#log.warn({ answer: answer.body }, 'the node did not accept the metrics')
   }
 }
 

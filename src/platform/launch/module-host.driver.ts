@@ -84,7 +84,9 @@ const handler = handlerIn(module)
 const methods = module.slice?.methods
 for (const [name, method] of Object.entries(methods ?? {})) {
   if (typeof method?.invoke === 'function') continue
-  process.stderr.write(`methods.${name} is no method: make it with defineMethod of aether/slice\n`)
+  process.stderr.write(
+    `methods.${name} is not a method: create it with defineMethod from aether/slice\n`,
+  )
   process.exit(1)
 }
 if (handler !== undefined || module.slice !== undefined) await serve()
@@ -131,7 +133,7 @@ async function serve(): Promise<void> {
   if (listensItself) refuseIfHostIsNeeded()
   await registered?.begin().catch(({ message }: Error) => {
     // Without a stack: nothing is wrong with the code.
-    process.stderr.write(`its routes are refused: ${message}\n`)
+    process.stderr.write(`its routes were rejected: ${message}\n`)
     process.exit(1)
   })
   if (listensItself) return
@@ -203,7 +205,7 @@ function callServer(): Promise<CallServer> {
 async function openCallServer(): Promise<CallServer> {
   const { Callee } = await import('../../slice/calls/callee.driver.ts')
   const { CallServer } = await import('../../slice/calls/call-server.http.ts')
-  const failed = (method: string, cause: unknown) => logFailure(cause, `${method} has failed`)
+  const failed = (method: string, cause: unknown) => logFailure(cause, `${method} failed`)
   return new CallServer(new Callee({ name: identity.name, methods: methods ?? {}, failed }))
 }
 
@@ -233,7 +235,7 @@ function respond(request: Request): Response | Promise<Response> {
 function checked(given: unknown): Response {
   if (given instanceof Response) return given
   throw new TypeError(
-    `the fetch handler gave ${given === undefined ? 'nothing' : typeof given}, not a Response`,
+    `the fetch handler returned ${given === undefined ? 'nothing' : typeof given}, not a Response`,
   )
 }
 

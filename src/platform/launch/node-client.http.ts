@@ -32,10 +32,13 @@ export class NodeClient {
       const wasSent = !isStarting && answer.code !== 'ECONNREFUSED'
       const isLate = performance.now() + RETRY_MS >= endMs
       if (wasSent && sent.method !== 'GET') {
-        throw contextError('outcome-unknown', `the node was lost: ${answer.message}`)
+        throw contextError(
+          'outcome-unknown',
+          `the connection to the node was lost: ${answer.message}`,
+        )
       }
       if (isLate && isStarting) return answer
-      if (isLate) throw contextError('timeout', `the node does not answer: ${answer.message}`)
+      if (isLate) throw contextError('timeout', `the node is not responding: ${answer.message}`)
       await sleep(RETRY_MS)
     }
   }
@@ -48,7 +51,7 @@ export class NodeClient {
 
 /** Why the node refuses. */
 export function detailIn({ status, body }: NodeResponse): string {
-  const { detail = `the node answers with ${status}` } = body.startsWith('{')
+  const { detail = `the node responded with ${status}` } = body.startsWith('{')
     ? JSON.parse(body)
     : {}
   return detail

@@ -71,7 +71,7 @@ export function describeLibrary(names: Iterable<string>): string {
     return 'it is a war without a Main-Class, which needs a servlet container: make it executable, for instance with spring-boot-maven-plugin'
   }
   if (has(/\.class$/)) {
-    return 'it is a library: its manifest names no Main-Class. Name one with <mainClass> of maven-jar-plugin and set classpath = "pom", or build an executable jar with all that it needs, for instance with spring-boot-maven-plugin or maven-shade-plugin. If there is one with a classifier, name that: "groupId:artifactId:version:all"'
+    return 'it is a library: its manifest has no Main-Class. Set <mainClass> in maven-jar-plugin and set classpath = "pom", or build an executable jar with all dependencies, for example with spring-boot-maven-plugin or maven-shade-plugin. If the executable jar has a classifier, specify it: "groupId:artifactId:version:all"'
   }
   if (has(/\.(java|kt|scala|groovy)$/)) {
     return 'it has only sources: run the jar of the same name without -sources'

@@ -29,7 +29,7 @@ export function registeredRoutes(log: Log): RouteRegistry {
     await sleep(PAUSE_MS, undefined, { ref: false })
     await registry
       .repeat()
-      .catch(({ message }) => log.warn({ reason: message }, 'routes are refused'))
+      .catch(({ message }) => log.warn({ reason: message }, 'routes were rejected'))
   }
 
   /** Waits for a node that is away or not ready. */
@@ -40,7 +40,7 @@ export function registeredRoutes(log: Log): RouteRegistry {
       const isAnswer = !(answer instanceof Error)
       if (isAnswer && DECIDED.has(answer.status)) return answer
       const reason = isAnswer ? detailIn(answer) : answer.message
-      if (attempt === PATIENCE) log.warn({ reason }, 'the node does not take the routes yet')
+      if (attempt === PATIENCE) log.warn({ reason }, 'the node has not accepted the routes yet')
       await sleep(PAUSE_MS)
     }
   }

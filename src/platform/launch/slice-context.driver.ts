@@ -55,7 +55,7 @@ export function contextOf(
     if (client !== undefined) return client
     throw contextError(
       'forbidden',
-      `context.${member} is for services: see docs/extend/services.md`,
+      `context.${member} is only available to services: see docs/extend/services.md`,
     )
   }
   const space: SliceContext['map']['space'] = (name, options) =>

@@ -134,7 +134,8 @@ const WAITING_MAX = 1_000
 /** Other nodes would answer 404. */
 const MIXED_CLUSTER: PlatformRefusal = {
   kind: 'unavailable',
-  detail: 'some nodes are down, or run a version of Aether that does not know such routes yet',
+  detail:
+    'some nodes are down, or run a version of Aether that does not support registered routes yet',
   next: 'aether cluster status',
 }
 

@@ -148,7 +148,9 @@ export class Runner {
     this.#silentMs = this.#hasWork ? this.#silentMs + ALIVE_MS : 0
     if (this.#silentMs < SILENCE_MS) return
     this.#silentMs = 0
-    this.#options.onFailure(`it has been silent for ${SILENCE_MS / 1_000} s and is replaced`)
+    this.#options.onFailure(
+      `it has not responded for ${SILENCE_MS / 1_000} s and is being replaced`,
+    )
     void killRunner(this.#options.directory)
   }
 

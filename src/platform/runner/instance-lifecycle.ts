@@ -116,7 +116,7 @@ export class Instance {
       this.#restarts++
       this.#start(turn)
     } else if (phase.kind === 'starting' && turn.nowMs >= phase.untilMs) {
-      const { reason = 'it has not answered', advice } = phase.complaint ?? {}
+      const { reason = 'it has not responded', advice } = phase.complaint ?? {}
       this.#fail(withAdvice(`${reason} after ${seconds(this.#spec.startTimeoutMs)}`, advice), turn)
     } else if ((phase.kind === 'starting' || phase.kind === 'up') && turn.nowMs >= phase.probeMs) {
       this.#phase = { ...phase, probeMs: NEVER }
@@ -212,7 +212,7 @@ export class Instance {
 
   #leave(turn: Turn): void {
     const phase = this.#phase
-    this.#reason = `its node has been silent for ${seconds(this.#leaseMs)}`
+    this.#reason = `its node has not responded for ${seconds(this.#leaseMs)}`
     turn.effects.push({ kind: 'report' })
     if (phase.kind === 'pausing') {
       this.#phase = { kind: 'away' }
@@ -331,7 +331,7 @@ export class Instance {
     const before = this.#state
     const answeredMs = health.isHealthy || !health.isSilent ? turn.nowMs : phase.answeredMs
     if (turn.nowMs - answeredMs >= Math.max(this.#spec.startTimeoutMs, SILENCE_MS)) {
-      this.#fail(`has not answered for ${seconds(turn.nowMs - answeredMs)}`, turn)
+      this.#fail(`has not responded for ${seconds(turn.nowMs - answeredMs)}`, turn)
       return false
     }
     const misses = health.isHealthy ? 0 : phase.misses + 1

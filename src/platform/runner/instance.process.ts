@@ -77,7 +77,7 @@ export class InstanceProcess {
     if (reason !== undefined) return reason
     try {
       await writeFiles(spec, ports)
-      if (this.#isUnwanted) return 'was ended before it started'
+      if (this.#isUnwanted) return 'was stopped before it started'
       return await this.#supervise(launch(spec, ports, sockets), ports, started)
     } finally {
       // What is left goes with the working directory.
@@ -249,7 +249,7 @@ function launch(spec: InstanceSpec, ports: Ports, sockets: readonly number[]): C
 
 /** Checked here, since the system's error would name the wrong file or come from `setpriv`. */
 function reasonNotToStart({ command, cwd }: InstanceSpec): string | undefined {
-  if (!existsSync(command)) return `cannot start: there is no ${command}`
+  if (!existsSync(command)) return `cannot start: ${command} was not found`
   if (!statSync(cwd, { throwIfNoEntry: false })?.isDirectory()) {
     return `cannot start: there is no directory ${cwd}`
   }
@@ -263,7 +263,7 @@ function endOf(child: ChildProcess): Promise<string> {
     })
     child.on('exit', (code, signal) => {
       if (signal === 'SIGKILL') resolve('was killed, perhaps because the machine ran out of memory')
-      else resolve(signal === null ? `ended with code ${code}` : `was ended by ${signal}`)
+      else resolve(signal === null ? `exited with code ${code}` : `was terminated by ${signal}`)
     })
   })
 }

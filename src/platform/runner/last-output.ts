@@ -35,6 +35,6 @@ export class LastOutput {
     const java = exitCode === JAVA_CODE ? JAVA.exec(text)?.[1] : undefined
     const isAborted = signalCode === 'SIGABRT' && JAVASCRIPT.test(text)
     const what = isAborted ? 'JavaScript heap' : java?.trim()
-    return what && `ran out of memory (${what}): raise its memory`
+    return what && `ran out of memory (${what}): increase its memory setting`
   }
 }

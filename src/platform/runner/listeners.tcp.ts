@@ -93,7 +93,7 @@ function bind(host: string, port: number): BoundSocket | undefined {
 }
 
 const NEEDS_ROOT =
-  'is for root alone: start the node as root, or give it the capability CAP_NET_BIND_SERVICE'
+  'is a privileged port: start the node as root, or give it the capability CAP_NET_BIND_SERVICE'
 
 /**
  * Several processes may bind a port until one listens, and a process that listens also takes

@@ -26,7 +26,7 @@ export function socketPath(data: string): string {
     // A warning in the log has the message alone, so that names the remedy too.
     throw new AetherError(
       'listen-refused',
-      `the path of the socket ${path} is too long: the data directory needs a shorter one`,
+      `the socket path ${path} is too long: the data directory needs a shorter path`,
       `choose a data directory whose path is at least ${excessBytes} bytes shorter`,
     )
   }

@@ -33,8 +33,8 @@ export class PortDiagnosis {
     const expected = name === undefined ? port : (named[name] ?? 0)
     const closed = { isHealthy: false, isSilent: true } as const
     if (listening.includes(expected)) {
-      const reason = `127.0.0.1 does not reach its port ${expected}`
-      return { ...closed, reason, advice: 'have it listen on the address in HOST' }
+      const reason = `its port ${expected} is not reachable on 127.0.0.1`
+      return { ...closed, reason, advice: 'make it listen on the address in HOST' }
     }
     const others = listening.filter((it) => it !== port && !Object.values(named).includes(it))
     const hasAgent = hasJavaAgent(this.#spec)
@@ -47,12 +47,12 @@ export class PortDiagnosis {
       return {
         ...closed,
         reason: `it listens on port ${others.join(', ')} and not on its port ${expected}`,
-        advice: `have it read ${variable}, or pass it ${placeholder} in args, env or files`,
+        advice: `make it read ${variable}, or pass it ${placeholder} in args, env or files`,
         isHopeless: isIdle && !hasAgent,
       }
     }
     if (name !== undefined || ageMs - this.#busy.ageMs < IDLE_MS) return undefined
-    const advice = 'if it never opens one, set port = false (aether run --no-port)'
+    const advice = 'if it never opens a port, set port = false (aether run --no-port)'
     return { ...closed, reason: `nothing listens on its port ${port}`, advice }
   }
 }

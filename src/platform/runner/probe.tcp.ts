@@ -16,7 +16,7 @@ export function probe(port: number, path: string | undefined): Promise<Health> {
     }
     const fail = () => {
       const reason = isConnected
-        ? `GET ${path} was not answered`
+        ? `GET ${path} got no response`
         : `nothing listens on its port ${port}`
       finish({ isHealthy: false, isSilent: true, isClosed: !isConnected, reason })
     }
@@ -42,7 +42,7 @@ export function probe(port: number, path: string | undefined): Promise<Health> {
 
 function judge(status: string, path: string | undefined): Health {
   if (/^[23]/.test(status)) return { isHealthy: true }
-  return { isHealthy: false, isSilent: false, reason: `GET ${path} answers ${status}` }
+  return { isHealthy: false, isSilent: false, reason: `GET ${path} returned ${status}` }
 }
 
 /** The first of `ports` that nobody listens on. */

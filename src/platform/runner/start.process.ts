@@ -29,7 +29,7 @@ export function startRunner(data: string, ended: (failure: string | undefined) =
   child.on('error', ({ message }) => ended(message))
   child.on('exit', (code, signal) => {
     if (code === 0) return ended(undefined)
-    ended(errorIn(path) ?? `ended with ${signal ?? `code ${code}`}`)
+    ended(errorIn(path) ?? `exited with ${signal ?? `code ${code}`}`)
   })
 }
 

@@ -12,7 +12,7 @@ export function remainingOn(node: NodeId, records: Records): string | undefined 
       .filter((instance) => instance.node === node)
       .map(({ id, build }) => {
         const { hasData } = sliceOf(records.blueprints.get(name)?.record, build) ?? {}
-        return hasData ? `${id} (it has data, and does not move)` : id
+        return hasData ? `${id} (it has data and cannot be moved)` : id
       }),
   )
   const detached = [...records.directories.keys()]

@@ -46,7 +46,7 @@ export class Placer {
     if (!hasJava(host, wanted)) return `has no Java ${wanted.java}`
     const freeBytes = this.#freeBytesOf(host)
     if (freeBytes >= wanted.memoryBytes) return undefined
-    return `has ${inMegabytes(freeBytes)} of memory left, and it needs ${inMegabytes(wanted.memoryBytes)}`
+    return `has ${inMegabytes(freeBytes)} of memory left, but the instance needs ${inMegabytes(wanted.memoryBytes)}`
   }
 
   /** Whether `take` would find a node. */
@@ -57,16 +57,16 @@ export class Placer {
   /** Why no node has room for one more, with the numbers. */
   explain(wanted: Wanted): string {
     const up = this.#hosts.filter(isOpen)
-    if (up.length === 0) return 'no node can take instances now'
+    if (up.length === 0) return 'no node can currently run instances'
     const able = up.filter((host) => hasJava(host, wanted))
     if (able.length === 0) {
       const found = [...new Set(up.flatMap(({ javas }) => javas))].sort((a, b) => a - b)
       const there =
-        found.length === 0 ? 'no node has any Java' : `nodes have Java ${found.join(', ')}`
-      return `it needs Java ${wanted.java}${wanted.isJavaExact ? '' : ' or newer'}, and ${there}`
+        found.length === 0 ? 'no node has Java installed' : `nodes have Java ${found.join(', ')}`
+      return `it needs Java ${wanted.java}${wanted.isJavaExact ? '' : ' or newer'}, but ${there}`
     }
     const free = able.map((host) => `${host.id} ${inMegabytes(this.#freeBytesOf(host))}`)
-    return `it needs ${inMegabytes(wanted.memoryBytes)} of memory, and the nodes have left: ${free.join(', ')}`
+    return `it needs ${inMegabytes(wanted.memoryBytes)} of memory, but the free memory per node is: ${free.join(', ')}`
   }
 
   #fits(host: Host, wanted: Wanted): boolean {

@@ -223,9 +223,9 @@ export class Reconciler {
   }
 }
 
-const CHANGED = 'a blueprint has reached its new state'
-const CHANGE_FAILED = 'a change of a blueprint has failed'
-const NOT_CARRIED_OUT = 'a blueprint cannot be carried out'
+const CHANGED = 'a blueprint rollout finished'
+const CHANGE_FAILED = 'a blueprint rollout failed'
+const NOT_CARRIED_OUT = 'could not reconcile a blueprint'
 
 const POLL_INTERVAL_MS = 500
 

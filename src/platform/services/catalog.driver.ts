@@ -153,7 +153,7 @@ export class ServiceCatalog {
     const listed = await this.storedVersions()
     const inRepository = listed.ok ? (listed.value.get(name) ?? []) : []
     const versions = new Set([...inRepository, ...bundled.map((it) => it.version)])
-    const known = `there is no ${name} ${version}; there are ${[...versions].join(', ')}`
+    const known = `there is no ${name} ${version}; available: ${[...versions].join(', ')}`
     return err({ kind: 'not-found', detail: versions.size > 0 ? known : stored.error.detail })
   }
 }

@@ -152,4 +152,4 @@ const RETRY_MS = 1_000
 const STEP_MS = 100
 
 const DATA_LEFT = 'the data of a deleted blueprint could not be removed'
-const RETRIED = 'a service has yet to delete the data of a deleted blueprint, and is asked again'
+const RETRIED = 'a service has not yet deleted the data of a deleted blueprint; will retry'

@@ -58,7 +58,7 @@ export class ServiceFeed {
       run: () => {
         for (const watcher of this.#watchers) this.#update(watcher)
       },
-      failure: 'the services on this node could not be told of a change',
+      failure: 'the services on this node could not be notified of a change',
     })
     options.changes.listen(() => this.#watchers.size > 0 && this.#job.wake())
   }

@@ -45,7 +45,7 @@ export async function setMinVersion(
     const { current, next } = (found.value && decodeRecord<ServiceRecord>(found.value.value)) ?? {}
     const older = [current, next].find((it) => it && version && compare(it.version, version) < 0)
     if (older !== undefined) {
-      const why = `${service} ${older.version} runs on some nodes, and would ignore this`
+      const why = `${service} ${older.version} runs on some nodes, and would ignore this change`
       return err({
         kind: 'policy',
         detail: `${why}. Upgrade it: aether infra upgrade ${shellWord(service)}`,

@@ -44,13 +44,13 @@ export function processesOf(
 
 function absenceOf({ state, isConnected }: MemberHealth): string | undefined {
   if (state === 'down') return 'the node is down'
-  return isConnected ? undefined : 'not checked, since the node is not reached'
+  return isConnected ? undefined : 'not checked because the node is unreachable'
 }
 
 function troubleOf(processes: readonly InstanceReport[]): string | undefined {
   if (processes.some(({ state }) => state === 'healthy')) return undefined
   const [process] = processes
-  if (process === undefined) return 'the node has not reported a process of it'
+  if (process === undefined) return 'the node has not reported a process for this service'
   const { state, reason, restarts } = process
   const what = state === 'starting' && restarts > 0 ? PHRASES.waiting : PHRASES[state]
   return reason === undefined ? what : `${what} (${reason})`
@@ -58,7 +58,7 @@ function troubleOf(processes: readonly InstanceReport[]): string | undefined {
 
 const PHRASES: Readonly<Record<InstanceReport['state'], string>> = {
   starting: 'it is starting',
-  healthy: 'it serves',
+  healthy: 'it is running',
   unhealthy: 'it fails its health checks',
   stopping: 'it is stopping',
   waiting: 'it is being restarted',

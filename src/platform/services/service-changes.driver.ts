@@ -32,7 +32,7 @@ export class ServiceChanges {
 
   constructor(options: ServiceChangesOptions) {
     this.#options = options
-    const failure = 'the upgrade of a service could not go on'
+    const failure = 'a service upgrade could not continue'
     this.#job = options.jobs.start({
       name: 'service-upgrade',
       run: () => this.#work(),

@@ -177,9 +177,9 @@ export class Services {
     const jar = bundled.find((it) => it.name === name)
     if (jar === undefined) {
       const names = bundled.map((it) => it.name).join(', ')
-      const detail = `there is no service '${name}' to install; there are ${names}`
+      const detail = `there is no service '${name}' to install; available: ${names}`
       const next =
-        'To install a service of your own, name its jar: aether infra install my-service.jar'
+        'To install a service of your own, specify its jar: aether infra install my-service.jar'
       return err({ kind: 'not-found', detail, next })
     }
     const stored = await this.#options.catalog.store(jar)
@@ -309,7 +309,7 @@ export class Services {
     const found = all.value.find((it) => it.name === name)
     if (found !== undefined) return ok(found)
     const names = all.value.map((it) => it.name).join(', ')
-    return err({ kind: 'not-found', detail: `there is no service '${name}'; there are ${names}` })
+    return err({ kind: 'not-found', detail: `there is no service '${name}'; available: ${names}` })
   }
 
   /** Writes down that this version is to run, and keeps its jar for as long as it may. */

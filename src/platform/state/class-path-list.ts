@@ -18,7 +18,7 @@ export async function readClassPathList(
   blobs: BlobStore,
   digest: Digest,
 ): Promise<Result<readonly Jar[], string>> {
-  const refuse = (why: string) => err(`the list of its dependencies is ${why}`)
+  const refuse = (why: string) => err(`its dependency list is ${why}`)
   const opened = await blobs.get(digest)
   if (!opened.ok) return refuse(opened.error.kind)
   const pieces: Uint8Array[] = []
@@ -33,5 +33,5 @@ export async function readClassPathList(
     opened.value.close()
   }
   const jars = decodeClassPathList(concat(pieces))
-  return jars === undefined ? refuse('of a newer Aether') : ok(jars)
+  return jars === undefined ? refuse('from a newer version of Aether') : ok(jars)
 }

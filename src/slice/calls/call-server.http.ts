@@ -66,6 +66,6 @@ export function sendOutcome(response: ServerResponse, outcome: Outcome): void {
 
 const TOO_LARGE: Outcome = {
   ok: false,
-  error: { kind: 'refused-input', detail: `the input has more than ${CALL_BYTES_MAX} bytes` },
+  error: { kind: 'refused-input', detail: `the input is larger than ${CALL_BYTES_MAX} bytes` },
   mayRepeat: true,
 }

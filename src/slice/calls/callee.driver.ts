@@ -48,7 +48,7 @@ export class Callee {
       return
     }
     if (this.#underWay >= UNDER_WAY_MAX) {
-      answer(unsent('overloaded', `${UNDER_WAY_MAX} calls are under way`))
+      answer(unsent('overloaded', `${UNDER_WAY_MAX} calls are in progress`))
       return
     }
     const given = parse(input)
@@ -115,13 +115,18 @@ function toJson(result: unknown): string | Error {
   try {
     const json = result === undefined ? '' : JSON.stringify(result)
     if (isFrameBody(json)) return json
-    return new Error(`the result has ${Buffer.byteLength(json)} bytes, ${CALL_BYTES_MAX} at most`)
+    return new Error(
+      `the result has ${Buffer.byteLength(json)} bytes, but the limit is ${CALL_BYTES_MAX}`,
+    )
   } catch (cause) {
     return cause as Error
   }
 }
 
-const FAILED: CallFailure = { kind: 'failed', detail: 'it has failed; its log says why' }
+const FAILED: CallFailure = {
+  kind: 'failed',
+  detail: 'the method failed; see the slice log for details',
+}
 
 /** Has a timer only for methods that ask for the signal. */
 class CallInProcess implements Call {

@@ -91,10 +91,10 @@ const NO_JSON = { kind: 'failed', detail: 'its result is not JSON' } as const
 /** Why a call cannot be sent. */
 function faultOf(json: string, timeoutMs: unknown): string | undefined {
   if (typeof timeoutMs !== 'number' || Number.isNaN(timeoutMs)) {
-    return `timeoutMs is a number of milliseconds, not '${timeoutMs}'`
+    return `timeoutMs must be a number of milliseconds, not '${timeoutMs}'`
   }
   if (isFrameBody(json)) return undefined
-  return `the input has ${Buffer.byteLength(json)} bytes, ${CALL_BYTES_MAX} at most`
+  return `the input has ${Buffer.byteLength(json)} bytes, but the limit is ${CALL_BYTES_MAX}`
 }
 
 function errorOf(method: string, { kind, detail }: CallFailure): CallError {
@@ -127,7 +127,7 @@ class Node {
     endMs: number,
     answer: OutcomeCallback,
   ): Promise<void> {
-    let refusal: Outcome = unsent('timeout', 'there was no time left')
+    let refusal: Outcome = unsent('timeout', 'the deadline had already passed')
     while (performance.now() < endMs) {
       this.#connecting ??= this.#connect()
       refusal = (await this.#connecting) ?? refusal
@@ -171,11 +171,14 @@ function refusalOf(status: number): Outcome<never> {
   if (status === 401 || status === 403) {
     return { ok: false, error: UNKNOWN_TOKEN, mayRepeat: false }
   }
-  const detail = `the node answers with ${status}; it may have to be updated`
+  const detail = `the node responded with ${status}; it may have to be updated`
   return { ok: false, error: { kind: 'no-instance', detail }, mayRepeat: false }
 }
 
-const UNKNOWN_TOKEN = { kind: 'forbidden', detail: 'the node does not know the token' } as const
+const UNKNOWN_TOKEN = {
+  kind: 'forbidden',
+  detail: 'the node rejected the token',
+} as const
 
 /** A restarted node listens again after less than a second. */
 const RETRY_MS = 50

@@ -31,7 +31,7 @@ export const DEADLINE_HEADER = 'Aether-Deadline-Ms'
 export function waitMsOf(header: unknown = CALL_MS): Result<number, CallFailure> {
   const waitMs = Number(header)
   if (!Number.isNaN(waitMs)) return ok(Math.min(waitMs, CALL_MS_MAX))
-  const detail = `${DEADLINE_HEADER} is a number of milliseconds, not '${header}'`
+  const detail = `${DEADLINE_HEADER} must be a number of milliseconds, not '${header}'`
   return err({ kind: 'refused-input', detail })
 }
 
@@ -44,14 +44,14 @@ export function wholeMs(leftMs: number): number {
 }
 
 const STATUS: Readonly<Record<CallErrorKind, readonly [number, string]>> = {
-  'refused-input': [400, 'Input refused'],
+  'refused-input': [400, 'Input rejected'],
   forbidden: [403, 'Forbidden'],
   unknown: [404, 'Unknown service or method'],
-  failed: [500, 'The method has failed'],
+  failed: [500, 'The method failed'],
   'outcome-unknown': [502, 'Outcome unknown'],
   overloaded: [503, 'Overloaded'],
   'no-instance': [503, 'No instance'],
-  timeout: [504, 'No answer in time'],
+  timeout: [504, 'Call timed out'],
 }
 
 export function problemOf({ kind, detail }: CallFailure): Problem {
@@ -67,7 +67,10 @@ export function failureOf(status: number, body: string): CallFailure {
   const { kind, detail = body } = problemIn(body) ?? {}
   if (typeof kind === 'string' && Object.hasOwn(STATUS, kind))
     return { kind: kind as CallErrorKind, detail }
-  return { kind: KIND_OF_STATUS[status] ?? 'failed', detail: detail || `it answers with ${status}` }
+  return {
+    kind: KIND_OF_STATUS[status] ?? 'failed',
+    detail: detail || `it responded with ${status}`,
+  }
 }
 
 const KIND_OF_STATUS: Readonly<Record<number, CallErrorKind>> = {

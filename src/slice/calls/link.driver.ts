@@ -88,7 +88,7 @@ export class CallLink {
    */
   call(name: string, body: string | Uint8Array, waitMs: number, answer: OutcomeCallback): void {
     if (this.#isClosed) {
-      answer(unsent('no-instance', 'it has left'))
+      answer(unsent('no-instance', 'the instance has stopped'))
       return
     }
     if (this.#waiting === CALLS_MAX || this.#options.waitingBytes() > WAITING_BYTES_MAX) {
@@ -96,7 +96,9 @@ export class CallLink {
       return
     }
     if (name !== this.#checkedName && !isFrameName(name)) {
-      answer(unsent('unknown', 'names of slices and methods are ASCII, 255 characters together'))
+      answer(
+        unsent('unknown', 'slice and method names must be ASCII, at most 255 characters in total'),
+      )
       return
     }
     this.#checkedName = name
@@ -181,7 +183,7 @@ export class CallLink {
     const { serve, waitingBytes } = this.#options
     const isFull = this.#serving >= CALLS_MAX || waitingBytes() > WAITING_BYTES_MAX
     if (serve === undefined || isFull) {
-      this.#answer(number, unsent('overloaded', 'too many calls are under way'))
+      this.#answer(number, unsent('overloaded', 'too many calls are in progress'))
       return
     }
     this.#serving++
@@ -262,7 +264,7 @@ const LOST = 'the connection to it was lost'
 /** The outcome of a call whose deadline has passed. */
 export const LATE: Outcome<never> = {
   ok: false,
-  error: { kind: 'timeout', detail: 'there was no answer in time' },
+  error: { kind: 'timeout', detail: 'the call timed out' },
   mayRepeat: false,
 }
 

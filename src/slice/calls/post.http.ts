@@ -31,8 +31,8 @@ export function postCall({ port, method, body, waitMs }: Posted): Promise<Outcom
     })
     const fail = (cause: Error) => {
       const wasSent = (cause as NodeJS.ErrnoException).code !== 'ECONNREFUSED'
-      if (!wasSent) resolve(unsent('no-instance', 'it does not listen'))
-      else if (signal.aborted) resolve(failed('timeout', 'there was no answer in time'))
+      if (!wasSent) resolve(unsent('no-instance', 'it is not listening'))
+      else if (signal.aborted) resolve(failed('timeout', 'the call timed out'))
       else resolve(failed('outcome-unknown', `the connection to it was lost: ${cause.message}`))
     }
     outgoing.on('error', fail)

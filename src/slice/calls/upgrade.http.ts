@@ -40,7 +40,7 @@ export function requestUpgrade(
       response.destroy()
       resolve({ status: response.statusCode ?? 0 })
     })
-    outgoing.on('timeout', () => outgoing.destroy(new Error('it does not answer')))
+    outgoing.on('timeout', () => outgoing.destroy(new Error('it is not responding')))
     outgoing.on('error', resolve)
     outgoing.end()
   })

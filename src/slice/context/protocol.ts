@@ -83,7 +83,7 @@ export function costOf({ isLongLived, replyBytes = 0 }: MethodTraits, sizeBytes:
 export function valueReader(bytes: Uint8Array): (sizeBytes: number) => Uint8Array {
   let offset = 0
   return (sizeBytes) => {
-    assert(offset + sizeBytes <= bytes.length, 'a message has fewer bytes than its values')
+    assert(offset + sizeBytes <= bytes.length, 'the message is truncated')
     const value = new Uint8Array(bytes.buffer, bytes.byteOffset + offset, sizeBytes)
     offset += sizeBytes
     // Values are cached, and a view would keep the whole message alive.

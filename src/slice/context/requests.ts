@@ -10,7 +10,7 @@ const Count = z.int().check(z.nonnegative())
 
 function branded<T extends string>(pattern: RegExp, name: string) {
   const fits = (value: unknown) => typeof value === 'string' && pattern.test(value)
-  return z.custom<T>(fits, `is no ${name}`)
+  return z.custom<T>(fits, `is not a valid ${name}`)
 }
 
 const list = <T extends z.ZodMiniType>(item: T) => z.readonly(z.array(item))

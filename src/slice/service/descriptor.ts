@@ -152,7 +152,7 @@ export function parseDescriptor(
   if (faults.length > 0) return refuse(faults)
   const { length } = utf8(JSON.stringify(descriptor))
   if (length <= STORED_BYTES_MAX) return ok(descriptor)
-  const sizes = `${showBytes(length)} as JSON, and may take ${showBytes(STORED_BYTES_MAX)}`
+  const sizes = `${showBytes(length)} as JSON, but the limit is ${showBytes(STORED_BYTES_MAX)}`
   return err({ detail: `service.toml takes ${sizes}` })
 }
 
@@ -196,7 +196,9 @@ function faultsInSettings(table: string, settings: DeclaredSettings): readonly F
   return Object.entries(settings).flatMap(([name, setting]): Fault[] => {
     const path = [table, snakeCase(name)]
     if (setting.type === 'certificates' && table !== 'settings') {
-      return [[[...path, 'type'], 'only the settings of a node can name its files']]
+      return [
+        [[...path, 'type'], 'certificate files can only be declared in the node-level [settings]'],
+      ]
     }
     const parse = { bytes: parseBytes, duration: parseDuration, integer: wholeNumber }[
       setting.type as string
@@ -204,7 +206,7 @@ function faultsInSettings(table: string, settings: DeclaredSettings): readonly F
     const bound = (['min', 'max'] as const).find((key) => {
       return setting[key] !== undefined && parse?.(setting[key]) === undefined
     })
-    if (bound !== undefined) return [[[...path, bound], `does not fit the type ${setting.type}`]]
+    if (bound !== undefined) return [[[...path, bound], `does not match the type ${setting.type}`]]
     if (setting.default === undefined) return []
     const { error } = z.safeParse(schemaOfValue(setting), setting.default)
     return error === undefined ? [] : [[[...path, 'default'], `must be a valid ${setting.type}`]]
@@ -256,6 +258,8 @@ function faultsInVariables({ variables, listeners }: ServiceDescriptor): readonl
     const unknown = [...template.matchAll(PLACEHOLDER)].find(([, it = '']) => !known.includes(it))
     if (unknown === undefined) return []
     const names = known.map((name) => `{${name}}`).join(', ')
-    return [[['variables', variable], `${unknown[0]} is no placeholder; there are ${names}`]]
+    return [
+      [['variables', variable], `${unknown[0]} is not a valid placeholder; available: ${names}`],
+    ]
   })
 }

@@ -6,5 +6,8 @@ export const JsonValue = z.custom<unknown>((value) => value !== undefined, 'is m
 
 /** Returns the schema of an object with exactly these fields, whose error lists them. */
 export function methodInput<Shape extends z.core.$ZodLooseShape>(shape: Shape) {
-  return z.strictObject(shape, `the input is an object with only ${Object.keys(shape).join(', ')}`)
+  return z.strictObject(
+    shape,
+    `the input must be an object with only these fields: ${Object.keys(shape).join(', ')}`,
+  )
 }

@@ -125,7 +125,9 @@ function faultsInAction(
   const known = Object.keys(properties ?? action.input ?? {})
   const unknown = Object.keys(action.input ?? {}).filter((name) => !known.includes(name))
   return [
-    ...unknown.map((name): Fault => [[...path, 'input', name], `is no input of ${method.name}`]),
+    ...unknown.map(
+      (name): Fault => [[...path, 'input', name], `is not an input of ${method.name}`],
+    ),
     ...faultsInView(path, action),
   ]
 }
@@ -137,5 +139,5 @@ function faultsInView(path: readonly string[], { rows, columns }: PanelView): re
 
 function choices(methods: readonly AdminMethodInfo[]): string {
   const names = methods.map(({ name }) => name).join(', ')
-  return names === '' ? 'it has none' : `there are ${names}`
+  return names === '' ? 'it has none' : `available: ${names}`
 }

@@ -136,13 +136,13 @@ function verdictOf(verified: Awaited<ReturnType<Feed['verify']>>): Verdict {
 
 function expired(expiresMs: number): Verdict {
   const when = `The token expired at ${new Date(expiresMs).toISOString()}`
-  return err({ kind: 'expired', detail: `${when}: make a new one with aether token create.` })
+  return err({ kind: 'expired', detail: `${when}: create a new token with aether token create.` })
 }
 
 function unavailable(detail: string): Verdict {
   return err({ kind: 'unavailable', detail })
 }
 
-const STARTING = unavailable('The service does not know the tokens yet: try again.')
-const NODE_AWAY = unavailable('The node is away, so the token cannot be checked: try again.')
-const NO_ANSWER = unavailable('The node cannot check the token just now: try again.')
+const STARTING = unavailable('The service has not loaded the tokens yet: try again.')
+const NODE_AWAY = unavailable('The node is unreachable, so the token cannot be checked: try again.')
+const NO_ANSWER = unavailable('The node cannot check the token right now: try again.')

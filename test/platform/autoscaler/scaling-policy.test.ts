@@ -37,7 +37,7 @@ test('the figure that needs the most instances decides, and a step at most doubl
   expect(targetsOf(decisions)).toEqual([8, 12])
   expect(decisions[0]).toMatchObject({
     atMs: 30_000,
-    reason: 'at least 600 requests under way for 10 s, with a target of 50 for each instance',
+    reason: 'at least 600 requests in flight for 10 s, with a target of 50 per instance',
   })
 })
 

@@ -40,7 +40,7 @@ test.each([
   ['[caches.prices]\nmax_bytes = 0', 6, 'must be an amount of memory'],
   ['[caches]\npartitioned = true', 6, 'databases cannot be partitioned'],
   ['[caches.1]\npartitioned = true', 6, 'databases cannot be partitioned'],
-  ['[caches.16]\nreplicas = 1', 5, '"16" is no database from 0 to 15'],
+  ['[caches.16]\nreplicas = 1', 5, '"16" is not a database number from 0 to 15'],
 ])('refuses %j', (caches, line, detail) => {
   expect(parse(caches).error).toEqual([{ line, detail: expect.stringContaining(detail) }])
 })
@@ -58,5 +58,5 @@ test('other settings are another version, which a release token may not apply', 
   const releaser = { by: 'ci', releases: 'shop' }
   expect([isSame(before, reordered), isSame(before, after)]).toEqual([true, false])
   expect(overreachOf(reordered, releaser, before)).toBeUndefined()
-  expect(overreachOf(after, releaser, before)).toContain('an administrator has to apply that')
+  expect(overreachOf(after, releaser, before)).toContain('an administrator must apply this change')
 })

@@ -53,9 +53,9 @@ test('sticky sessions need nodes that know them', () => {
 
 test.each([
   ['"/shop/*" = 3', 'must be the name of a slice, not 3'],
-  ['"/shop/*" = { keep_prefix = true }', 'must be the name of a slice, and is missing'],
+  ['"/shop/*" = { keep_prefix = true }', 'must be the name of a slice, but is missing'],
   ['"/shop/*" = { slice = "web", keep_prefix = "yes" }', 'must be true or false'],
-  ['"/shop/*" = { slice = "web", strip = false }', 'there are slice, keep_prefix'],
+  ['"/shop/*" = { slice = "web", strip = false }', ' are slice, keep_prefix'],
   ['"/shop/*" = { slice = "wbe" }', 'there is no slice "wbe"'],
 ])('%s is refused with its line', (line, detail) => {
   expect(parse(line)).toEqual({

@@ -75,15 +75,15 @@ test('decimal numbers reach the program as they were written', () => {
 })
 
 test.each([
-  ['files = { "../a" = "" }', /below the working directory/],
-  ['files = { "/etc/a" = "" }', /below the working directory/],
-  ['files = { a.yml = "" }', /a name with a dot stands in quotes/],
-  ['files = { a = "", "a/b" = "" }', /a is a file, and the folder of a\/b/],
+  ['files = { "../a" = "" }', /inside the working directory/],
+  ['files = { "/etc/a" = "" }', /inside the working directory/],
+  ['files = { a.yml = "" }', /put names that contain a dot in quotes/],
+  ['files = { a = "", "a/b" = "" }', /a cannot be both a file and the folder that contains a\/b/],
   ['health = "admin:/up"', /no port "admin": add it with ports = \["admin"\]/],
   ['args = ["{port:admin}"]', /no port "admin"/],
   ['ports = [9090]\nhealth = "admin:/up"', /must be a name/],
-  ['port = 8080', /Aether chooses the number/],
-  ['health = "/up"\nport = false', /no port on which to ask/],
+  ['port = 8080', /Aether assigns the port number/],
+  ['health = "/up"\nport = false', /needs a port, but port = false/],
   ['args = ["a\\u0000"]', /NUL/],
 ])('%s is refused', (settings, detail) => {
   expect(withSlice(settings)).toEqual([{ line: 4, detail: expect.stringMatching(detail) }])

@@ -41,7 +41,7 @@ test('a name means the own blueprint, then a service, then the only slice of tha
 })
 
 test('an ambiguous name is refused with the names that are not, and a wrong one with the nearest', () => {
-  expect(meant('inventory')).toMatch(/several .* name one of shop\/inventory, depot\/inventory/)
+  expect(meant('inventory')).toMatch(/several .* specify one of shop\/inventory, depot\/inventory/)
   expect(meant('truks', 'shop')).toContain("did you mean 'trucks'?")
   expect(meant('nothing', 'shop')).toContain('artifact-repo, caching, inventory, trucks, web')
 })

@@ -86,7 +86,7 @@ describe('a slice in a process of its own', { tags: ['ci'] }, () => {
   test('a deadline that is no number is refused', async () => {
     await expect(askOf('probe')('echo', 1, '5s' as never)).rejects.toMatchObject({
       kind: 'refused-input',
-      message: "Aether-Deadline-Ms is a number of milliseconds, not '5s'",
+      message: "Aether-Deadline-Ms must be a number of milliseconds, not '5s'",
     })
   })
 })

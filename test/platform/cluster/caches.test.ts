@@ -89,7 +89,7 @@ test('three nodes are one Redis with the settings of the blueprint', { tags: ['c
     await second.select(0)
     await expect.poll(() => second.flushall()).toBe('OK')
     expect(await first.dbsize()).toBe(0)
-    await expect(first.auth('shpo', addressOf('n1').password)).rejects.toThrow(/there are: shop/)
+    await expect(first.auth('shpo', addressOf('n1').password)).rejects.toThrow(/available: shop/)
   } finally {
     for (const client of [first, second]) client.disconnect()
   }

@@ -156,7 +156,9 @@ test('an owner that cannot reach the map says so in the status, until it serves 
   expect((await append()).status).toBe(200)
   for (const id of NODES.filter((it) => it !== owner)) await site.arena.node(id).kill()
   const appending = append()
-  await until(async () => (await status()).includes(`on ${owner}: the messages of shop wait: `))
+  await until(async () =>
+    (await status()).includes(`on ${owner}: the messages of shop are delayed: `),
+  )
   await site.restore()
   await appending
   await until(async () => (await append()).status === 200)

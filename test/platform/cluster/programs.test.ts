@@ -107,7 +107,7 @@ test('a version that crashes after a second replaces nothing', async () => {
   await succeed(...blueprint('brief', version('good')))
   const before = await site.processes('brief')
   const { exitCode, stderr } = await site.run(blueprint('brief', version('brief'), ''))
-  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('ended with code 7')])
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('exited with code 7')])
   expect(await site.processes('brief')).toEqual(before)
   expect(await ask('/brief/args')).toBe('good')
   await succeed('blueprint', 'delete', 'brief')

@@ -75,7 +75,7 @@ const ask = (method: string, path: string, body: object) =>
 test('a version that nobody has deployed is refused with those that there are', async () => {
   const { exitCode, stderr } = await site.run(['infra', 'upgrade', 'artifact-repo', '9.9.9'])
   expect(exitCode).toBe(1)
-  expect(stderr).toMatch(/there is no artifact-repo 9\.9\.9; there are \d+\.\d+\.\d+/)
+  expect(stderr).toMatch(/there is no artifact-repo 9\.9\.9; available: \d+\.\d+\.\d+/)
 })
 
 test('a version that does not start stops at the first node, and is taken back there', async () => {

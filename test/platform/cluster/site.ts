@@ -13,7 +13,7 @@ import { Arena, type ArenaOptions } from '../../nemesis/arena.ts'
 
 export const NODES = ['n1', 'n2', 'n3']
 
-const TOO_BUSY = /cannot be kept: (outcome-unknown|unavailable)|\(503 for PUT/
+const TOO_BUSY = /cannot be (kept|stored): (outcome-unknown|unavailable)|\(503 for PUT/
 const ATTEMPTS = 5
 
 export class Site {

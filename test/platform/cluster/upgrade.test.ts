@@ -60,7 +60,7 @@ test('nodes and services of 0.2.0 are upgraded under load', { tags: ['ci'] }, as
     await site.restore()
     await expectUnchanged()
     const thin = await site.apply('thin', '[slices."com.acme:thin:1"]\nclasspath = "pom"')
-    expect(thin.stderr).toContain('runs no thin jars yet')
+    expect(thin.stderr).toContain('does not support thin jars yet')
 
     for (const id of NODES) install(id, THIS_VERSION)
     await run('cluster', 'rolling-restart')

@@ -117,6 +117,6 @@ test('what cannot run in two versions is refused', () => {
   expect(refusalOf({}, { build: 'v2' })).toBeUndefined()
   expect(refusalOf({}, { build: 'v2', hasData: true })).toMatch(/^web has data/)
   expect(refusalOf({ isSingleton: true }, { build: 'v2' })).toMatch(/^web is a singleton/)
-  expect(refusalOf({}, { instances: 5 })).toMatch(/^all slices of shop run as they are/)
+  expect(refusalOf({}, { instances: 5 })).toMatch(/^no slice of shop has changed/)
   expect(refusalOf({}, { build: 'v2' }, 'changing')).toMatch(/^shop is not healthy/)
 })

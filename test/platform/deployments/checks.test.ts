@@ -50,12 +50,12 @@ test('a token that releases a blueprint changes versions, and nothing else', () 
   const caching = { ...shop(), requires: [{ service: 'caching' }] }
   expect(overreachOf(caching, ci, record.desired)).toMatch(/caching/)
   const wider = { ...shop(), routes: [{ path: '/*', slice: 'web' }] }
-  expect(overreachOf(wider, ci, record.desired)).toMatch(/not used \/\* so far/)
+  expect(overreachOf(wider, ci, record.desired)).toMatch(/not used \/\* before/)
   const kept = { ...record.desired, routes: [{ path: '/a/*', slice: 'web', keepsPrefix: true }] }
   const stripped = { ...kept, routes: [{ path: '/a/*', slice: 'web' }] }
   expect(overreachOf(kept, ci, kept)).toBeUndefined()
-  expect(overreachOf(kept, ci, stripped)).toMatch(/not used \/a\/\* with keep_prefix so far/)
-  expect(overreachOf(stripped, ci, kept)).toMatch(/not used \/a\/\* so far/)
+  expect(overreachOf(kept, ci, stripped)).toMatch(/not used \/a\/\* with keep_prefix before/)
+  expect(overreachOf(stripped, ci, kept)).toMatch(/not used \/a\/\* before/)
   expect(overreachOf(blueprint(), ci, record.desired)).toMatch(/may release shop, not other/)
   expect(overreachOf(shop(), ci, undefined)).toMatch(/administrator has to apply/)
   expect(overreachOf(blueprint(), { by: 'admin', from: '' }, undefined)).toBeUndefined()
@@ -94,5 +94,5 @@ test('more instances than a record takes are refused', () => {
   const slices = (count: number) =>
     Array.from({ length: count }, (_, at) => slice({ name: `s${at}`, instances: 100 }))
   expect(oversizeOf({ name: 'shop', slices: slices(2) })).toBeUndefined()
-  expect(oversizeOf({ name: 'shop', slices: slices(4) })).toMatch(/^400 instances are more/)
+  expect(oversizeOf({ name: 'shop', slices: slices(4) })).toMatch(/^400 instances exceed the limit/)
 })

@@ -40,6 +40,6 @@ test('a revision of 0.3.0 keeps the text, since nobody has checked who may have 
 
 test('a secret in args gets a warning', () => {
   expect(unreplacedSecrets(blueprintWith('args = ["--password=secret:db", "-v"]'))).toEqual([
-    expect.stringContaining('web: args gets the text "secret:db"'),
+    expect.stringContaining('web: "secret:db" in args is passed as literal text'),
   ])
 })

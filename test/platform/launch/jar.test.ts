@@ -100,7 +100,7 @@ it.each<[string, readonly string[] | undefined, Files, string]>([
     'a slice without its module',
     ['Slice-Artifact: g:a:1', 'Slice-Main: a.mjs'],
     [],
-    'a.mjs, which the jar lacks',
+    'a.mjs, which is not in the jar',
   ],
   ['a slice without a name', ['Slice-Main: a.mjs'], [['a.mjs', '']], 'groupId:artifactId:version'],
 ])('refuses %s and says what to do', async (_, lines, files, advice) => {

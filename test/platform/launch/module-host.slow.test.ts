@@ -95,8 +95,8 @@ describe('the host of a JavaScript slice', () => {
     const refusals = {
       add: ['{"a":', 400, 'refused-input', 'the input is not JSON'],
       refuse: ['', 400, 'refused-input', 'only 3 books are left'],
-      relay: ['', 500, 'failed', 'it has failed; its log says why'],
-      sudden: ['', 500, 'failed', 'it has failed; its log says why'],
+      relay: ['', 500, 'failed', 'the method failed; see the slice log for details'],
+      sudden: ['', 500, 'failed', 'the method failed; see the slice log for details'],
       valueOf: ['', 404, 'unknown', expect.stringContaining("'hello' has add, nothing")],
     }
     for (const [method, [body, status, kind, detail]] of Object.entries(refusals)) {
@@ -177,7 +177,7 @@ describe('the host of a JavaScript slice', () => {
 
 it('does not start a slice whose methods are none, and says which', async () => {
   const jar = await moduleJar('export const slice = { methods: { count() {} } }', [])
-  const refusal = 'methods.count is no method: make it with defineMethod of aether/slice'
+  const refusal = 'methods.count is not a method: create it with defineMethod from aether/slice'
   await expect(prepared(jar).then(Instance.start)).rejects.toThrow(refusal)
 })
 

@@ -98,7 +98,7 @@ it('does not start a slice that wants the route of another one, and says whose i
     export const slice = defineSlice({
       start: ({ http }) => { http.register(route.get('/taken', () => 1)) },
     })`
-  const refusal = 'its routes are refused: GET:/taken belongs to the slice "stock"'
+  const refusal = 'its routes were rejected: GET:/taken belongs to the slice "stock"'
   await expect(start(source)).rejects.toThrow(refusal)
 })
 

@@ -123,7 +123,7 @@ test.each([
   [{ routes: [{ path: '/a', host: 'shop.example:80' }] }, 'without a port'],
   [{ routes: [{ path: '/a', methode: 'GET' }] }, 'methode'],
   [{ routes: [{ path: '/a', timeoutMs: 30 * 86_400_000 }] }, 'routes.0.timeoutMs: Too big'],
-  [{ routes: [{ path: '/a/{x}' }, { path: '/a/{y}' }] }, '/a/{y} is there twice'],
+  [{ routes: [{ path: '/a/{x}' }, { path: '/a/{y}' }] }, '/a/{y} is registered twice'],
   [{ routes: Array.from({ length: 501 }, (_, at) => ({ path: `/${at}` })) }, '500'],
   [{ routes: [1, 2].map((at) => ({ path: `/${at}${'x'.repeat(40_000)}` })) }, '60 KiB'],
   [undefined, 'expected object'],

@@ -87,7 +87,7 @@ test.concurrent('restarts what has crashed on the port that it had, and tells wh
   const { port, pid } = await until('a.b.1', { state: 'healthy' })
   process.kill(pid, 'SIGUSR2')
   await until('a.b.1', { state: 'healthy', restarts: 1, port })
-  const waiting = { state: 'waiting', reason: 'ended with code 3', port }
+  const waiting = { state: 'waiting', reason: 'exited with code 3', port }
   expect(seen('a.b.1')).toContainEqual(expect.objectContaining(waiting))
   await eventually(async () => expect(await output('a.b.1')).toBe('no database\nno database'))
 })
@@ -99,7 +99,7 @@ test.concurrent('says what is missing when a program cannot start', async () => 
     script('a.b.2', '', { cwd: '/no/where' }),
     script('a.b.3', 'setInterval(() => {}, 1000)', { startTimeoutMs: 500 }),
   ])
-  await until('a.b.1', { reason: 'cannot start: there is no /no/java' })
+  await until('a.b.1', { reason: 'cannot start: /no/java was not found' })
   await until('a.b.2', { reason: 'cannot start: there is no directory /no/where' })
   const { port } = await until('a.b.3', { state: 'waiting' })
   await until('a.b.3', { reason: `nothing listens on its port ${port} after 1 s` })
@@ -212,7 +212,7 @@ test.concurrent('reports a runner that is killed after its directory was removed
   const { pid } = recordOf(directory).runner
   rmSync(directory, { recursive: true })
   process.kill(pid, 'SIGKILL')
-  expect(await ended).toBe('ended with SIGKILL')
+  expect(await ended).toBe('exited with SIGKILL')
 })
 
 test.concurrent('lets no second runner work for a data directory', async () => {

@@ -148,7 +148,7 @@ test('kills what has hung for as long as its start may take', () => {
   expect(status('a')?.state).toBe('unhealthy')
   pass(1_000)
   expect(probed(step, 'a', SILENT)).toEqual(['kill a'])
-  expect(status('a')?.reason).toBe('has not answered for 40 s')
+  expect(status('a')?.reason).toBe('has not responded for 40 s')
 })
 
 test('kills what takes too much memory, and counts it as a crash', () => {

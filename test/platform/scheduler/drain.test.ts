@@ -32,7 +32,7 @@ test('a singleton ends on a draining node before it starts on another', async ()
 test.each([
   ['no other node has room', { instances: 3, memoryBytes: 5 * 2 ** 30 }, ['n1'], /^shop\.web\.\d$/],
   ['all nodes are draining', { instances: 1, isSingleton: true }, ['n1', 'n2', 'n3'], /web/],
-  ['they have data', { instances: 3, hasData: true }, ['n1'], /it has data, and does not move/],
+  ['they have data', { instances: 3, hasData: true }, ['n1'], /it has data and cannot be moved/],
 ])('instances stay, and hold the drain, while %s', async (_, options, nodes, remaining) => {
   const cluster = await VirtualCluster.running({ name: 'web', ...options })
   cluster.drain(...nodes)

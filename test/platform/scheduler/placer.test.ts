@@ -13,6 +13,6 @@ test('a newer Java will do, unless the blueprint names its version', () => {
   expect(placer.take({ ...WANTED, java: 21 })).toBe('n1')
   const exactly = { ...WANTED, java: 21, isJavaExact: true }
   expect(placer.take(exactly)).toBeUndefined()
-  expect(placer.explain(exactly)).toBe('it needs Java 21, and nodes have Java 17, 25')
+  expect(placer.explain(exactly)).toBe('it needs Java 21, but nodes have Java 17, 25')
   expect(placer.take({ ...exactly, java: 17 })).toBe('n1')
 })

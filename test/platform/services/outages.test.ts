@@ -20,8 +20,8 @@ test.each([
   [{ state: 'starting' }, 'it is starting'],
   [{ state: 'starting', restarts: 2 }, 'it is being restarted'],
   [{ state: 'unhealthy', reason: 'no answer' }, 'it fails its health checks (no answer)'],
-  [{ state: 'healthy', slice: 'files' }, 'the node has not reported a process of it'],
-  [{ state: 'healthy', blueprint: 'shop' }, 'the node has not reported a process of it'],
+  [{ state: 'healthy', slice: 'files' }, 'the node has not reported a process for this service'],
+  [{ state: 'healthy', blueprint: 'shop' }, 'the node has not reported a process for this service'],
 ])('a process %j is an outage: %s', (process, reason) => {
   expect(reasonsFor([process])).toEqual([reason])
 })
@@ -35,7 +35,7 @@ test('the last report of a node that is down or not reached proves nothing', () 
   const healthy = [{ state: 'healthy' }]
   expect(reasonsFor(healthy, { ...UP, state: 'down' })).toEqual(['the node is down'])
   expect(reasonsFor(healthy, { ...UP, isConnected: false })).toEqual([
-    'not checked, since the node is not reached',
+    'not checked because the node is unreachable',
   ])
 })
 

@@ -67,9 +67,9 @@ test('a failing link is named with its hosts, its port and what fails by it', ()
   const { facts, status, doctor } = clusterWith({ current: NEW })
   expect(describeLinks(status())).toEqual(['links: 6 up, all encrypted'])
   expect(weakness(status())).toBeUndefined()
-  facts.reports[0].host.services.caching.links[0].failure = 'it does not answer'
+  facts.reports[0].host.services.caching.links[0].failure = 'it is not responding'
   const link = 'caching on a cannot reach b at b.test:18080'
-  const summary = `${link} (it does not answer): its caches fail`
+  const summary = `${link} (it is not responding): its caches fail`
   expect(describeLinks(status())).toEqual([`links: FAILING, ${summary}`])
   expect(weakness(status())).toBe(link)
   expect(doctor()[0]).toMatchObject({ status: 'problem', summary })

@@ -93,7 +93,7 @@ test('the node gives a connection only to a service', async () => {
 
 test('an application is told what is only for services, and can copy its context', () => {
   const context = contextOf({ identity: { name: 'shop' }, configuration: {} }, undefined)
-  expect(() => context.blobs).toThrow('context.blobs is for services')
-  expect(() => context.map.space('a')).toThrow('context.map.space is for services')
+  expect(() => context.blobs).toThrow('context.blobs is only available to services')
+  expect(() => context.map.space('a')).toThrow('context.map.space is only available to services')
   expect({ ...context }.identity).toEqual({ name: 'shop' })
 })

@@ -131,7 +131,7 @@ describe('when the connection is lost', () => {
   test('calls give up after a while, and a write that was never sent has not happened', async () => {
     await node.stop()
     const space = node.client('flags', { waitMs: 20 }).map.space('values')
-    const unavailable = { error: { kind: 'unavailable', reason: 'the node does not answer' } }
+    const unavailable = { error: { kind: 'unavailable', reason: 'the node is not responding' } }
     expect(await space.get('p', 'k')).toMatchObject(unavailable)
     expect(await putValue(space, 'k', 'v')).toMatchObject(unavailable)
     await node.start()
@@ -166,7 +166,7 @@ describe('back-pressure', () => {
     const write = () => space.write('p', [{ kind: 'put', sortKey: 'k', value }], newWrite())
     const writes = Array.from({ length: 520 }, write)
     expect(await writes.at(-1)).toMatchObject({
-      error: { kind: 'unavailable', reason: expect.stringContaining('too many requests') },
+      error: { kind: 'unavailable', reason: expect.stringContaining('too many pending requests') },
     })
   })
 

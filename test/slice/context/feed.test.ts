@@ -145,7 +145,7 @@ describe('an admin method', () => {
 
   test.each([
     [new CallError('unknown', 'no such flag'), {}, 'not-found', /no such flag/],
-    [new Error('a secret'), {}, 'failed', /^The method has failed/],
+    [new Error('a secret'), {}, 'failed', /^The method failed/],
     [new Error('not reached'), { n: 'one' }, 'invalid', /^n: /],
   ])('that throws %s for %j is refused as %s', async (error, input, kind, detail) => {
     const { error: refusal } = await call(() => Promise.reject(error), input)

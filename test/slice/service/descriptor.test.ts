@@ -45,19 +45,22 @@ test.each([
   ['\nmemory = "1MB"', ':2: memory: must be an amount of memory from "32MB"'],
   ['memory_setting = "size"', 'memory_setting: must name one of its settings of type bytes'],
   ['[settings.a_b]\ntype = "port"\ndefault = 0', ':3: settings.a_b.default: must be a valid port'],
-  ['[settings.a]\ntype = "bytes"\nmin = "few"', 'settings.a.min: does not fit the type bytes'],
-  ['[blueprint_settings.a]\ntype = "certificates"', 'only the settings of a node'],
+  ['[settings.a]\ntype = "bytes"\nmin = "few"', 'settings.a.min: does not match the type bytes'],
+  ['[blueprint_settings.a]\ntype = "certificates"', 'only be declared in the node-level'],
   ['[listeners.a]', 'listeners.a: needs either port_offset or first_port'],
   ['[listeners.a]\nport_offset = 1\nport_setting = "constructor"', 'of type port'],
   ['upgrade = "overlap"\n[listeners.a]\nport_offset = 1', 'cannot share a fixed port'],
   ['upgrade = "overlap"\ndata_directory = true', 'cannot share a data directory'],
   ['[listeners]\na.first_port = 1\nb.first_port = 2\nc.first_port = 3', 'at most 2'],
-  ['[variables]\nURL = "{port:api}"', '{port:api} is no placeholder; there are {blueprint}'],
+  [
+    '[variables]\nURL = "{port:api}"',
+    '{port:api} is not a valid placeholder; available: {blueprint}',
+  ],
   ['[on_delete]\ndirectory = "{blueprint}"', 'needs data_directory = true'],
   ['data_directory = true\non_delete.directory = "../{blueprint}"', 'must be a path like'],
   ['data_directory = true\non_delete.directory = "all"', 'must be a path like'],
   ['on_delete.method = "purge"', 'one of its admin methods'],
-  [`description = "${'x'.repeat(30_000)}"`, 'may take 28 KB'],
+  [`description = "${'x'.repeat(30_000)}"`, 'the limit is 28 KB'],
 ])('refuses a faulty descriptor (case %#)', (text, fault) => {
   expect(parse(text).error.detail).toContain(fault)
 })

@@ -35,17 +35,17 @@ test('a panel keeps its table and its actions', () => {
 })
 
 test.each([
-  [`method = "purge"\n${TABLE}`, 'read-only admin method that needs no input; there are list'],
+  [`method = "purge"\n${TABLE}`, 'read-only admin method that needs no input; available: list'],
   ['method = "list"', 'panels.0: needs figures or rows'],
   ['method = "list"\nrows = "queues"', 'needs both rows and columns'],
   ['method = "list"\nfigures = []\nrow_actions = []', 'row_actions: needs rows'],
   [
     `method = "list"\n${TABLE}\nactions = [{ label = "Drop", method = "drop" }]`,
-    'actions.0.method: must be one of its admin methods; there are list, purge',
+    'actions.0.method: must be one of its admin methods; available: list, purge',
   ],
   [
     `method = "list"\n${TABLE}\nactions = [{ label = "P", method = "purge", input = { q = 1 } }]`,
-    'input.q: is no input of purge',
+    'input.q: is not an input of purge',
   ],
   ['method = "list"\nfigures = [{ label = "A", field = "a", format = "html" }]', 'not "html"'],
 ])('a wrong panel is refused with its cause: %j', (panel, cause) => {

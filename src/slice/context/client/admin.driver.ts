@@ -28,10 +28,10 @@ export function serveAdmin(
     try {
       return await method.invoke(request.input, callOf(connection, request, controller.signal))
     } catch (cause) {
-      log.error({ error: errorStack(cause) }, `the admin method ${request.method} has failed`)
+      log.error({ error: errorStack(cause) }, `the admin method ${request.method} failed`)
       return err({
         kind: 'failed',
-        detail: 'The method has failed; the log of its service says why.',
+        detail: 'The method failed; see the service log for details.',
       })
     } finally {
       if (running.get(request.call) === controller) running.delete(request.call)

@@ -49,7 +49,7 @@ export class RemoteBlobs implements ServiceBlobs {
     begun?: (blob: PartialBlob) => void,
     reference = this.newReference(),
   ): ReturnType<BlobStore['put']> {
-    assert(this.#namespace.owns(reference), 'a reference that is not from newReference')
+    assert(this.#namespace.owns(reference), 'the reference must come from newReference')
     const id = ++this.#lastId
     const upload = new Upload(this.#connection, id, bytes)
     begun?.(upload)

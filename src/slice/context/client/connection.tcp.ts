@@ -103,7 +103,7 @@ export class NodeConnection {
         isSettled: false,
       }
       const isFull = this.#queue.size >= QUEUE_CALLS_MAX || this.#queueBytes >= QUEUE_BYTES_MAX
-      if (isFull) this.#fail(call, 'too many requests of this service wait for its node')
+      if (isFull) this.#fail(call, 'this service has too many pending requests to its node')
       else this.#enqueue(call)
       this.#sendQueued()
     })
@@ -153,7 +153,7 @@ export class NodeConnection {
         await this.#use(upgraded.socket, upgraded.first)
       } else if ('status' in upgraded && upgraded.status !== loggedStatus) {
         loggedStatus = upgraded.status
-        log.warn({ status: upgraded.status }, 'the node refuses the connection of this service')
+        log.warn({ status: upgraded.status }, "the node rejected this service's connection")
       }
       await sleep(RECONNECT_MS)
     }
@@ -188,7 +188,7 @@ export class NodeConnection {
 
   #enqueue(call: Call): void {
     const { waitMs = WAIT_MS } = this.#options
-    call.timer ??= setTimeout(() => this.#fail(call, 'the node does not answer'), waitMs)
+    call.timer ??= setTimeout(() => this.#fail(call, 'the node is not responding'), waitMs)
     this.#queue.add(call)
     this.#queueBytes += call.message.sizeBytes
   }

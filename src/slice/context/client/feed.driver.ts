@@ -88,7 +88,7 @@ export class RemoteFeed implements Feed {
       try {
         listener(view)
       } catch (cause) {
-        this.#log.error({ error: errorStack(cause) }, 'a listener of the feed has failed')
+        this.#log.error({ error: errorStack(cause) }, 'a feed listener failed')
       }
     }
   }

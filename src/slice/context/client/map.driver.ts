@@ -22,7 +22,7 @@ export class RemoteMap implements DistributedMap {
   }
 
   space(name: string, { consistency = 'strong' }: SpaceOptions = {}): MapSpace {
-    assert(/^[a-z0-9-]+$/.test(name), `not a name of a space: ${name}`)
+    assert(/^[a-z0-9-]+$/.test(name), `invalid space name: ${name}`)
     const isEventual = consistency === 'eventual'
     const space = this.#spaces.get(name) ?? new RemoteSpace(this.#connection, name, isEventual)
     assert(space.isEventual === isEventual, `the space ${name} is not ${consistency}`)
@@ -86,7 +86,7 @@ class RemoteSpace implements MapSpace {
     const sent = operations.map((operation) => {
       if (operation.kind !== 'put') return operation
       const { value, ...put } = operation
-      assert(value instanceof Uint8Array, 'a value that is no Uint8Array')
+      assert(value instanceof Uint8Array, 'the value must be a Uint8Array')
       bytes.push(value)
       return { ...put, sizeBytes: value.length }
     })

@@ -51,7 +51,8 @@ export class ServiceClient {
   }
 
   auditPurge(subject: string, detail: string): void {
-    const log = () => this.#log.warn({ subject, detail }, 'a purge may be missing in the audit log')
+    const log = () =>
+      this.#log.warn({ subject, detail }, 'a purge may be missing from the audit log')
     this.#connection
       .call('audit.purge', { subject, detail })
       .then(({ json }) => json.ok || log(), log)
@@ -65,7 +66,7 @@ export class ServiceClient {
   /** Serves the methods only to the node, since the process's own port authenticates no caller. */
   serveMethods(name: string, methods: Readonly<Record<string, Method>>): void {
     const failed = (method: string, cause: unknown) =>
-      this.#log.error({ error: errorStack(cause) }, `${method} has failed`)
+      this.#log.error({ error: errorStack(cause) }, `${method} failed`)
     const callee = new Callee({ name, methods, failed })
     this.#connection.handle('methods.call', async (request: MethodRequest) => {
       const { method, input, waitMs, blueprint } = request

@@ -95,7 +95,7 @@ export class BlobHandlers {
     const { upload, expected, nonce } = request
     const { references, namespace } = this.#parts
     if (this.#uploads.size >= UPLOADS_MAX || this.#uploads.has(upload)) {
-      return unavailable(`${UPLOADS_MAX} uploads of this service are open`)
+      return unavailable(`this service has too many open uploads (limit: ${UPLOADS_MAX})`)
     }
     this.#uploads.set(upload, undefined)
     const begun = (blob: PartialBlob) => void this.#uploads.set(upload, blob)
@@ -152,7 +152,7 @@ export class BlobHandlers {
     if (known?.isAt(start)) return ok(known)
     this.#close(reader)
     if (this.#readers.size >= READERS_MAX) {
-      return unavailable(`${READERS_MAX} readers of this service are open`)
+      return unavailable(`this service has too many open readers (limit: ${READERS_MAX})`)
     }
     const reading = new Reading(start)
     this.#readers.set(reader, reading)

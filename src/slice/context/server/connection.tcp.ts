@@ -183,7 +183,7 @@ export class ServiceConnection {
       // The caller learns of its own mistakes from the reply, if there is one.
       if (!hasReply || !(cause instanceof AssertionError)) {
         const fields = { service: this.service, method, reason: errorMessage(cause) }
-        this.#parts.log.warn(fields, 'a request of a service has failed')
+        this.#parts.log.warn(fields, 'a request from a service failed')
       }
       throw cause
     } finally {

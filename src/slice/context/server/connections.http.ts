@@ -48,7 +48,7 @@ export class ServiceConnections {
     if (service === undefined) {
       const { problem, headers } = challengeOf(principal)
       exchange.refuse(
-        { ...problem, detail: 'Only the process of a service has a context here.' },
+        { ...problem, detail: 'Only service processes can use this endpoint.' },
         headers,
       )
     } else if (request.headers.upgrade !== CONTEXT_PROTOCOL) exchange.refuse(UPGRADE_REQUIRED)
@@ -148,7 +148,7 @@ const SWITCHING = `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUp
 const UPGRADE_REQUIRED: Problem = {
   status: 426,
   title: 'Upgrade required',
-  detail: `Send Upgrade: ${CONTEXT_PROTOCOL}; docs/extend/slice-protocol.md has more.`,
+  detail: `Send Upgrade: ${CONTEXT_PROTOCOL}; see docs/extend/slice-protocol.md.`,
 }
 
 const STOPPING: Problem = { status: 503, title: 'Not ready', detail: 'This node is stopping.' }
@@ -156,5 +156,5 @@ const STOPPING: Problem = { status: 503, title: 'Not ready', detail: 'This node 
 const TOO_MANY: Problem = {
   status: 429,
   title: 'Too many connections',
-  detail: `A service has at most ${CONNECTIONS_MAX} connections to a node.`,
+  detail: `A service can have at most ${CONNECTIONS_MAX} connections to a node.`,
 }

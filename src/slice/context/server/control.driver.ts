@@ -79,7 +79,8 @@ export class ControlHandlers {
   }
 
   async #changes(request: Request<'control.changes'>): Promise<Replies['control.changes']> {
-    if (this.#waiting.size >= WATCHES_MAX) return unavailable(`${WATCHES_MAX} watches are open`)
+    if (this.#waiting.size >= WATCHES_MAX)
+      return unavailable(`too many open watches (limit: ${WATCHES_MAX})`)
     const prefix = this.#prefix + request.prefix
     let revision = request.after
     // Of all keys: a burst of other writes could push a quiet watch's revision out of the history.
@@ -122,7 +123,7 @@ export class ControlHandlers {
 }
 
 const FULL = unavailable(
-  `a service has at most ${CONTROL_BYTES_MAX} bytes of control state: delete keys, or use the map`,
+  `a service can have at most ${CONTROL_BYTES_MAX} bytes of control state: delete keys, or use the map`,
 )
 
 function sizeOf(entries: readonly { key: string; value?: string | undefined }[]): number {

@@ -21,7 +21,7 @@ export class MethodCalls {
   /** Makes one attempt, which ends by the deadline. Never rejects. */
   async call(request: MethodRequest): Promise<Outcome> {
     if (this.#pending >= PENDING_MAX || this.#channel.unsentBytes > UNSENT_BYTES_MAX) {
-      return unsent('overloaded', 'the service does not keep up with its calls')
+      return unsent('overloaded', 'the service cannot keep up with incoming calls')
     }
     const deadline = Promise.withResolvers<Outcome>()
     using _timer = setTimeout(() => deadline.resolve(LATE), request.waitMs)

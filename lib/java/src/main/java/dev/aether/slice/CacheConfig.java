@@ -27,7 +27,7 @@ public record CacheConfig(
   public CacheConfig {
     if (writeQuorum < 1 || writeQuorum > replicas) {
       throw new IllegalArgumentException(
-          "writeQuorum is from 1 to replicas (" + replicas + "), not " + writeQuorum);
+          "writeQuorum must be from 1 to replicas (" + replicas + "), not " + writeQuorum);
     }
     defaultTtl = Objects.requireNonNullElse(defaultTtl, Duration.ZERO);
     if (defaultTtl.isNegative()) {

@@ -23,7 +23,7 @@ public record ConsumerOptions(
   public ConsumerOptions {
     if (concurrency < 1 || maxAttempts < 1 || prefetch < 1 || prefetch > 1_000) {
       throw new IllegalArgumentException(
-          "concurrency and maxAttempts are at least 1, and prefetch is from 1 to 1000");
+          "concurrency and maxAttempts must be at least 1, and prefetch must be from 1 to 1000");
     }
     Objects.requireNonNull(backoff, "backoff");
     Objects.requireNonNull(delivery, "delivery");

@@ -48,7 +48,7 @@ public final class Response {
   /** A response without headers and body. */
   public static Response status(int status) {
     if (status < 200 || status > 599) {
-      throw new IllegalArgumentException("a status is from 200 to 599, not " + status);
+      throw new IllegalArgumentException("a status must be from 200 to 599, not " + status);
     }
     return new Response(status, List.of(), out -> {}, 0);
   }

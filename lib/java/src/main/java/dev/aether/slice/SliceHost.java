@@ -12,7 +12,7 @@ public final class SliceHost {
   /** Runs the slice whose class is the first argument, until the process is asked to end. */
   public static void main(String[] args) {
     if (args.length == 0 || System.getenv("AETHER_URL") == null || System.getenv("PORT") == null) {
-      System.err.println("A slice is started by Aether. Run it with: aether slice dev");
+      System.err.println("A slice must be started by Aether. Run it with: aether slice dev");
       System.exit(2);
     }
     try {

@@ -21,6 +21,6 @@ public record BoundHandler<I>(
     if (request instanceof RoutedRequest routed) {
       return routed.owner.filtered(filters, bound, routed);
     }
-    throw new IllegalArgumentException("a route with filters needs a request of TestPlatform");
+    throw new IllegalArgumentException("a route with filters needs a request from TestPlatform");
   }
 }

@@ -26,7 +26,7 @@ final class CallClient {
   private volatile Map<String, List<LocalInstance>> local = Map.of();
   private volatile Link link;
   private volatile Outcome refusal =
-      Outcome.unsent(CallException.Kind.NO_INSTANCE, "the node does not answer");
+      Outcome.unsent(CallException.Kind.NO_INSTANCE, "the node is not responding");
   private volatile Runnable reconnected = () -> {};
   private volatile boolean isClosed;
 
@@ -44,7 +44,7 @@ final class CallClient {
     start();
     String name = service + "/" + method;
     if (!Frame.isName(name)) {
-      String reason = "names of slices and methods are ASCII, 255 characters together";
+      String reason = "slice and method names must be ASCII, at most 255 characters in total";
       answer.accept(Outcome.unsent(CallException.Kind.UNKNOWN, reason));
       return;
     }
@@ -148,7 +148,7 @@ final class CallClient {
 
   private static Outcome refusalOf(int status) {
     return status == 401 || status == 403
-        ? Outcome.failed(CallException.Kind.FORBIDDEN, "the node does not know the token", false)
+        ? Outcome.failed(CallException.Kind.FORBIDDEN, "the node rejected the token", false)
         : Outcome.unsent(CallException.Kind.NO_INSTANCE, "the node is not ready for calls");
   }
 

@@ -40,7 +40,7 @@ public final class Callee {
       method.setAccessible(true);
       var export = new Export(signature, target, isIdempotent(method, target));
       if (exports.putIfAbsent(method.getName(), export) != null) {
-        throw new IllegalArgumentException(method.getName() + " is exported already");
+        throw new IllegalArgumentException(method.getName() + " is already exported");
       }
     }
   }
@@ -79,7 +79,7 @@ public final class Callee {
       return;
     }
     if (!places.tryAcquire()) {
-      String reason = UNDER_WAY_MAX + " calls are under way";
+      String reason = UNDER_WAY_MAX + " calls are in progress";
       answer.accept(Outcome.unsent(CallException.Kind.OVERLOADED, reason));
       return;
     }
@@ -137,7 +137,7 @@ public final class Callee {
       byte[] bytes = type == void.class || type == Void.class ? new byte[0] : json.write(value);
       if (bytes.length > Outcome.BYTES_MAX) {
         throw new IllegalArgumentException(
-            "the result has " + bytes.length + " bytes, " + Outcome.BYTES_MAX + " at most");
+            "the result has " + bytes.length + " bytes, but the limit is " + Outcome.BYTES_MAX);
       }
       return new Outcome(null, bytes, export.isIdempotent());
     } catch (RuntimeException failure) {

@@ -93,7 +93,7 @@ final class ConsumerLoop {
         isFailing = false;
       } catch (CallException failure) {
         if (!isFailing && !isStopped) {
-          Log.warn("the consumer of " + path + " keeps trying: " + failure.getMessage());
+          Log.warn("the consumer of " + path + " is retrying: " + failure.getMessage());
         }
         isFailing = true;
         Threads.sleep(isStopped ? 0 : RETRY_MS);

@@ -36,7 +36,7 @@ final class Destination<T> {
   static String checked(String name) {
     if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(
-          "a name has at most 200 letters, digits, dots, _ and -, unlike '" + name + "'");
+          "a name must have at most 200 letters, digits, dots, _ and -, but got '" + name + "'");
     }
     return name;
   }

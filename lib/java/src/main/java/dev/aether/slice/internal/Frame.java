@@ -41,7 +41,7 @@ record Frame(int kind, long number, long detail, String name, byte[] body) {
     int nameLength = (int) (packed >>> 48) & 0xff;
     long bodyLength = length - FIELD_BYTES - nameLength;
     if (kind < CALL || kind > PORTS || bodyLength < 0 || bodyLength > Outcome.BYTES_MAX) {
-      throw new ProtocolException("this is no frame");
+      throw new ProtocolException("invalid frame");
     }
     long detail = Integer.toUnsignedLong(fields.getInt());
     String name = new String(readFully(in, nameLength), US_ASCII);

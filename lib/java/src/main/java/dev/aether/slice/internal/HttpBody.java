@@ -29,7 +29,7 @@ final class HttpBody extends InputStream {
     }
     hasMoreChunks = !coding.isEmpty();
     if (hasMoreChunks && !coding.get(0).equalsIgnoreCase("chunked")) {
-      throw new ProtocolException("the only transfer coding is chunked");
+      throw new ProtocolException("the only supported transfer coding is chunked");
     }
     left = length.isEmpty() ? 0 : size(length.get(0), 10);
   }
@@ -82,7 +82,7 @@ final class HttpBody extends InputStream {
     } catch (NumberFormatException malformed) {
       // Refused below.
     }
-    throw new ProtocolException("the length of the body is no number");
+    throw new ProtocolException("the length of the body is not a number");
   }
 
   /** Sends what is written as chunks. Closing it does nothing. */

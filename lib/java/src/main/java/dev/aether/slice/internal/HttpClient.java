@@ -49,7 +49,7 @@ final class HttpClient {
     }
 
     String detail() {
-      return problem().get("detail") instanceof String text ? text : "it answers with " + status;
+      return problem().get("detail") instanceof String text ? text : "it responded with " + status;
     }
 
     private Map<?, ?> problem() {
@@ -71,7 +71,7 @@ final class HttpClient {
 
   HttpClient(URI url, String token, boolean isOwnNode) {
     if (url.getHost() == null || !List.of("http", "https").contains(url.getScheme())) {
-      throw new IllegalArgumentException("'" + url + "' is not like http://127.0.0.1:8080");
+      throw new IllegalArgumentException("'" + url + "' is not a URL like http://127.0.0.1:8080");
     }
     this.url = url;
     this.token = token == null ? "" : token.strip();
@@ -119,7 +119,7 @@ final class HttpClient {
       boolean isLate = cause instanceof SocketTimeoutException;
       kind = isLate ? CallException.Kind.TIMEOUT : CallException.Kind.OUTCOME_UNKNOWN;
     }
-    return new CallException(kind, ask.source(), url + " does not answer: " + cause);
+    return new CallException(kind, ask.source(), url + " is not responding: " + cause);
   }
 
   private Answer exchange(Connection connection, Ask ask, long endNanos) throws IOException {
@@ -186,7 +186,7 @@ final class HttpClient {
     try {
       return Integer.parseInt(head.line().get(1));
     } catch (NumberFormatException malformed) {
-      throw new ProtocolException("the answer is not HTTP");
+      throw new ProtocolException("the response is not HTTP");
     }
   }
 

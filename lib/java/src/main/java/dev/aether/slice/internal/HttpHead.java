@@ -48,7 +48,7 @@ public record HttpHead(List<String> line, Map<String, List<String>> headers) {
         throw new EOFException("the connection was closed");
       }
       if (line.length() >= lengthMax) {
-        throw new ProtocolException("the head is too large");
+        throw new ProtocolException("the headers are too large");
       }
       line.append((char) next);
     }

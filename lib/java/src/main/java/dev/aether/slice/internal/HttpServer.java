@@ -147,7 +147,7 @@ final class HttpServer {
     byte[] input = body.readNBytes(Outcome.BYTES_MAX + 1);
     String deadline = Objects.requireNonNullElse(head.header("aether-deadline-ms"), "10000");
     if (input.length > Outcome.BYTES_MAX || !deadline.matches("\\d{1,18}")) {
-      String reason = "a call has at most 4 MiB, and a deadline in milliseconds";
+      String reason = "a call is limited to 4 MiB, with a deadline in milliseconds";
       return Problem.of(CallException.Kind.REFUSED_INPUT, reason);
     }
     long endNanos = CurrentCall.endOf(Duration.ofMillis(Long.parseLong(deadline)));

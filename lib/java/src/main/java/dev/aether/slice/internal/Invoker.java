@@ -88,7 +88,8 @@ final class Invoker implements SliceInvoker {
       return;
     }
     if (bytes.length > Outcome.BYTES_MAX) {
-      String reason = "the input has " + bytes.length + " bytes, " + Outcome.BYTES_MAX + " at most";
+      String reason =
+          "the input has " + bytes.length + " bytes, but the limit is " + Outcome.BYTES_MAX;
       answer.accept(Outcome.unsent(CallException.Kind.REFUSED_INPUT, reason));
       return;
     }

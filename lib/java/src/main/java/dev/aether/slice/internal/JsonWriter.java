@@ -67,7 +67,7 @@ final class JsonWriter {
   private void number(Number number) {
     boolean isFloating = number instanceof Double || number instanceof Float;
     if (isFloating && !Double.isFinite(number.doubleValue())) {
-      throw new IllegalArgumentException("JSON has no number " + number);
+      throw new IllegalArgumentException("JSON cannot represent the number " + number);
     }
     out.append(number);
   }
@@ -87,7 +87,7 @@ final class JsonWriter {
 
   private String nameOf(Object key) {
     if (key == null) {
-      throw new IllegalArgumentException("JSON has no key null");
+      throw new IllegalArgumentException("a JSON key cannot be null");
     }
     if (key instanceof String name) {
       return name;

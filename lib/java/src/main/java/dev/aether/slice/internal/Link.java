@@ -82,7 +82,7 @@ final class Link {
           case Frame.RESULT, Frame.FAILURE -> answered(frame);
           case Frame.END -> finish();
           case Frame.PORTS -> ports.accept(frame.body());
-          default -> throw new ProtocolException("a caller takes no calls");
+          default -> throw new ProtocolException("a client connection cannot receive calls");
         }
       }
     } catch (IOException lost) {

@@ -63,7 +63,7 @@ public final class MetricValues implements Metrics {
       throw new IllegalArgumentException(
           "'"
               + name
-              + "' cannot name a metric: use letters, digits and _, as in orders_total,"
+              + "' is not a valid metric name: use letters, digits and _, as in orders_total,"
               + " and not the node's prefixes aether_, nodejs_ and process_");
     }
     Metric metric =

@@ -31,7 +31,7 @@ public final class NodePlatform implements Platform {
   public static NodePlatform of(Map<String, String> env) {
     if (!env.containsKey("AETHER_URL")) {
       throw new IllegalStateException(
-          "AETHER_URL is not set, so Aether does not run this program: use connect(node, token)");
+          "AETHER_URL is not set, so Aether did not start this program: use connect(node, token)");
     }
     URI url = URI.create(env.get("AETHER_URL"));
     boolean isLoopback = String.valueOf(url.getHost()).matches("127(\\.\\d+){3}|\\[::1]|localhost");

@@ -19,7 +19,7 @@ public record Outcome(CallException.Kind failure, byte[] body, boolean mayRepeat
   private static final int REASON_LENGTH_MAX = 16_384;
 
   static final Outcome LATE =
-      failed(CallException.Kind.TIMEOUT, "there was no answer in time", false);
+      failed(CallException.Kind.TIMEOUT, "the call timed out", false);
 
   static Outcome failed(CallException.Kind kind, String reason, boolean mayRepeat) {
     String text = reason == null ? kind.id() : reason;

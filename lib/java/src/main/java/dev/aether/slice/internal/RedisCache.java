@@ -154,7 +154,7 @@ final class RedisCache implements Platform.CacheStore {
       if (connection != null) {
         connection.close();
       }
-      return new Refusal(isOpened ? "LOST" : "UNSENT", "the caches do not answer: " + failure);
+      return new Refusal(isOpened ? "LOST" : "UNSENT", "the caches are not responding: " + failure);
     }
   }
 

@@ -87,8 +87,8 @@ final class RoutePattern {
     return new IllegalArgumentException(
         "\""
             + path
-            + "\" is not the path of a route: write \"/orders\", \"/orders/{id}\" for any"
-            + " one part, or \"/orders/*\" for all below it");
+            + "\" is not a valid route path: write \"/orders\", \"/orders/{id}\" to match"
+            + " one segment, or \"/orders/*\" to match all subpaths");
   }
 
   /** What answers GET answers HEAD (RFC 9110 §9.3.2). */

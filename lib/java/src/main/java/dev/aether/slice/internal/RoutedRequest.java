@@ -206,7 +206,7 @@ final class RoutedRequest implements Request {
       int count = in.read(bytes, offset, length);
       bytesRead += Math.max(0, count);
       if (bytesRead > bytesMax) {
-        throw new HttpException(413, "The body has more than " + bytesMax + " bytes.");
+        throw new HttpException(413, "The body is larger than " + bytesMax + " bytes.");
       }
       return count;
     }

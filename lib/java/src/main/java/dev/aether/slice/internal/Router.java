@@ -32,7 +32,7 @@ public final class Router {
       var added = new RoutePattern(route, owner);
       for (RoutePattern known : all) {
         if (known.key.equals(added.key)) {
-          throw new IllegalArgumentException(SliceRoutes.nameOf(route) + " is registered already");
+          throw new IllegalArgumentException(SliceRoutes.nameOf(route) + " is already registered");
         }
       }
       all.add(added);
@@ -87,7 +87,7 @@ public final class Router {
         METHODS.stream()
             .filter(each -> there.stream().anyMatch(it -> it.takes(each)))
             .collect(Collectors.joining(", "));
-    return Problem.of(405, "This takes " + allowed + ".").header("Allow", allowed);
+    return Problem.of(405, "Allowed methods: " + allowed + ".").header("Allow", allowed);
   }
 
   private static String hostOf(HttpHead head) {

@@ -50,12 +50,12 @@ final class ServedLink {
 
   private void serve(Frame call) throws IOException {
     if (writer.queuedBytes() > 4 * Link.QUEUED_BYTES_MAX) {
-      throw new IOException("the caller does not read its answers");
+      throw new IOException("the caller does not read its responses");
     }
     underWay.incrementAndGet();
     long number = call.number();
     if (writer.queuedBytes() > Link.QUEUED_BYTES_MAX) {
-      answer(number, Outcome.unsent(CallException.Kind.OVERLOADED, "too many answers are waiting"));
+      answer(number, Outcome.unsent(CallException.Kind.OVERLOADED, "too many pending responses"));
       return;
     }
     long endNanos = CurrentCall.endOf(Duration.ofMillis(call.detail()));

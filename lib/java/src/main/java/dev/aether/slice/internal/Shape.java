@@ -13,8 +13,8 @@ import java.util.Optional;
 
 /** The fields of a record or plain class, and how to make one. */
 final class Shape {
-  private static final String NO_FORM = "has no form in JSON: use a record";
-  private static final String HAS_SUBTYPES = "has subtypes, which JSON does not name: use a record";
+  private static final String NO_FORM = "cannot be converted to JSON: use a record";
+  private static final String HAS_SUBTYPES = "has subtypes, which JSON cannot store: use a record";
 
   private static final ClassValue<Shape> KNOWN =
       new ClassValue<>() {
@@ -68,12 +68,12 @@ final class Shape {
       throw refusal(NO_FORM);
     }
     if (fields.stream().map(Field::getName).distinct().count() < fields.size()) {
-      throw refusal("has a field with the name of one in its superclass: rename it");
+      throw refusal("has a field that hides a superclass field: rename it");
     }
     try {
       constructor();
     } catch (NoSuchMethodException missing) {
-      throw refusal("has no constructor without parameters: add one, use a record");
+      throw refusal("has no constructor without parameters: add one or use a record");
     }
   }
 
@@ -133,7 +133,7 @@ final class Shape {
       return object;
     } catch (NoSuchMethodException | InstantiationException | IllegalAccessException cause) {
       throw new IllegalStateException(
-          type.getName() + " needs to be a record, or a constructor without parameters", cause);
+          type.getName() + " must be a record or have a constructor without parameters", cause);
     }
   }
 

@@ -28,7 +28,7 @@ record Signature(Method method, Type input, Type result, boolean isAsync) {
     for (Method method : type.getMethods()) {
       if (Modifier.isAbstract(method.getModifiers())
           && signatures.put(method.getName(), of(method, types)) != null) {
-        throw refusal(method, "is overloaded, but a call names a method by its name alone");
+        throw refusal(method, "is overloaded, but calls identify a method by name only");
       }
     }
     return signatures;

@@ -58,7 +58,7 @@ public final class SliceProcess {
     try {
       router.publish();
     } catch (CallException refused) {
-      throw new Refused("its routes are refused by " + refused.getMessage());
+      throw new Refused("its routes were rejected by " + refused.getMessage());
     }
     var server = new HttpServer(address, router, context.callee());
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(slice, context, server)));
@@ -129,7 +129,7 @@ public final class SliceProcess {
       var answer =
           platform.node.ask(new HttpClient.Ask("the node", "PUT", path, Json.bytes(metrics)));
       if (answer.status() == 400) {
-        Log.warn("the node does not take the metrics: " + answer.detail());
+        Log.warn("the node did not accept the metrics: " + answer.detail());
       }
     } catch (CallException away) {
       // It gets them the next time.

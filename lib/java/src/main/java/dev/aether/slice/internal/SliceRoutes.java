@@ -60,7 +60,7 @@ final class SliceRoutes implements HttpRouting {
     Objects.requireNonNull(mapper, "mapper");
     ExceptionMapper<Exception> cast = (it, request) -> mapper.toResponse(type.cast(it), request);
     if (mappers.putIfAbsent(type, cast) != null) {
-      throw new IllegalArgumentException(type.getName() + " has a mapper already");
+      throw new IllegalArgumentException(type.getName() + " already has a mapper");
     }
   }
 
@@ -78,7 +78,7 @@ final class SliceRoutes implements HttpRouting {
       request.isAbandoned = true;
       task.cancel(true);
       // The handler may still be reading the body, so the connection is of no further use.
-      return Problem.of(504, "There was no answer in " + route.timeout().toMillis() + " ms.")
+      return Problem.of(504, "The request timed out after " + route.timeout().toMillis() + " ms.")
           .header("Connection", "close");
     } catch (InterruptedException | ExecutionException failure) {
       return unmapped(Threads.unwrap(failure), request);
@@ -163,7 +163,7 @@ final class SliceRoutes implements HttpRouting {
     if (!request.isAbandoned) {
       Log.failure(nameOf(request.route), failure);
     }
-    return Problem.of(500, "It has failed; its log says why.");
+    return Problem.of(500, "The request failed; see the application log for details.");
   }
 
   private static boolean isOwnRefusal(Throwable failure) {

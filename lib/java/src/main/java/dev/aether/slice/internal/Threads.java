@@ -63,7 +63,7 @@ final class Threads {
 
   static <T> CompletableFuture<T> async(Executor pool, String source, Supplier<T> operation) {
     if (!OPERATIONS.tryAcquire()) {
-      String detail = OPERATIONS_MAX + " operations are under way";
+      String detail = OPERATIONS_MAX + " operations are in progress";
       return CompletableFuture.failedFuture(
           new CallException(CallException.Kind.OVERLOADED, source, detail));
     }

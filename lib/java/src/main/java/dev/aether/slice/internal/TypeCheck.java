@@ -97,7 +97,8 @@ final class TypeCheck {
     } else if (raw == Optional.class) {
       Type content = JsonBinder.argumentOf(type, 0);
       if (use != Use.WRITTEN && scope.classOf(content) == Optional.class) {
-        throw refusal(path, type, "has two kinds of empty, and JSON one: use a single Optional");
+        throw refusal(
+            path, type, "has two empty states, but JSON has only null: use a single Optional");
       }
       visit(content, scope, path);
     } else if (Collection.class.isAssignableFrom(raw) || Map.class.isAssignableFrom(raw)) {

@@ -38,7 +38,7 @@ record TypedCache<K, V>(String source, Platform.CacheStore store, TypedJson json
   @Override
   public CompletableFuture<Void> putWithTtl(K key, V value, Duration ttl) {
     if (ttl.isNegative() || ttl.isZero()) {
-      throw new IllegalArgumentException("a ttl is longer than zero, unlike " + ttl);
+      throw new IllegalArgumentException("ttl must be greater than zero, but got " + ttl);
     }
     return put(key, value, Math.max(1, ttl.toMillis()));
   }

@@ -24,7 +24,7 @@ final class TypedMap<V> implements DurableMap<V> {
   TypedMap(String name, Platform platform, TypedJson json, Class<V> type) {
     if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(
-          "the name of a map has lowercase letters, digits and dashes, unlike '" + name + "'");
+          "a map name may contain only lowercase letters, digits and dashes, not '" + name + "'");
     }
     this.source = "map '" + name + "'";
     this.store = platform.map(name);
@@ -84,7 +84,8 @@ final class TypedMap<V> implements DurableMap<V> {
 
   private Optional<String> write(String key, byte[] bytes, String condition) {
     if (bytes.length > VALUE_BYTES_MAX) {
-      throw refusal("the value has " + bytes.length + " bytes, " + VALUE_BYTES_MAX + " at most");
+      throw refusal(
+          "the value has " + bytes.length + " bytes, but the limit is " + VALUE_BYTES_MAX);
     }
     return store.put(checked(key), bytes, condition);
   }
@@ -95,7 +96,7 @@ final class TypedMap<V> implements DurableMap<V> {
 
   private String checked(String key) {
     if (key == null || key.isEmpty() || key.getBytes(UTF_8).length > KEY_BYTES_MAX) {
-      throw refusal("a key is text of 1 to " + KEY_BYTES_MAX + " bytes");
+      throw refusal("the key must be a string of 1 to " + KEY_BYTES_MAX + " bytes");
     }
     return key;
   }

@@ -117,7 +117,7 @@ final class MemoryBroker {
     long endMs = System.currentTimeMillis() + ask.timeoutMs();
     while (!replies.containsKey(id)) {
       if (isEnding || System.currentTimeMillis() >= endMs) {
-        throw new CallException(CallException.Kind.TIMEOUT, "messaging", "nobody has replied");
+        throw new CallException(CallException.Kind.TIMEOUT, "messaging", "no consumer replied");
       }
       await(POLL_MS);
     }

@@ -24,7 +24,7 @@ final class MemoryPlatform implements Platform {
 
   void add(String name, Callee callee) {
     if (slices.putIfAbsent(name, callee) != null) {
-      throw new IllegalArgumentException("a slice with the name " + name + " runs already");
+      throw new IllegalArgumentException("a slice with the name " + name + " is already running");
     }
   }
 

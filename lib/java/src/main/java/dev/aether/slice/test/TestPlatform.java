@@ -74,7 +74,7 @@ public final class TestPlatform extends Clients {
     try {
       slice.start(context);
     } catch (Exception failure) {
-      throw new IllegalStateException(name + " does not start: " + failure, failure);
+      throw new IllegalStateException(name + " failed to start: " + failure, failure);
     }
     platform.add(name, context.callee());
   }
@@ -107,7 +107,7 @@ public final class TestPlatform extends Clients {
         response.body().writeTo(written);
       }
     } catch (Exception failure) {
-      throw new IllegalStateException("the body of the response has failed", failure);
+      throw new IllegalStateException("could not write the response body", failure);
     }
     return new TestResponse(
         response.status(), response.headers(), written.toByteArray(), json.codec());
@@ -134,7 +134,7 @@ public final class TestPlatform extends Clients {
         next.slice().stop();
       } catch (Exception failure) {
         throw new IllegalStateException(
-            next.context().identity().name() + " does not stop", failure);
+            next.context().identity().name() + " failed to stop", failure);
       }
     }
   }
