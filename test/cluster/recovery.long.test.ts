@@ -56,7 +56,7 @@ test('one survivor of three goes on with all files, refuses the others, and grow
 }, async () => {
   const { cluster, at, files } = await startCluster(3)
   const [n1, n2, n3] = [...cluster.nodes.values()] as [ClusterNode, ClusterNode, ClusterNode]
-  expect((await recover(n2, '--others-are-off')).stderr).toContain('another process uses')
+  expect((await recover(n2, '--others-are-off')).stderr).toContain('another process is using')
   await Promise.all([n1.kill(), n2.kill()])
   expect((await recover(n2, '--others-are-off')).stderr).toContain('n3 may still be running')
   await n3.kill()

@@ -41,7 +41,7 @@ public class Probe {
       answer = call(method, input, deadline == null ? 10_000 : Long.parseLong(deadline));
     } catch (Exception cause) {
       cause.printStackTrace();
-      answer = problem(500, "failed", "it has failed; its log says why");
+      answer = problem(500, "failed", "the method failed; see the slice log for details");
     }
     byte[] body = answer.body().getBytes("UTF-8");
     boolean isProblem = answer.status() >= 400;

@@ -182,7 +182,7 @@ function testEntries(open: () => Promise<Harness<DistributedMap>>): void {
       value: new Uint8Array(VALUE_BYTES_MAX),
     }))
     await expect(write(space, 'p', heavy)).rejects.toThrow('more than 4194304 bytes')
-    expect(() => context.map.space('Not A Name')).toThrow('name of a space')
+    expect(() => context.map.space('Not A Name')).toThrow('invalid space name')
   })
 }
 

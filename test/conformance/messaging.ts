@@ -110,7 +110,7 @@ export function messagingConformance(): void {
     expect(await prices.request('tea')).toEqual({ item: 'tea', cents: 120 })
     const refused = { kind: 'failed', message: 'not for sale' }
     await expect(prices.request('gold')).rejects.toMatchObject(refused)
-    await expect(prices.request('bug')).rejects.toThrow('its error is in its log')
+    await expect(prices.request('bug')).rejects.toThrow('see its log for the error')
     expect(asked).toEqual(['tea', 'gold', 'bug'])
   })
 

@@ -223,7 +223,7 @@ describe.skipIf(isMissing)('the Java library', () => {
 
   test.each([
     ['ProbeMethods', /ProbeMethods does not implement dev.aether.slice.Slice/],
-    ['RoutesSlice', /its routes are refused.*java/],
+    ['RoutesSlice', /its routes were rejected.*java/],
   ])('says why %s does not start', async (sliceClass, reason) => {
     const name = `wrong-${sliceClass.toLowerCase()}`
     await storeJava(name, sliceClass)

@@ -97,7 +97,7 @@ describe('three nodes', () => {
     rmSync(lost.data, { recursive: true })
     lost.launch()
     expect(await lost.ends()).toEqual({ code: 1, signal: null })
-    expect(lost.logTail()).toMatch(/aether: .*another disk under the name n3/)
+    expect(lost.logTail()).toMatch(/aether: .*a different disk registered for n3/)
     expect(lost.logTail()).toContain('aether cluster remove n3')
     expect(lost.logTail()).toContain('aether cluster add n3')
     expect(lost.logTail(Number.POSITIVE_INFINITY)).not.toMatch(/^\s+at /m)
@@ -170,7 +170,9 @@ test('one of three is up, tells what it waits for, and calls nothing absent', as
   expect(ready.status).toBe(503)
   expect(JSON.parse(ready.body)).toEqual({
     status: 'not-ready',
-    reason: expect.stringMatching(/^waits for n2 and n3: this node has an empty data directory/),
+    reason: expect.stringMatching(
+      /^is waiting for n2 and n3: this node has an empty data directory/,
+    ),
   })
   expect((await ask(cluster, 'n1', '/repository/releases/a/b/1/b-1.pom')).status).toBe(503)
   cluster.credentials = { Authorization: 'Bearer aether_unknown' }
@@ -201,13 +203,13 @@ test('founders that do not name the same peers do not form a cluster', async () 
   cluster.declare('n2', ['n1', 'n2'])
   await Promise.all(['n1', 'n2'].map((id) => cluster.node(id).start()))
   const reason = async () => (await ask(cluster, 'n1', '/health/ready')).body
-  await until(async () => (await reason()).includes('n2 forms a cluster with other'))
+  await until(async () => (await reason()).includes('n2 is forming a cluster with different'))
   await cluster.node('n2').stop()
   // It has begun with these peers, and may have promised something to them.
   cluster.declare('n2', ['n1', 'n2', 'n3'])
   cluster.node('n2').launch()
   expect(await cluster.node('n2').ends()).toMatchObject({ code: 1 })
-  expect(cluster.node('n2').logTail()).toContain('has begun to form a cluster with other peers')
+  expect(cluster.node('n2').logTail()).toContain('started forming a cluster with different peers')
   rmSync(join(cluster.node('n2').data, 'consensus'), { recursive: true })
   // n1 has never admitted the first disk of n2.
   for (const id of ['n2', 'n3']) cluster.node(id).launch()
@@ -259,7 +261,7 @@ test('a node that was alone grows', async () => {
   rmSync(first.data, { recursive: true })
   first.launch()
   expect(await first.ends()).toEqual({ code: 1, signal: null })
-  expect(first.logTail()).toMatch(/aether: .*another disk under the name node-1/)
+  expect(first.logTail()).toMatch(/aether: .*a different disk registered for node-1/)
   expect(first.logTail()).toContain('aether cluster remove node-1')
 })
 
@@ -273,6 +275,6 @@ test('a data directory of another node is refused with the name it has', async (
   expect(existsSync(join(node.data, 'consensus', 'identity'))).toBe(true)
   node.launch()
   expect(await node.ends()).toMatchObject({ code: 1 })
-  expect(node.logTail()).toContain('the node n1 in the cluster proof, not of n2')
+  expect(node.logTail()).toContain('the node n1 in the cluster proof, not to n2')
   expect(node.logTail()).toContain('id = "n1"')
 })

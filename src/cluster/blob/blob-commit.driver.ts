@@ -112,5 +112,5 @@ async function storeDuringUpgrade(commit: BlobCommit, index: ChunkIndex): Attemp
   if (isEnabled === false) return stored
   const ensured = isEnabled ? await index.ensure(commit.blob.digest) : undefined
   if (ensured?.ok && (await commit.upload.confirm(ensured.value)).ok) return stored
-  return err({ kind: 'outcome-unknown', reason: 'the references of chunks could not be stored' })
+  return err({ kind: 'outcome-unknown', reason: 'could not store chunk references' })
 }

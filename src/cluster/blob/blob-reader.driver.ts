@@ -20,7 +20,7 @@ type Filled = Result<Uint8Array, Missing | Corrupt | Unavailable | OnNoNode>
 
 type Piece = Result<Uint8Array | undefined, Missing | Corrupt | Unavailable>
 
-const NO_STORE = 'the content is in an object store, and this node has no s3 in [storage]'
+const NO_STORE = 'the content is in an object store, but s3 is not set in [storage] on this node'
 
 /** A page of the blob's manifest. */
 export type LoadPage = (

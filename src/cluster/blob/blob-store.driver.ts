@@ -166,7 +166,10 @@ class ChunkedBlobStore implements BlobStore, BlobTransfer {
   ): Promise<Result<StoredBlob, PutRefusal>> {
     this.#onUse?.()
     if (this.#openUploads >= UPLOADS_OPEN_MAX) {
-      return err({ kind: 'unavailable', reason: `${UPLOADS_OPEN_MAX} uploads are open` })
+      return err({
+        kind: 'unavailable',
+        reason: `too many open uploads (limit: ${UPLOADS_OPEN_MAX})`,
+      })
     }
     const limitBytes = Math.min(expected.maxBytes ?? BLOB_BYTES_MAX, BLOB_BYTES_MAX)
     if ((expected.sizeBytes ?? 0) > limitBytes) return err({ kind: 'too-large', limitBytes })

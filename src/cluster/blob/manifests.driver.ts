@@ -243,7 +243,7 @@ const REFERENCES_MAX = 1_024
 
 const CONTENDED: Unavailable = {
   kind: 'unavailable',
-  reason: 'too many requests store or delete the same bytes at the same time',
+  reason: 'too many concurrent requests are storing or deleting the same content',
 }
 
 function putReferences(references: readonly BlobReference[]) {

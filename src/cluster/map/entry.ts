@@ -39,7 +39,7 @@ export function assertFormat(found: number, known: number): void {
   if (found === known) return
   throw new AetherError(
     'data-format-newer',
-    `data of format ${found}, where this version of Aether knows format ${known}`,
+    `the data has format ${found}, but this version of Aether supports format ${known}`,
     'start the version of Aether that wrote this data directory, or a later one',
   )
 }

@@ -38,7 +38,8 @@ export function isSpaceName(name: string): boolean {
 export function writeFault(write: Omit<MapWrite, 'space'>): string | undefined {
   const { partitionKey, operations, requestId } = write
   if (!requestId.isWellFormed() || requestId === '') return 'a write without a valid request id'
-  if (!isWithin(requestId, REQUEST_ID_BYTES_MAX)) return `a request id over ${REQUEST_ID_BYTES_MAX}`
+  if (!isWithin(requestId, REQUEST_ID_BYTES_MAX))
+    return `a request id of more than ${REQUEST_ID_BYTES_MAX} bytes`
   if (operations.length === 0) return 'a write without operations'
   if (operations.length > OPERATIONS_MAX) return `a write of more than ${OPERATIONS_MAX} operations`
   const changed = operations.filter(({ kind }) => kind !== 'check').map(({ sortKey }) => sortKey)
@@ -65,7 +66,7 @@ function operationFault(operations: readonly MapOperation[]): string | undefined
  * become one.
  */
 function keyFault(key: string): string | undefined {
-  if (!key.isWellFormed()) return 'a key with half a surrogate pair'
+  if (!key.isWellFormed()) return 'a key with an unpaired surrogate'
   return isWithin(key, KEY_BYTES_MAX) ? undefined : `a key of more than ${KEY_BYTES_MAX} bytes`
 }
 

@@ -124,7 +124,7 @@ export function decodeAnswer<K extends MapCall['kind']>(
     if (made !== undefined) return made
     const packed: unknown = packr.unpack(bytes)
     const [outcome, parts] = Array.isArray(packed) && packed.length === 2 ? packed : []
-    if (!isRefusal(outcome)) throw new MalformedError('an unknown kind of answer')
+    if (!isRefusal(outcome)) throw new MalformedError('an unknown kind of response')
     return err({ kind: outcome, ...REFUSALS[outcome].unpack(parts) } as MapRefusal)
   })
 }
@@ -221,7 +221,7 @@ function checked<T>(field: Field<T>, isValid: (value: T) => boolean): Field<T> {
     pack: field.pack,
     unpack(packed) {
       const value = field.unpack(packed)
-      if (!isValid(value)) throw new MalformedError('beyond the limits of a call')
+      if (!isValid(value)) throw new MalformedError('the call exceeds its limits')
       return value
     },
   }
@@ -230,7 +230,7 @@ function checked<T>(field: Field<T>, isValid: (value: T) => boolean): Field<T> {
 /** As `checked`, of a write. */
 function checkedWrite(write: WriteCall): WriteCall {
   const isValid = isSpaceName(write.space) && isPlaced(write) && writeFault(write) === undefined
-  if (!isValid) throw new MalformedError('beyond the limits of a call')
+  if (!isValid) throw new MalformedError('the call exceeds its limits')
   return write
 }
 

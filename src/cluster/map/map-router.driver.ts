@@ -190,7 +190,7 @@ export class MapRouter {
     const openCall: OpenCall = { location, row, giveUp }
     this.#openCalls.add(openCall)
     const decode = (bytes: Uint8Array) => decodeAnswer(kind, bytes)
-    const timer = setTimeout(() => giveUp(`${to} does not answer`), ATTEMPT_MS)
+    const timer = setTimeout(() => giveUp(`${to} is not responding`), ATTEMPT_MS)
     void this.#calls.call(to, request, { timeoutMs: leftMs, decode }).then((called) => {
       if (called.ok && called.value.ok) late.resolve(called.value)
       if (called.ok) resolve(called.value)
@@ -301,11 +301,11 @@ type SharedPause = {
   readonly timer: NodeJS.Timeout
 }
 
-const NO_TIME: Unavailable = { kind: 'unavailable', reason: 'no node has answered in time' }
+const NO_TIME: Unavailable = { kind: 'unavailable', reason: 'no node responded in time' }
 
 const NO_ROW = err({
   kind: 'unavailable',
-  reason: 'the cluster has not placed its data yet',
+  reason: 'the cluster has not assigned its partitions yet',
 } as const)
 
 const DATA_LOST = err({
@@ -346,6 +346,6 @@ function reasonOf(refusal: MapRefusal): string {
     case 'outcome-unknown':
       return refusal.reason
     default:
-      return 'no node leads the partition of this data at the moment'
+      return 'the partition for this data currently has no primary'
   }
 }

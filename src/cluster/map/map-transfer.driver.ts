@@ -60,7 +60,7 @@ export class MapTransfer {
     const requestId = `restore-${randomUUID()}` as RequestId
     const reason = isSpaceName(space)
       ? writeFault({ partitionKey, operations, requestId })
-      : 'an invalid name of a space'
+      : 'invalid space name'
     if (reason !== undefined) return err({ kind: 'invalid', reason })
     // Not `map.space`, which would fix the space's consistency before its owner has named it.
     const target = new Space(space, isEventual ? 'eventual' : 'strong', this.#parts)

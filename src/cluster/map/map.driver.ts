@@ -81,7 +81,7 @@ export class ReplicatedMap implements DistributedMap {
   }
 
   space(name: string, { consistency = 'strong' }: SpaceOptions = {}): MapSpace {
-    assert(isSpaceName(name), `not a name of a space: ${name}`)
+    assert(isSpaceName(name), `invalid space name: ${name}`)
     const made = this.#spaces.get(name) ?? new Space(name, consistency, this.#parts)
     assert(made.consistency === consistency, `the space ${name} is not ${consistency}`)
     this.#spaces.set(name, made)

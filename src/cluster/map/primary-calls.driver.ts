@@ -67,7 +67,10 @@ export class PrimaryCalls {
     request: Uint8Array,
     { timeoutMs, decode }: CallOptions<T>,
   ): Promise<Result<T, CallFailure>> {
-    const notAsked = err({ kind: 'not-sent', reason: `${relay} could not ask ${primary}` } as const)
+    const notAsked = err({
+      kind: 'not-sent',
+      reason: `${relay} could not forward the request to ${primary}`,
+    } as const)
     const called = await this.#relayed.call(relay, encodeRelayed(primary, request), {
       timeoutMs,
       decode: (bytes) => {

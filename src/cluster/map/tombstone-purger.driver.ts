@@ -120,7 +120,9 @@ export class TombstonePurger {
       const keys = firstBatch(waiting)
       const outcome = await this.#options.host.maintain(partition, { kind: 'purge', keys })
       if (!outcome.ok && outcome.error.kind !== 'not-primary') {
-        failure = err({ reason: `partition ${partition} refuses the purge: ${outcome.error.kind}` })
+        failure = err({
+          reason: `partition ${partition} rejected the purge: ${outcome.error.kind}`,
+        })
         break
       }
       if (outcome.ok) this.#purged.set(partition, (this.#purged.get(partition) ?? 0) + keys.length)

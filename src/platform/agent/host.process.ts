@@ -34,7 +34,7 @@ export function reasonForNoUsers(paths: readonly string[]): string | undefined {
   for (const path of [...paths, ...real]) {
     for (let directory = dirname(path); ; directory = dirname(directory)) {
       if ((statSync(directory).mode & OTHERS_MAY_PASS) === 0)
-        return `other users cannot reach ${directory}`
+        return `other users cannot access ${directory}`
       if (directory === dirname(directory)) break
     }
   }

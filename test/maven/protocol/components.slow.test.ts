@@ -80,7 +80,7 @@ describe('the form of Nexus', () => {
   it('is refused as a whole when it is not what its headers announce', async () => {
     const announced = { 'Content-MD5': '1B2M2Y8AsgTpgAmY7PhCfg==' }
     const [status, detail] = await post(formOf('cut', Buffer.from('jar')), 'releases', announced)
-    expect([status, detail]).toEqual([400, expect.stringContaining('as announced')])
+    expect([status, detail]).toEqual([400, expect.stringContaining('the request header says')])
     expect((await client.get('releases/org/form/cut/')).status).toBe(404)
   })
 
@@ -146,7 +146,10 @@ describe('the form of Nexus', () => {
       body: beginningOf('cut', '1.0'),
     })
 
-    expect([short.status, detailOf(short)]).toEqual([400, expect.stringContaining('ended early')])
+    expect([short.status, detailOf(short)]).toEqual([
+      400,
+      expect.stringContaining('was interrupted'),
+    ])
     expect((await client.get('releases/org/form/cut/1.0/cut-1.0.jar')).status).toBe(404)
     expect((await client.get('releases/org/form/')).body.toString()).not.toContain('cut')
   })

@@ -262,7 +262,7 @@ describe('DELETE', () => {
     const refused = await client.delete(path)
     expect([refused.status, refused.body.toString()]).toEqual([
       405,
-      expect.stringContaining('own name'),
+      expect.stringContaining('timestamped name'),
     ])
     expect((await client.delete('snapshots/org/delete/lib/1-SNAPSHOT')).status).toBe(204)
     expect((await client.get(path)).status).toBe(404)

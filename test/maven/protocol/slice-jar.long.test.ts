@@ -142,7 +142,7 @@ describe('a jar that cannot be run', () => {
       /artifact-repo\.mjs is damaged/,
     ],
     ['is an ordinary jar', () => jarOf({ [MANIFEST]: empty }), /no Slice-Artifact/],
-    ['lacks its module', () => jarOf({ [MANIFEST]: manifest }), /which the jar lacks/],
+    ['lacks its module', () => jarOf({ [MANIFEST]: manifest }), /which is not in the jar/],
   ])('is refused when it is read: it %s', async (_what, make, reason) => {
     const infra = infraOf({ 'a.jar': await make() })
     const read = await readSliceJar(join(infra, 'a.jar'))

@@ -68,7 +68,7 @@ test('a blueprint that requires artifact-repo has the rights that it was granted
   const role = ['--role', 'release', '--blueprint', 'shop', '--json']
   const { token } = JSON.parse(await succeed('token', 'create', 'ci', ...role))
   const released = await run('blueprint', 'apply', 'shop.toml', '--token', token)
-  expect(released.stderr).toContain('an administrator has to apply that')
+  expect(released.stderr).toContain('an administrator must apply this change')
   expect((await run('grant', 'blueprint:shop', 'delete', '--token', token)).exitCode).not.toBe(0)
   expect((await run('grant', 'blueprint:shop', 'admin')).stderr).toContain('Only user:')
 

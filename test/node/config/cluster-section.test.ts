@@ -97,7 +97,7 @@ test.each([
   [['id = "n1"', 'secret_file = "short.secret"'], PEERS, 'has 31 bytes and needs 32'],
   [['id = "n1"', 'secret_file = "none.secret"'], PEERS, 'cluster.secret_file: ENOENT'],
   [[...FOUNDER, 'tls_key = "good.secret"'], PEERS, 'must be set together'],
-  [[...FOUNDER, 'lissten = "10.0.0.1:8090"'], PEERS, 'unknown key lissten; in cluster'],
+  [[...FOUNDER, 'lissten = "10.0.0.1:8090"'], PEERS, 'unknown key lissten; valid keys in cluster'],
   [[...FOUNDER, 'listen = "10.0.0.1"'], PEERS, 'cluster.listen: must be host:port'],
   [FOUNDER, '[cluster.peers]\nn1 = "10.0.0.1:0"', 'cluster.peers.n1: must be host:port'],
   [FOUNDER, '[cluster.peers]\nn1 = "0.0.0.0:8090"', 'cannot reach 0.0.0.0:8090'],

@@ -137,9 +137,9 @@ test.each([
   [REPOSITORY.replace('versions', 'version'), '1: repositories.x.versions: must be'],
   [
     REPOSITORY.replace('versions', 'version'),
-    '3: unknown key version; in repositories.x there are type, versions, admin_only, snapshot_builds_max, keep_versions, keep_age, keep_used, drop_released_snapshots, cleanup_include, cleanup_exclude, quota; did you mean versions?',
+    '3: unknown key version; valid keys in repositories.x are type, versions, admin_only, snapshot_builds_max, keep_versions, keep_age, keep_used, drop_released_snapshots, cleanup_include, cleanup_exclude, quota; did you mean versions?',
   ],
-  [`${REPOSITORY}port = 1`, '4: unknown key port; in repositories.x there are'],
+  [`${REPOSITORY}port = 1`, '4: unknown key port; valid keys in repositories.x are'],
   [`${REPOSITORY}port = 1`, 'the setting port belongs above the first [section]'],
   ['port = 1\nPort = 2', '2: unknown key Port'],
 ])('the refusal of %j tells line, value and what would fit', async (toml, detail) => {

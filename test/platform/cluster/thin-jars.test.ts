@@ -229,7 +229,7 @@ test('a blocked or missing dependency is refused, with what needs it', {
   await deploy('com.acme:blocked:1', ['org.lib:logging:1'])
   await expect
     .poll(async () => (await apply('com.acme:blocked:1', 0)).stderr)
-    .toMatch(/org.lib:risky:1 is refused: .*CVE-1.* \(needed by org.lib:logging:1\)/)
+    .toMatch(/org.lib:risky:1 cannot be downloaded: .*CVE-1.* \(needed by org.lib:logging:1\)/)
   await deploy('com.acme:lacking:1', ['org.lib:small:1', 'org.lib:absent:1'])
   expect((await apply('com.acme:lacking:1')).stderr).toContain('no repository has org.lib:absent:1')
 })

@@ -63,7 +63,7 @@ test('a copy and its running original stop each other, until the lease of the co
   const copy = await start(new Map(original.state))
   await copy.check()
   expect(await everHeld(12, original, copy)).toEqual([false, false])
-  expect(copy.failure).toContain('a copy of this data, or its original')
+  expect(copy.failure).toContain('another cluster with a copy of this data')
   expect(await everHeld(12, original)).toEqual([false])
   provider.objects.delete(/aws s3 rm s3:\/\/bucket\/(\S*)/.exec(original.failure)[1])
   expect(await everHeld(12, original)).toEqual([true])

@@ -134,7 +134,7 @@ describe.each(SERVERS)('with %s as the store', (server) => {
     }
 
     const node = await start({ data: bare })
-    const named = `is in s3://${BUCKET}/copied, and this node has no [storage]`
+    const named = `are stored in s3://${BUCKET}/copied, but this node has no [storage]`
     await expect.poll(summaryOf(node), SLOW).toContain(named)
     expect((await node.run('storage', '--json')).exitCode).toBe(1)
     expect(await node.text('/metrics')).toContain('aether_storage_failing 1')

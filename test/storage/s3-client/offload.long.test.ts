@@ -283,7 +283,7 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     await expect(world.has('n2', blob)).rejects.toThrow(/unavailable.*keeps its content in/)
     world.settings.prefix = undefined
     await world.restart('n3')
-    await expect(world.has('n3', blob)).rejects.toThrow(/unavailable.*no s3 in \[storage\]/)
+    await expect(world.has('n3', blob)).rejects.toThrow(/unavailable.*s3 is not set in \[storage\]/)
     await expect
       .poll(() => world.node('n3').maintenance.missingStore.status.failure)
       .toContain(BUCKET)

@@ -56,7 +56,7 @@ const RETRY_MS = 5_000
 
 const NOT_STORED: Unavailable = {
   kind: 'unavailable',
-  reason: 'the references of chunks could not be stored',
+  reason: 'could not store chunk references',
 }
 
 /** Writes, checks and removes the references of chunks, wherever their partitions are. */

@@ -72,7 +72,10 @@ export class BlobReplication {
       return err({ kind: 'unavailable', reason: `${reason}, and its partition has no replicas` })
     }
     if (unreached === 0) return err({ kind: 'corrupt', reason })
-    return err({ kind: 'unavailable', reason: `${reason}, and ${unreached} nodes do not answer` })
+    return err({
+      kind: 'unavailable',
+      reason: `${reason}, and ${unreached} nodes are not responding`,
+    })
   }
 
   /**

@@ -73,7 +73,7 @@ export class PartitionRemover {
     await this.#removeAll().catch(this.#options.failed)
     if (this.#queue.size === 0) return undefined
     this.#job.wake(RETRY_MS)
-    return err({ reason: 'a replica that has moved away is still busy, or the disk is full' })
+    return err({ reason: 'cannot remove a moved replica: it is still busy, or the disk is full' })
   }
 
   async #removeAll(): Promise<void> {

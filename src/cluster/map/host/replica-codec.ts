@@ -53,12 +53,13 @@ export function decodeParcel(bytes: Uint8Array): Parcel | undefined {
 function ofWrite(bytes: Uint8Array): Parcel {
   const { partition, message } = decodeWriteMessage(bytes)
   const { entries = [] } = (message.kind === 'append' && message.write) || {}
-  if (!entries.every(isEntry)) throw new MalformedError('an entry that is none')
+  if (!entries.every(isEntry)) throw new MalformedError('an invalid entry')
   return { partition: partitionNumber.unpack(partition), message }
 }
 
 function ofList(packed: unknown): Parcel {
-  if (!Array.isArray(packed) || packed.length !== 3) throw new MalformedError('no list of 3')
+  if (!Array.isArray(packed) || packed.length !== 3)
+    throw new MalformedError('expected a list of 3')
   const [number, kind, parts]: unknown[] = packed
   if (!isKind(kind)) throw new MalformedError('an unknown kind of message')
   const message = { kind, ...FIELDS[kind].unpack(parts) } as ReplicaMessage

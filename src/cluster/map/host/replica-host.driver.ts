@@ -153,7 +153,7 @@ export class ReplicaHost {
     if (this.#refusal !== undefined) return err(this.#refusal)
     const { waitingBytesMax = WAITING_BYTES_MAX } = this.#options
     if (this.#queue.waitingBytes > waitingBytesMax) {
-      return err({ kind: 'unavailable', reason: 'too many writes wait for the disk' })
+      return err({ kind: 'unavailable', reason: 'too many writes are waiting for the disk' })
     }
     return this.#ask(partition, replica, (client) => ({ kind: 'write', write, client }))
   }

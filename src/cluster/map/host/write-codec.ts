@@ -57,7 +57,7 @@ export function decodeWriteMessage(bytes: Uint8Array): {
   const partition = reader.uint16()
   const epoch = reader.uint32()
   const message = kind === APPEND ? readAppend(reader, epoch) : readAppended(reader, kind, epoch)
-  if (!reader.isAtEnd) throw new MalformedError('more than a message')
+  if (!reader.isAtEnd) throw new MalformedError('extra bytes after the message')
   return { partition, message }
 }
 
@@ -86,7 +86,7 @@ function readAppend(reader: BinaryReader, epoch: number): Append {
   const history: Run[] = []
   for (let count = reader.uint16(); count > 0; count--) history.push(readRun(reader))
   const flag = reader.uint8()
-  if (flag > 1) throw new MalformedError('a flag of more than a bit')
+  if (flag > 1) throw new MalformedError('an invalid flag value')
   return { kind: 'append', epoch, history, committed, write: flag ? readWrite(reader) : undefined }
 }
 
@@ -102,7 +102,7 @@ function readWrite(reader: BinaryReader): AppendedWrite {
   const written = decodeRecord(record)
   const { epoch, seq } = written.version
   const isNext = seq === previous.seq + 1 && epoch >= previous.epoch
-  if (!isNext) throw new MalformedError('a write after another than the one before it')
+  if (!isNext) throw new MalformedError('a write out of sequence')
   const entries: { key: Uint8Array; value: Uint8Array }[] = []
   for (let count = reader.uint16(); count > 0; count--) {
     entries.push({ key: reader.sizedBytes(), value: reader.sizedBytes() })

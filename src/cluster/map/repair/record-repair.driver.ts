@@ -179,7 +179,7 @@ export class RecordRepair {
     const afterPage = (sizeBytes: number) =>
       sleep(PAGE_PAUSE_MS * Math.max(0.1, sizeBytes / BOUNDS.windowBytes))
     const { uncompared } = await this.verify({ afterPage, signal })
-    return uncompared === 0 ? ok(undefined) : err({ reason: 'some replicas have not answered' })
+    return uncompared === 0 ? ok(undefined) : err({ reason: 'some replicas did not respond' })
   }
 
   async #verify(options: VerifyOptions): Promise<RecordCheck> {

@@ -128,7 +128,7 @@ export class Primary {
       return
     }
     if (writeQuorum > 1 && this.#inFlight.length >= bounds.inFlight) {
-      host.reply({ client, result: unavailable('too many writes wait for other replicas') })
+      host.reply({ client, result: unavailable('too many writes are waiting for other replicas') })
       return
     }
     const prefix = entryPrefix(partition, write.space, write.partitionKey)
@@ -142,7 +142,7 @@ export class Primary {
   purge(keys: readonly Uint8Array[], client: number): void {
     const { host, bounds, partition, view } = this.#options
     if (this.#inFlight.length >= bounds.inFlight) {
-      host.reply({ client, result: unavailable('too many writes wait for other replicas') })
+      host.reply({ client, result: unavailable('too many writes are waiting for other replicas') })
       return
     }
     const purged = purgeable(keys, view, (name) => this.#overlay.has(name))
@@ -229,7 +229,7 @@ export class Primary {
     this.#durableBefore = this.#durableLast
     this.#durableLast = this.#log.durable.seq
     for (const write of this.#inFlight) {
-      if (++write.age >= bounds.outcomeTicks) this.#giveUp(write, 'too few replicas answer')
+      if (++write.age >= bounds.outcomeTicks) this.#giveUp(write, 'too few replicas are responding')
     }
     this.#reads.tick(bounds.outcomeTicks)
   }

@@ -24,7 +24,7 @@ export class Reads {
   /** `basis` is the last write whose effect the answer may have seen. */
   add(answer: ClientReply, basis: Version): void {
     if (this.#waiting.length >= WAITING_MAX) {
-      const reason = 'too many reads wait for other replicas'
+      const reason = 'too many reads are waiting for other replicas'
       this.#options.reply({ client: answer.client, result: err({ kind: 'unavailable', reason }) })
       return
     }
@@ -76,7 +76,7 @@ export class Reads {
   tick(ageMax: number): void {
     if (this.#round !== undefined) this.#options.ask(this.#round.turn)
     for (const read of this.#waiting) read.age++
-    const reason = 'a quorum of replicas does not answer'
+    const reason = 'a quorum of replicas is not responding'
     this.#refuse((read) => read.age >= ageMax, { kind: 'unavailable', reason })
   }
 

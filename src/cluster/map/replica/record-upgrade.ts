@@ -28,8 +28,8 @@ export async function upgradeRecords(engine: Engine): Promise<void> {
     if (committed.ok) continue
     throw new AetherError(
       'no-space',
-      'the disk is too full to bring the records of an older version into their new form',
-      'make room, and start this node again',
+      'not enough disk space to convert records from an older version',
+      'free up disk space and start this node again',
     )
   }
 }

@@ -38,7 +38,7 @@ test('the commands that why and a refused restore print bring back the first byt
 
   await node.client.put(`releases/${jar}`, 'replacement')
   const refused = await node.run(restoreIn(why))
-  expect(refused.stderr).toContain('delete that first')
+  expect(refused.stderr).toContain('Delete that file first')
   await output('delete', 'com.twice:app:1.0')
   await output(...restoreIn(refused.stderr))
   expect(await node.get(jar)).toContain('com.twice:app:1.0')
@@ -59,7 +59,10 @@ test('delete, trash and restore', async () => {
   expect((await node.json('trash', 'list', 'com.trash')).items).toMatchObject([{ by: 'anonymous' }])
   await output('trash', 'purge', 'com.trash')
   const refused = await node.run(['trash', 'restore', 'com.trash:app:1.0'])
-  expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('trash has no') })
+  expect(refused).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('Nothing in the trash'),
+  })
   const audit = await output('audit')
   for (const action of ['delete', 'restore', 'purge']) {
     expect(audit).toMatch(new RegExp(`admin .*${action} .*com[./]trash`))
@@ -76,7 +79,7 @@ test('a dry run of rules changes nothing, and a clean-up can be undone', async (
   )
   const used = await node.json('repo', 'set', ...rules, '--keep-used', '90d', '--dry-run')
   expect(used).toMatchObject({ versions: 0, keptVersions: 4 })
-  expect((await node.run(['repo', 'cleanup', 'nightly'])).stderr).toContain('no clean-up rules')
+  expect((await node.run(['repo', 'cleanup', 'nightly'])).stderr).toContain('no cleanup rules')
   const wrong = await node.run(['repo', 'set', 'nightly', '--keep-used', '90'])
   expect(wrong.stderr).toContain('must be a duration with a unit')
 

@@ -65,7 +65,7 @@ test('a star names the modules of a build without a parent', async () => {
 })
 
 test.each([
-  ['com.shop:parent --modules --repository releases', 'Name a version'],
+  ['com.shop:parent --modules --repository releases', 'Specify a version'],
   ['com.shop:parent:9 --modules --repository releases', "'releases' has no com.shop:parent:9"],
 ])('delete %s is refused', async (words, message) => {
   expect((await admin.run(`delete ${words}`)).stderr).toContain(message)

@@ -222,5 +222,5 @@ test('the trash gives way when the disk runs short', async ({ skip }) => {
   const names = (await admin.json('trash')).items.map(({ name }) => name)
   expect(names).toContain('com.acme:big:15')
   expect(names).not.toContain('com.acme:big:0')
-  expect((await admin.run('audit')).stdout).toContain('disk space is short')
+  expect((await admin.run('audit')).stdout).toContain('disk space is low')
 })

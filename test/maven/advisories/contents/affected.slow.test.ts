@@ -129,7 +129,7 @@ describe('affected', () => {
     ])
     const stranger = await admin.createToken('stranger --role read --group org.other')
     expect(await affected(stranger, LOG)).toMatchObject({ hosted: [], coverage: { versions: 0 } })
-    expect((await stranger.run('sbom com.acme:thin:1.9')).stderr).toContain('is not here')
+    expect((await stranger.run('sbom com.acme:thin:1.9')).stderr).toContain('was not found')
     const everything = await admin.createToken('all --role read')
     expect((await affected(everything, LOG)).downloads[0].users).toBeUndefined()
   })
