@@ -18,7 +18,9 @@ export function code(text: string): string {
 /** A help text as a sentence. Outside of code, `<name>` would be read as a tag, and `*` as emphasis. */
 export function sentence(help: string): string {
   const escaped = help.replace(/`[^`]*`|[<*]/g, (it) => (it.length === 1 ? `\\${it}` : it))
-  const capitalized = escaped.replace(/^[a-z](?=[a-z-]*[ ,:])/, (letter) => letter.toUpperCase())
+  const capitalized = escaped.replace(/^[a-z](?=[a-z-]*(?:[ ,]|: ))/, (letter) =>
+    letter.toUpperCase(),
+  )
   return capitalized.replace(/([^.])$/, '$1.')
 }
 
