@@ -221,7 +221,8 @@ test('a peer at whose address another one is looked for stays connected', async 
   a.transport.setPeers([c.peer()])
   await a.sees('+c')
   a.transport.setPeers([c.peer(), { ...c.peer(), id: 'b' as NodeId }])
-  for (let tries = 0; tries < 3; tries++) await a.sees('b unreachable: c', a.log.length)
+  for (let tries = 0; tries < 3; tries++)
+    await a.sees('b unreachable: a different node, c', a.log.length)
   expect(a.log).not.toContain('-c')
 })
 

@@ -219,7 +219,7 @@ test('status says what moves, how fast, for how long, and what a drain waits for
   }
   expect(await statusWith(MOVES)).toContain(`
 moves: 612 partitions, 3.1 GB to copy at 85 MB/s, about 10 min left
-  n1 gets 2 and gives up 204, n4 gets 612
+  n1 receives 2 and hands over 204, n4 receives 612
 draining n1: it still has 1024 partitions, 2 instances of shop
 `)
   expect(await statusWith({ ...MOVES, bytesPerSecond: 0, secondsLeft: undefined })).toContain(

@@ -97,11 +97,11 @@ test('one node after the other is asked to restart, by the name of its process',
   const cluster = new Cluster()
   const { exitCode, stdout } = await cluster.run()
   expect(exitCode).toBe(0)
-  expect(stdout.replace(/\d+(\.\d+)? s/g, 'T s')).toBe(`n1 restarts
+  expect(stdout.replace(/\d+(\.\d+)? s/g, 'T s')).toBe(`n1 is restarting
 n1 is back after T s
-n2 restarts
+n2 is restarting
 n2 is back after T s
-n3 restarts
+n3 is restarting
 n3 is back after T s
 3 nodes restarted; all are healthy, and every partition has all its replicas
 `)
@@ -114,7 +114,7 @@ test('with --json there is one document, and the steps are on stderr', async () 
   expect(JSON.parse(stdout)).toEqual({
     restarted: IDS.map((node) => ({ node, seconds: expect.any(Number) })),
   })
-  expect(stderr).toMatch(/^n1 restarts\n/)
+  expect(stderr).toMatch(/^n1 is restarting\n/)
 })
 
 test('no node restarts when the last one would not come back', async () => {
@@ -206,7 +206,7 @@ test('a service that did not serve before only causes a warning', async () => {
   const cluster = Object.assign(new Cluster(), { serviceOutages: [OUTAGE] })
   const { exitCode, stdout } = await cluster.run('--timeout', '1')
   expect([exitCode, cluster.asked.length]).toEqual([0, 3])
-  expect(stdout).toContain('warning: caching is unavailable on n1: it keeps failing; going on')
+  expect(stdout).toContain('warning: caching is unavailable on n1: it keeps failing; continuing')
 })
 
 test('a service that does not serve after a restart ends it', async () => {
@@ -234,7 +234,7 @@ test('a link that fails after a restart ends it, and one that failed before does
   expect(ended.stderr).toContain('caching on n2 cannot reach n1 at n1:18080')
   const { exitCode, stdout } = await cluster.run('--timeout', '1')
   expect(exitCode).toBe(0)
-  expect(stdout).toContain('warning: caching on n2 cannot reach n1 at n1:18080; going on')
+  expect(stdout).toContain('warning: caching on n2 cannot reach n1 at n1:18080; continuing')
 })
 
 test('an upgrade from a release that names no outages is not ended by one', async () => {
@@ -311,7 +311,7 @@ test('before it is asked again, all have to be well again', async () => {
   const { exitCode, stdout } = await cluster.run()
   expect(exitCode).toBe(0)
   expect(seen.slice(2, 7)).toEqual(['POST 0', 'GET 9', 'GET 9', 'GET 0', 'POST 0'])
-  expect(stdout).toContain('9 of 1024 partitions are under-replicated; waiting\nn1 restarts\n')
+  expect(stdout).toContain('9 of 1024 partitions are under-replicated; waiting\nn1 is restarting\n')
 })
 
 test('a node that has restarted though the answer was lost is not asked again', async () => {
@@ -325,7 +325,7 @@ test('a node that has restarted though the answer was lost is not asked again', 
   }
   const { exitCode, stdout } = await cluster.run()
   expect(exitCode).toBe(0)
-  expect(stdout).toContain('n1 restarts\nn1 is back')
+  expect(stdout).toContain('n1 is restarting\nn1 is back')
   expect(cluster.asked).toEqual(['n2 n2-0', 'n3 n3-0'])
 })
 
@@ -335,7 +335,7 @@ test('while another node restarts it waits, says so once, and not for ever', asy
   cluster.intercept = (line) => (line.startsWith('POST') && refusals++ < 3 ? 409 : undefined)
   const { exitCode, stdout } = await cluster.run()
   expect(exitCode).toBe(0)
-  expect(stdout).toMatch(/^It is not to be\. \(409 for .*\); waiting\nn1 restarts\n/)
+  expect(stdout).toMatch(/^It is not to be\. \(409 for .*\); waiting\nn1 is restarting\n/)
 
   cluster.intercept = (line) => (line.startsWith('POST') ? 409 : undefined)
   const { exitCode: late, stderr } = await cluster.run('--timeout', '1')

@@ -115,7 +115,7 @@ test('lists each file that cannot be taken, and takes the others', async () => {
     endless: expect.stringContaining('links back'),
     'lib-1.0-empty.jar': 'it is empty',
     'lib-1.0-lost.jar.md5': 'there is no lib-1.0-lost.jar beside it',
-    'lib-1.0.jar': expect.stringContaining(`not ${hash('sha1', 'sound')}`),
+    'lib-1.0.jar': expect.stringContaining(`header says ${hash('sha1', 'sound')}`),
   })
   expect(error.message).toMatch(/^6 of \d+ files are missing/)
   expect(stderr).toContain('lib-1.0-empty.jar: it is empty\n')
