@@ -120,7 +120,7 @@ async function write(
   const copied = await copy.run(previous)
   if (!(await source.renew(lease))) {
     throw backupFailure(
-      'the backup lost contact with the server for several minutes, so the server resumed deleting files',
+      'the backup lost contact with the server for several minutes, so the server may have deleted files that the backup still needed',
       'Run the backup again. Data that was already copied is kept.',
     )
   }

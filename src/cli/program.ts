@@ -194,7 +194,7 @@ function defineStartAndStop(
     .description('stop a node and everything it runs')
     .option('--data <directory>', 'data directory of a local node, running or not')
     .option('--config <file>', 'settings file that the node was started with')
-    .option('--node <id>', 'member to stop, if the URL can reach several nodes')
+    .option('--node <id>', 'node to stop, if the server URL points to a load balancer')
     .action(async (flags: Pick<StartFlags, 'data' | 'config'> & { node?: string }) => {
       const { stop } = await import('./commands/node/stop.ts')
       const global = program.opts<GlobalFlags>()
@@ -237,7 +237,7 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     .option('--dry-run', 'only show which files would go to which repository')
     .option(
       '--as-cached',
-      'import files that also exist upstream as cached instead of deployed; queries the upstreams for each artifact',
+      'if a file also exists upstream, import it into the proxy cache instead of a hosted repository; queries the upstreams for each artifact',
     )
     .option(
       '--overwrite',
@@ -245,7 +245,7 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     )
     .option(
       '--accept-leftovers <file>',
-      'succeed even if the files listed in this file, one per line, are not imported',
+      'a list of files, one per line, that may fail to import without failing the command',
     )
     .action((from: string, flags: { dryRun?: boolean; asCached?: boolean }) =>
       run(async (session) =>
@@ -350,7 +350,7 @@ function refuseRepository({ href, origin, pathname }: URL): Result<never, Failur
   const [, prefix, name] = parts
   return err(
     badUsage(
-      `${href} is not a server URL, which must end before /repository/`,
+      `${href} is not a server URL: remove /repository/ and everything after it`,
       `Use --server ${shellWord(origin + prefix)}, and specify the repository with --repository ${name ? shellWord(name) : '<name>'}.`,
     ),
   )

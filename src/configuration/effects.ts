@@ -71,7 +71,7 @@ export class RepositoryEffects {
     )
     return [
       `It joins public ${place}, so builds get its files from public${through.join('')}.`,
-      'To keep it out, list the members in [repositories.public].',
+      'To keep the repository out of public, list the members that you want in [repositories.public].',
       ...this.#unread(PUBLIC, withIt),
     ]
   }
@@ -82,7 +82,9 @@ export class RepositoryEffects {
 
   #openness(): readonly string[] {
     const isOpen = this.#grants.some((it) => it.subject === 'anonymous' && !it.repository)
-    return isOpen ? ['The grants to anonymous on all repositories apply to it too.'] : []
+    return isOpen
+      ? ['Permissions that anonymous users have on all repositories also apply to this repository.']
+      : []
   }
 
   #deletions(name: string, settings: Readonly<Record<string, unknown>>): readonly string[] {

@@ -20,7 +20,7 @@ import {
 } from './translation.ts'
 
 const NOT_READ =
-  'Only repositories visible to this account are migrated. Their permissions, cleanup rules, filters and upstream passwords are not: add grants and settings to the file.'
+  'Only repositories visible to this account are migrated. Their permissions, cleanup rules, filters and upstream passwords are not migrated: add grants and settings to the file.'
 
 export type Product = 'Nexus' | 'Artifactory' | 'Reposilite'
 

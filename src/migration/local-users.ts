@@ -153,7 +153,7 @@ function isSameUser({ isLocal, groups }: User, wanted: MigratedUser): boolean {
 
 function remarkOnTaken({ name, isLocal }: User, { groups }: MigratedUser): string {
   const remedy = isLocal
-    ? `If it is the same person: aether user set ${shellWord(name)} --member-of ${shellWord(groups.join(','))}`
+    ? `If both accounts belong to the same person: aether user set ${shellWord(name)} --member-of ${shellWord(groups.join(','))}`
     : 'That account belongs to the identity provider.'
   return `The user ${name} already exists here, and is not changed. ${remedy}`
 }

@@ -30,7 +30,7 @@ export async function withReposiliteMirrors(
     if (isGroup || members.length === 0) continue
     const all = [name, ...members].map(repositoryNameFor).join(',')
     remarks.push(
-      `${name} mirrors ${members.join(', ')}, but here it serves only its own files. Point its readers at a new group: aether repo add <name> --members ${shellWord(all)}`,
+      `${name} mirrors ${members.join(', ')}, but here it serves only its own files. Create a group, and point builds at that group instead: aether repo add <name> --members ${shellWord(all)}`,
     )
   }
   return entries

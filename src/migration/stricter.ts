@@ -40,7 +40,7 @@ export function fittedToContent(translation: Translation, inventory: Inventory):
     if (example === undefined) continue
     repositories.set(here, { ...entry, versions: 'any' })
     remarks.push(
-      `${there} accepts all versions here, since it has files that count as a ${other}, such as ${example}.\nAfter the copy: aether repo set ${shellWord(here)} --versions ${shellWord(entry.versions)}`,
+      `${there} accepts all versions here, since it contains ${other} files, such as ${example}.\nTo restore its version policy after the copy: aether repo set ${shellWord(here)} --versions ${shellWord(entry.versions)}`,
     )
   }
   return { ...translation, repositories, remarks }
@@ -81,7 +81,7 @@ export async function remarksOnClaims(
 }
 
 const HIDING =
-  'These artifacts are both hosted and available through a proxy, as with a patched library. In Aether, this hides their other upstream versions. For each third-party library, run after the copy:'
+  'These artifacts are both hosted and available through a proxy, as with a patched library. In Aether, hosting an artifact hides its other upstream versions. After the copy, run the command for each third-party library:'
 
 const CLAIMED =
   'These names exist only in hosted repositories, so they are never requested from upstreams. For a name that is not yours: aether claim share <name> --with <proxy repository>'
@@ -152,6 +152,6 @@ export async function remarksOnRealm(product: Product, server: Server): Promise<
   const realm = (answer.ok && answer.value.realm) || 'aether'
   if (realm === REALMS[product]) return []
   return [
-    `Ivy and sbt send a password only to the realm that their credentials name, and here it is "${realm}". To leave them unchanged, put this into the aether.toml of each node:\n  realm = "${REALMS[product]}"`,
+    `Ivy and sbt send a password only if the realm in their credentials matches the server's realm, which is "${realm}" here. To keep existing credentials working, put this into the aether.toml of each node:\n  realm = "${REALMS[product]}"`,
   ]
 }

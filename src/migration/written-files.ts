@@ -52,7 +52,7 @@ export async function writeFiles(
   ]
   const tokens = await writeUnlessEdited(script, `${lines.join('\n')}\n`, environment.cwd)
   if (!tokens.ok) return tokens
-  const users = `Builds need tokens. After the migration, keep the lines of CI accounts, and run: sh ${shellWord(script)}`
+  const users = `Builds need tokens. After the migration, edit this script to keep only the CI accounts, and run it: sh ${shellWord(script)}`
   return ok([configuration.value, `${tokens.value} ${users}`])
 }
 

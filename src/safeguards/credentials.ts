@@ -8,12 +8,12 @@ export const CLUSTER_TOKEN_NOTE =
   'This is a cluster token, not a personal token: it stays valid when its creator leaves.'
 
 export const ADMIN_TOKEN_IN_BUILDS =
-  "builds run third-party code, which would get an administrator's token"
+  "third-party code in your builds could read an administrator's token"
 
 /** Explains why a build with this new cluster token may get 403 for its dependencies. */
 export function limitedReadingNote({ name, groupIds, repositories }: Token): string | undefined {
   if ((groupIds ?? repositories) === undefined) return undefined
-  return `The limits also apply to reading. To let builds read their other dependencies: aether grant token:${shellWord(name)} read`
+  return `The token's scope also limits what it can read. To let builds read their other dependencies: aether grant token:${shellWord(name)} read`
 }
 
 /** Names the cluster tokens that outlive the removal, reset or disabling of their creator. */

@@ -169,7 +169,7 @@ export class AnswerComparison {
       : there.status !== 200 || (here.status === 200 && !isPart)
     if (isSame || whole.status !== 200 || this.#anonymousDifferences.has(endpoint.here)) return
     this.#anonymousDifferences.add(endpoint.here)
-    const got = isPart ? 'different content than a signed-in user' : here.status
+    const got = isPart ? 'content that differs from what a signed-in user gets' : here.status
     const why = `an anonymous build gets ${there.status} from the source server, and ${got} here`
     const challenge = `aether repo set ${shellWord(endpoint.here)} --challenge-anonymous`
     const isGroup = endpoint.stores[0]?.here !== endpoint.here

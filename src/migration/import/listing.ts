@@ -118,7 +118,10 @@ export class ListingTree implements FileTree<At> {
     try {
       const body = await this.remote.read(at.listing)
       if (body.includes('There may be additional items to display')) {
-        leftOut.push({ place, why: 'Nexus does not list all of it: copy its blob store instead' })
+        leftOut.push({
+          place,
+          why: 'Nexus returns an incomplete listing: import a copy of its blob store instead',
+        })
       }
       for (const child of at.isDetails ? inDetails(body, place, at) : inPage(body, place, at)) {
         if (child.place.endsWith('/')) directories.set(child.name, child)

@@ -176,7 +176,7 @@ async function* pagesOf(
       token = page.continuationToken ?? undefined
     } while (token)
   } catch (error) {
-    yield { place: url, why: `not all of it could be listed: ${errorMessage(error)}` }
+    yield { place: url, why: `the file listing is incomplete: ${errorMessage(error)}` }
   }
 }
 

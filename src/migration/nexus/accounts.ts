@@ -101,7 +101,7 @@ export class NexusAccounts {
     const commands = this.#localUsers.flatMap(({ userId, roles }) => {
       const { isAdmin, permissions } = this.#rightsOf(`The user ${userId}`, roles)
       if (userId === BUILT_IN_ADMIN || permissions.length === 0) return []
-      const title = `# ${plain(userId)}${isAdmin ? ', an administrator: this token only deploys' : ''}`
+      const title = `# ${plain(userId)}${isAdmin ? ' is an administrator in Nexus, but this token gets only the deploy permission' : ''}`
       const granted = isAdmin ? [{ action: 'deploy' } as const] : permissions
       return ['', title, ...commandsFor(tokenNameOf(userId, taken), granted)]
     })
@@ -127,7 +127,7 @@ export class NexusAccounts {
     const rights = this.#rights.of(roles, this.#anonymousRoles)
     if (rights.withheld.length > 0) {
       this.#remarks.push(
-        `${who} may not ${rights.withheld.join(', ')}: in Aether, the deploy permission includes read, and delete includes both. To allow that too: aether grant`,
+        `${who} may not ${rights.withheld.join(', ')} here, because that would give more access than in Nexus: in Aether, deploy includes read, and delete includes deploy and read. To allow it anyway: aether grant`,
       )
     }
     if (rights.missesLater) this.#missingLater.push(who)
@@ -152,13 +152,13 @@ export class NexusAccounts {
       const effect =
         directories.length === 0 ? 'nothing' : `only ${directories.join(', ') || 'all'}`
       this.#remarks.push(
-        `The content selector ${name} cannot be expressed as whole groups: ${expression}\nIt allows ${effect} here. Add grants for the groups or artifacts that it should cover.`,
+        `The content selector ${name} cannot be converted exactly to a list of groupIds: ${expression}\nIt allows ${effect} here. Add grants for the groups or artifacts that it should cover.`,
       )
     }
     const patterns = used.filter(({ pattern }) => pattern?.includes('content-selector'))
     for (const { name } of patterns) {
       this.#remarks.push(
-        `The privilege ${name} matches selectors by a pattern, and allows nothing here. Add grants for it.`,
+        `The privilege ${name} refers to content selectors by a pattern, so it is not migrated. Add equivalent grants.`,
       )
     }
     if (realms.includes('DefaultRole')) this.#remarks.push(DEFAULT_ROLE)
@@ -166,7 +166,7 @@ export class NexusAccounts {
 }
 
 const SCRIPT_HEAD = [
-  '# A token that exists stays, and gets the grants below. The configuration file does not name',
+  '# Existing tokens are kept, and get the grants below. The configuration file does not list',
   '# these grants, so aether config apply --prune would remove them.',
   'exists() { aether token list | grep "^$1 " >/dev/null; }',
 ]
@@ -175,15 +175,15 @@ const ON_ALL =
   "A permission on all repositories also applies to future repositories, this server's existing repositories, and build caches. Read permission on everything includes the metrics and the cluster status."
 
 const ON_TODAYS =
-  'The following have permissions on a repository group, or on all Maven but not raw repositories. They get grants on the current repositories only. For each repository that you add later: aether grant <who> read --repository <name>'
+  'The following users and roles get grants only on the repositories that exist now, because their Nexus permissions cover a repository group, or only Maven repositories. For each repository that you add later: aether grant <who> read --repository <name>'
 
 const ROLES_ARE_GROUPS =
-  'Each role is granted to the group with the same name. Once [sign_in] is configured, members of that group at the identity provider get these permissions, so compare the names first.'
+  'The permissions of each Nexus role are granted to the user group with the same name. Once [sign_in] is configured, members of that group at the identity provider get these permissions, so first check that the group names match the intended roles.'
 
 const MORE_USERS = `Nexus lists only ${LISTED_USERS_MAX} directory users. Roles assigned directly to other users are not migrated. To add them: aether grant user:<name>`
 
 const DEFAULT_ROLE =
-  'Nexus gives a default role to all signed-in users, but does not report which role. Grant its permissions to authenticated.'
+  'Nexus gives a default role to all signed-in users, but does not report which role. Grant the same permissions to "authenticated", which stands for all signed-in users.'
 
 /** `changepassword` can sign in too. */
 function isActive({ status }: { readonly status: string }): boolean {

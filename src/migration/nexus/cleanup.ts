@@ -20,10 +20,12 @@ export function cleanupRulesOf(
     const policy = cleanupPolicies.find((each) => each.name === name)
     const second = taken && `a repository can have only one policy, and ${taken.name} is used`
     const reason =
-      policy === undefined ? 'Nexus does not show it' : (whyNot(policy, versions) ?? second)
+      policy === undefined
+        ? 'Nexus does not return its definition'
+        : (whyNot(policy, versions) ?? second)
     if (reason === undefined) taken = policy
     else {
-      const next = 'Try rules of your own: aether repo set --dry-run'
+      const next = 'To preview your own cleanup rules: aether repo set --dry-run'
       remark(`the cleanup policy ${name} is skipped: ${reason}. ${next}`)
     }
   }

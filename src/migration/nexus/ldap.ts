@@ -7,19 +7,21 @@ export function remarksOnLdap([server, ...others]: readonly NexusLdapServer[]): 
   const { protocol, authScheme, groupIdAttribute, ldapGroupsAsRoles, userSubtree } = server
   const section = stringify({ sign_in: { ldap: settingsOf(server) } }).trim()
   const differences = [
-    isBound(server) && 'Nexus does not reveal the password of bind_dn: write it into that file.',
+    isBound(server) &&
+      'Nexus does not reveal the password of bind_dn: write it into the file specified by bind_password_file.',
     isBound(server) &&
       authScheme?.toLowerCase() !== 'simple' &&
-      `It is sent in a simple bind, not by ${authScheme}.`,
-    protocol.toLowerCase() === 'ldap' && 'The directory has to offer StartTLS.',
-    server.useTrustStore && 'Set certificate_authority to the CA that issued its certificate.',
-    userSubtree === false && 'Users at any depth below base can sign in.',
+      `Aether sends the password with an LDAP simple bind instead of ${authScheme}.`,
+    protocol.toLowerCase() === 'ldap' && 'The LDAP server must support StartTLS.',
+    server.useTrustStore &&
+      'Set certificate_authority to the CA that issued the LDAP server certificate.',
+    userSubtree === false && 'Users anywhere in the subtree of the base DN can sign in.',
     ldapGroupsAsRoles &&
-      'Users also belong to their primary group, and to groups that contain their groups, at any depth below group_base.',
+      'Group membership includes the primary group and nested groups, anywhere in the subtree of group_base.',
     ldapGroupsAsRoles &&
       isStatic(server) &&
       groupIdAttribute?.toLowerCase() !== 'cn' &&
-      `A group's name is its cn here, not its ${groupIdAttribute}: compare the names in the grants.`,
+      `Aether identifies LDAP groups by cn instead of ${groupIdAttribute}: check the group names in the grants.`,
     others.length > 0 &&
       `Aether supports only one LDAP directory. Skipped: ${others.map(({ host }) => host).join(', ')}.`,
   ]

@@ -14,10 +14,11 @@ const VERSIONS = { RELEASE: 'release', SNAPSHOT: 'snapshot' } as const
 const REPLACEABLE =
   "Nexus does not allow replacing files. In Aether, anyone with deploy permission can replace files outside Maven's layout, such as Ivy files. To prevent that, set admin_only."
 
-const SANDBOXED = 'scripts in its pages run in a sandbox here, without storage or forms.'
+const SANDBOXED =
+  'Aether serves its HTML pages in a sandbox, so they cannot use browser storage or submit forms.'
 
 const IVY_DIRECTORIES =
-  "a grant on a group such as com.acme also covers Ivy's directory /com.acme/, which a content selector for /com/acme/ does not."
+  "a grant on a group such as com.acme also covers Ivy's directory /com.acme/. In Nexus, a content selector for /com/acme/ does not cover that directory."
 
 /** `names` has the repositories that come along. */
 export function entryOfRepository(
@@ -29,14 +30,19 @@ export function entryOfRepository(
   const { name, format, type, maven, storage, group, cleanup, routingRuleName } = repository
   const remark = (text: string) => void remarks.push(`${name}: ${text}`)
   if (type === 'group') {
-    if (routingRuleName) remark('Aether groups have no routing rules. Set deny on its proxies.')
+    if (routingRuleName)
+      remark(
+        'Aether groups have no routing rules. Use the deny setting of the member proxies instead.',
+      )
     const members = (group?.memberNames ?? []).flatMap((member) => names.get(member) ?? [])
     return { type, members }
   }
   const versions = VERSIONS[maven?.versionPolicy as keyof typeof VERSIONS] ?? 'any'
   if (type === 'proxy') {
     if (cleanup?.policyNames?.length) {
-      remark('Aether proxies have no cleanup policies. Limit its size with storage_bytes_max.')
+      remark(
+        'Aether proxies have no cleanup policies. Limit the cache size with storage_bytes_max.',
+      )
     }
     const connection = connectionOf(repository, names.get(name) ?? name, remark)
     const routing = routingOf(repository, nexus, remark)
@@ -87,7 +93,9 @@ function connectionOf(
   const minutes = (proxy?.metadataMaxAge ?? 0) < 0 ? minutesMax : proxy?.metadataMaxAge
   const url = withoutLogin(proxy?.remoteUrl ?? '')
   if (connection?.useTrustStore) {
-    remark('Nexus trusts its upstream through a custom certificate. Set certificate_authority.')
+    remark(
+      'Nexus uses a custom certificate to trust the upstream of this proxy. Set certificate_authority.',
+    )
   }
   if (url !== proxy?.remoteUrl.replace(/\/+$/, '')) {
     remark('its URL contained credentials, which were removed. Set username and password.')
@@ -122,7 +130,7 @@ function routingOf(
   const matchers = rule.matchers ?? []
   const { directories, fit } = anyOf(matchers.map(matchOfRegex))
   const inexact = matchers.filter((matcher) => matchOfRegex(matcher).fit !== 'exact').join('  ')
-  const difference = `the routing rule ${rule.name} cannot be expressed as whole groups: ${inexact}\n`
+  const difference = `the routing rule ${rule.name} cannot be converted exactly to a list of groupIds: ${inexact}\n`
   const isAll = directories.includes(ROOT)
   if (rule.mode === 'ALLOW') {
     if (isAll) return {}
@@ -131,18 +139,20 @@ function routingOf(
       const effect = isClosed
         ? 'The proxy is set offline'
         : `The upstream is queried only for ${directories.join(', ')}`
-      remark(`${difference}${effect}. Add the other groups to allow.`)
+      remark(`${difference}${effect}. Add any other groups that you need to the allow setting.`)
     }
     return isClosed ? { offline: true } : { allow: directories }
   }
   if (isAll) return { offline: true }
   if (fit === 'unknown') {
-    remark(`${difference}The proxy is set offline. List the groups in deny, and remove offline.`)
+    remark(
+      `${difference}The proxy is set offline. List the groups to block in the deny setting, then remove the offline setting.`,
+    )
     return { deny: directories, offline: true }
   }
   if (fit === 'open-ended') {
     remark(
-      `${difference}The upstream is still queried for groups that only share a name prefix. Add those groups to deny.`,
+      `${difference}The upstream is still queried for groups whose names merely begin like a blocked group. Add those groups to the deny setting.`,
     )
   }
   return { deny: directories }

@@ -34,11 +34,11 @@ export function checkClaims(facts: Facts): Finding[] {
       )
     const findings = hiding.slice(0, NAMED_MAX)
     if (hiding.length > NAMED_MAX)
-      findings.push(warning('more claims hide upstream versions', LIST))
-    if (!isComplete) findings.push(notChecked('not all claims were read', LIST))
+      findings.push(warning('additional claims also hide upstream versions', LIST))
+    if (!isComplete) findings.push(notChecked('some claims were not checked', LIST))
     return orGood(
       findings,
-      'no claim hides a cached library; if you deploy a patched library: aether claim share',
+      'no deployed artifact hides the upstream versions of a cached library; if you deploy a patched library, run: aether claim share',
     )
   })
 }

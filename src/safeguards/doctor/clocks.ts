@@ -15,7 +15,9 @@ export function describeClocks({ clocks, hasQuorum }: ClusterStatus): string[] {
     const jumped = `JUMPED ${roughDuration(Math.abs(jump.byMs))}`
     const how = jump.byMs > 0 ? `${jumped} forward, or the machine was off` : `${jumped} back`
     const wait = `for another ${roughDuration(jump.waitMs)}`
-    return [`clock: ${how}; deletions use the earlier time ${wait}. Check the machine's date.`]
+    return [
+      `clock: ${how}; age-based deletion uses the earlier of the old and new clock times ${wait}. Check the machine's date.`,
+    ]
   }
   const wrong = offsets
     .filter(({ aheadMs }) => Math.abs(aheadMs) > CLOCK_OFFSET_MAX_MS)
@@ -24,5 +26,7 @@ export function describeClocks({ clocks, hasQuorum }: ClusterStatus): string[] {
     })
   if (wrong.length === 0) return []
   const next = 'Check time synchronization on each machine.'
-  return [`clocks: DIFFER, ${wrong.join(', ')}; deletions use the majority's time. ${next}`]
+  return [
+    `clocks: DIFFER, ${wrong.join(', ')}; age-based deletion uses the time that most nodes agree on. ${next}`,
+  ]
 }

@@ -12,7 +12,7 @@ export function checkFounding(facts: Facts): Finding[] {
     const address = members.find(({ id }) => id === node)?.address
     return problem(
       'this node would create a second cluster if started with an empty data directory',
-      `add advertise = "${address}" to its [cluster], without auto_join, ${THEN_RESTART}`,
+      `add advertise = "${address}" to the node's [cluster] section, leave auto_join unset, ${THEN_RESTART}`,
     )
   })
   return orGood(findings, 'no node would create a second cluster after losing its disk')

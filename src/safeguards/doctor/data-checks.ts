@@ -45,7 +45,7 @@ export function checkBackup(facts: Facts): Finding[] {
     const diagnosed = facts.diagnostics.ok ? facts.diagnostics.value.nodes : []
     for (const { node, backup } of diagnosed) {
       if (!backup?.isOnDataDisk) continue
-      const next = `set directory in [backup] to another disk or to s3://<bucket>, ${THEN_RESTART}`
+      const next = `point the directory setting in [backup] to another disk or to s3://<bucket>, ${THEN_RESTART}`
       findings.push(warning(`${node}: ${backup.directory} is on the same disk as the data`, next))
     }
     findings.push(...unanswered(silent))
@@ -74,7 +74,11 @@ export function checkBackupKey(facts: Facts): Finding[] {
       return problem(`${keyFile} would be lost with the data directory`, next)
     }
     const wanted = schedules.find((schedule) => schedule.node === node)?.keyId
-    if (wanted === undefined) return notChecked(`no backup in ${directory} was read`, verify)
+    if (wanted === undefined)
+      return notChecked(
+        `the key was not checked, because no backup in ${directory} has been read`,
+        verify,
+      )
     if (keyId === wanted) return good(`${keyFile} is the key of the newest backup`)
     return problem(
       `${keyFile} is not the key of the newest backup`,
@@ -82,7 +86,10 @@ export function checkBackupKey(facts: Facts): Finding[] {
     )
   })
   const next = 'on another machine: aether backup verify <directory> --key <your copy>'
-  return [...findings, notChecked('whether you have a copy of the key elsewhere', next)]
+  return [
+    ...findings,
+    notChecked('Aether cannot tell whether you have a copy of the key elsewhere', next),
+  ]
 }
 
 export function checkCopies({ cluster }: Facts): Finding[] {

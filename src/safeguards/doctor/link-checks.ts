@@ -11,7 +11,7 @@ export function checkLinks(facts: Facts): Finding[] {
     const unchecked = links.filter(({ state }) => state === 'unchecked')
     const kinds = new Set(unchecked.map(({ service }) => service ?? 'the nodes'))
     if (kinds.size > 0) {
-      const summary = `some links of ${[...kinds].join(', ')} are new, or use an older version`
+      const summary = `some cluster connections of ${[...kinds].join(', ')} cannot be checked, because they were just opened or one end runs an older version`
       findings.push(notChecked(summary, 'aether infra list'))
     }
     return orGood(findings, `heartbeats succeed on ${showCount(links.length, 'link')}`)

@@ -105,7 +105,7 @@ export function checkAnonymousAccess(facts: Facts): Finding[] {
     return anonymous === 'read'
       ? warning('anyone may read without a token', `set anonymous_read = false, ${THEN_RESTART}`)
       : problem(
-          "anyone can deploy and delete without a token from the node's machine, or through a proxy that adds no forwarding headers",
+          'anyone can deploy and delete without a token if they connect from localhost, or through a proxy that adds no forwarding headers',
           'aether access require-tokens',
         )
   })
@@ -130,7 +130,7 @@ export function checkTokens({ tokens }: Facts): Finding[] {
     if (endless.length === 1 && isReplaced)
       return [good(`only ${names} never expires; one permanent admin token is required`)]
     const next =
-      'for each: aether token create <new> --role <role> --expires 90d (one admin token without --expires), then: aether token revoke <old>'
+      'keep one permanent admin token, and replace all the others: aether token create <new> --role <role> --expires 90d, then: aether token revoke <old>'
     return [warning(`these tokens never expire: ${names}`, next)]
   })
 }

@@ -24,9 +24,12 @@ function defineToken(program: Command, run: Run): void {
   const token = program
     .command('token')
     .description(
-      "manage your personal access tokens after aether login, or the cluster's as an administrator",
+      'manage access tokens: your personal tokens, or cluster tokens if you are an administrator',
     )
-  const personal = ['--personal', 'manage your personal tokens as an administrator'] as const
+  const personal = [
+    '--personal',
+    'for administrators: manage your personal tokens instead of cluster tokens',
+  ] as const
   const ofUser = () =>
     new Option('--user <name>', "manage this user's personal tokens").conflicts('personal')
   withRole(token.command('create <name>').alias('add'))
@@ -34,7 +37,7 @@ function defineToken(program: Command, run: Run): void {
     .option('--expires <time>', 'token lifetime, such as 12h or 90d')
     .option(
       '--keep-password <user>',
-      'migrate a CI account: accept this user name, with the password from stdin as the token; requires --expires',
+      'migrate a CI account: keep this user name and its existing password (read from stdin) working as a token; requires --expires',
     )
     .option(...personal)
     .action((name: string, flags: TokenFlags) =>
@@ -82,14 +85,16 @@ function defineGrants(program: Command, run: Run): void {
     .description('list the grants')
     .action((who?: string) => run(async (session) => (await grants()).list(who, session)))
   withGrant(access.command('revoke').alias('remove'))
-    .description('revoke a grant; takes the arguments that created it')
+    .description('revoke a grant; use the same arguments as when granting it')
     .action((who: string, action: string, flags: GrantFlags) =>
       run(async (session) => (await grants()).revoke(who, action, flags, session)),
     )
   access
     .command('require-tokens')
-    .description('require tokens on loopback too; applies immediately on all nodes')
-    .option('--off', 'allow access without a token on loopback nodes again')
+    .description(
+      'require a token even for requests from localhost; applies immediately on all nodes',
+    )
+    .option('--off', 'stop requiring tokens on nodes that listen only on localhost')
     .action(({ off }: { off?: true }) =>
       run(async (session) => (await grants()).setTokensRequired(!off, session)),
     )
@@ -111,7 +116,11 @@ function defineTrust(program: Command, run: Run): void {
       'give a role to jobs with matching claims; limit its scope with --repository and --group',
     )
     .requiredOption('--issuer <url>', 'token issuer (the iss claim)')
-    .option('--claim <name=value>', 'a claim that must match, * for any text; repeatable', collect)
+    .option(
+      '--claim <name=value>',
+      'a claim that the OIDC token must have (* is a wildcard); repeatable',
+      collect,
+    )
     .option('--audience <text>', 'token audience (the aud claim; default: the server URL)')
     .option('--keys <file>', "the issuer's JSON Web Key Set, if the server cannot reach the issuer")
     .action((name: string, flags: TrustFlags) =>
@@ -135,7 +144,7 @@ function defineUser(program: Command, run: Run): void {
     .description('manage local users and users who have signed in through the identity provider')
   const revokeTokens = [
     '--revoke-tokens',
-    'also revoke the cluster tokens that they created',
+    'also revoke the cluster tokens that the user created',
   ] as const
   const memberOf = [
     '--member-of <groups>',
@@ -166,7 +175,7 @@ function defineUser(program: Command, run: Run): void {
       run(async (session) => (await local()).userReset(name, flags, session)),
     )
   for (const [change, description] of [
-    ['disable', 'reject the sign-ins and personal tokens of a user, and delete nothing'],
+    ['disable', 'disable a user account and its personal tokens, without deleting them'],
     ['enable', 'undo user disable'],
     ['unlock', 'let a user sign in again after too many wrong passwords'],
   ] as const) {
@@ -209,7 +218,7 @@ function withRole(command: Command): Command {
     .addOption(role.choices(ROLES).default(ROLES[0]))
     .addOption(repositoriesOption())
     .option('--group <groupId>', 'only this group and its subgroups; repeatable', collect)
-    .option('--blueprint <name>', 'blueprint that the release role may update')
+    .option('--blueprint <name>', 'with --role release: the blueprint that may be updated')
 }
 
 function withGrant(command: Command): Command {

@@ -97,7 +97,7 @@ function otherRightsOf(who = ''): readonly string[] {
 }
 
 function noGrantTo(who: string | undefined, grants: readonly Grant[]): string {
-  if (who === undefined) return 'No grants found: aether grant --help'
+  if (who === undefined) return 'No grants found. To add a grant, see: aether grant --help'
   const subjects = [...new Set(grants.map(({ subject }) => subject))]
   const near = suggestNear(who, subjects, (subject) => subject.replace(/^\w+:/, ''))
   return `No grants found for ${who}${near || ': aether grant --help'}`

@@ -83,7 +83,7 @@ function showLink(done: string, { code, ...invitation }: Invitation, session: Se
   const serverUrl = invitation.publicUrl ?? session.server.url
   const link = passwordLink({ serverUrl, username: user.name, code })
   warn(session, warning)
-  const use = `Give them this link to set their password. It can be used once, until ${showDay(expiresMs, '')}:`
+  const use = `Give the user this link to set their password. It can be used once, until ${showDay(expiresMs, '')}:`
   const lines = [plain(done), ...remarksOnAddress(serverUrl), use]
   if (!session.json) session.environment.stderr.write(`${lines.join('\n')}\n`)
   return ok({ data: { ...invitation, link }, text: link })

@@ -73,7 +73,8 @@ async function passwordKeep(
 ): Outcome {
   if (flags.personal) return err(badUsage('--keep-password cannot be used for a personal token'))
   if (lifetimeMs === undefined) {
-    const next = 'Add --expires 90d, or enough time to switch its jobs to a token.'
+    const next =
+      'Add --expires 90d, or another period that is long enough to switch the CI jobs to a token.'
     return err(badUsage('--keep-password requires an expiry', next))
   }
   const { keepPassword: userName = '' } = flags
@@ -82,7 +83,7 @@ async function passwordKeep(
   // Checked apart, since `checkUsage` shows a wrong value.
   if (!PasswordRequest.shape.password.safeParse(password).success) {
     const next = 'Type it or pipe it to stdin. Aether tokens work without --keep-password.'
-    return err(badUsage('the password is empty, too long, or a token', next))
+    return err(badUsage('the password is empty, too long, or already an Aether token', next))
   }
   const fields = { name, ...scopedRoleOf(flags, session), lifetimeMs, userName, password }
   const body = checkUsage(PasswordRequest, fields)

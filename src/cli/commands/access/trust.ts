@@ -49,7 +49,7 @@ export async function trustList(session: Session): Outcome {
     return [rule.name, describeRole(rule), rule.issuer, rule.audience, claims.join(' ')]
   })
   const table = plainTable(['name', 'role', 'issuer', 'audience', 'claims'], rows)
-  const none = 'No trust rules found: aether trust add --help'
+  const none = 'No trust rules found. To add a rule, see: aether trust add --help'
   return ok({ data: listed.value, text: rows.length === 0 ? none : table })
 }
 

@@ -25,7 +25,10 @@ export function defineAdvisories(program: Command, run: Run): void {
     )
     .option('--daily', 'also schedule a daily download on the nodes')
     .option('--no-daily', 'disable the daily download; downloads nothing if used alone')
-    .option('--force', 'accept an export with less than half as many advisories as are loaded')
+    .option(
+      '--force',
+      'accept the export even if it would reduce the number of advisories by more than half',
+    )
     .action((source: string | undefined, flags: UpdateFlags) =>
       run(async (session) => (await updates()).update(source, flags, session)),
     )
@@ -69,7 +72,10 @@ function defineFindings(advisories: Command, run: Run): void {
       '--strict',
       'also exit with 1 on a probable finding, or if anything could not be checked',
     )
-    .option('--as <g:a:v>', 'treat a local file as this version, so that its dismissals apply')
+    .option(
+      '--as <g:a:v>',
+      'when checking a local file, apply the dismissals recorded for these coordinates',
+    )
     .action((target: string, flags: CheckFlags) =>
       run(async (session) => (await findings()).check(target, flags, session)),
     )

@@ -71,7 +71,8 @@ async function versionsInUse(
   if (!preview.ok) return preview
   const { versions, totalVersions } = preview.value
   const more = totalVersions - versions.length
-  if (more > 0) warn(session, `${more} more versions are in use: repeat this command`)
+  if (more > 0)
+    warn(session, `${more} more versions are in use: repeat this command to exempt them`)
   const malicious = versions.filter(({ advisory }) => advisory.severity === 'malicious')
   for (const { component } of malicious)
     warn(session, `${component} is malicious, and is not exempted`)

@@ -31,7 +31,11 @@ export async function gaps(limit: number | undefined, session: Session): Outcome
     ...(more > 0 ? [`and ${showCount(more, 'more version')}: raise --limit`] : []),
     describeKnown(coverage, isIndexing),
     ...(worst
-      ? [plain(`See a version's gaps: aether advisories check ${shellWord(worst.artifact)}`)]
+      ? [
+          plain(
+            `To see what could not be analysed in a version: aether advisories check ${shellWord(worst.artifact)}`,
+          ),
+        ]
       : []),
   ]
   return ok({ data: listed.value, text: lines.join('\n') })

@@ -24,7 +24,7 @@ export type UpdateFlags = { readonly daily?: boolean; readonly force?: true }
 /** A busy node takes minutes to read the largest export that it accepts. */
 const READING_MS_MAX = 15 * 60_000
 
-const DAILY = 'The nodes download them every day.'
+const DAILY = 'The nodes download the advisories every day.'
 
 /** `aether advisories update`, `… update all.zip`, `… update https://… --daily` */
 export async function update(
@@ -48,7 +48,9 @@ export async function update(
   const warning = unreadableWarning(unreadable)
   if (warning !== undefined) warn(session, warning)
   const before = previousRecords === undefined ? '' : `; previous count: ${previousRecords}`
-  const hint = isFile ? [] : 'To download them every day: aether advisories update --daily'
+  const hint = isFile
+    ? []
+    : 'To download the advisories every day: aether advisories update --daily'
   const lines = [
     isChanged ? `Updated the advisories${before}.` : 'The advisories have not changed.',
     describeSet(advisories, Date.now()),
@@ -65,7 +67,9 @@ export async function status(session: Session): Outcome {
   const { advisories } = read.value
   const lines = [
     describeSet(advisories, Date.now()),
-    ...(advisories ? [advisories.isDaily ? DAILY : 'They are not updated automatically.'] : []),
+    ...(advisories
+      ? [advisories.isDaily ? DAILY : 'The advisories are not updated automatically.']
+      : []),
     ...(advisories?.attribution ?? []).map(plain),
   ]
   return ok({ data: { advisories }, text: lines.join('\n') })

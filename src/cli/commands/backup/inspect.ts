@@ -71,7 +71,7 @@ export function verify(
     if (damage.length > 0 || backups.some((backup) => countUnreadable(backup) > 0)) {
       const next =
         damage.length > 0
-          ? `Replace the damaged files from a copy. Or delete them: aether backup create ${shellWord(directory.path)} then downloads them again if the server still has them.`
+          ? `Replace the damaged files from a copy. Alternatively, delete them and run aether backup create ${shellWord(directory.path)}, which downloads them again if the server still has them.`
           : 'Deploy the same files again or delete them, and take another backup.'
       const failure = refused(
         `not all backups in ${directory.path} are intact`,

@@ -67,7 +67,7 @@ export async function restore(
       const failure = refused(
         `the restore is incomplete, because files of the backup ${id} cannot be read:`,
         archiveAdvice(damage) ??
-          'Replace them from a copy and run this again, or finish without their content: --skip-damaged.',
+          'Replace them from a copy and run this again, or add --skip-damaged to restore everything else.',
       )
       return err({ ...failure, lines: damageLines(damage), data })
     }

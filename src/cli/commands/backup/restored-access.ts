@@ -20,7 +20,7 @@ export async function restoredAccess(control: readonly ControlRecord[], server: 
 }
 
 const HEADING =
-  'These accounts and tokens were restored to their state in the backup. Repeat any later removal, revocation or reset:'
+  'These accounts and tokens were restored to their state in the backup. If you removed, revoked or reset any of them after the backup, do so again:'
 
 function lineOf({ name, tokens, linkExpiresMs, disabledMs }: User): string {
   const user = `  user ${name}${disabledMs === undefined ? '' : ' (disabled)'}`

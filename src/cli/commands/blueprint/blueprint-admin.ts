@@ -162,7 +162,7 @@ export async function scale(
   const args = { params: { name }, body: { slice, instances } }
   const scaled = await callApi(session.server, scaleBlueprint, args)
   if (scaled.ok && !session.json) {
-    const note = `the next apply resets the count, unless its file has instances = ${instances}`
+    const note = `the next apply resets the instance count, unless the blueprint file has instances = ${instances}`
     session.environment.stderr.write(`note: ${note}\n`)
   }
   return untilRunning(scaled, session)
@@ -298,7 +298,11 @@ function comparisonOf(
 function superfluousText(routes: readonly string[] = []): readonly string[] {
   if (routes.length === 0) return []
   const lines = routes.map((route) => plain(`  "${route}"`))
-  return ['', 'Redundant in [routing], since slices register these routes themselves:', ...lines]
+  return [
+    '',
+    'These entries in [routing] are redundant, because the slices already register the same routes:',
+    ...lines,
+  ]
 }
 
 function countsOf(slices: BlueprintStatus['slices']): string {

@@ -90,7 +90,7 @@ function failed({ name, failure, revision, state }: BlueprintStatus): Failure {
 }
 
 const THIN_JAR =
-  'The jar is missing a class. If a dependency in its POM has it, add --classpath pom to aether run, or classpath = "pom" to the slice in its blueprint. If Gradle built the jar, put gradle.lockfile into the jar and specify that file instead of pom.'
+  'The jar is missing a class. If the class comes from a dependency in the POM, add --classpath pom to aether run, or set classpath = "pom" for the slice in the blueprint. If Gradle built the jar, put gradle.lockfile into the jar and specify that file instead of pom.'
 
 function stalled({ name, instances, waitingFor }: BlueprintStatus, revision: number): Failure {
   const troubled = instances.filter(({ state }) => state !== 'healthy')
@@ -101,7 +101,7 @@ function stalled({ name, instances, waitingFor }: BlueprintStatus, revision: num
   return {
     ...refused(
       `${name} revision ${revision} is not healthy and is making no progress`,
-      `It stays applied. Watch it with aether blueprint status ${shellWord(name)}, or roll back with aether blueprint rollback ${shellWord(name)}.`,
+      `The revision stays applied. Watch it with aether blueprint status ${shellWord(name)}, or roll back with aether blueprint rollback ${shellWord(name)}.`,
     ),
     lines: [...lines, ...waitingFor.map((service) => plain(`  ${service} is not running`))],
   }

@@ -127,7 +127,7 @@ function defineBlueprint(program: Command, run: Run): void {
     .description("stop a blueprint's instances and delete it")
     .option(
       '--data',
-      'also delete its maps, caches, messages, buckets and data directories, even after an earlier delete',
+      'also delete its maps, caches, messages, buckets and data directories, even if the blueprint itself is already deleted',
     )
     .action((name: string, { data = false }: { data?: boolean }) =>
       run(async (session) => (await admin()).remove(name, data, session)),
@@ -200,7 +200,7 @@ function defineInfra(program: Command, run: Run): void {
     .description('upgrade to a version (default: the latest), one node at a time')
     .option(
       '--wait-for-nodes <seconds>',
-      'first wait up to this long for all nodes to run the same version as this command',
+      'before upgrading, wait up to this long for all nodes to run the same Aether version as this CLI',
       numberFlag(1, 86_400),
     )
     .action((name: string | undefined, version: string | undefined, flags: UpgradeFlags) =>

@@ -33,8 +33,8 @@ export async function setSecret(name: string, { server, environment }: Session):
   const users = oldValueUsers(set.value)
   const next =
     users === ''
-      ? `Blueprints use it as env = { PASSWORD = "secret:${name}" }, and get a new value when they are applied.`
-      : `An old value stays in use until the next aether blueprint apply: ${users}.`
+      ? `Blueprints use it as env = { PASSWORD = "secret:${name}" }, and pick up a changed value the next time they are applied.`
+      : `These blueprints keep using an old value until the next aether blueprint apply: ${users}.`
   return ok({ data: set.value, text: `${name} is stored. ${next}` })
 }
 

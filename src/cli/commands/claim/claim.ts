@@ -25,7 +25,7 @@ export async function list(target: string | undefined, session: Session): Outcom
   if (!read.value.isComplete) {
     warn(
       session,
-      'older deploys are still being read: their claims are enforced, but may not be listed yet',
+      'the list may be incomplete, because earlier deploys are still being scanned; claims that are not listed yet are still enforced',
     )
   }
   const rows = read.value.claims.map((it) => [

@@ -8,7 +8,7 @@ export function defineClaim(program: Command, run: Run): void {
   const commands = () => import('./claim.ts')
   const claim = program
     .command('claim')
-    .description('list, share or remove the claims that prevent dependency confusion')
+    .description('manage claims, which reserve your artifact names to prevent dependency confusion')
   claim
     .command('list [group[:artifact]]')
     .description('list artifacts and groups that are never requested from upstreams')

@@ -48,7 +48,7 @@ export async function clusterAdd(id: string, session: Session): Outcome {
   if (invalid !== undefined) return err(invalid)
   const status = await callApi(session.server, addMember, { body: { id } })
   if (!status.ok) return status
-  const text = `${id} is a member. It receives its share of the data now, and becomes a voter if there are fewer than five.`
+  const text = `${id} is a member. It receives its share of the data now, and becomes a voter if the cluster has fewer than five voters.`
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 
@@ -82,7 +82,7 @@ export async function clusterReplicas(given: string, session: Session): Outcome 
 export async function clusterAcceptLoss(session: Session): Outcome {
   const status = await callApi(session.server, acceptLoss)
   if (!status.ok) return status
-  const text = 'No partition is marked as lost now. Lost data is reported as not found.'
+  const text = 'No partition is marked as lost now. Requests for the lost data return "not found".'
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 

@@ -74,7 +74,9 @@ export function defineCluster(
       run(async (session) => (await admin()).clusterReplicas(count, session)),
     )
   withoutServer(cluster.command('form'))
-    .description('let a waiting local node form a new cluster although a founding node is missing')
+    .description(
+      'form a new cluster without waiting for a missing founding node; run this on a node that is waiting',
+    )
     .requiredOption(
       '--without <node>',
       'the missing founding node, which must never have stored data',
@@ -86,7 +88,9 @@ export function defineCluster(
       run(async (session) => (await import('./form.ts')).clusterForm(flags, session)),
     )
   withoutServer(cluster.command('recover'))
-    .description('make this stopped node the only member, after permanently losing the majority')
+    .description(
+      'recover from the permanent loss of most nodes by making this stopped node the only member',
+    )
     .option('--config <file>', 'node settings file (default: aether.toml)')
     .option('--data <directory>', 'node data directory')
     .option(
@@ -98,7 +102,9 @@ export function defineCluster(
     )
   cluster
     .command('accept-loss')
-    .description('resume lost partitions with their remaining data')
+    .description(
+      'accept data loss, and bring the affected partitions back online with the data that remains',
+    )
     .action(() => run(async (session) => (await admin()).clusterAcceptLoss(session)))
 }
 

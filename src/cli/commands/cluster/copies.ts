@@ -16,7 +16,9 @@ export function describeCopies(status: ClusterStatus): string[] {
   if (damagedRecords > 0) lines.push(`damaged records: ${damagedRecords}; aether verify lists them`)
   if (unreferencedBytes > 0) {
     const size = showBytes(unreferencedBytes)
-    lines.push(`old files: ${size} were stored without references, so deleting them frees no space`)
+    lines.push(
+      `old files: ${size} were stored without reference tracking, so deleting them frees no space`,
+    )
   }
   return lines
 }

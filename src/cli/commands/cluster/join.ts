@@ -32,7 +32,7 @@ export function clusterInit(flags: SetUpFlags, session: Session): Outcome {
       ...describeFiles(done),
       'Keep a copy of the keys on another machine.',
       '',
-      `${done.hasData ? 'Stop it if it is running, and start' : 'Start'} it as usual: ${startOf(done, session)}`,
+      `${done.hasData ? 'Stop the node if it is running, and start it' : 'Start the node'} as usual: ${startOf(done, session)}`,
       'Then, for each additional node: aether cluster invite',
     ]
     return { data: done, text: lines.join('\n') }
@@ -60,7 +60,7 @@ export function clusterJoin(invitation: string, flags: SetUpFlags, session: Sess
     const { id, address, inviter, copiedSettings, missingSettings } = done
     const missing = `${inviter} also has these settings, which are not copied: ${missingSettings.join(', ')}.`
     const lines = [
-      `This node is ${id} at ${address}. It and ${inviter} can reach each other, and their clocks agree.`,
+      `This node is ${id} at ${address}. Connections to and from ${inviter} work, and the two clocks agree.`,
       ...(done.isReplacement
         ? [`It replaces the member ${id}, whose old disk cannot rejoin the cluster.`]
         : []),
@@ -77,7 +77,7 @@ export function clusterJoin(invitation: string, flags: SetUpFlags, session: Sess
 }
 
 const NEW_CLUSTER =
-  'It creates a new, empty cluster with a new secret. Nodes of the earlier cluster have to join again.'
+  'The node will create a new, empty cluster with a new secret. Nodes of the earlier cluster have to join again.'
 
 const INVITED =
   'Run this on the new machine. It can be used once within an hour, and gives access to the cluster keys:'
@@ -101,7 +101,8 @@ async function setUp(
 }
 
 function describeFiles({ config, data, keyFiles, isOpened }: SetUp): string[] {
-  const opened = 'It accepts connections from other machines too, so every request needs a token.'
+  const opened =
+    'The node accepts connections from other machines too, so every request needs a token.'
   return [
     `Settings: ${config}`,
     `Data: ${data}`,

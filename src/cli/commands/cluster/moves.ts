@@ -9,7 +9,8 @@ type Moves = NonNullable<NonNullable<ClusterStatus['partitions']>['moves']>
 /** The lines of the status about moves; none when nothing moves. */
 export function describeMoves(status: ClusterStatus): readonly string[] {
   const { partitions, members } = status
-  if (partitions?.awaitsUpgrade) return ['moves: none until all members run the same new release']
+  if (partitions?.awaitsUpgrade)
+    return ['moves: no data is rebalanced until all members are upgraded to the same release']
   const drains = members.filter(({ isDraining }) => isDraining)
   const drainLines = drains.map((member) => describeRemains(member))
   const moves = partitions?.moves

@@ -45,7 +45,7 @@ function describe(plan: RecoveryPlan): string[] {
   const chunks = `${self} is missing ${missingChunks} chunks of large files, so those files cannot be read.`
   return [
     `${self} becomes the only member of the cluster ${cluster}.`,
-    `These nodes will be rejected: ${others.map(({ id }) => id).join(', ')}. Data that only they have is lost.`,
+    `These nodes will be rejected: ${others.map(({ id }) => id).join(', ')}. Data stored only on those nodes is lost.`,
     '',
     `  ${lost}`,
     ...(missingChunks > 0 ? [`  ${chunks}`] : []),

@@ -143,7 +143,10 @@ export class RollingRestart {
       }
     }
     if (unchecked.length > 0 && members.length > 1) {
-      warn(this.#session, `the running version cannot check ${unchecked.join(', ')} in advance`)
+      warn(
+        this.#session,
+        `skipped the pre-restart check of ${unchecked.join(', ')}, because the running version does not support it`,
+      )
     }
     return ok(undefined)
   }

@@ -79,7 +79,9 @@ function adviseOnAbsent({ members, waiting, hasQuorum }: ClusterStatus): string[
     '',
     `Start ${absent.join(' and ')} again; in Kubernetes, restore the number of replicas.`,
     `To shrink the cluster, drain a node while it runs: aether cluster drain ${shellWord(last)}`,
-    ...(hasQuorum ? [`Only if its disk is lost: aether cluster remove ${shellWord(last)}`] : []),
+    ...(hasQuorum
+      ? [`Remove the node only if its disk is lost: aether cluster remove ${shellWord(last)}`]
+      : []),
   ]
 }
 
@@ -88,10 +90,10 @@ function adviseOnConflicts({ members, hasQuorum }: ClusterStatus): string[] {
   if (member === undefined) return []
   return [
     '',
-    "Nothing is merged, and each side keeps its copy. To read a node's copy, run on its machine: aether salvage",
+    "Conflicting data is not merged: each node keeps its own copy. To extract a node's data, run this on its machine: aether salvage",
     hasQuorum
       ? `Then: aether cluster remove ${shellWord(member.id)}, and let it join with an empty data directory`
-      : 'If no side has a quorum, stop all nodes, and run on the node that you want to keep: aether cluster recover',
+      : 'If no group of nodes has a quorum, stop all nodes, and run this on the node that you want to keep: aether cluster recover',
   ]
 }
 
@@ -177,7 +179,8 @@ function partitionsOf({ partitions, members, hasQuorum }: ClusterStatus): string
 function describeUnavailable(partitions: NonNullable<ClusterStatus['partitions']>) {
   const { total, lost, stranded, withoutMajority } = partitions
   const accept = 'aether cluster accept-loss'
-  const remains = 'WITHOUT A MAJORITY since a removal, but with a copy on a member'
+  const remains =
+    'WITHOUT A MAJORITY of replicas after a node was removed (a remaining member still has a copy)'
   if (lost !== undefined) {
     const others = stranded === undefined ? '' : `, and ${stranded} ${remains}`
     return {
@@ -190,7 +193,7 @@ function describeUnavailable(partitions: NonNullable<ClusterStatus['partitions']
     return { count: `${stranded} of ${total} ${remains}`, next }
   }
   if (withoutMajority === undefined) return undefined
-  const next = 'requests for them get 503 until their members are back'
+  const next = 'requests for these partitions get 503 until the nodes that store them are back'
   return { count: `${withoutMajority} of ${total} WITHOUT A MAJORITY`, next }
 }
 
@@ -198,6 +201,6 @@ function describeUnavailable(partitions: NonNullable<ClusterStatus['partitions']
 function strengthOf(status: ClusterStatus): string {
   const reason = weakness(status)
   return reason === undefined
-    ? 'strength: full, every member is healthy and complete'
+    ? 'strength: full, every member is healthy and has all its data'
     : `strength: NOT FULL, ${reason}`
 }

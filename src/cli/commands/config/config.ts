@@ -148,7 +148,9 @@ function notesOn({ file, state }: Plan, prune: boolean, session: Session): reado
   const secrets = [...stored, ...urls]
   return [
     ...(unnamed.length > 0
-      ? [`Not in the file, and kept without --prune: ${unnamed.join(', ')}.`]
+      ? [
+          `Kept on the server, although not in the file (--prune removes them): ${unnamed.join(', ')}.`,
+        ]
       : []),
     ...(secrets.length > 0 ? [`Not compared: ${secrets.join(', ')}.`] : []),
   ]

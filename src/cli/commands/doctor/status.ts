@@ -24,7 +24,7 @@ export async function status({ server }: Session): Outcome {
   const state = node.ok
     ? `Aether ${node.value.version}, ${node.value.ready ? 'ready' : 'NOT READY'}`
     : node.error.statusCode === 401
-      ? 'a valid token is required to see its state'
+      ? 'a valid token is required to see the server status'
       : `its state is unknown: ${node.error.message}`
   const rights = describeRights(me.value)
   const login = `nothing. Sign in: aether login --server ${shellWord(url)}`

@@ -75,8 +75,8 @@ export async function filesRotateKey(name: string, { server }: Session): Outcome
   if (!rotated.ok) return rotated
   const text = [
     `${name} has a new key, and the old one still works. Next:`,
-    `  give it to the instances:     aether blueprint apply <file of ${name}>`,
-    `  give it to other clients:     aether files key ${shellWord(name)}`,
+    `  give the new key to the instances:     aether blueprint apply <file of ${name}>`,
+    `  give the new key to other clients:     aether files key ${shellWord(name)}`,
     `  then revoke the old key:      aether files retire-key ${shellWord(name)}`,
   ]
   return ok({ data: rotated.value, text: text.map(plain).join('\n') })

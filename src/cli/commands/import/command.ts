@@ -112,8 +112,8 @@ function oldDatesIn(repository: string): string {
 
 const NO_PROXY =
   'The server has no proxy repository, so these cached files are imported as deployed. ' +
-  'After aether repo add central, repeat the import with --as-cached: otherwise they ' +
-  'hide all other versions.'
+  'They will hide all upstream versions of the same artifacts. To prevent that, run ' +
+  'aether repo add central, and repeat the import with --as-cached.'
 
 /**
  * The server's repositories. Only an administrator may see them, and bring copies of other servers.

@@ -176,7 +176,7 @@ export class ImportReport implements Results {
       ...(LOCAL_CHANGES.some((why) => this.#skipped.has(why)) ? [overwrite] : []),
       ...(this.#acceptedFiles === 0
         ? []
-        : [`${this.#acceptedFiles} files are accepted as leftovers and not imported.`]),
+        : [`${this.#acceptedFiles} files are skipped because of --accept-leftovers.`]),
       ...groups,
       ...this.#warnings.map((text) => `Warning: ${text}`),
     ].map(plain)
@@ -238,6 +238,7 @@ function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags):
 const ASKS_UPSTREAMS =
   'This queries the upstreams for every artifact, so put your own groups into private_groups first.'
 
-const ACCEPT = 'To skip files, put their lines into a file: --accept-leftovers <file>'
+const ACCEPT =
+  'To skip files, copy their lines from this report into a file, and add --accept-leftovers <file>'
 
 const REPEAT = 'Fix the errors and run the command again. It resumes where it stopped.'

@@ -42,7 +42,7 @@ export async function remove(target: string, flags: DeleteFlags, session: Sessio
   }
   if (remainingParent !== undefined) {
     lines.push(
-      `Its parent was kept. To delete the rest of that build: aether delete ${shellWord(remainingParent)} --modules --repository ${shellWord(repository)}`,
+      `The parent POM was kept. To delete the rest of that build: aether delete ${shellWord(remainingParent)} --modules --repository ${shellWord(repository)}`,
     )
   }
   lines.push(...(deleted.value.warnings ?? []))
@@ -123,7 +123,11 @@ export async function purge(
   session: Session,
 ): Outcome {
   if (((target ?? flags.deletion) === undefined) !== (flags.all === true)) {
-    return err(badUsage('specify what to purge: either a target or --deletion, or else --all'))
+    return err(
+      badUsage(
+        'specify what to purge: select items with a target or --deletion, or use --all on its own',
+      ),
+    )
   }
   const input = { target, repository: session.repository, ...flags }
   const purged = await callAdmin(session, ARTIFACT_REPO, purgeTrash, input)

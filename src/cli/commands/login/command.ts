@@ -38,7 +38,7 @@ export function defineLogin(
     .option('--replace-mirror', 'replace an existing mirror in settings.xml without prompting')
     .option(
       '--replace-password',
-      'replace an encrypted, variable or unknown password without prompting',
+      'replace the stored password without prompting, even if it is encrypted, refers to a variable or is not recognized',
     )
     .option('--id <id>', 'repository ID in build settings', 'aether')
     .action((flags: LoginFlags) =>

@@ -71,7 +71,8 @@ export async function login(flags: LoginFlags, { server, environment }: Session)
   if (warning !== undefined) stderr.write(`warning: ${plain(warning)}\n`)
   if (url !== server.url)
     stderr.write(`For later commands: export AETHER_SERVER=${shellWord(url)}\n`)
-  if (env['AETHER_TOKEN']) stderr.write('AETHER_TOKEN is set, and commands use that instead.\n')
+  if (env['AETHER_TOKEN'])
+    stderr.write('AETHER_TOKEN is set, and commands use that token instead of your sign-in.\n')
   const data = { user, groups, warning, expiresMs }
   if (!(await wantsSettings(flags, environment))) {
     return ok({ data: { ...data, files: [] }, text: FOR_BUILDS })

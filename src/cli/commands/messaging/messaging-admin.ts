@@ -95,7 +95,7 @@ export async function send(
 ): Outcome {
   const { stdin } = session.environment
   if (given === undefined && stdin.isTTY) {
-    return err(badUsage('the message is missing', 'Pass it after the name, or on stdin.'))
+    return err(badUsage('the message is missing', 'Pass the message after the name, or on stdin.'))
   }
   const value = given ?? decodeUserText(await buffer(stdin)).replace(/\r?\n$/, '')
   const sent = await callAdmin(session, MESSAGING, sendMessages, { name, value, ...flags })

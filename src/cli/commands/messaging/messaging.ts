@@ -12,7 +12,10 @@ export function defineMessaging(
     .command('messaging')
     .description('manage queues, topics and streams (administrators only)')
   const named = (usage: string, description: string) => {
-    const kind = new Option('--kind <kind>', 'kind to use if the name is new or ambiguous')
+    const kind = new Option(
+      '--kind <kind>',
+      'whether the name is a queue, topic or stream, if it is new or ambiguous',
+    )
     const command = messaging.command(usage).description(description)
     return command.addOption(kind.choices(['queue', 'topic', 'stream']))
   }

@@ -25,11 +25,11 @@ export function defineMigrate(
     )
     .option(
       '--accept-leftovers <file>',
-      'succeed even if the files listed in this file are not migrated',
+      'a list of files that may fail to migrate without failing the command',
     )
     .option(
       '--replay <logs...>',
-      "only replay the reads in Nexus's request.log against this server; they do not count as usage",
+      "instead of migrating, test this server by replaying the downloads in Nexus's request.log; usage statistics are not affected",
       collectFiles,
     )
     .action((url: string, flags: MigrateFlags) =>

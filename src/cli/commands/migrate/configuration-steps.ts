@@ -38,7 +38,7 @@ const TEXTS = {
     waiting: 'Deploys are not restricted. To restrict them, confirm in the next run.',
   },
   cleanup: {
-    heading: 'After the copy, and only if you confirm:',
+    heading: 'These changes are applied after the files are copied, and only if you confirm:',
     question: 'Set these cleanup rules?',
     set: 'The cleanup rules are set.',
     waiting: 'The cleanup rules are not set. Confirm them in the next run.',

@@ -296,7 +296,7 @@ class Migration implements Disposable {
     const count = leftoverFiles - leftovers.length + open.length
     if (count === 0) return ok([])
     const lines = open.map(({ place, why }) => leftoverLine(place, why))
-    const head = `${showCount(count, 'file')} cannot be copied. Fix them on the source server, or accept them as leftovers after the copy:`
+    const head = `${showCount(count, 'file')} cannot be copied. Fix them on the source server, or skip them with --accept-leftovers after the copy:`
     return ok([[head, ...someLines(lines, count)].join('\n')])
   }
 
@@ -304,7 +304,7 @@ class Migration implements Disposable {
     const { product } = this.#translated
     const made = this.#other.remote.requests
     return [
-      `${product} has ${showCount(inventory.files, 'file')}. This plan took ${showCount(made, 'request')} to it, and the copy and the comparison take about ${requests} more.`,
+      `${product} has ${showCount(inventory.files, 'file')}. This plan took ${showCount(made, 'request')} to that server. Copying and comparing the files will take about ${requests} more.`,
       ...(product === 'Nexus' ? [DAILY_LIMIT] : []),
     ]
   }
@@ -326,7 +326,7 @@ class Migration implements Disposable {
     return err({
       ...done.error,
       next: done.error.next?.replace(
-        /put their lines .*/,
+        /copy their lines .*/,
         `add: --accept-leftovers ${shellWord(path)}`,
       ),
     })
@@ -360,7 +360,7 @@ class Migration implements Disposable {
 }
 
 const DAILY_LIMIT =
-  'Nexus Community rejects new components once its daily request limit is exceeded: see its Usage Center. To avoid the downloads, import a copy of its blob store first: aether import <directory>'
+  'Nexus Community rejects new components once its daily request limit is exceeded: see its Usage Center. To send fewer requests, first import a copy of the Nexus blob store: aether import <directory>'
 
 /** Without the API of Nexus, files are listed twice more, and asked for their checksums. */
 function requestsToCome({ source, copied, inventory, endpoints, listings }: Survey): number {

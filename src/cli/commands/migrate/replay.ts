@@ -195,7 +195,7 @@ class Replay {
 }
 
 const UNKNOWN_FORMAT =
-  'Repositories of other formats are skipped only if Nexus lists them. To sign in there, add --user <name>.'
+  'Skipping repositories of other formats requires the repository list from Nexus. To sign in to Nexus, add --user <name>.'
 
 const OF_LOGINS =
   "Authenticated reads were replayed with your token. To check a user's permissions: aether access check"

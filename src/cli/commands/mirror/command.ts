@@ -66,7 +66,7 @@ function defineKeys(
   mirror
     .command('trust [key]')
     .description(
-      'trust parts signed by a public key or key file; without an argument, list trusted keys',
+      'trust bundle parts signed by a public key or key file; without an argument, list trusted keys',
     )
     .option('--remove', 'stop trusting the key')
     .action((key: string | undefined, flags: { remove?: boolean }) =>
@@ -89,7 +89,9 @@ function defineFilling(
   mirror
     .command('fetch <site> <file>')
     .addOption(repositoryOption('repository to query (default: public)'))
-    .description('record the dependencies in an SBOM, gradle.lockfile or dependency list')
+    .description(
+      'record the dependencies that are listed in an SBOM, gradle.lockfile or dependency list',
+    )
     .action((site: string, file: string) =>
       run(async (session) => (await import('./fetch.ts')).fetchList(site, file, session)),
     )
@@ -99,7 +101,10 @@ function defineFilling(
     .requiredOption('--for <site>', 'site name used when recording')
     .requiredOption('-o, --output <directory>', 'output directory for the parts')
     .option('--again', 'export everything, including content already sent to the site')
-    .option('--no-advisories', 'omit the advisories part, which Aether before 0.4.0 rejects')
+    .option(
+      '--no-advisories',
+      'leave the advisories out of the bundle; Aether versions before 0.4.0 reject them',
+    )
     .action((flags: ExportFlags) =>
       run(async (session) => (await import('./export.ts')).exportParts(flags, session)),
     )

@@ -96,7 +96,7 @@ function removalLines(names: readonly string[]): readonly string[] {
   return [
     `Withdrawn on the exporting server, and moved to the trash here: ${showCount(names.length, 'file')}`,
     ...names.map((name) => `  ${plain(name)}`),
-    'If builds still need one: aether trash restore <group:artifact:version>',
+    'To restore a version that builds still need: aether trash restore <group:artifact:version>',
   ]
 }
 
@@ -108,7 +108,7 @@ export async function missing(session: Session): Outcome {
     `${site}: ${missing.length} of ${files} files are missing`,
     ...missing.map((file) => `  ${plain(nameOf(file))}`),
   ])
-  const text = lines.length === 0 ? 'No part has arrived yet.' : lines.join('\n')
+  const text = lines.length === 0 ? 'No bundle part has arrived yet.' : lines.join('\n')
   return ok({ data: read.value, text })
 }
 

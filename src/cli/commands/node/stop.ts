@@ -108,7 +108,7 @@ function outcomeIfFound(
 function reportOf({ data, ended, isNodeUnknown }: Stopped): Report {
   const texts = {
     node: `the node of ${data} ${HAS_STOPPED}`,
-    instances: `no node runs on ${data}; the instances that it had left running have stopped`,
+    instances: `no node runs on ${data}; the instances left over from an earlier run have stopped`,
     nothing: `nothing runs on ${data}`,
   }
   const text = isNodeUnknown ? `${texts[ended]}\n${OLDER_RELEASE}` : texts[ended]

@@ -60,13 +60,14 @@ export async function test(
 const REASONS: Readonly<Record<api.RouteTest['others'][0]['why'], string>> = {
   'less-specific': 'less specific',
   'other-method': 'another method',
-  superseded: 'superseded by a route for the same requests',
+  superseded: 'superseded by another route that matches the same requests',
 }
 
 function describe({ method, path, host = '', route, refusal }: api.RouteTest): readonly string[] {
   const request = `${method} ${host}${path}`
   if (route === undefined) {
-    const reason = refusal === 405 ? 'only other methods have a route' : 'no route matches'
+    const reason =
+      refusal === 405 ? 'this path has routes only for other HTTP methods' : 'no route matches'
     return [`${request} returns ${refusal === 405 ? 405 : 404}: ${reason}`]
   }
   const by = `via ${routeText(route)}, ${originOf(route)}`

@@ -38,7 +38,7 @@ export async function salvage(target: string, flags: SalvageFlags, session: Sess
       describeLosses(losses, SHOWN_MAX),
       '',
       `${from} is unchanged, and the whole report is in ${report}.`,
-      `Start the node on the copy, with its other settings as before: ${start}`,
+      `Start the node with the copy as its data directory, and keep its other settings: ${start}`,
     ]
     return ok({ data: { from, to, ...losses }, text: text.join('\n') })
   } catch (error) {

@@ -104,7 +104,7 @@ export function filesOf({ folder, files }: SliceProject): Result<readonly JarEnt
     const found = globSync([pattern, join(pattern, '**')], { cwd: folder })
     if (found.length === 0) {
       const path = relative('', join(folder, 'package.json'))
-      return err(refused(`"files" in ${path} names ${pattern}, which does not exist`))
+      return err(refused(`"files" in ${path} lists ${pattern}, which does not exist`))
     }
     for (const name of found) if (statSync(join(folder, name)).isFile()) names.add(name)
   }

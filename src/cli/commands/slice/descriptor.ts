@@ -73,7 +73,7 @@ async function adminTables(
   } catch (cause) {
     const { stderr = '', message, killed } = cause as Error & { stderr?: string; killed?: boolean }
     const thrown = /^\w*Error\b.*/m.exec(stderr)?.[0] ?? (stderr.trim() || message)
-    const reason = killed ? `importing it takes more than ${IMPORT_MS / 1_000} s` : thrown
+    const reason = killed ? `importing the module takes more than ${IMPORT_MS / 1_000} s` : thrown
     const next =
       'The build imports the module. Move code that needs a node or the network into start().'
     return err(

@@ -110,6 +110,6 @@ npm run build               # makes ${name}-1.0.0.jar
 npm run aether deploy ${shellWord(name)}-1.0.0.jar
 \`\`\`
 
-\`${program}\` is Aether itself, which npm installs from there: keep it under version control, and update it with \`aether slice update\`. The npm registry has an unrelated package with the same name.
+\`${program}\` is the Aether package that npm installs: keep it under version control, and update it with \`aether slice update\`. The npm registry has an unrelated package with the same name.
 `
 }

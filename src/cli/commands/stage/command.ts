@@ -15,7 +15,7 @@ export function defineStage(program: Command, run: Run): void {
   withCheckOptions(
     withOpenOptions(
       stage.command('run <command...>'),
-      "the build's deploy repository, or releases",
+      'the repository that the build deploys to, or else releases',
     ),
   )
     .description(

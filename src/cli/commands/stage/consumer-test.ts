@@ -90,7 +90,8 @@ async function consumerBuild(
   if (isGradleProgram(words[0] ?? '')) {
     const namesHome = /^(?:-g|--gradle-user-home|-Dgradle\.user\.home)/
     if (!words.some((word) => namesHome.test(word))) return ok({ words, env })
-    const message = 'the Gradle home on the command line would keep staged files in its cache'
+    const message =
+      'the Gradle user home cannot be set on the command line, because staged files would remain in its cache'
     return err(badUsage(message, 'Set it in the variable GRADLE_USER_HOME instead.'))
   }
   const command = await readMavenCommand({ words, env: usual }, cwd)

@@ -73,9 +73,13 @@ export async function stagedMavenBuild(
   for (const warning of warnings) warn(session, warning)
   const { isModern, isMaven4 } = command.launcher
   if (isScript && dropsMarker(command, modules)) {
-    const message = 'in a script, this version of Maven sends uploads that the server cannot stage'
+    const message =
+      'when this version of Maven is run from a script, the server cannot stage its uploads'
     if (url === undefined || !isModern) return err(refused(message, RUN_MAVEN_ITSELF))
-    warn(session, `${message}, if a plugin has its own URL. ${RUN_MAVEN_ITSELF}`)
+    warn(
+      session,
+      `${message}. This affects only plugins that configure their own deploy URL. ${RUN_MAVEN_ITSELF}`,
+    )
   }
   if (isScript && url === undefined && !isMaven4) return ok(marked)
   const redirects = redirectsOf(command, modules, pomFiles, cwd)

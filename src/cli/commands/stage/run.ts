@@ -50,7 +50,7 @@ export async function runStaged(
 }
 
 const OLD_SERVER =
-  'A node is older than 0.6.0, so a plugin with its own URL bypasses the stage, and may go unnoticed.'
+  'A node is older than 0.6.0, so a plugin that configures its own deploy URL bypasses the stage, possibly without a warning.'
 
 /** Opens the stage. A server that does not read markers yet gets a plain stage. */
 async function openRun(
@@ -88,7 +88,7 @@ async function reportOutsideReleases({ id }: Stage, session: Session) {
   if (releases.length === 0) return releases
   warn(
     session,
-    'These artifacts were released outside the stage, by this build or another under your name:',
+    'These artifacts were released outside the stage, either by this build or by another build that uses your account:',
   )
   const lines = releases.map(({ artifact, repository }) => `${artifact} in ${repository}`)
   if (hasMore) lines.push('and more')
@@ -132,7 +132,7 @@ function bypassed(stage: ShownStage, artifacts: readonly string[], checks: Stage
     kind: 'refused',
     message: `Stage ${id} was not published, since the build bypassed it. These modules are in '${repository}' already:`,
     lines: artifacts,
-    next: `Configure their plugin to deploy to the URL in AETHER_STAGE_URL. To publish the rest: ${stageCommand('publish', id, checks)}`,
+    next: `Configure the plugin that deploys these modules to use the URL in AETHER_STAGE_URL. To publish the rest: ${stageCommand('publish', id, checks)}`,
     data: stage,
   }
 }
@@ -148,6 +148,9 @@ async function dropOrWarn(stage: Stage, session: Session): Promise<Stage> {
   const dropped = await drop(stage.id, session)
   if (dropped.ok) return dropped.value.data
   const command = `aether stage drop ${shellWord(stage.id)}`
-  warn(session, `${dropped.error.message}; the stage will expire, or drop it: ${command}`)
+  warn(
+    session,
+    `${dropped.error.message}; wait for the stage to expire, or drop it now: ${command}`,
+  )
   return stage
 }

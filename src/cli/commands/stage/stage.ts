@@ -135,7 +135,7 @@ export async function publish(stage: string, checks: StageChecks, session: Sessi
   let published = await call()
   for (let repeats = 0; !published.ok && isPassing(published.error); repeats++) {
     if (repeats === REPEATS_MAX) {
-      const next = `The release is published either completely or not at all. To find out which, repeat: ${stageCommand('publish', input.id, checks)}`
+      const next = `The release is published either completely or not at all. To find out whether it was published, run this again: ${stageCommand('publish', input.id, checks)}`
       return err<Failure>({ ...published.error, next })
     }
     if (repeats === 0) warn(session, `${published.error.message}; trying again`)

@@ -53,6 +53,6 @@ function summaryOf({ nodes, silent }: StorageStatus): string {
     return 'Requests for uncached large files return 503 while the store cannot be read.'
   }
   const unchecked = nodes.flatMap(({ node, storage }) => (storage?.isChecked ? [] : node))
-  if (unchecked.length === 0) return 'All content of large files is in the store.'
+  if (unchecked.length === 0) return 'All large files are in the object store.'
   return plain(`It is not known whether ${unchecked.join(', ')} can read the store. ${UNCHECKED}`)
 }

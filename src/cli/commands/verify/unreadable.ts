@@ -14,6 +14,6 @@ export function describeUnreadable(
     `UNREADABLE, since no running node has an intact copy${isComplete ? '' : ' (perhaps more)'}:`,
     ...shown,
     ...(rest > 0 ? [`  and ${rest} more, which aether verify lists`] : []),
-    'Start the nodes that are down, if any. Otherwise deploy the same bytes again.',
+    'Start the nodes that are down, if any. Otherwise deploy the same files again.',
   ]
 }

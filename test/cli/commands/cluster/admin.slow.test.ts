@@ -69,8 +69,14 @@ const STATUS = {
 }
 
 test.each([
-  [{ withoutMajority: 9 }, '9 of 1024 WITHOUT A MAJORITY, table version 7; requests for them get'],
-  [{ withoutMajority: 9, stranded: 9 }, 'since a removal, but with a copy on a member'],
+  [
+    { withoutMajority: 9 },
+    '9 of 1024 WITHOUT A MAJORITY, table version 7; requests for these partitions get',
+  ],
+  [
+    { withoutMajority: 9, stranded: 9 },
+    'after a node was removed (a remaining member still has a copy)',
+  ],
 ])('status --check fails for the partitions %j, and calls none lost', async (counts, words) => {
   const { run } = await answering(200, {
     ...STATUS,
@@ -102,7 +108,7 @@ node-3  learner  down       -              no         ?             0      0    
 
 Start node-3 again; in Kubernetes, restore the number of replicas.
 To shrink the cluster, drain a node while it runs: aether cluster drain node-3
-Only if its disk is lost: aether cluster remove node-3
+Remove the node only if its disk is lost: aether cluster remove node-3
 `,
   })
   expect(server.requests.map(({ line }) => line)).toEqual(['GET /api/v1/cluster'])

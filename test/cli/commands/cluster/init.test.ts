@@ -23,7 +23,7 @@ test('init writes settings with which a node starts, and keys that others cannot
   const { cwd, port, init, config } = await machine()
   const ran = await init()
   expect(ran).toMatchObject({ exitCode: 0, stderr: '' })
-  expect(ran.stdout).toContain('Start it as usual: aether start\n')
+  expect(ran.stdout).toContain('Start the node as usual: aether start\n')
   expect(config()).toMatchObject({
     host: '127.0.0.1',
     cluster: { id: 'node-1', address: `127.0.0.1:${port}`, needsEnrollment: true },

@@ -143,7 +143,7 @@ test('a changed trust rule keeps its grants, and only --prune counts others as d
   await run(TRUST)
   const text = (await exported()).replace('acme/shop', 'acme/web')
   await run('grant trust:shop read --repository releases')
-  expect((await config('apply', text)).stdout).toContain('kept without --prune: 1 grant')
+  expect((await config('apply', text)).stdout).toContain('(--prune removes them): 1 grant')
   expect((await node.json('access', 'list')).grants).toHaveLength(1)
   expect((await config('plan', text)).exitCode).toBe(0)
   expect((await config('plan --prune', text)).exitCode).toBe(4)

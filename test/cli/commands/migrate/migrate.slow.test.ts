@@ -233,7 +233,7 @@ test('blocked and odd files end no copy, and clean-up rules wait until they are 
 
   const [flag] = /--accept-leftovers \S+/.exec(ran.stderr)
   expect(await migrate(`--yes ${flag}`, typed)).toContain(
-    '2 files are accepted as leftovers and not imported',
+    '2 files are skipped because of --accept-leftovers',
   )
   expect((await settingsOf('snapshots')).keepUsed).toBeDefined()
 })

@@ -54,7 +54,7 @@ test.each([
 ])('the privileges %j become %j', (privileges, expected, missesLater) => {
   const { rightsOf, remarks } = accountsOf({ tried: privileges })
   expect(rightsOf('group:tried')).toEqual(expected)
-  const remark = remarks.find((each) => each.includes('the current repositories only'))
+  const remark = remarks.find((each) => each.includes('only on the repositories that exist now'))
   expect(remark.includes('The role tried')).toBe(missesLater)
 })
 

@@ -43,7 +43,7 @@ test('repositories keep their names, order and policies', () => {
     snapshots: { type: 'hosted', versions: 'snapshot', keepAge: '30d', keepUsed: '90d' },
     vendor: { ...proxy, url: 'http://127.0.0.1:9/m2', deny: ['com.example', 'com.acme'] },
   })
-  expect(remarks).toMatch(/sites: scripts in its pages run in a sandbox/)
+  expect(remarks).toMatch(/sites: Aether serves its HTML pages in a sandbox/)
   expect(remarks).toMatch(/policy nightlies is skipped: it has the regular expression/)
   expect(remarks).toMatch(/Third.Party: Nexus allows redeploying a release/)
 })
@@ -127,7 +127,9 @@ test.each([
   })
   const { allow, deny, offline } = repositories.vendor
   expect({ allow, deny, offline }).toEqual(expected)
-  expect(remarks).toContain('vendor: the routing rule not-ours cannot be expressed as whole groups')
+  expect(remarks).toContain(
+    'vendor: the routing rule not-ours cannot be converted exactly to a list of groupIds',
+  )
 })
 
 test.each([

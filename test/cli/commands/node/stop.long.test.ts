@@ -84,7 +84,9 @@ describe.concurrent('aether stop', () => {
       stderr: expect.stringContaining('aether stop --data'),
     })
     expect(await running()).toHaveLength(3)
-    expect(await stopIn(cwd, env)).toContain('the instances that it had left running have stopped')
+    expect(await stopIn(cwd, env)).toContain(
+      'the instances left over from an earlier run have stopped',
+    )
     expect(await running()).toEqual([])
   })
 
