@@ -199,7 +199,8 @@ export type RefusedVersion = Infer<typeof RefusedVersion>
 
 export const previewRefusal = adminSpec({
   name: 'preview-refusal',
-  description: 'Show whose builds would fail if a proxy rejected versions with advisories',
+  description:
+    'Preview which users would be affected if a proxy rejected versions that have advisories',
   right: 'administer',
   readOnly: true,
   input: z.strictObject({ repository: Name, refuse: z.array(z.enum(REFUSABLE)) }),

@@ -45,7 +45,7 @@ export const renewBackup = endpoint({
   ...STEP,
   method: 'PUT',
   path: '/backup/lease',
-  summary: 'Extend the pause of blob deletion',
+  summary: 'Keep blob deletion paused for longer',
   query: z.object({ lease: z.uuid() }),
   response: z.object({ isHeld: z.boolean() }),
 })

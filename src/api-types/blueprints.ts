@@ -206,7 +206,8 @@ export const listBlueprints = endpoint({
 export const applyBlueprint = endpoint({
   method: 'POST',
   path: '/blueprints',
-  summary: 'Apply a blueprint; with canary, send it only that percentage of requests',
+  summary:
+    'Apply a blueprint; if canary is set, only that percentage of requests goes to the new version',
   right: 'release',
   audit: { action: 'apply' },
   query: z.object({

@@ -112,7 +112,7 @@ export function memberUnreadiness(
   if (behindSlots === undefined || behindSlots > BEHIND_SLOTS_MAX) {
     return `${id} has not applied all cluster decisions yet`
   }
-  if (replicasBehind > 0) return `${id} is behind in ${replicasBehind} partitions`
+  if (replicasBehind > 0) return `${id} is still catching up on ${replicasBehind} partitions`
   if (tolerance.chunksOf(member)) return undefined
   if (vitals.missingChunks > 0) return `${id} is missing ${vitals.missingChunks} chunks`
   return vitals.hasAllChunks ? undefined : `${id} is checking its chunks`

@@ -188,7 +188,7 @@ export const setReplicas = endpoint({
 export const restartMember = endpoint({
   method: 'POST',
   path: '/cluster/restart',
-  summary: 'Restart a node, one at a time',
+  summary: 'Restart a node; only one node can restart at a time',
   right: 'administer',
   audit: false,
   body: z.strictObject({

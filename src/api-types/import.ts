@@ -39,7 +39,7 @@ export type PathDetails = z.output<typeof PathDetails>
 export const lookUpFiles = adminSpec({
   name: 'look-up-files',
   description:
-    'Get the SHA-1 of stored files without querying any upstream, and record when they were last ' +
+    'For a migration, get the SHA-1 of stored files without querying any upstream, and record when the files were last ' +
     'downloaded from the source server',
   right: 'administer',
   input: z.strictObject({
@@ -87,7 +87,7 @@ export type BatchedFile = z.output<typeof BatchHead>['files'][number]
 export const importFiles = adminSpec({
   name: 'import-files',
   description:
-    'Deploy small files to hosted repositories: a line of JSON that lists them, then their bytes',
+    'Deploy small files to hosted repositories; the body is a JSON line that lists the files, followed by their content',
   right: 'administer',
   streams: 'request',
   input: z.strictObject({}),

@@ -46,7 +46,9 @@ export const StoredMessage = z.object({
   encoding: z.optional(z.literal('base64')),
 })
 
-const Name = z.string().check(z.describe('shop/orders, or orders if only one blueprint has it'))
+const Name = z
+  .string()
+  .check(z.describe('shop/orders, or just orders if only one blueprint uses that name'))
 
 /** `kind` is needed to create something, and where a name has several. */
 const Named = { name: Name, kind: z.optional(MessagingKind) }

@@ -103,7 +103,7 @@ export const changeRepository = adminSpec({
 export const previewRepository = adminSpec({
   name: 'preview-repository',
   description:
-    'Preview which stored files a repository with these settings would reuse; without settings, which would remain after its removal',
+    'Preview which stored files a repository with these settings would reuse. If no settings are given, preview which files would remain after the repository is removed',
   right: 'administer',
   readOnly: true,
   input: z.strictObject({

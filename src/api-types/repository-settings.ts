@@ -167,7 +167,7 @@ export const REPOSITORY_SETTINGS = {
       label: 'User name',
       form: 'add',
       section: 'login',
-      hint: 'Only if the upstream requires one.',
+      hint: 'Needed only if the upstream requires authentication.',
     },
   },
   bearer: {
@@ -181,7 +181,7 @@ export const REPOSITORY_SETTINGS = {
     of: ['proxy'],
     format: {
       pattern: /^[a-z][\w-]*$/i,
-      rule: 'header must be only a name, such as Private-Token; its value is the password',
+      rule: 'header must be only a name, such as Private-Token; the password is sent as the header value',
     },
     mayBeSecret: true,
     argument: 'name',
@@ -192,13 +192,13 @@ export const REPOSITORY_SETTINGS = {
     type: 'text',
     of: ['proxy'],
     argument: 'path',
-    help: 'a file with the password, on every node',
+    help: 'a file that contains the password; it must exist on every node',
   },
   passwordVariable: {
     type: 'text',
     of: ['proxy'],
     argument: 'name',
-    help: 'an environment variable with the password, on every node',
+    help: 'an environment variable that contains the password; it must be set on every node',
   },
   certificateAuthority: {
     type: 'text',
@@ -240,7 +240,7 @@ export const REPOSITORY_SETTINGS = {
       example: 'org/lib/lib/1.0/lib-1.0.pom=<SHA-256>',
     },
     argument: 'path=sha256',
-    help: 'accept a file with this checksum, regardless of the published checksum; the flag adds an entry',
+    help: 'accept a file with this checksum, regardless of the published checksum; the command-line option appends to the list',
     feature: 'upstream-settings',
   },
   minAge: {
@@ -255,11 +255,11 @@ export const REPOSITORY_SETTINGS = {
     of: ['proxy'],
     format: {
       pattern: /^[\w-]+(?:\.[\w-]+)*:(?:[^\s:*/]+\*?|\*):[^\s:*/,[\]()]+$/,
-      rule: 'must be one version: org.lib:lib:1.0.1, or org.lib:*:1.0.1 with all its modules',
+      rule: 'must be one version: org.lib:lib:1.0.1, or org.lib:*:1.0.1 for all modules of that version',
       example: 'org.lib:lib:1.0.1',
     },
     argument: 'g:a:v',
-    help: 'versions exempt from the minimum age, such as org.lib:*:1.0.1; the flag adds entries',
+    help: 'versions exempt from the minimum age, such as org.lib:*:1.0.1; the command-line option appends to the list',
     field: {
       label: 'Exempt from the minimum age',
       form: 'edit',
@@ -277,7 +277,7 @@ export const REPOSITORY_SETTINGS = {
       example: 'malicious',
     },
     argument: 'severities',
-    help: 'reject jars with advisories this severe or worse: malicious, critical, high, moderate, low',
+    help: 'reject jars that have an advisory of this severity or higher: malicious, critical, high, moderate, low',
     field: {
       label: 'Reject jars with advisories',
       form: 'edit',

@@ -63,7 +63,8 @@ const Named = z._default(
 
 export const openStage = adminSpec({
   name: 'open-stage',
-  description: 'Open a stage, to which a build deploys a release for atomic publication',
+  description:
+    'Open a stage, which collects the files of a release so that they can be published atomically',
   right: 'deploy:somewhere',
   audit: { action: 'open-stage' },
   input: z.strictObject({ repository: z._default(z.string(), DEFAULT_DESTINATION), with: Named }),
@@ -90,7 +91,8 @@ export type StageRun = Infer<typeof openStageRun.output>
 
 export const listOutsideReleases = adminSpec({
   name: 'outside-releases',
-  description: 'List the releases that the caller deployed outside a stage while it was open',
+  description:
+    'List the releases that the caller deployed directly, bypassing the stage while it was open',
   right: 'deploy:somewhere',
   readOnly: true,
   input: z.strictObject({ id: Id }),

@@ -84,7 +84,7 @@ export const signInCallback = endpoint({
   right: 'anyone',
   query: z.object({ state: RandomText }),
   otherStatuses: {
-    303: 'Redirects to the console, or to the loopback port at the start of `state`',
+    303: 'Redirects to the console, or to a loopback port if `state` starts with a port number',
   },
   response: { mediaType: 'text/plain' },
 })

@@ -43,7 +43,7 @@ export async function formWithout(
   }
   throw new AetherError(
     'data-directory-foreign',
-    `no node with the data directory ${data} is waiting for other founders`,
+    `no node with the data directory ${data} is waiting for other founding nodes`,
     'Start the node first. If it is running, /health/ready shows what it is waiting for.',
   )
 }
@@ -51,13 +51,18 @@ export async function formWithout(
 function checkFounders(peering: Peering | undefined, absent: readonly NodeId[]): Peering {
   if (peering?.autoJoin) {
     const next = 'Start the missing node, or remove it from the peers of all nodes.'
-    throw new AetherError('settings-refused', 'with auto_join no founder can be left out', next)
-  }
-  if (peering === undefined || peering.join || peering.needsEnrollment) {
-    const next = 'Specify the configuration file of a waiting founder: --config <file>'
     throw new AetherError(
       'settings-refused',
-      'this configuration does not belong to a founder',
+      'no founding node can be left out when auto_join is set',
+      next,
+    )
+  }
+  if (peering === undefined || peering.join || peering.needsEnrollment) {
+    const next =
+      'Specify the configuration file of a node that is waiting to form the cluster: --config <file>'
+    throw new AetherError(
+      'settings-refused',
+      'this configuration does not belong to a founding node of the cluster',
       next,
     )
   }
@@ -66,13 +71,17 @@ function checkFounders(peering: Peering | undefined, absent: readonly NodeId[]):
   const unknown = absent.find((id) => !others.includes(id))
   if (unknown !== undefined) {
     const next = `Besides ${self}, [cluster.peers] lists: ${others.join(', ') || 'none'}.`
-    throw new AetherError('settings-refused', `${unknown} is not one of the other founders`, next)
+    throw new AetherError(
+      'settings-refused',
+      `${unknown} is not one of the other founding nodes`,
+      next,
+    )
   }
   const needed = quorum(peers.size)
   if (peers.size - new Set(absent).size >= needed) return peering
   throw new AetherError(
     'settings-refused',
-    `a cluster of ${peers.size} founders needs ${needed} of them`,
-    'Start more founders.',
+    `at least ${needed} of the ${peers.size} founding nodes are needed to form the cluster`,
+    'Start more of the founding nodes.',
   )
 }

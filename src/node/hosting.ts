@@ -29,7 +29,7 @@ type HostingParts = {
 const OLDER_NODES = {
   kind: 'policy',
   detail:
-    'Some nodes run an older Aether, which would ignore this, or are down. See aether cluster status.',
+    'Some nodes are down, or run an older Aether version that would ignore this change. See aether cluster status.',
 } as const
 
 export function hostingFor(

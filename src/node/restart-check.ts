@@ -108,7 +108,8 @@ export function changeProblem(running: RunningNode, next: NodeIdentity): string 
     )
   }
   if (!hasPeers) return undefined
-  if (next.id !== id) return `it is the member ${id}, but its settings have another cluster.id`
+  if (next.id !== id)
+    return `it is running as member ${id}, but its settings specify another cluster.id`
   if (next.secrets.some((secret) => secrets.includes(secret))) return undefined
   return (
     'its settings are missing the secret that the other nodes use: ' +

@@ -47,7 +47,7 @@ function credentialsFile(access: BuildAccess): SetupSnippet {
 
 function credentialsVariable({ id }: Server): SetupSnippet {
   const text = `export SBT_CREDENTIALS="$HOME"/.sbt/${shellWord(id)}.credentials`
-  const purpose = 'wherever sbt runs, or it will not send the token'
+  const purpose = 'on every machine that runs sbt (without this, sbt does not send the token)'
   return { file: 'Shell profile', purpose, text, kind: 'essential' }
 }
 

@@ -119,7 +119,8 @@ function fileWarnings({ name, before, after }: RepositoryChange, file: SampleFil
       ? [before.url, file.url].filter((url) => url !== after.url)
       : [file.url]
   return [...new Set(urls)].map(
-    (url) => `It serves the files that were cached from ${url}. ${evict} --from ${shellWord(url)}`,
+    (url) =>
+      `This repository still serves the files that were cached from ${url}. ${evict} --from ${shellWord(url)}`,
   )
 }
 

@@ -146,7 +146,7 @@ const REMEDIES: readonly Remedy[] = [
   {
     reason: /answers 40[13]|\(403\)|password/,
     remedy: (set) =>
-      `Check its user and password: ${set} --username <name> --password. Only if "aether repo test" gets the same status: ${set} --not-found-statuses <401 or 403>`,
+      `Check its user and password: ${set} --username <name> --password. If "aether repo test" gets the same status, the upstream may use it for missing files. In that case only, run: ${set} --not-found-statuses <401 or 403>`,
   },
   {
     reason: /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|EHOSTUNREACH|ENETUNREACH/,

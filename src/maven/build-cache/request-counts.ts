@@ -31,7 +31,7 @@ export class RequestCounts {
     this.#space = space
     this.#countMetric = metrics.counter(
       'aether_build_cache_requests_total',
-      'Requests to build caches: hit or miss for an entry, stored or discarded for an upload.',
+      'Build cache requests by outcome: hit or miss for downloads, stored or discarded for uploads.',
       ['repository', 'outcome'],
     )
   }

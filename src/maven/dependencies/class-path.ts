@@ -42,7 +42,8 @@ export async function resolveClassPath(
 ): Promise<Result<ClassPath, Unresolvable>> {
   const poms = new EffectivePoms(source, system)
   const project = await poms.of(gav)
-  if (project === undefined) return refuse(`${formatGav(gav)} has no POM: deploy it with one`)
+  if (project === undefined)
+    return refuse(`${formatGav(gav)} has no POM: deploy it together with a POM`)
   if (project.faults[0] !== undefined) return refuse(project.faults[0])
   const tree = await resolveTree(project, new Descriptors(poms, source))
   if (!tree.ok) return refuse(tree.error)

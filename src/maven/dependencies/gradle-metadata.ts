@@ -35,18 +35,17 @@ export class GradleMetadata implements PomSource {
   /** Why Gradle may have tested a project with other jars than these, which Maven's rules give. */
   warningsOf(project: Gav, jars: readonly Gav[], hasEmbeddedPom: boolean): readonly string[] {
     if (jars.length === 0) return []
-    if (this.#marked.has(formatGav(project)))
-      return [`it was built by Gradle, which ${CONSEQUENCE}`]
+    if (this.#marked.has(formatGav(project))) return [`it was built by Gradle, so ${CONSEQUENCE}`]
     const marked = jars.map(formatGav).filter((name) => this.#marked.has(name))
     // Maven puts the POM into its jars, and has tested them by the same rules.
     if (hasEmbeddedPom || marked.length === 0) return []
     const more = marked.length > NAMED_MAX ? ` and ${marked.length - NAMED_MAX} more` : ''
     const names = marked.slice(0, NAMED_MAX).join(', ') + more
     return [
-      `Gradle reads module metadata instead of the POM for ${names}. If Gradle built this jar, it ${CONSEQUENCE}`,
+      `Gradle reads module metadata instead of the POM for ${names}. If Gradle built this jar, ${CONSEQUENCE}`,
     ]
   }
 }
 
 const CONSEQUENCE =
-  'may have tested it with different dependencies than Maven resolves from the POMs. Put the build\'s gradle.lockfile into the jar, and set classpath = "gradle.lockfile"'
+  'its tests may have run with different dependencies than Maven resolves from the POMs. Put the build\'s gradle.lockfile into the jar, and set classpath = "gradle.lockfile"'

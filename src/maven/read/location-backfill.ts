@@ -42,7 +42,7 @@ export class LocationBackfill {
       run: (signal) => this.run(signal),
       failure:
         'file locations could not be indexed, ' +
-        'so group repositories still need a quorum read for some files',
+        'so group repositories must still query a majority of the nodes to find some files',
     })
   }
 

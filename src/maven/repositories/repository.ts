@@ -352,7 +352,7 @@ export function checkVersionPolicy(
   if (isSnapshot(version) === (repository.versions === 'snapshot')) return ok(undefined)
   const wanted = repository.versions === 'snapshot' ? 'SNAPSHOT versions' : 'release versions'
   const other = repository.versions === 'snapshot' ? 'releases' : 'snapshots'
-  const detail = `'${repository.name}' accepts ${wanted} only, and ${version} is not one.`
+  const detail = `'${repository.name}' accepts ${wanted} only, so it rejects ${version}.`
   const advice = repository.name === other ? 'another repository' : `a repository such as ${other}`
   const summary = `it accepts ${wanted} only, so deploy to ${advice}`
   return err({ ...refusal('policy', detail), summary })

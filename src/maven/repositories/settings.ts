@@ -83,9 +83,12 @@ export type ArtifactSettings = {
 }
 
 export const ArtifactSection = z.strictObject({
-  /** Repositories that commands cannot change. Built-in repositories can be declared too. */
+  /**
+   * Repositories declared in this file, which cannot be changed with commands. Built-in
+   * repositories can be declared too.
+   */
   repositories: Repositories,
-  /** The largest file accepted. If it is too high, one upload can fill the disk. */
+  /** The largest file accepted. If this limit is too high, one upload can fill the disk. */
   uploadBytesMax: z._default(quantity(parseBytes, 'must be a size such as "2GB"'), 20 * GiB),
   /** Groups, including subgroups, whose artifacts are never requested from an upstream. */
   privateGroups: z._default(listSchema(GROUP_IDS), []),

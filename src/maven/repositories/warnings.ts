@@ -48,7 +48,7 @@ function warnOfMinutes(setting: string, text: string | undefined): string | unde
   const [, digits] = /^(\d+(?:\.\d+)?)\s*m$/i.exec(text?.trim() ?? '') ?? []
   if (digits === undefined) return undefined
   const days = Math.round(Number(digits) * 30)
-  return `${setting} ${text} means minutes. For months write ${days}d, for minutes ${digits}min.`
+  return `${setting} ${text} means minutes. For months write ${days}d; for minutes write ${digits}min.`
 }
 
 /** Hardly a POM is smaller. */

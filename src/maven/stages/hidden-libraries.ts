@@ -52,11 +52,11 @@ async function warningFor(
     if (!isUsed.ok) return isUsed
     if (!isUsed.value) continue
     return ok(
-      `Builds get ${target.name} from '${name}', and publishing hides its other versions there. To keep them, run after publishing: ${shareCommand(target.name, name)}`,
+      `Builds get ${target.name} from '${name}', and publishing will hide the upstream versions of this artifact. To keep those versions available, run after publishing: ${shareCommand(target.name, name)}`,
     )
   }
   return ok(
-    `Publishing claims new names in ${ids.groupId}, which hides any upstream versions. ` +
+    `Publishing adds new artifacts to ${ids.groupId}, and builds will no longer get any upstream versions of those artifacts. ` +
       'If this is a patched third-party library (and only then), run after publishing: ' +
       `${shareCommand(ids.groupId, visible[0]?.name)}`,
   )

@@ -21,7 +21,7 @@ export function notNamed({ name }: Principal, { id, openedBy }: StageRecord): Re
     detail:
       `Stage ${id} is restricted to its creator '${openedBy}', anyone added with --with, ` +
       `and administrators. To give '${name}' access, open a stage with --with.`,
-    summary: `stage ${id} is not shared with '${name}', which needs --with`,
+    summary: `stage ${id} is not shared with '${name}' (use --with when opening a stage)`,
   }
 }
 

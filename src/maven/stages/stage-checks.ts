@@ -102,7 +102,7 @@ export async function checkStage(
     warnings: [
       ...unknown.value.map(
         (parent) =>
-          `${moduleName(parent)} names modules that may not be in the stage: ${parent.modules.join(', ')}.`,
+          `${moduleName(parent)} declares modules that may be missing from the stage: ${parent.modules.join(', ')}.`,
       ),
       ...(allowSnapshots ? snapshots : []),
       ...unread,

@@ -8,7 +8,7 @@ export type GuardRefusal = {
 }
 
 const ADD_NAME = "Add the name to the setting 'hosts'."
-const ADD_ORIGIN = "Add its host to the setting 'hosts' if it is yours."
+const ADD_ORIGIN = "If you own that site, add its host name to the setting 'hosts'."
 
 const SAFE_METHODS = new Set(['GET', 'HEAD', 'OPTIONS'])
 

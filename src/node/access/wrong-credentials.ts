@@ -19,7 +19,7 @@ export function wrongCredentials(
   const reasons = [
     ...(isUnset ? ['the variable for the token is not set'] : []),
     ...(isPassword ? ['get a token with aether login'] : []),
-    ...(open === '' ? [] : [`none are needed to ${open}`]),
+    ...(open === '' ? [] : [`no credentials are needed to ${open}`]),
   ]
   const detail = isUnset
     ? 'The token is empty or is an unexpanded variable name. ' +

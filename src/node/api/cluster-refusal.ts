@@ -59,7 +59,7 @@ export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
       return conflict(refusal.kind, detail, next)
     }
     case 'would-lose-data': {
-      const detail = `Without ${id}, ${refusal.partitions} partitions would have too few good copies to serve or be rebuilt.`
+      const detail = `Without ${id}, ${refusal.partitions} partitions would have too few good copies to stay available or be rebuilt.`
       const next =
         'Start the members that are down and let them catch up, or move the data first: ' +
         `aether cluster drain ${shellWord(id)}. If their disks are permanently lost: ` +
@@ -89,7 +89,7 @@ export function drainRefusal(id: NodeId, refusal: DrainRefusal): ApiRefusal {
 export function moveRefusal(refusal: MoveRefusal): ApiRefusal {
   if (refusal.kind !== 'older-members') return changeRefusal(refusal)
   const detail =
-    'Partitions cannot move until all members have been running this release at the same time.'
+    'Partitions cannot move until the upgrade is complete, which requires all members to be up and running this release.'
   const next = 'Start the members that are down, and upgrade all: aether cluster rolling-restart.'
   return conflict(refusal.kind, detail, next)
 }

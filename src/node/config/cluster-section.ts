@@ -59,8 +59,9 @@ export const ClusterSection = z.strictObject({
   /** This node's permanent name, which is stored in its data directory. */
   id: Name,
   /**
-   * `host:port` at which the other nodes reach this one. With it, a node whose data directory is
-   * empty waits for `aether cluster init` or `join`, unless `join` or `auto_join` is set.
+   * `host:port` at which the other nodes reach this one. If this is set and the data directory is
+   * empty, the node waits until you run `aether cluster init` or `aether cluster join`. It does not
+   * wait for these commands if the setting `join` or `auto_join` is enabled.
    */
   advertise: Address.optional(),
   /** A file with at least 32 bytes, the same on all nodes. */
@@ -70,14 +71,15 @@ export const ClusterSection = z.strictObject({
   /** Waits to be added to an existing cluster instead of forming one. */
   join: z._default(boolean(), false),
   /**
-   * For nodes that all have the same `peers`: one node creates the cluster if none of them knows an
-   * existing cluster, and the others join automatically. This never removes or replaces a member.
+   * Forms the cluster automatically from nodes that all have the same `peers`. If no node knows of
+   * an existing cluster, one node creates it. The other nodes then join. This never removes or
+   * replaces a member.
    */
   autoJoin: z._default(boolean(), false),
   /**
-   * Where other nodes connect. The default is `advertise`, its entry in `peers`, or
-   * `127.0.0.1:8090`. If that is a name that resolves to loopback only on this machine, the node
-   * listens on all addresses.
+   * The address to listen on for connections from other nodes. The default is `advertise`, this
+   * node's entry in `peers`, or `127.0.0.1:8090`. If the default is a host name that this machine,
+   * unlike other machines, resolves to loopback, the node listens on all addresses.
    */
   listen: Address.optional(),
   /** The node's rack or site. Replicas and instances are spread over the zones. */
@@ -85,9 +87,9 @@ export const ClusterSection = z.strictObject({
   /** How long a member may be down before its replicas are rebuilt. The default is 30 minutes. */
   replaceAfter: z.optional(durationWithUnit('must be a duration such as "30m"')),
   /**
-   * A PEM file for mutual TLS between nodes, which otherwise encrypt with their secret. With
-   * `extendedKeyUsage` it needs `serverAuth` and `clientAuth`. A renewed certificate is reloaded
-   * within ten seconds.
+   * A PEM certificate file for mutual TLS between nodes. Without a certificate, nodes encrypt their
+   * traffic with the cluster secret. If the certificate has `extendedKeyUsage`, that extension must
+   * include `serverAuth` and `clientAuth`. A renewed certificate is reloaded within ten seconds.
    */
   tlsCertificate: z.string().min(1).optional(),
   /** A PEM file with that certificate's key. */
@@ -95,9 +97,10 @@ export const ClusterSection = z.strictObject({
   /** A PEM file with the authority that signs the certificates of all nodes. */
   tlsAuthority: z.string().min(1).optional(),
   /**
-   * `<id> = "host:port"` of the founding nodes, or of members that a joining node contacts; with
-   * `auto_join`, of all nodes. As a variable: `n1=host1:8090,n2=host2:8090`. With `advertise` it
-   * only helps to find members that have moved.
+   * The addresses of the founding nodes, each as `<id> = "host:port"`. On a joining node, list the
+   * members to contact instead. With `auto_join`, list all nodes. In an environment variable, write
+   * `n1=host1:8090,n2=host2:8090`. If `advertise` is set, this list is used only to find members
+   * whose address has changed.
    */
   peers: Peers.optional(),
 })

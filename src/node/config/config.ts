@@ -73,11 +73,13 @@ export const Settings = z.strictObject({
   host: z.string().min(1).default('127.0.0.1'),
   /** The HTTP port; 0 picks a free port and logs it. */
   port: z._default(integer(0, 65_535), 8080),
-  /** DNS names under which clients reach the node. If set, loopback needs tokens too. */
+  /**
+   * DNS names under which clients reach the node. If set, requests on loopback need a token too.
+   */
   hosts: HostNames.default([]),
   /**
-   * The URL of the load balancer or proxy, which is printed instead of the node's own. Its name
-   * counts as one of `hosts`.
+   * The URL of the load balancer or proxy, which is printed instead of the node's own. Its host
+   * name is treated as if it were listed in `hosts`.
    */
   publicUrl: PublicUrl.optional(),
   /**
@@ -107,7 +109,7 @@ export const Settings = z.strictObject({
   idleSeconds: z._default(integer(120, 86_400), 620),
   /**
    * How long a stopping node still serves, so that load balancers notice that it is not ready. The
-   * default is 7, and 0 on loopback without `hosts`.
+   * default is 7, or 0 if the node listens on loopback and `hosts` is not set.
    */
   stopDelaySeconds: z.optional(integer(0, 3_600)),
   /**
@@ -133,11 +135,11 @@ export const Settings = z.strictObject({
    * nodes, and outside the data directory.
    */
   encryptionKeyFile: z.string().min(1).optional(),
-  /** The encryption key as a value, for `AETHER_ENCRYPTION_KEY`. */
+  /** The encryption key itself instead of a file, intended for `AETHER_ENCRYPTION_KEY`. */
   encryptionKey: z.unknown().optional(),
   /** A file with the previous key, during key rotation. */
   previousEncryptionKeyFile: z.string().min(1).optional(),
-  /** The previous key as a value, for `AETHER_PREVIOUS_ENCRYPTION_KEY`. */
+  /** The previous key itself instead of a file, intended for `AETHER_PREVIOUS_ENCRYPTION_KEY`. */
   previousEncryptionKey: z.unknown().optional(),
   /** The keys that sign and verify bundles for air-gapped networks. */
   mirror: z

@@ -176,6 +176,6 @@ const EXPIRED = 'it has expired'
 const UNUSABLE = 'a certificate is unusable; the previous certificate, if any, remains in use'
 const PEM_NEEDED =
   'Specify PEM files with a certificate and its key. ' +
-  'Settings that accept directories can point to one such as /etc/letsencrypt/live.'
+  'If the setting accepts directories, you can also specify a directory such as /etc/letsencrypt/live.'
 const RIGHTS_NEEDED =
   "Start the node as root, or copy the files to a location that the node's user can read."

@@ -39,10 +39,11 @@ export function settingWarnings(
   return [
     ...differing.map(
       ({ name }) =>
-        `${name} differs from the value on ${inviter}, and was kept: make it the same on all nodes`,
+        `${name} differs from the value on ${inviter}; the local value was kept, but it must be the same on all nodes`,
     ),
     ...uncopied.map(
-      (name) => `${inviter} is too old to send ${name}: copy it before starting this node`,
+      (name) =>
+        `${inviter} runs a version that cannot send ${name}: copy that setting before starting this node`,
     ),
     ...files.map(
       ({ key, path }) =>

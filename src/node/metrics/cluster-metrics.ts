@@ -13,7 +13,7 @@ export function consensusMeter(registry: Registry): ConsensusMeter {
   })
   const forfeited = new Counter({
     name: 'aether_consensus_forfeited_slots_total',
-    help: 'Applied consensus slots that were decided without a batch.',
+    help: 'Applied consensus log slots that were empty (contained no batch of requests).',
     registers,
   })
   const phases = new Histogram({
@@ -69,7 +69,7 @@ export function showCluster(registry: Registry, cluster: ShownCluster): void {
   const registers = [registry]
   new Gauge({
     name: 'aether_consensus_applied_slot',
-    help: 'The last slot that this node has applied.',
+    help: 'The last consensus log slot that this node has applied.',
     registers,
     collect() {
       this.set(cluster.status().slot)
@@ -132,7 +132,7 @@ function showPartitions(registry: Registry, { status, partitions }: ShownCluster
   })
   new Gauge({
     name: 'aether_partitions_underreplicated',
-    help: 'Partitions of the cluster with a replica on a member that is down; absent without a quorum, when this is unknown.',
+    help: 'Partitions of the cluster with a replica on a member that is down; absent while there is no quorum, because the number is then unknown.',
     registers,
     collect() {
       const { hasQuorum, partitions } = status()
@@ -207,7 +207,7 @@ function showMemberFaults(registry: Registry, status: () => ClusterStatus): void
   )
   show(
     'aether_cluster_member_duplicated',
-    '1 while a second process claims to be the member, and is refused.',
+    '1 while a second process is being rejected for using the same member ID.',
     ({ duplicateAt }) => duplicateAt !== undefined,
   )
 }
@@ -219,7 +219,7 @@ function showPeers(registry: Registry, status: () => ClusterStatus): void {
   }
   new Gauge({
     name: 'aether_cluster_peer_lag_slots',
-    help: 'How many slots a peer is known to be behind.',
+    help: 'The number of consensus log slots by which a peer is known to lag.',
     labelNames: ['peer'],
     registers: [registry],
     collect() {

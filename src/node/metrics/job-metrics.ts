@@ -35,7 +35,7 @@ export function showJobs(registry: Registry, statuses: () => readonly JobStatus[
   new Gauge({
     ...shared,
     name: 'aether_job_consecutive_failures',
-    help: 'Failed runs of a background job since its last successful one.',
+    help: 'Failed runs of a background job since its last successful run.',
     collect: collecting(({ consecutiveFailures }) => consecutiveFailures),
   })
 }

@@ -7,7 +7,7 @@ export function showReplication(registry: Registry, health: () => ReplicationHea
   const registers = [registry]
   new Gauge({
     name: 'aether_replicas_lagging',
-    help: 'Partitions led by this node in which the member is persistently behind on writes.',
+    help: 'Partitions that this node leads and whose replica on the given member persistently lags behind.',
     labelNames: ['member'],
     registers,
     collect() {
@@ -17,7 +17,7 @@ export function showReplication(registry: Registry, health: () => ReplicationHea
   })
   gauge(
     'aether_partitions_taking_over',
-    'Partitions led by this node that it does not serve yet.',
+    'Partitions that this node leads but is not serving yet.',
     {
       registers,
       now: () => health().replicas.takingOver,
@@ -27,7 +27,7 @@ export function showReplication(registry: Registry, health: () => ReplicationHea
     registers,
     now: () => health().chunks.missing,
   })
-  counter('aether_takeovers_total', 'Partitions that this node has taken over from another.', {
+  counter('aether_takeovers_total', 'Partitions that this node has taken over from another node.', {
     registers,
     now: () => health().replicas.takeovers,
   })

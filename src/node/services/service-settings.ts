@@ -33,7 +33,7 @@ export function givenTableOf(
   if (own === undefined) return ok({ path, table: general ?? {} })
   const [key, table] = own
   if (general === undefined) return ok({ path: [key], table })
-  const sentence = `[${key}] and [services.${service}] are the same: keep one of them`
+  const sentence = `[${key}] and [services.${service}] configure the same service: keep only one of these sections`
   return refuse(given.locate(sentence, path, []))
 }
 

@@ -30,7 +30,10 @@ export function greeting(given: Greeting): string {
     ...(freshToken === undefined ? [] : ['', ADMIN_TOKEN, `    ${freshToken}`]),
     '',
     ...(hasCentral ? [] : step('Proxy Maven Central:', 'repo add central')),
-    ...step('Point Maven at it; also gradle, gradle-kotlin and sbt:', 'setup maven --write'),
+    ...step(
+      'Point Maven at this server (or replace maven with gradle, gradle-kotlin or sbt):',
+      'setup maven --write',
+    ),
     ...step('Deploy a jar:', 'deploy my-app.jar'),
     '',
   ].join('\n')

@@ -34,7 +34,7 @@ export function welcome({ baseUrl, anonymous, proxies = NO_PROXIES }: Welcome): 
 }
 
 function setupCommand(url: string): string {
-  const tools = 'also for gradle, gradle-kotlin and sbt; with --write it changes your files'
+  const tools = 'also available for gradle, gradle-kotlin and sbt; add --write to update your files'
   const quotedServer = url === DEFAULT_SERVER ? '' : ` --server ${shellWord(url)}`
   return (
     'Full configuration, ' +

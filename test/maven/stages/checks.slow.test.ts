@@ -48,7 +48,7 @@ test.each([
   ['main file a-1.jar is missing', [pom(), file('-osx.jar'), METADATA]],
   ['POM a-1.pom is missing', [JAR, METADATA]],
   ['earlier run: a-1-tests.jar.', [JAR, pom(), file('-tests.jar'), JAR, pom()]],
-  ['a version may be left over', [JAR, pom(), ['2/a-2.pom', pom({ packaging: 'pom' }, '2')[1]]]],
+  ['versions may be left over', [JAR, pom(), ['2/a-2.pom', pom({ packaging: 'pom' }, '2')[1]]]],
 ])('"%s" is a warning', async (text, uploads) => {
   expect(await check(uploads)).toEqual({ faults: [], warnings: [expect.stringContaining(text)] })
 })

@@ -155,7 +155,7 @@ describe.skipIf(isSlapdMissing)('people in an LDAP directory', () => {
     expect(await warningOf('group:team-karin')).not.toContain('nobody')
     expect((await admin.run('user remove karni')).stderr).toContain('did you mean karin?')
     expect((await karin.run('token create a --repository public')).stderr).toContain(
-      'gives no access',
+      'has no access',
     )
   })
 

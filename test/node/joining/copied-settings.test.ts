@@ -52,6 +52,6 @@ test('a file may have another path, and is named when it is missing', () => {
 test('a rule that an older member cannot send gets a warning', () => {
   const offer = { self: 'n1', settings: ['port', 'private_groups'] }
   expect(settingWarnings(configOf(''), offer, undefined)).toEqual([
-    'n1 is too old to send private_groups: copy it before starting this node',
+    'n1 runs a version that cannot send private_groups: copy that setting before starting this node',
   ])
 })

@@ -59,7 +59,9 @@ test.each([
 })
 
 test('a service has one table', async () => {
-  await expect(open('[caching]', '[services.caching]')).rejects.toThrow('keep one of them')
+  await expect(open('[caching]', '[services.caching]')).rejects.toThrow(
+    'keep only one of these sections',
+  )
 })
 
 test('a service that is not bundled finds its settings in [services.<name>]', async () => {

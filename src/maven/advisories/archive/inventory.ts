@@ -154,7 +154,7 @@ class Scan {
     if (format.kind === 'class') {
       this.#note(parent ?? this.#begin(path), (facts) => facts.addClass(name, head))
     } else if (format.kind === 'closed') {
-      this.#gap(path, `is not opened: its format is ${format.name}`)
+      this.#gap(path, `was not scanned: its format is ${format.name}`)
     } else {
       const isScript = format.kind === 'script'
       return this.#search(reader, place, isScript ? await reader.peek(SCRIPT_BYTES_MAX) : head)
@@ -177,7 +177,7 @@ class Scan {
       return this.#orGap(path, () => this.#readZip(reader, path))
     }
     if (!isText && formatOf(head).kind === 'script') {
-      this.#gap(path, 'is not opened: it is a script with binary data')
+      this.#gap(path, 'was not scanned: it is a script with binary data')
     } else if (promisesArchive(name)) {
       this.#gap(path, 'is not a zip or tar file')
     } else if (parent !== undefined) {

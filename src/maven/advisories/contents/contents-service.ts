@@ -269,7 +269,7 @@ function checkedBy(caller: Principal, analysis: Analysis): Contents {
   const contents = visibleTo(caller, analysis)
   if (caller.may('read')) return contents
   const gaps = contents.gaps.map((gap) =>
-    gap.replace('not here', 'not here or not readable for you'),
+    gap.replace('not here', 'not here, or you do not have permission to read it'),
   )
   return { ...contents, gaps }
 }

@@ -80,7 +80,7 @@ function fileOf({ chain, sha1 }: Unidentified, at: number): object {
     type: 'file',
     'bom-ref': `unidentified-${at + 1}`,
     name: chain.join('!/'),
-    description: 'Not identified, and so not checked.',
+    description: 'This file could not be identified, so it was not checked.',
     hashes: cycloneDxHashes({ sha1 }),
   }
 }

@@ -72,7 +72,7 @@ export class Alerts {
     )
     metrics.gauge?.(
       'aether_advisory_running_findings',
-      'Findings in running applications that are not dismissed. Absent without advisories.',
+      'Advisory findings in running applications, excluding dismissed findings. Absent if no advisories are loaded.',
       ['severity'],
       async () => this.#runningFindings,
     )

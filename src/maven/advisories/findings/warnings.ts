@@ -97,7 +97,7 @@ export class FindingWarnings {
     const more = warnings.size - WARNINGS_MAX
     return [
       ...[...warnings.values()].slice(0, WARNINGS_MAX),
-      ...(more > 0 ? [`${more} more artifacts have findings or gaps.`] : []),
+      ...(more > 0 ? [`${more} more artifacts have findings or could not be fully checked.`] : []),
       ...(first === undefined ? [] : [`See them all: aether advisories check ${shellWord(first)}`]),
       ...(stale === undefined ? [] : [`The advisories may be outdated. ${stale}`]),
     ]

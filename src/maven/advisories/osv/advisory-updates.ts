@@ -54,7 +54,7 @@ export class AdvisoryUpdates {
     startDaily()
     this.#options.context.metrics.gauge?.(
       'aether_advisories_age_seconds',
-      'Time since the advisories were last known to be current. Absent while there are none.',
+      'Time since the advisories were last known to be current. Absent if no advisories are loaded.',
       [],
       async () => {
         const set = advisories.records.set?.value

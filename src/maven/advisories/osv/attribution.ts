@@ -12,7 +12,7 @@ const CREDITS: Readonly<Record<string, string>> = {
 }
 
 const OTHERS =
-  'Contains records of other databases. OSV names their licences: ' +
+  'Contains records from other databases. OSV lists their licences: ' +
   'https://google.github.io/osv.dev/data/'
 
 export function attributionOf(id: string): string {

@@ -125,7 +125,9 @@ export class RuleCheck {
       this.#uncountedMs + (parseDuration(this.#options.repository.keepUsed ?? '') ?? 0)
     if (this.#uncountedMs === 0 || untilMs <= this.#parts.store.nowMs()) return []
     const what = `A node could not write its download counts on ${dayOf(this.#uncountedMs)}.`
-    return [`${what} Until they are written, keep-used counts every version as used on that day.`]
+    return [
+      `${what} Until the counts are written, the keep-used rule treats every version as downloaded on that day.`,
+    ]
   }
 
   async summarize(

@@ -142,7 +142,7 @@ export class Completion {
       const endedMs = store.nowMs()
       if (state === 'undone') {
         const outcome =
-          'the restored backup was taken during its publication and contains only part of it'
+          'the restored backup was taken while the release was being published and contains only part of the release'
         return { state: 'dropped', endedMs, outcome }
       }
       if (now.state !== 'publishing') return undefined

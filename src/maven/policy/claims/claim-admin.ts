@@ -39,7 +39,7 @@ export async function removeClaim(parts: ClaimParts, name: string) {
   const found = await lookUp(parts, name)
   if (!found.ok) return found
   const { target, own, claimedGroup } = found.value
-  if (own === undefined || !isClaimed(own)) return notFound(name, 'has no claim of its own')
+  if (own === undefined || !isClaimed(own)) return notFound(name, 'is not claimed directly')
   const ended: ClaimEntry = { ...own, kind: 'open', sharedWith: [] }
   const written = await parts.claimStore.entry(target).update(() => ended)
   if (!written.ok) return written

@@ -49,7 +49,7 @@ const NAMED_MAX = 10
 const PURGED = 'disk space is low: purged the oldest trash'
 const EVICTED = 'disk space is low: evicted the oldest build cache entries'
 const CANNOT_HELP =
-  'disk space is low, but purging the trash would not free enough, so it was kept; free up other space, or see aether trash purge'
+  'disk space is low, but purging the trash would not free enough, so the trash was kept; free up other space, or see aether trash purge'
 
 /** Purges what has been in the trash for too long, and the oldest items when disks are short. */
 export class TrashExpiry {

@@ -114,7 +114,8 @@ export class JobTokens implements TokenVerifier {
   }
 }
 
-const EXCHANGE_IT = 'Have the job exchange it for a one-hour token first: aether token exchange'
+const EXCHANGE_IT =
+  'Have the job exchange its OIDC token for a one-hour token first: aether token exchange'
 
 /** Undefined for a text that is no JSON Web Token. */
 async function decode(token: string) {

@@ -70,7 +70,8 @@ export class LdapProvider implements IdentityProvider {
       return await this.#connected<AccountStatus>(async (client) => {
         const entry = await this.#findUser(client, name)
         if (entry === undefined) return refused(NOT_FOUND)
-        if (accountIdOf(entry) !== subject) return refused('another entry has this name now')
+        if (accountIdOf(entry) !== subject)
+          return refused('this user name now belongs to a different directory entry')
         if (isDisabled(entry, Date.now())) return refused('the account is disabled or has expired')
         return { kind: 'active', groups: await findGroups(client, this.#settings, entry, name) }
       })

@@ -65,7 +65,7 @@ function whyNoGroups(claims: Claims, groupsClaim: string): string | undefined {
 }
 
 const OVERAGE =
-  'the provider omitted the groups, as Entra ID does above 200 (overage); ' +
+  'the provider omitted the groups, as Entra ID does for users in more than 200 groups (overage); ' +
   'configure it to send only the groups assigned to the application, ' +
   'or use app roles with groups_claim = "roles"'
 

@@ -27,14 +27,20 @@ const LdapSection = z.strictObject({
     .string()
     .regex(/^[a-z][a-z0-9-]*$/i, 'must be an attribute such as uid or sAMAccountName')
     .default('uid'),
-  /** Who may sign in. An account that stops matching it is suspended. */
+  /**
+   * An LDAP filter that selects who may sign in. An account that stops matching the filter is
+   * suspended.
+   */
   userFilter: LdapFilter.default('(objectClass=*)'),
   /**
-   * The base DN for group searches; `base` by default. A group's name is its `cn`, so choose a
-   * place where only administrators create them.
+   * The base DN for group searches; `base` by default. Groups are identified only by their `cn`, so
+   * choose a subtree in which only administrators can create groups.
    */
   groupBase: Text.optional(),
-  /** Finds the groups of `{dn}`, a user or a nested group, or of the user's `{name}`. */
+  /**
+   * The LDAP filter that finds group memberships. `{dn}` is replaced with the DN of a user or a
+   * nested group, and `{name}` with the user name.
+   */
   groupFilter: LdapFilter.default('(|(member={dn})(uniqueMember={dn})(memberUid={name}))'),
 })
 
@@ -105,7 +111,7 @@ export const SignInSection = z
   .refine(
     ({ ldap, oidc, recheck }) =>
       (ldap ?? oidc) !== undefined || recheck === Duration.parse(DEFAULT_RECHECK),
-    ofValidSection('needs either [sign_in.oidc] or [sign_in.ldap] for recheck'),
+    ofValidSection('needs either [sign_in.oidc] or [sign_in.ldap] when recheck is set'),
   )
 
 export type SignInSettings = z.output<typeof SignInSection>

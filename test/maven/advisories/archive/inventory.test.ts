@@ -123,8 +123,8 @@ test('the bytes tell what an entry is, and the package of a class', async () => 
   ])
   expect(archives[0].packages).toEqual(['org.log'])
   expect(gaps).toEqual([
-    'app.jar → data is not opened: its format is zstd',
-    'app.jar → setup is not opened: it is a script with binary data',
+    'app.jar → data was not scanned: its format is zstd',
+    'app.jar → setup was not scanned: it is a script with binary data',
   ])
 })
 

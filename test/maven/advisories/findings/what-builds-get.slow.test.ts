@@ -63,7 +63,9 @@ test.each([
     await deploy(user, { dependencies: [hidden] })
     const gaps = async () => (await check(user)).stdout.match(/^Not checked.*/gm)
     const ofAbsent = await gaps()
-    expect(ofAbsent.join()).toContain(`${hidden} is not here or not readable for you`)
+    expect(ofAbsent.join()).toContain(
+      `${hidden} is not here, or you do not have permission to read it`,
+    )
     await add(hidden, { dependencies: [FLAW] })
     expect(await isAffected(kind)).toBe(true)
     expect(await gaps()).toEqual(ofAbsent)

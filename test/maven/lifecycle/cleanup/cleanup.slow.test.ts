@@ -170,7 +170,9 @@ test('understands weeks and years, and warns that m is minutes', async () => {
   pass(2 * DAY_MINUTES)
   expect(await cleanUp({ keepAge: '1y' })).toEqual([])
   const { warnings } = unwrap(await runCleanup({ keepAge: '6m' }, { isDryRun: true }))
-  expect(warnings).toEqual(['keep-age 6m means minutes. For months write 180d, for minutes 6min.'])
+  expect(warnings).toEqual([
+    'keep-age 6m means minutes. For months write 180d; for minutes write 6min.',
+  ])
   expect(await cleanUp({ keepAge: '4w' })).toEqual(['1'])
 })
 

@@ -108,7 +108,7 @@ const SEE_GRANTS = 'See the grants: aether access list'
 const TOO_MANY = conflict(
   'too-many-grants',
   `The limit of ${GRANTS_MAX} grants has been reached.`,
-  'Grant to groups instead of users, and on a common groupId.',
+  'To need fewer grants, give permissions to groups instead of users, and use a common parent groupId.',
 )
 
 /** The released versions of the repository before grants on one artifact. */

@@ -79,11 +79,13 @@ async function whyUseless(
     if (isReadable && (await checkRepositories(parts, [repository])) === undefined) continue
     return (
       `there is no hosted or proxy repository ${repository} that you can read, ` +
-      'so this restriction gives no access'
+      'so a token restricted to it has no access'
     )
   }
   const groupId = groupIds.find((each) => !maySomewhere(owner, 'read', { groupId: each }))
-  return groupId && `you cannot read anything in ${groupId}, so this restriction gives no access`
+  return (
+    groupId && `you cannot read anything in ${groupId}, so a token restricted to it has no access`
+  )
 }
 
 const NOT_PERSONAL = badRequest('Only an administrator can create tokens with the role release.')
