@@ -140,7 +140,7 @@ export type Cluster = {
 }
 
 const KEPT =
-  'no other node could take over these partitions: ' +
+  'could not hand over these partitions: ' +
   'they are unavailable until another node takes over or this node returns'
 
 /**
@@ -333,10 +333,10 @@ async function handOver({ roles }: ClusterMember, report: Report): Promise<void>
 }
 
 const DAMAGED =
-  'a stored record is damaged, and stays unreadable unless another node has it; check the disk of this node'
+  'a stored record is damaged, and stays unreadable unless another node has a copy; check the disk of this node'
 const DAMAGED_ALONE =
   'a stored record is damaged; check the disk, and run aether verify. ' +
-  'If that cannot repair it, restore a backup or run aether salvage'
+  'If the record cannot be repaired, restore a backup or run aether salvage'
 const REPAIRED =
   'damaged or missing records were repaired from other nodes; check the disk of this node'
 

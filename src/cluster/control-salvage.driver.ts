@@ -95,7 +95,11 @@ async function forgetChunkIndex(consensus: Consensus): Promise<void> {
   })
   if (written.ok) return
   const next = 'Check that the disk of the new directory works and has free space.'
-  throw new AetherError('disk-failed', 'the control state of the copy cannot be written', next)
+  throw new AetherError(
+    'disk-failed',
+    'the control state of the salvaged copy cannot be written',
+    next,
+  )
 }
 
 async function lost({ to, peering }: ControlSalvageOptions): Promise<'lost'> {

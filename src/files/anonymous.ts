@@ -96,7 +96,7 @@ export async function preflight(
   }
   return refuse(
     'AccessForbidden',
-    `No CORS rule of the bucket '${bucket}' allows this origin, method and headers. Set one: ` +
+    `No CORS rule of the bucket '${bucket}' allows this origin, method and headers. Add a rule: ` +
       `aws s3api put-bucket-cors --bucket ${shellWord(bucket)} --cors-configuration file://cors.json`,
   )
 }

@@ -128,5 +128,5 @@ const UNREACHED = refuse(
 
 const LOST = refuse(
   'outcome-unknown',
-  'The node that has the messages was lost before it responded.',
+  'The connection to the node that has the messages was lost before the node responded.',
 )

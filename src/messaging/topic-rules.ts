@@ -47,7 +47,7 @@ export const HONOURED: Readonly<Record<string, Rule>> = {
   },
   'message.timestamp.type': {
     type: 'string',
-    expected: 'CreateTime: Aether does not support LogAppendTime',
+    expected: 'CreateTime (Aether does not support LogAppendTime)',
     isValid: (value) => value === 'CreateTime',
   },
   'message.timestamp.before.max.ms': long(0n),

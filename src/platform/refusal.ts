@@ -42,7 +42,7 @@ const LACKS = {
   'cache-settings': 'does not support [caches] yet',
   routes: 'does not support hosts in routes yet',
   'route-options': 'supports neither keep_prefix nor sticky yet',
-  'program-settings': 'does not support files, ports or port = false yet',
+  'program-settings': 'does not support the settings "files", "ports" and "port = false" yet',
   'class-paths': 'does not support thin jars yet',
   'config-secrets': 'does not support secrets in config yet',
   'data-directories': 'does not track data directories yet',

@@ -54,7 +54,10 @@ export async function readSliceJar(path: string): Promise<Result<SliceJar, JarRe
     const { main } = manifest.value
     const module = await readEntry(zip, entries.get(main), MODULE_BYTES_MAX)
     if (module.length === 0) {
-      return err({ kind: 'malformed', detail: `Slice-Main names ${main}, which is not in the jar` })
+      return err({
+        kind: 'malformed',
+        detail: `Slice-Main refers to ${main}, which is not in the jar`,
+      })
     }
     const digest = createHash('sha256').update(bytes).digest('hex')
     return ok({ manifest: manifest.value, digest, module })

@@ -89,7 +89,7 @@ test('lists versions in order, and follows dependencies both ways', async () => 
   await expect
     .poll(() => firstColumnOf(page, 'Versions'))
     .toEqual(['2.1.0', '2.0.0', '2.0.0-rc1', '1.10.0', '1.9.3', '1.2.0'])
-  await see(page, 'an administrator can let an upstream supply it too')
+  await see(page, 'an administrator can also allow downloads from an upstream')
   await page.getByRole('link', { name: '1.10.0' }).click()
   await see(page, 'latest is 2.1.0')
   await page.getByRole('link', { name: 'Used by' }).click()

@@ -95,7 +95,7 @@ test('the audit log names an upload that was removed for its age', async () => {
       by: 'service:files',
       action: 'purge',
       subject: expect.stringMatching(`^bucket \\w+/${Bucket}$`),
-      detail: `the open upload of ${Key}, by abort_uploads_after`,
+      detail: `the incomplete upload of ${Key}, which was idle for longer than abort_uploads_after`,
     })
 })
 

@@ -156,7 +156,7 @@ export class Consensus {
     const expected = incarnation ?? (records > 0 ? 'unknown' : found)
     if (found === expected) return
     await log.close()
-    throw logMissing(`it is ${found}, but the directory belongs to ${expected}`)
+    throw logMissing(`the log has the ID ${found}, but the directory has the ID ${expected}`)
   }
 
   /** Throws an AetherError unless this node has the key in use, and that of every stored value. */

@@ -7,7 +7,7 @@ import type { NodeId } from '../../base/ids.ts'
 import { shellWord } from '../../base/shell-word.ts'
 
 const SALVAGE =
-  'Writes since then may be only on this disk: `aether salvage <new directory>` makes them readable.'
+  'Later writes may exist only on this disk. To read them, run `aether salvage <new directory>`.'
 
 /** The disk lacks promises that other nodes remember. */
 export function rolledBack(self: NodeId): AetherError {
@@ -28,7 +28,7 @@ export function excluded(
   if (reason === 'removed') {
     return new AetherError('membership-lost', `${who} has removed ${self}`, readdition(self))
   }
-  const what = `${who} has a different disk registered for ${self} than this data directory`
+  const what = `${who} has a different disk registered for ${self}, not this data directory`
   return new AetherError('membership-lost', what, replacement(self))
 }
 
@@ -37,7 +37,7 @@ export function removed(self: NodeId, cluster: string): AetherError {
   return new AetherError(
     'membership-lost',
     `${self} was removed from the cluster ${cluster}`,
-    `The cluster can no longer use its data directory. To add the machine again:\n${readdition(self)}`,
+    `The cluster can no longer use this node's data directory. To add the machine again:\n${readdition(self)}`,
   )
 }
 
@@ -57,8 +57,8 @@ function readdition(self: NodeId): string {
   return [
     'On this machine, stop any remaining processes with `aether stop --data <directory>`, empty the data directory,',
     'run the command that `aether cluster invite` prints on another node, and start the node.',
-    'With hand-written settings, set `join = true` in [cluster] and start; then on another node run',
-    `\`aether cluster add ${shellWord(self)}\`. The other nodes copy the data to it.`,
+    'If you configure the cluster manually, set `join = true` in [cluster] and start; then on another node run',
+    `\`aether cluster add ${shellWord(self)}\`. The other nodes copy the data to the added node.`,
     'With `auto_join` it is enough to empty the data directory and start.',
   ].join('\n')
 }

@@ -97,6 +97,8 @@ class WatchTooLateError extends Error {
   override readonly name = 'WatchTooLateError'
 
   constructor(place: Revision) {
-    super(`some changes after revision ${place} are no longer kept: list, then watch again`)
+    super(
+      `some changes after revision ${place} are no longer kept: list the keys again, then start a new watch`,
+    )
   }
 }

@@ -247,7 +247,7 @@ async function settleIdentity(
   throw new AetherError(
     'data-directory-foreign',
     `this node started forming a cluster with different peers than [cluster.peers] now lists: ${peers.join(', ')}`,
-    'List these peers and do not set join. If that cluster was never formed, remove the directory `consensus` from the data directory of each of its nodes instead.',
+    'List these peers in [cluster.peers], and do not set join. If that cluster was never formed, remove the directory `consensus` from the data directory of each of its nodes instead.',
   )
 }
 
@@ -298,7 +298,7 @@ function partMissing(part: string): AetherError {
   return new AetherError(
     'data-damaged',
     `${part} is missing from the data directory`,
-    'restore the data directory from a backup or, in a multi-node cluster, empty it and add the node again',
+    'restore the data directory from a backup or, in a multi-node cluster, empty the directory and add the node again',
   )
 }
 

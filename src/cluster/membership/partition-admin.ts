@@ -63,7 +63,7 @@ export class PartitionAdmin implements DataAdmin {
       return partitions > 0 ? next : undefined
     })
     if (refusal === undefined && partitions > 0) {
-      report('warn', 'the loss of partitions was accepted', { partitions })
+      report('warn', 'an operator accepted the loss of partitions', { partitions })
     }
     return refusal
   }

@@ -13,7 +13,7 @@ const DUPLICATE =
   'another process with the same id and a copy of this data directory is in the cluster: this process is rejected while the other is responding'
 
 const CLEAR =
-  'rejected a node that does not support encryption, which all members use: upgrade that node'
+  'rejected a node that does not support encryption, because all members use encrypted connections: upgrade that node'
 
 type Failure = FailedAttempt & { readonly reason: string }
 

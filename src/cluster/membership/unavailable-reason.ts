@@ -13,7 +13,9 @@ export function unavailableReason(view: MemberView): string | undefined {
   if (stalled !== undefined) return `a newer version of Aether is needed: ${stalled}`
   if (unaware !== undefined) {
     const when =
-      unaware.length > 0 ? `once enough of ${listed(unaware)} learn of the removal` : 'soon'
+      unaware.length > 0
+        ? `once enough of the other nodes (${listed(unaware)}) learn of the removal`
+        : 'soon'
     return `was removed from the cluster, and stops ${when}`
   }
   if (view.isRolledBack) return 'the disk of this node was rolled back, and the node is stopping'
@@ -32,7 +34,7 @@ export function unavailableReason(view: MemberView): string | undefined {
   const stranded = latest === undefined ? [] : [explainStranding(view, latest, absent)]
   const causes = [...explainCauses(absent, view), ...stranded]
   if (causes.length > 0) return [waits, ...causes].join('; ')
-  return `${waits}. Start ${listed(absent)}; only if too many are permanently lost, see \`aether cluster recover\``
+  return `${waits}. Start ${listed(absent)}. Use \`aether cluster recover\` only if too many voters are permanently lost`
 }
 
 /** Why an empty founder waits for these of all `founders`, with the command if the rest is enough. */
@@ -40,7 +42,7 @@ export function explainFormation(awaited: readonly NodeId[], founders: number): 
   const waits = `is waiting for ${listed(awaited)}: this node has an empty data directory, and forms a new cluster only after all founding nodes confirm that none exists`
   if (founders - awaited.length < quorum(founders)) return waits
   const quotedFlags = awaited.map((id) => `--without ${shellWord(id)}`).join(' ')
-  return `${waits}. If it had data, stop it and mount its disk. Only if this cluster has never run, continue with \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
+  return `${waits}. If this node had data before, stop the node and mount its disk. Only if this cluster has never run, continue with \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
 }
 
 export type MemberView = Pick<Observations, 'self' | 'connected'> & {
@@ -73,12 +75,12 @@ function explainStranding(
   absent: readonly NodeId[],
 ): string {
   const known = `${node}, which this node does not know, is at membership epoch ${epoch}, but this node is at epoch ${committed.epoch}`
-  const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}; then empty this node's data directory and join with an invitation. With hand-written settings, set \`join = true\` in [cluster], start, and run \`aether cluster add ${shellWord(self)}\` on ${node}`
+  const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}; then empty this node's data directory and join with an invitation. If you configure the cluster manually, set \`join = true\` in [cluster], start, and run \`aether cluster add ${shellWord(self)}\` on ${node}`
   return `${known}: if ${listed(absent, 'or')} does not come back with its original disk, ${way}`
 }
 
 function explainDuplicate(self: NodeId): string {
-  return `two processes claim to be ${self}, and this process is rejected while the other is responding: stop the clone. To add it as a new node, give it an empty data directory, a different id and \`join = true\``
+  return `two processes claim to be ${self}, and this process is rejected while the other is responding: stop the clone. To add the clone as a new node, give it an empty data directory, a different id and \`join = true\``
 }
 
 function explainCauses(nodes: readonly NodeId[], view: MemberView): string[] {
@@ -97,10 +99,10 @@ function explainJoining(view: MemberView): string {
   const { self, contacts, refusals, isAutoJoin } = view
   const reasons = [...refusals.values()]
   if (reasons.includes('other-incarnation') && isAutoJoin) {
-    return `the cluster has a member ${self} with a different disk: mount that disk; only if it is lost, run \`aether cluster remove ${shellWord(self)}\` on another member, and this node takes its place`
+    return `the cluster has a member ${self} with a different disk: mount that disk. If the disk is permanently lost, run \`aether cluster remove ${shellWord(self)}\` on another member; this node then replaces the removed member`
   }
   if (reasons.includes('other-incarnation')) {
-    return `the cluster has a member ${self} with a different disk: choose another id for this node; only if that member has lost its disk, run \`aether cluster remove ${shellWord(self)}\`, then \`aether cluster add ${shellWord(self)}\`, on another member`
+    return `the cluster has a member ${self} with a different disk: choose another id for this node. If that member has permanently lost its disk, instead run \`aether cluster remove ${shellWord(self)}\`, then \`aether cluster add ${shellWord(self)}\`, on another member`
   }
   if (reasons.includes('not-a-member')) {
     if (isAutoJoin)
@@ -128,7 +130,7 @@ const CONFLICTS: Readonly<Record<HistoryConflict, string>> = {
 }
 
 const WITHDRAWN =
-  'the disk of this node has stalled, and the other nodes continue without it until its syncs are fast again'
+  'the disk of this node has stalled, and the other nodes continue without this node until its disk writes are fast again'
 
 function listed(nodes: readonly NodeId[], word: 'and' | 'or' = 'and'): string {
   return nodes.length < 2

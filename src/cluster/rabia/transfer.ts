@@ -107,7 +107,7 @@ export class Transfer {
         this.#out.push({
           kind: 'violation',
           from: arrival.from,
-          reason: 'a different snapshot than it offered',
+          reason: 'it sent a different snapshot than it had offered',
         })
         break
       case 'complete':

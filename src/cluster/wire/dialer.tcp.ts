@@ -277,7 +277,7 @@ export class Dialer {
     if (!isTurnedAway || tls === undefined) return ''
     return hasExpired(tls.certificate, Date.now())
       ? '; the certificate of this node has expired: renew it'
-      : "; does it accept this node's certificate? If not, see its log for the reason"
+      : "; does the peer accept this node's certificate? If not, see its log for the reason"
   }
 
   #failed(reason: string, kind: FailedAttempt['kind']): void {

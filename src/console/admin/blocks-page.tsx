@@ -82,7 +82,7 @@ export function BlocksPage() {
               keyOf={({ target }) => target}
               empty={
                 <Empty title="Nothing is blocked">
-                  {mayChange ? 'Add a block' : 'Ask an administrator for a block'} to stop builds
+                  {mayChange ? 'Add a block' : 'Ask an administrator to add a block'} to stop builds
                   from downloading a vulnerable or broken version.
                 </Empty>
               }

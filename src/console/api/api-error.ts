@@ -23,7 +23,7 @@ export const NO_ANSWER: Problem = {
 
 const PROXY_ERRORS: Readonly<Record<number, string>> = {
   413: 'The file is too large for the proxy in front of Aether. For nginx, set client_max_body_size 0.',
-  502: 'The proxy in front of Aether cannot reach it. Check that Aether is running.',
+  502: 'The reverse proxy cannot reach Aether. Check that Aether is running.',
   504: 'The proxy in front of Aether timed out. The request may still have succeeded.',
 }
 

@@ -65,8 +65,8 @@ export function RequireSignInButton({ onDone }: Pick<AdviceProps, 'onDone'>) {
     >
       <p>
         From now on, builds and scripts need a token, even on the server's own machine. Grants to
-        anonymous still apply. Copy the build settings again afterwards: they will include
-        credentials.
+        anonymous still apply. Afterwards, copy the build settings again, because they will then
+        include credentials.
       </p>
     </DialogButton>
   )

@@ -98,7 +98,9 @@ function Suspects({ answer: { suspects = [], totalSuspects = 0 } }: { readonly a
         isStacked
       />
       {totalSuspects > suspects.length && (
-        <p>Showing the first of {showNumber(totalSuspects)} results.</p>
+        <p>
+          Showing the first {showNumber(suspects.length)} of {showNumber(totalSuspects)} results.
+        </p>
       )}
     </Card>
   )

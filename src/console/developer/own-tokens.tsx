@@ -178,7 +178,7 @@ function NewToken({ onCreated }: { readonly onCreated: (token: Created) => void 
         label="Only for these Maven groups"
         name="groupIds"
         placeholder="com.acme.shop"
-        hint="Leave empty for all. The limit also applies to reading."
+        hint="Leave empty for all. If you list groups, the token cannot read artifacts in other groups either."
       />
       <Field
         label="Days until it expires"

@@ -138,7 +138,7 @@ function PasswordForm({ onToken }: FormProps) {
       <Field label="User name" name="username" autocomplete="username" required />
       <Field
         label="Password"
-        hint="Forgot it? Ask an administrator to reset it."
+        hint="Forgot your password? Ask an administrator to reset it."
         name="password"
         type="password"
         autocomplete="current-password"

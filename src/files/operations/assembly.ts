@@ -29,7 +29,7 @@ export function assemble(
   const parts = listed.value
   const small = parts.slice(0, -1).find(({ sizeBytes }) => sizeBytes < PART_BYTES_MIN)
   if (small !== undefined) {
-    const detail = `Part ${small.number} has ${small.sizeBytes} bytes; all but the last need 5 MiB.`
+    const detail = `Part ${small.number} has ${small.sizeBytes} bytes; every part except the last must have at least 5 MiB.`
     return refuse('EntityTooSmall', detail)
   }
   const sizeBytes = parts.reduce((sum, part) => sum + part.sizeBytes, 0)
@@ -94,7 +94,10 @@ function checksumOf(
     (sent ?? algorithm) !== algorithm ||
     parts.some((it) => it.checksum?.algorithm !== algorithm)
   ) {
-    return refuse('InvalidRequest', `The upload was not created with the checksum ${sent}.`)
+    return refuse(
+      'InvalidRequest',
+      `The upload was not created with the checksum algorithm ${sent}.`,
+    )
   }
   const values = parts.map(({ checksum, sizeBytes }) => ({
     value: checksum?.value ?? '',

@@ -47,7 +47,10 @@ async function partFields(
   const givenMax = request.headers.get('x-amz-max-parts') ?? `${PAGE_SIZE_MAX}`
   const givenMarker = request.headers.get('x-amz-part-number-marker') ?? '0'
   if (!/^\d+$/.test(givenMax) || !/^\d+$/.test(givenMarker)) {
-    return refuse('InvalidArgument', 'x-amz-max-parts and x-amz-part-number-marker take numbers.')
+    return refuse(
+      'InvalidArgument',
+      'x-amz-max-parts and x-amz-part-number-marker must be numbers.',
+    )
   }
   const countMax = Math.min(Number(givenMax), PAGE_SIZE_MAX)
   const marker = Number(givenMarker)

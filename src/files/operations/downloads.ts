@@ -87,7 +87,10 @@ function rangeOfPart(request: Request, { record, layout }: OpenObject): Outcome<
   const sizes = layout?.map(([, sizeBytes]) => sizeBytes) ?? [record.sizeBytes]
   const sizeBytes = sizes[number.value - 1]
   if (sizeBytes === undefined) {
-    return refuse('InvalidPart', `The object has the parts 1 to ${sizes.length}.`)
+    return refuse(
+      'InvalidPart',
+      `The part number must be from 1 to ${sizes.length} for this object.`,
+    )
   }
   const start = sizes.slice(0, number.value - 1).reduce((sum, each) => sum + each, 0)
   return ok({ start, end: start + sizeBytes })

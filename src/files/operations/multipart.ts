@@ -175,5 +175,8 @@ function checksumMethodOf(headers: Headers): Outcome<ChecksumMethod | undefined>
   const usual = algorithm === 'CRC64NVME' ? 'FULL_OBJECT' : 'COMPOSITE'
   const type = headers.get('x-amz-checksum-type') ?? usual
   if (type === usual || (type === 'FULL_OBJECT' && isCrc(algorithm))) return ok({ algorithm, type })
-  return refuse('InvalidRequest', `The checksum ${algorithm} cannot have the type ${type}.`)
+  return refuse(
+    'InvalidRequest',
+    `The checksum algorithm ${algorithm} does not support x-amz-checksum-type: ${type}.`,
+  )
 }

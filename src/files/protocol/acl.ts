@@ -20,7 +20,7 @@ const ALL_USERS = 'http://acs.amazonaws.com/groups/global/AllUsers'
 export function isPublicByHeader(headers: Headers): Outcome<boolean> {
   const acl = headers.get('x-amz-acl') ?? ''
   if (acl === 'public-read' || PRIVATE.includes(acl)) return ok(acl === 'public-read')
-  return notImplemented(`the ACL ${acl}, only private and public-read`)
+  return notImplemented(`the ACL ${acl}. Only private and public-read are supported`)
 }
 
 /** The same for `<AccessControlPolicy>`. */

@@ -129,7 +129,7 @@ function checkChildren(element: XmlElement): Outcome {
   for (const child of element.children) {
     const { name } = child
     if (!KNOWN.get(element.name)?.includes(name)) {
-      return notImplemented(`<${name}> in a lifecycle rule, only expiry by prefix`)
+      return notImplemented(`<${name}> in a lifecycle rule. Only expiry by prefix is supported`)
     }
     if (seen.has(name)) return malformedXml(`<${element.name}> has <${name}> twice`)
     seen.add(name)

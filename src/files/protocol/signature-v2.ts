@@ -36,8 +36,8 @@ export const SUBRESOURCES = [
 
 const WRONG_SIGNATURE = refuse(
   'SignatureDoesNotMatch',
-  'The signature does not match. Check the secret key, and that Content-Type is sent only if the ' +
-    'URL was made with it: signature version 2 covers that header.',
+  'The signature does not match. Check the secret key. Signature version 2 also signs ' +
+    'Content-Type, so send that header only if it was included when the URL was signed.',
 )
 
 /** `request` has the `x-amz-` parameters of the URL among its headers. */

@@ -86,7 +86,10 @@ export function verifyForm(fields: FormFields, secretOf: SecretOf): Outcome<stri
   const signature = fields.get(credential === undefined ? 'signature' : 'x-amz-signature')
   const policy = fields.get('policy')
   if (policy === undefined || signature === undefined) {
-    return refuse('InvalidArgument', 'The form needs its policy and signature before its file.')
+    return refuse(
+      'InvalidArgument',
+      'The policy and signature fields must come before the file in the form.',
+    )
   }
   const secret = secretOf(accessKeyId)
   if (secret === undefined) return UNKNOWN_KEY
@@ -177,7 +180,7 @@ const EMPTY_SHA256 = sha256Hex('')
 
 const UNKNOWN_KEY = refuse(
   'InvalidAccessKeyId',
-  'The access key must be the name of a blueprint that requires files. See aether files key.',
+  'The access key must be the name of a blueprint that requires the files service. See aether files key.',
 )
 
 export const WRONG_SIGNATURE = refuse(

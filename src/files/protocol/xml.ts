@@ -52,7 +52,7 @@ export function parseXml(bytes: Uint8Array, root: string): Outcome<XmlElement> {
     if (element !== undefined) element.text += characters
   }
   parser.ondoctype = () => {
-    throw new Error('it has a document type')
+    throw new Error('it has a document type declaration')
   }
   parser.onerror = (error) => {
     throw error

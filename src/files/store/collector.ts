@@ -40,7 +40,7 @@ export function abortAbandoned(
       const name = { bucket: key.slice(0, key.indexOf('/')), key: value.key, id: value.id }
       const aborted = await uploads.abort(name, idleSinceMs)
       if (aborted.ok) {
-        const detail = `the open upload of ${name.key}, by abort_uploads_after`
+        const detail = `the incomplete upload of ${name.key}, which was idle for longer than abort_uploads_after`
         partition.host.auditPurge(`bucket ${partition.blueprint}/${name.bucket}`, detail)
       }
       return aborted.ok || aborted.error.kind !== 'NoSuchUpload' ? aborted : ok(undefined)

@@ -137,7 +137,10 @@ function splitConsumer<Input extends Consumer>(input: Input) {
   if (count === 2 && topic && subscription) {
     return { path: `topics/${topic}/subscriptions/${subscription}`, options }
   }
-  throw new CallError('refused-input', 'specify queue, topic and subscription, or stream and group')
+  throw new CallError(
+    'refused-input',
+    'specify one of: queue; topic and subscription; stream and group',
+  )
 }
 
 function encode({ value, ...rest }: { readonly value: unknown }): Content {

@@ -13,7 +13,7 @@ const HeaderName = z
 
 export const SentMessage = z
   .strictObject({
-    value: z.nullable(z.string({ error: 'must be text, such as your JSON in a string' })),
+    value: z.nullable(z.string({ error: 'must be text; serialize JSON to a string first' })),
     key: z.nullish(z.string()),
     headers: z.optional(z.record(HeaderName, z.string())),
     encoding: z.optional(z.literal('base64')),

@@ -149,7 +149,8 @@ function send(response: ServerResponse, { status, body }: Reply): void {
 
 const NO_TOKEN: Answer<never> = err({
   kind: 'unauthorized',
-  detail: 'Send "Authorization: Bearer $MESSAGING_TOKEN", or Basic with a blueprint and a token.',
+  detail:
+    'Send "Authorization: Bearer $MESSAGING_TOKEN", or use Basic authentication with a blueprint name as the username and a token as the password.',
 })
 const NO_OPERATION: Answer<never> = err({
   kind: 'unknown-operation',

@@ -30,7 +30,10 @@ export const create = operation(
     const warnings = warningsAbout(config)
     const differences = created.ok ? '' : differencesOf(topic, partitions, config).join(', ')
     if (differences !== '') {
-      broker.warn({ stream: name, keeps: differences }, 'create does not change an existing stream')
+      broker.warn(
+        { stream: name, keeps: differences },
+        'the create operation does not change an existing stream',
+      )
       warnings.push(`'${name}' already exists, and keeps ${differences}.`)
     }
     return ok({ ...descriptionOf(topic), warnings: warnings.length > 0 ? warnings : undefined })

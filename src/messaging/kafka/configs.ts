@@ -124,7 +124,7 @@ function valueAfter({ name, configOperation, value }: Change, topic?: Topic): st
 
 const ALL_RESET = Object.fromEntries([...RULES.keys()].map((name) => [name, null]))
 
-const NO_EFFECT = 'Aether keeps this setting, but it has no effect.'
+const NO_EFFECT = 'Aether stores this setting, but it has no effect.'
 
 const ONLY_TOPICS = {
   errorCode: ERROR.invalidRequest,

@@ -17,7 +17,7 @@ export async function createTopics(
   const answers = await answerInTurn(byName, async ([name, [wanted, ...others]]) => {
     const answer =
       wanted === undefined || others.length > 0
-        ? { errorCode: ERROR.invalidRequest, errorMessage: 'the request names the topic twice' }
+        ? { errorCode: ERROR.invalidRequest, errorMessage: 'the request lists the topic twice' }
         : (refuseMalformed(wanted) ?? (await createTopic(broker, wanted, validateOnly)))
     const { errorCode, errorMessage: reason } = answer
     if (errorCode !== ERROR.none && errorCode !== ERROR.topicAlreadyExists && !validateOnly) {
@@ -79,7 +79,8 @@ function refuseMalformed(wanted: WantedTopic): Failure | undefined {
     return { errorCode: ERROR.invalidConfig, errorMessage: `${unset.name} has no value` }
   }
   if (assignments.length > 0 && (numPartitions !== DEFAULT || replicationFactor !== DEFAULT)) {
-    const errorMessage = 'with assignments, the partition count and replication factor must be -1'
+    const errorMessage =
+      'if replica assignments are given, the partition count and replication factor must be -1'
     return { errorCode: ERROR.invalidRequest, errorMessage }
   }
   if (replicationFactor < 1 && replicationFactor !== DEFAULT) {

@@ -187,7 +187,7 @@ export class Log implements Partition {
     const { batchBytesMax } = this.#owner
     if (sizeBytes > batchBytesMax) {
       const sizes = `${sizeBytes} bytes, but the limit is ${batchBytesMax}`
-      return refuse('too-large', `A batch of messages takes ${sizes} (max.message.bytes).`)
+      return refuse('too-large', `A batch of messages has ${sizes} (max.message.bytes).`)
     }
     // The log takes any sequence of a producer that is new to it, so the order is kept here.
     if (baseSequence > (this.#postponed.get(producerId) ?? baseSequence)) return OVERLOADED
@@ -266,7 +266,7 @@ export class Log implements Partition {
     if (!stored.ok) {
       this.#stores.logger.warn(
         { log: this.#name, ...stored.error },
-        'could not seal the tail of a log',
+        'could not store the newest messages of a log as a segment',
       )
       return stored
     }

@@ -111,7 +111,7 @@ class Output {
   /** Appends `length` bytes from `distance` back. They may overlap what is being appended. */
   repeat(distance: number, length: number): void {
     if (distance === 0 || distance > this.size) {
-      throw new MalformedError('a match begins outside the output')
+      throw new MalformedError('a back-reference points outside the decompressed data')
     }
     this.#reserve(length)
     const bytes = this.#bytes

@@ -168,7 +168,7 @@ export class Preparation {
 
 const OUTDATED_RUNNER = {
   detail:
-    'its node still uses the runner of an older Aether version, which does not support files, ports or port = false: run aether stop on that node, then start it again',
+    'its node still uses the runner of an older Aether version, which does not support the settings "files", "ports" and "port = false": run aether stop on that node, then start it again',
 }
 
 /** For its user alone. */

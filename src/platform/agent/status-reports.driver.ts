@@ -194,7 +194,7 @@ export class StatusReports {
     const reasons = new Set(nodes.flatMap((id) => reasonOf(id) ?? []))
     return [...reasons].map((reason) => {
       const where = nodes.filter((id) => reasonOf(id) === reason).join(', ')
-      return `on ${where} all applications run as the node's own user (${reason}): each can read the data of the node and of the others`
+      return `on ${where} all applications run as the node's own user (${reason}): each application can read the data of the node and of the other applications`
     })
   }
 

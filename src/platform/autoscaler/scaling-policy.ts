@@ -59,11 +59,11 @@ function noteUnreported(facts: Facts): Verdict | undefined {
   if (latest === undefined) {
     const wasNoted = last?.reason.startsWith(UNREPORTED)
     return wasNoted
-      ? { to: current, reason: 'all metrics listed in load are now reported' }
+      ? { to: current, reason: 'all metrics listed in the load setting are now reported' }
       : undefined
   }
   const others = latest.others.join(', ') || 'none'
-  const text = `${UNREPORTED} ${latest.names.join(', ')}, so no instance is removed; reported metrics: ${others}`
+  const text = `${UNREPORTED} ${latest.names.join(', ')}, so the autoscaler will not scale down; reported metrics: ${others}`
   const reason = text.length > REASON_LENGTH_MAX ? `${text.slice(0, REASON_LENGTH_MAX)}…` : text
   // The list of the others changes with use, which the control state must not.
   const isNoted = last?.reason.split(';')[0] === reason.split(';')[0]

@@ -89,7 +89,7 @@ const Settings = z.strictObject({
     .boolean('can only be false, for a program that opens no port; Aether assigns the port number')
     .default(true),
   /** The names of up to eight additional ports. */
-  ports: z.array(PortName).max(PORTS_MAX, `must be at most ${PORTS_MAX} names`).default([]),
+  ports: z.array(PortName).max(PORTS_MAX, `must list at most ${PORTS_MAX} names`).default([]),
   /** A table that a slice gets as its configuration. It can have secrets at any depth. */
   config: z.record(z.string(), z.unknown()).default({}),
   /** Never runs two instances at a time, not even during an update or a network partition. */
@@ -121,7 +121,10 @@ function nameOf(key: string, artifact: string | undefined): string | Fault {
   }
   if (artifact === undefined) return derived
   if (NAME.test(key)) return key
-  return { path, detail: `with artifact, "${key}" is the slice's name, and must have ${NAME_RULE}` }
+  return {
+    path,
+    detail: `because artifact is set, "${key}" is the slice's name, and must have ${NAME_RULE}`,
+  }
 }
 
 /** The slice under `key` of `[slices]`. */

@@ -84,7 +84,7 @@ export function invalidServiceSettings(
 
 /** Why a binary secret cannot be in `env` or `config`. */
 export function notText(secret: string): string {
-  return `the secret "${secret}" is not UTF-8 text, so it cannot be an environment variable: use it in files`
+  return `the secret "${secret}" is not UTF-8 text, so it cannot be an environment variable: use it in the "files" setting instead`
 }
 
 /** Whether nodes and runners of an older release would start the slice wrongly. */
@@ -120,10 +120,10 @@ export function overreachOf(
     return `${name} has not used ${added} before: an administrator must apply this change`
   }
   if (JSON.stringify(caches) !== JSON.stringify(current.caches)) {
-    return `[caches] of ${name} has changed: an administrator must apply this change`
+    return `the [caches] section of ${name} has changed: an administrator must apply this change`
   }
   if (JSON.stringify(services) !== JSON.stringify(current.services)) {
-    return `[services] of ${name} has changed: an administrator must apply this change`
+    return `the [services] section of ${name} has changed: an administrator must apply this change`
   }
   const accessOf = (slice: SliceSpec | undefined) => JSON.stringify([slice?.files, slice?.ports])
   const changed = slices.find((slice) => {

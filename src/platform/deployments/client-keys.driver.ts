@@ -87,7 +87,7 @@ export class ClientKeys {
       return err({
         kind: 'conflict',
         detail: `${holders.join(', ')} may still have the old key`,
-        next: `Replace them first: aether blueprint apply <file of ${blueprint}>. Or lock them out with --force.`,
+        next: `Replace these instances first: aether blueprint apply <file of ${blueprint}>. Or use --force, which revokes their access.`,
       })
     })
   }

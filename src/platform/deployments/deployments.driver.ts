@@ -232,7 +232,7 @@ export class Deployments {
       const stateful = found.desired.slices.find(({ hasData }) => hasData)
       if (stateful === undefined || withData) return ok(undefined)
       const detail = `${stateful.name} has data directories, so deleting ${name} requires --data`
-      const next = `aether blueprint delete ${shellWord(name)} --data. To keep the directories instead, first apply it without the slices that have data.`
+      const next = `aether blueprint delete ${shellWord(name)} --data. To keep the directories instead, first apply the blueprint without the slices that have data.`
       return err({ kind: 'conflict', detail, next })
     }
     const written = await this.#store.change(name, remove, (records) =>

@@ -79,7 +79,7 @@ function earlyStops(
   if (misfits(name, [...removed, ...slices], records, hosts).length === 0) return []
   const names = removed.map((it) => it.name).join(', ')
   return [
-    `the nodes do not have enough memory for both revisions, so instances of ${names} will stop early`,
+    `the nodes do not have enough memory for both revisions, so instances of ${names} will stop before the new revision is fully running`,
   ]
 }
 

@@ -54,7 +54,7 @@ async function inspect(
   const text = await readManifest(zip, entries)
   const attributes = parseAttributes(text)
   if (isThin && (attributes.has('slice-main') || attributes.has('start-class'))) {
-    return err({ detail: 'it already contains all its dependencies: remove classpath' })
+    return err({ detail: 'it already contains all its dependencies: remove the classpath setting' })
   }
   if (attributes.has('slice-main')) {
     const manifest = parseManifest(text)
@@ -62,7 +62,7 @@ async function inspect(
     const { main, groupId, artifactId, version } = manifest.value
     const artifact = `${groupId}:${artifactId}:${version}`
     if (entries.has(main)) return ok({ kind: 'module', main, artifact })
-    return err({ detail: `Slice-Main names ${main}, which is not in the jar` })
+    return err({ detail: `Slice-Main refers to ${main}, which is not in the jar` })
   }
   const sliceClass = attributes.get('slice-class')
   if (sliceClass !== undefined) return inspectSlice(zip, entries, sliceClass)
@@ -99,7 +99,7 @@ async function inspectSlice(
 ): Promise<Result<Program, JarRefusal>> {
   const file = classFileOf(sliceClass, entries)
   if (file === undefined)
-    return err({ detail: `Slice-Class names ${sliceClass}, which is not in the jar` })
+    return err({ detail: `Slice-Class refers to ${sliceClass}, which is not in the jar` })
   return ok({
     kind: 'java',
     mainClass: SLICE_HOST,
@@ -156,7 +156,7 @@ export async function readManifest(
 }
 
 function describeMissing(mainClass: string, attributes: ReadonlyMap<string, string>): string {
-  const missing = `Main-Class names ${mainClass}, which is not in the jar`
+  const missing = `Main-Class refers to ${mainClass}, which is not in the jar`
   const others = attributes.get('class-path')?.split(' ', 1)[0]
   if (others === undefined)
     return `${missing}: build it again, or set classpath = "pom" if a dependency has that class`

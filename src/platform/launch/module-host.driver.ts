@@ -117,8 +117,11 @@ function handlerIn({ default: main, fetch }: Exports): Fetch | undefined {
 
 function refuseIfHostIsNeeded(): void {
   if (Object.keys(methods ?? {}).length === 0 && routes === undefined) return
-  const reason = 'it listens on PORT itself, where Aether serves its methods and registered routes'
-  process.stderr.write(`${reason}: export a fetch function instead, or use one of its \`ports\`\n`)
+  const reason =
+    'it listens on PORT itself, but Aether needs that port to serve the slice methods and registered routes'
+  process.stderr.write(
+    `${reason}: export a fetch function instead, or listen on an additional port declared in \`ports\`\n`,
+  )
   process.exit(1)
 }
 

@@ -179,7 +179,10 @@ function faultsIn(descriptor: ServiceDescriptor): readonly Fault[] {
     ...faultsInPanels(descriptor.panels ?? [], admin),
   ]
   if (upgrade === 'overlap' && (descriptor.dataDirectory || descriptor.placement)) {
-    faults.push([['upgrade'], 'two versions cannot share a data directory or a placement'])
+    faults.push([
+      ['upgrade'],
+      '"overlap" runs two versions at once, so it cannot be combined with data_directory or placement',
+    ])
   }
   if (onDelete.directory !== undefined && !descriptor.dataDirectory) {
     faults.push([['on_delete', 'directory'], 'needs data_directory = true'])
@@ -237,7 +240,12 @@ function faultsInListeners({ listeners, settings, upgrade }: ServiceDescriptor):
       return [[path, 'needs either port_offset or first_port']]
     }
     if (portOffset !== undefined && upgrade === 'overlap') {
-      return [[path, 'two versions cannot share a fixed port: use first_port']]
+      return [
+        [
+          path,
+          'two versions cannot share a fixed port during an overlapping upgrade: use first_port',
+        ],
+      ]
     }
     return [
       ...faultsInReference([...path, 'port_setting'], portSetting, 'port', settings),
@@ -246,7 +254,10 @@ function faultsInListeners({ listeners, settings, upgrade }: ServiceDescriptor):
   })
   const { length } = Object.values(listeners).filter(({ firstPort }) => firstPort !== undefined)
   if (length <= PUBLIC_LISTENERS_MAX) return faults
-  return [...faults, [['listeners'], `at most ${PUBLIC_LISTENERS_MAX} can have a first_port`]]
+  return [
+    ...faults,
+    [['listeners'], `at most ${PUBLIC_LISTENERS_MAX} listeners can have a first_port`],
+  ]
 }
 
 function faultsInVariables({ variables, listeners }: ServiceDescriptor): readonly Fault[] {

@@ -5,7 +5,9 @@ import { parseBytes, parseDuration } from '../../base/quantity.ts'
 import { boolean, integer, quantity } from '../setting-types.ts'
 import { isSameName } from '../settings.ts'
 
-const Amount = z.union([z.number(), z.string()], { error: 'must be a number or an amount' })
+const Amount = z.union([z.number(), z.string()], {
+  error: 'must be a number, or a string with a unit such as "64MB"',
+})
 
 /** One setting, as a descriptor declares it. */
 export const Setting = z.strictObject({

@@ -66,7 +66,9 @@ test('the blueprint wins over what a cache was opened with, and can be changed b
   const settings = { defaultTtlMs: 3_600_000, replicas: 3, eviction: 'lfu' }
   const copies = () => cachesOf(3).map((cache) => [cache?.settings, cache?.engine.count])
   await expect.poll(copies).toEqual(Array(3).fill([settings, 1]))
-  expect(await open({ replicas: 2 }, '2')).toMatch(/^-ERR .* \[caches\] of its blueprint sets/)
+  expect(await open({ replicas: 2 }, '2')).toMatch(
+    /^-ERR .* \[caches\] section of its blueprint sets/,
+  )
   declare({})
   await expect.poll(() => cachesOf(1)[0].settings).toMatchObject({ replicas: 1, eviction: 'lru' })
   expect(await circle.client('b').ask('get', 'key')).toBe('$1 1')

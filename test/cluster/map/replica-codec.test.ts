@@ -109,7 +109,7 @@ test.each([
   ['a seq that no version holds', [7, 'sealed', [1, null, [1, 2 ** 48]]]],
   ['a part of a number', [7, 'seal', [1.5]]],
   ['a turn below the first', [7, 'confirm', [1, -1]]],
-  ['a run that ends before it begins', [7, 'sealed', [1, [[1, 3, 2]], [1, 3]]]],
+  ['a range of writes that ends before it begins', [7, 'sealed', [1, [[1, 3, 2]], [1, 3]]]],
   ['a key that is too short', [7, 'pull', [1, 1, null, [ownKey.subarray(0, 10)], 1, null]]],
   ['a key that is too long', [7, 'pull', [1, 1, null, [longer(ownKey, 8_193)], 1, null]]],
   ['a value that is too long', [7, 'entries', [1, 1, [1, 1], [[ownKey, longValue]], null]]],
@@ -121,7 +121,10 @@ test.each<[string, Append]>([
   ['a write after another than the one before it', append({ previous: { epoch: 2, seq: 7 } })],
   ['a record that is none', append({ record: utf8('?') })],
   ['an entry that is none', append({ entries: [{ key, value: utf8('?') }] })],
-  ['a run that ends before it begins', { ...append({}), history: [{ epoch, first: 3, last: 2 }] }],
+  [
+    'a range of writes that ends before it begins',
+    { ...append({}), history: [{ epoch, first: 3, last: 2 }] },
+  ],
 ])('%s is refused of a primary', (_, message) => {
   expect(decodeParcel(encodeParcel({ partition, message }))).toBe(undefined)
 })

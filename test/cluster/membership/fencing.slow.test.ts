@@ -84,7 +84,9 @@ test('a removed node stays until those that remain know it, however often it is 
   const { member, said } = await start({ ...setting, disk })
   await expect.poll(() => said).toContainEqual(expect.stringContaining('keeps running until'))
   expect(said.join()).toContain('{"peers":["n2"]}')
-  expect(member.unavailableReason()).toContain('stops once enough of n2 learn of the removal')
+  expect(member.unavailableReason()).toContain(
+    'stops once enough of the other nodes (n2) learn of the removal',
+  )
   let met = 0
   const n2Node = peerAt(n2, other, {
     says: { epoch: 6 },
@@ -95,7 +97,9 @@ test('a removed node stays until those that remain know it, however often it is 
   })
   await n2Node.start()
   await expect.poll(() => met).toBeGreaterThan(5)
-  expect(member.unavailableReason()).toContain('stops once enough of n2 learn of the removal')
+  expect(member.unavailableReason()).toContain(
+    'stops once enough of the other nodes (n2) learn of the removal',
+  )
   n2Node.says = { ...n2Node.says, epoch: 7 }
   await expect.poll(() => member.unavailableReason()).toContain('stops soon')
   expect(await member.failed).toMatchObject({
@@ -149,7 +153,7 @@ test('a member that was away while all others were replaced says so, and how to 
   const disk = await diskAt(setting, { epoch: 3, members })
   const { member, said } = await start({ ...setting, disk })
   expect(member.unavailableReason()).toBe(
-    'is waiting for n2: 1 of 2 voters can be reached, and 2 are needed. Start n2; only if too many are permanently lost, see `aether cluster recover`',
+    'is waiting for n2: 1 of 2 voters can be reached, and 2 are needed. Start n2. Use `aether cluster recover` only if too many voters are permanently lost',
   )
   const n2Node = peerAt(n2, other, { says: { epoch: 9 } })
   await n2Node.start()
@@ -183,7 +187,7 @@ test('the only founder stops when its disk was emptied and one of those that it 
   expect(await member.failed).toMatchObject({
     code: 'membership-lost',
     message:
-      'the cluster (reported by n2) has a different disk registered for n1 than this data directory',
+      'the cluster (reported by n2) has a different disk registered for n1, not this data directory',
     next: expect.stringContaining('aether cluster remove n1'),
   })
 })

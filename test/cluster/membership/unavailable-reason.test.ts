@@ -31,7 +31,7 @@ function refusals(...said: [string, RefusalReason][]) {
 
 test('a node says for whom it waits', () => {
   expect(unavailableReason(view({}))).toBe(
-    'is waiting for n2 and n3: 1 of 3 voters can be reached, and 2 are needed. Start n2 and n3; only if too many are permanently lost, see `aether cluster recover`',
+    'is waiting for n2 and n3: 1 of 3 voters can be reached, and 2 are needed. Start n2 and n3. Use `aether cluster recover` only if too many voters are permanently lost',
   )
   expect(unavailableReason(view({ connected: new Set(['n3' as NodeId]) }))).toBeUndefined()
 })

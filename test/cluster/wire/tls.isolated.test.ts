@@ -75,7 +75,9 @@ test('both sides are told of a certificate that is for servers alone, and what t
   await b.sees(
     'mistrusts: its certificate is not valid for both server and client authentication: issue it with',
   )
-  await a.sees("b unreachable: closed by the other side; does it accept this node's certificate?")
+  await a.sees(
+    "b unreachable: closed by the other side; does the peer accept this node's certificate?",
+  )
 })
 
 test('a node without TLS and one with it do not meet', async () => {

@@ -79,14 +79,16 @@ test('a figure that nobody reports is named once, and the others still add insta
   cluster.reportLoad('n2', 'lag_messages:senders', 300)
   await offer(cluster, 0, 30)
   expect(decisionsOf(cluster).map(({ reason }) => reason)).toEqual([
-    'no service reports lag_messages:mails, so no instance is removed; reported metrics: lag_messages:senders',
+    'no service reports lag_messages:mails, so the autoscaler will not scale down; reported metrics: lag_messages:senders',
   ])
   await offer(cluster, 3, 30)
   await offer(cluster, 0, 120)
   expect(stepsOf(cluster)).toEqual(['2→2', '2→3', '3→3'])
   cluster.reportLoad('n2', 'lag_messages:mails', 0)
   await offer(cluster, 0, 120)
-  expect(decisionsOf(cluster)[3].reason).toBe('all metrics listed in load are now reported')
+  expect(decisionsOf(cluster)[3].reason).toBe(
+    'all metrics listed in the load setting are now reported',
+  )
   expect(stepsOf(cluster).at(-1)).toBe('3→2')
 })
 

@@ -65,7 +65,7 @@ test('files may be secrets, and only they may be binary ones', () => {
   const files = { 'a.p12': 'secret:keystore', 'b.pem': 'secret:key' }
   const slices = [slice({ env: { STORE: 'secret:keystore' }, files })]
   expect(unknownSecrets(blueprint({ slices }), records).map(({ detail }) => detail)).toEqual([
-    expect.stringContaining('use it in files'),
+    expect.stringContaining('use it in the "files" setting'),
     expect.stringContaining('aether secret set key'),
   ])
 })

@@ -50,7 +50,7 @@ test.each([
   ['[listeners.a]', 'listeners.a: needs either port_offset or first_port'],
   ['[listeners.a]\nport_offset = 1\nport_setting = "constructor"', 'of type port'],
   ['upgrade = "overlap"\n[listeners.a]\nport_offset = 1', 'cannot share a fixed port'],
-  ['upgrade = "overlap"\ndata_directory = true', 'cannot share a data directory'],
+  ['upgrade = "overlap"\ndata_directory = true', 'cannot be combined with data_directory'],
   ['[listeners]\na.first_port = 1\nb.first_port = 2\nc.first_port = 3', 'at most 2'],
   [
     '[variables]\nURL = "{port:api}"',

@@ -63,7 +63,8 @@ const MEMORY: Parts = {
 function config(client: Client): undefined {
   const part = textOf(client.arg(1)).toLowerCase()
   if (part === 'get' || part === 'help') return answerPart(client, 'config', CONFIG)
-  const where = 'Settings are in [caches] of the blueprint, and in [caching] of aether.toml.'
+  const where =
+    'Settings are in the [caches] section of the blueprint and the [caching] section of aether.toml.'
   client.reply.error(`ERR unknown subcommand '${part}'. ${where}`)
 }
 

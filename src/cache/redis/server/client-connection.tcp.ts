@@ -327,7 +327,7 @@ export class ClientConnection {
     }
     for (let left = unanswered; left > 0; left--) {
       this.#reply.error(
-        'UNKNOWN the node with this cache was lost: the command may or may not have run',
+        'UNKNOWN the connection to the node that serves this cache was lost: the command may or may not have run',
       )
     }
     this.#send()

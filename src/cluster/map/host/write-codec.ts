@@ -92,7 +92,7 @@ function readAppend(reader: BinaryReader, epoch: number): Append {
 
 function readRun(reader: BinaryReader): Run {
   const run = { epoch: reader.uint32(), first: reader.uint48(), last: reader.uint48() }
-  if (run.first > run.last) throw new MalformedError('a run that ends before it begins')
+  if (run.first > run.last) throw new MalformedError('a range of writes that ends before it begins')
   return run
 }
 

@@ -42,10 +42,16 @@ export function recoverHistory(
   if (!isComplete) return retained
   const last = retained.at(-1)?.version ?? VERSION_NONE
   if (promised <= mark.epoch && compareWriteVersions(last, mark) < 0) {
-    throw damaged(partition, `its last write is ${format(last)}, but ${format(mark)} was durable`)
+    throw damaged(
+      partition,
+      `its last write is ${format(last)}, but write ${format(mark)} had already been saved to disk`,
+    )
   }
   if (retained.length !== Math.min(last.seq, count)) {
-    throw damaged(partition, `it keeps ${retained.length} records up to ${format(last)}`)
+    throw damaged(
+      partition,
+      `its log has an unexpected number of records (${retained.length}) up to write ${format(last)}`,
+    )
   }
   return retained
 }

@@ -54,8 +54,8 @@ export function Grants() {
     >
       <GrantFields />
       <p class="faint small">
-        Limits also apply to reading. Builds need a separate read grant for their other
-        dependencies.
+        A grant that is limited to specific artifacts allows reading only those artifacts. Builds
+        then need a separate read grant for their other dependencies.
       </p>
     </DialogButton>
   )

@@ -110,7 +110,7 @@ function GroupsField({ groups }: Pick<User, 'groups'>) {
         value={text}
         onInput={({ currentTarget }) => setText(currentTarget.value)}
         placeholder="developers"
-        hint="Comma-separated user groups. A new name creates a group. Give it permissions under Grants."
+        hint="Comma-separated user groups. A group that does not exist yet is created. Give groups their permissions under Grants."
       />
       {others.length > 0 && (
         <Select

@@ -99,7 +99,10 @@ function ruleOf(values: FormValues): TrustRule {
     const [, name, value] = /^([^=]+?)\s*=\s*(.+)$/.exec(line) ?? []
     if (name === undefined || value === undefined)
       throw new Error(`The claim “${line}” must have the form name=value.`)
-    if (claims.has(name)) throw new Error(`The claim ${name} is given twice. Use * or two rules.`)
+    if (claims.has(name))
+      throw new Error(
+        `The claim ${name} is given twice. To allow several values, use * or create two rules.`,
+      )
     claims.set(name, value)
   }
   const rule = { name: text('name'), issuer: text('issuer'), audience: text('audience') }

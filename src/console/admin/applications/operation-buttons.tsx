@@ -34,7 +34,7 @@ export function RestartButton({
       onConfirm={restart}
     >
       New instances replace the running instances gradually, with the same jars and secret values.
-      Singletons and instances with data stop first.
+      Singletons and instances with a data directory are stopped before their replacements start.
     </ConfirmButton>
   )
 }
@@ -71,7 +71,7 @@ export function ScaleButton({
         max={100}
         required
         defaultValue={`${slice.wanted}`}
-        hint="0 pauses the slice. The next update resets the count to the value in its blueprint."
+        hint="Enter 0 to pause the slice. The next update resets the count to the value in its blueprint."
       />
     </DialogButton>
   )

@@ -53,7 +53,7 @@ export function SecretsCard() {
         type="password"
         autocomplete="new-password"
         required
-        hint="Instances get it when their blueprint is next applied."
+        hint="Instances get the new value when their blueprint is next applied."
       />
     </DialogButton>
   )

@@ -50,7 +50,7 @@ export function FirstSteps({ facts, onChange }: StepsProps) {
     },
     {
       title: 'Require sign-in',
-      purpose: 'Without it, anyone who reaches this server can deploy and delete.',
+      purpose: 'Until sign-in is required, anyone who reaches this server can deploy and delete.',
       isDone: diagnostics.value.nodes.every(({ anonymous }) => anonymous !== 'all'),
       action: <RequireSignInButton onDone={onChange} />,
     },

@@ -76,7 +76,7 @@ export function AddRepositoryButton({ text = 'Add repository', kind = 'primary' 
           <div class="field">
             <Checkbox name="joinsPublic" label="Add it to the group public" defaultChecked />
             <small>
-              Every build that uses public then gets its files.
+              Every build that uses the group “public” can then download files from this repository.
               {type === 'hosted' && ' Turn this off for releases that need approval first.'}
             </small>
           </div>

@@ -36,8 +36,8 @@ export function Exemptions() {
           callRepository<typeof unexemptVersion>('unexempt', { component }).then(listed.reload)
         }
       >
-        Downloads of this version fail immediately in repositories that reject it for its
-        advisories.
+        Without the exemption, repositories that reject vulnerable versions immediately stop serving
+        this version.
       </ConfirmButton>
     ),
   }

@@ -52,7 +52,8 @@ export function FindingsCard({ title, artifact, checked, onChange }: Props) {
     cell: (finding) => <DismissButton finding={finding} artifact={artifact} onChange={onChange} />,
   }
   const unchecked = doubts.slice(0, DOUBTS_SHOWN).map((doubt) => `Not checked: ${doubt}.`)
-  if (doubts.length > DOUBTS_SHOWN) unchecked.push('See the Contents tab for the rest.')
+  if (doubts.length > DOUBTS_SHOWN)
+    unchecked.push('See the Contents tab for the other unchecked items.')
   return (
     <>
       <Doubts doubts={unchecked} />

@@ -79,7 +79,7 @@ function Findings({ running }: { readonly running: boolean }) {
               />
             </Card>
             {total > findings.length && (
-              <p>Showing the most severe of {showNumber(total)} findings.</p>
+              <p>There are {showNumber(total)} findings. Only the most severe are shown.</p>
             )}
             <p class="faint small anywhere">{advisories.attribution.join(' ')}</p>
           </>
@@ -122,8 +122,8 @@ function Dismissals() {
           )
         }
       >
-        The finding is reported again immediately, and repositories that reject such advisories
-        block the download.
+        The finding is reported again immediately, and repositories that reject versions with such
+        advisories block the download.
       </ConfirmButton>
     ),
   }

@@ -30,12 +30,15 @@ export function Gaps() {
               columns={COLUMNS}
               rows={versions}
               keyOf={({ artifact, repository }) => `${artifact} ${repository}`}
-              empty={<Empty title="No indexed version has a gap" />}
+              empty={<Empty title="All indexed versions can be checked completely" />}
               isStacked
             />
           </Card>
           {coverage.incomplete > versions.length && (
-            <p>Showing the most serious gaps of {showNumber(coverage.incomplete)} versions.</p>
+            <p>
+              {showNumber(coverage.incomplete)} versions cannot be checked completely. Only the most
+              serious cases are shown.
+            </p>
           )}
         </>
       )}

@@ -44,7 +44,10 @@ export function LoadAdvisoriesButton({ onLoaded }: LoadProps) {
           file.current = chosen
         }}
       />
-      <Checkbox name="force" label="Accept far fewer advisories than are loaded now" />
+      <Checkbox
+        name="force"
+        label="Load even if the new set has far fewer advisories than the current set"
+      />
     </DialogButton>
   )
 }

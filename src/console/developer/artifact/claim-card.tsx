@@ -53,7 +53,7 @@ export function ClaimCard({ name }: { readonly name: string }) {
         A deploy has claimed {claim.target}.{' '}
         {shared.length > 0
           ? `It is shared with ${shared.join(', ')}.`
-          : 'If it is a third-party library, an administrator can let an upstream supply it too.'}
+          : 'If this is a third-party library, an administrator can also allow downloads from an upstream.'}
       </p>
       {mayShare &&
         claims.flatMap(({ target, sharedWith }) =>
@@ -65,7 +65,8 @@ export function ClaimCard({ name }: { readonly name: string }) {
                 subject={`${target} with ${upstream}`}
                 onConfirm={() => unshare(target, upstream)}
               >
-                Builds that request an already cached version still get it, unless you block it.
+                Builds that request an already cached version can still download that version,
+                unless you block it.
               </ConfirmButton>
             </div>
           )),

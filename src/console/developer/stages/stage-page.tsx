@@ -130,7 +130,7 @@ function CheckFields({ checks, onChange }: FieldsProps) {
       <Select
         name="failOn"
         label="Fail on advisories"
-        hint="Of this severity or worse."
+        hint="Applies to advisories of this severity or higher."
         options={SEVERITIES}
         value={checks.failOn ?? ''}
         onChange={(text) => onChange({ ...checks, failOn: REFUSABLE.find((it) => it === text) })}

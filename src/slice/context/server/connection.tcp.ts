@@ -208,6 +208,8 @@ export class ServiceConnection {
 }
 
 const IGNORES_WINDOW =
-  'a service sends more requests than its window allows: closing its connection'
+  'a service sends more concurrent requests than allowed: closing its connection'
 
-const OLDER_NODES = unavailable('services can store data once all nodes run this version of Aether')
+const OLDER_NODES = unavailable(
+  'services cannot store data until all nodes run this version of Aether',
+)

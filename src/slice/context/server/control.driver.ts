@@ -98,7 +98,7 @@ export class ControlHandlers {
     const writes = this.#control.writesAfter(revision)
     if (writes === undefined) {
       throw new Error(
-        `changes after revision ${revision} are no longer kept: list, then watch again`,
+        `changes after revision ${revision} are no longer kept: list the keys again, then start a new watch`,
       )
     }
     const changes: ControlChange[] = []
