@@ -78,7 +78,7 @@ export class HttpRemotes implements Remotes {
     })
     const waitMs = QUEUE_MS_MAX + (remote.timeoutMs ?? ANSWER_MS_MAX)
     const deadline = setTimeout(() => {
-      const message = `no connection was free, or no answer came, within the timeout of ${waitMs / 1_000} s`
+      const message = `no connection became free, or no response arrived, within the timeout of ${waitMs / 1_000} s`
       stream.destroy(new RequestError(message, {}, stream))
     }, waitMs).unref()
     try {
@@ -197,7 +197,9 @@ async function* whileAdvancing(body: AsyncIterable<Uint8Array>): AsyncGenerator<
       waitedMs = 0
     } else if (waitedMs > PROGRESS_MIN.withinMs) {
       const seconds = PROGRESS_MIN.withinMs / 1_000
-      throw new Error(`only ${receivedBytes} bytes came within the timeout of ${seconds} s`)
+      throw new Error(
+        `only ${receivedBytes} bytes were received within the timeout of ${seconds} s`,
+      )
     }
     yield piece
     askedMs = performance.now()

@@ -260,7 +260,9 @@ function testWatches(open: () => Promise<Harness<ControlStore>>): void {
     const { store } = context
     const value = 'v'.repeat(65_536)
     for (let i = 0; i < 70; i++) await written(store, [put('k', value)])
-    await expect(take(store.watch('', 0), 1)).rejects.toThrow('list, then watch again')
+    await expect(take(store.watch('', 0), 1)).rejects.toThrow(
+      'list the keys again, then start a new watch',
+    )
     expect(await take(store.watch('', 69), 1)).toMatchObject([{ key: 'k', revision: 70 }])
   })
 }

@@ -111,7 +111,7 @@ test('adds, changes and removes an upstream', async () => {
   await see(page, 'No upstreams yet')
   expect(await vendor()).toBeUndefined()
   await submit(page, 'Add repository', { Name: 'vendor', URL: upstream.url })
-  await see(page, 'It serves the files that were cached from')
+  await see(page, 'This repository still serves the files that were cached from')
   await checkPage(page, 'repository-leftovers')
   await admin.ok('repo remove vendor')
 })

@@ -212,7 +212,7 @@ test.each([
     '/access/tokens',
     'Create token',
     { Name: 'd2', 'Maven groups': 'com.acme' },
-    'The limits also apply to reading',
+    'scope also limits what it can read',
   ],
   [
     'user add e1',

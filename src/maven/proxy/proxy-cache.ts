@@ -303,7 +303,7 @@ function sparedRefusal(
   const nor = others.map((it) => ` (nor is '${it.proxy.name}')`).join('')
   const choose =
     others.some((it) => it.remedy !== remedy) && remedy !== ''
-      ? ' Share it only with the upstream that publishes it.'
+      ? ' Share the claim only with the upstream that publishes this library.'
       : ''
   const why = `'${proxy.name}' is not queried${nor} because ${reason}.${choose} ${remedy}`.trim()
   const refused =

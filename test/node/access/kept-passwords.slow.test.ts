@@ -63,7 +63,7 @@ test.each([
   ['secret', '--expires 2y', /at most one year/],
   ['secret', '--role admin --expires 1d', /read or deploy/],
   ['', '--expires 1d', /password is empty/],
-  ['aether_secret', '--expires 1d', /or a token/],
+  ['aether_secret', '--expires 1d', /or already an Aether token/],
 ])('the password %j with %s is refused', async (password, flags, why) => {
   const { exitCode, stderr } = await keep('refused', password, flags)
   expect([exitCode, stderr]).toEqual([2, expect.stringMatching(why)])

@@ -139,7 +139,7 @@ test('a node that has served another version without a quorum takes that of the 
   const survivor = site.arena.node('n3')
   rmSync(join(survivor.data, 'slices/artifact-repo.json'))
   await survivor.start()
-  await until(() => survivor.logTail().includes('complete releases from its last state'))
+  await until(() => survivor.logTail().includes('complete releases that it already knows'))
   await site.arena.start()
   expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])
 })

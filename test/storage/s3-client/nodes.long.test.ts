@@ -57,7 +57,7 @@ describe.each(SERVERS)('with %s as the store', (server) => {
 
     const storage = `[storage]\ns3 = "s3://${BUCKET}/chunks"`
     await configure(storage)
-    await expect.poll(summary, SLOW).toMatch(/All content of large files is in the store/)
+    await expect.poll(summary, SLOW).toMatch(/All large files are in the object store/)
     await expect.poll(chunksOnDisks, SLOW).toEqual([])
     await expectAll(admins[2])
     expect(await summary()).not.toContain('cannot delete')
@@ -99,7 +99,7 @@ describe.each(SERVERS)('with %s as the store', (server) => {
     expect(await node.text('/metrics')).toContain('aether_storage_failing 1')
     expect((await node.run('verify')).stdout).toContain('not checked completely: cannot read from')
     store.link.heal()
-    await expect.poll(summary, SLOW).toContain('All content')
+    await expect.poll(summary, SLOW).toContain('All large files')
     expect((await node.run('storage')).exitCode).toBe(0)
     expect(await node.digest(jarPath('other'))).toBe(sha256(bytesOf('other', MiB)))
 

@@ -27,7 +27,7 @@ export function defineSetup(
     .option('--replace-mirror', 'replace an existing mirror or server without prompting')
     .option(
       '--replace-password',
-      'replace an encrypted, variable or unknown password without prompting',
+      'replace the stored password without prompting, even if it is encrypted, refers to a variable or is not recognized',
     )
     .option('--id <id>', 'repository ID in build settings', DEFAULT_ID)
     .action((tool: BuildTool, flags: SetupFlags) =>

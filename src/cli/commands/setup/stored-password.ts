@@ -32,7 +32,9 @@ export async function mayStoreToken(
   const isOurs = server === 'this' || (server === 'unknown' && JOB_TOKEN.test(password))
   if (!isProtected && (isOurs || replaceMirror)) return ok(true)
   const isKeepable = isProtected && server !== 'other'
-  const reason = isKeepable ? 'is encrypted or a variable' : 'may belong to another server'
+  const reason = isKeepable
+    ? 'is encrypted or refers to a variable'
+    : 'may belong to another server'
   const problem = `password of ${access.id} in ${path} ${reason}`
   if (await askYesNo(`The ${problem}. Replace it by your token in plain text?`, environment))
     return ok(true)

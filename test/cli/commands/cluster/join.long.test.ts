@@ -68,7 +68,9 @@ test('a single node with data grows to three, and is replaced', { tags: ['ci'] }
   appendFileSync(c.node.config, 'realm = "other"\n')
   expect(await c.cluster('join', await invite(b), '--id', 'c')).toMatchObject({
     exitCode: 0,
-    stderr: expect.stringContaining('realm differs from the value on node-2, and was kept'),
+    stderr: expect.stringContaining(
+      'realm differs from the value on node-2; the local value was kept',
+    ),
   })
   await c.start()
 

@@ -148,7 +148,10 @@ const WEAKNESSES: readonly [string, (cluster: Cluster, member: Member) => void][
     'n2 has not applied all cluster decisions',
     (_, member) => Object.assign(member, { behindSlots: 101 }),
   ],
-  ['n2 is behind in 7 parti', (_, member) => Object.assign(member, { replicasBehind: 7 })],
+  [
+    'n2 is still catching up on 7 parti',
+    (_, member) => Object.assign(member, { replicasBehind: 7 }),
+  ],
   ['n2 is missing 4 chunks', (_, { vitals }) => Object.assign(vitals, FETCHING)],
   ['n2 is checking its chunks', (_, { vitals }) => Object.assign(vitals, { hasAllChunks: false })],
   ['9 of 1024 partitions', (cluster) => Object.assign(cluster, { underReplicated: 9 })],
