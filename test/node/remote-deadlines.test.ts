@@ -77,7 +77,7 @@ test('gives up waiting for a free connection, and goes on when there is one', as
   const { url } = await serverThatSays(LONG_BODY)
   useVirtualTime()
   const remotes = new HttpRemotes('1')
-  const busy = await Promise.all(Array.from({ length: 20 }, () => remotes.get({ url }, 'a')))
+  const busy = await Promise.all(Array.from({ length: 32 }, () => remotes.get({ url }, 'a')))
   const queued = remotes.get({ url }, 'b')
   await new Promise(setImmediate)
   await vi.advanceTimersByTimeAsync(3 * MINUTE_MS)
@@ -117,4 +117,12 @@ test('closes the connection of a discarded body that does not end', async () => 
   value.discard()
   vi.advanceTimersByTime(MINUTE_MS)
   await expect(closed).resolves.toBeDefined()
+})
+
+test('fails a body without a length when its connection is reset', async () => {
+  const { url, asked } = await serverThatSays('HTTP/1.1 200 OK\r\n\r\nhalf')
+  const { value } = await new HttpRemotes('1').get({ url }, 'a')
+  const socket = await asked
+  socket.resetAndDestroy()
+  await expect(Array.fromAsync(value.body)).rejects.toThrow(/ECONNRESET/)
 })

@@ -136,7 +136,7 @@ test('names what is wrong with a token or a proxy, without the secret', async ()
   const token = await statusOf({ url: first.url, bearer: true, password: 'sec\nret' }, 'a')
   expect(token).toBe('its token is not one line of ASCII')
   const proxy = await statusOf({ url: first.url, httpProxy: 'http://me:secret@127.0.0.1:x' }, 'a')
-  expect(proxy).toBe('http_proxy is not like http://proxy:3128')
+  expect(proxy).toBe('http_proxy must be a URL such as http://proxy:3128')
 })
 
 test('waits for an answer as long as it is told', async () => {
@@ -154,9 +154,31 @@ test('does not hold connections for answers that nobody reads', async () => {
   const remotes = new HttpRemotes('1')
   const before = performance.now()
   // More than there may be connections: the next request would wait until the server closes one.
-  for (let i = 0; i < 30; i++) {
+  for (let i = 0; i < 40; i++) {
     const answered = await remotes.get(first, 'missing')
     if (answered.ok) answered.value.discard()
   }
   expect(performance.now() - before).toBeLessThan(4_000)
+})
+
+test.each(['http://', 'ftp://127.0.0.1/a'])('rejects a redirect to %s', async (Location) => {
+  first.answer('odd', { status: 302, headers: { Location } })
+  expect(await statusOf(first, 'odd')).toBe('it redirects to an invalid URL')
+})
+
+test('follows a relative redirect in UTF-8', async () => {
+  const Location = Buffer.from('../é').toString('latin1')
+  first.answer('old/name', { status: 301, headers: { Location } })
+  first.answer('%C3%A9', {})
+  expect(await statusOf(first, 'old/name')).toBe(200)
+})
+
+test('sends no credentials from headers or URLs to another origin', async () => {
+  const Location = `${second.url.replace('//', '//me:secret@')}/open`
+  first.answer('private', { status: 302, headers: { Location } })
+  second.answer('open', {})
+  const headers = { Authorization: 'Bearer secret', Cookie: 'secret' }
+  expect(await new HttpRemotes('1').get(first, 'private', headers)).toMatchObject({ ok: true })
+  const sent = Object.keys(second.requests.at(-1).headers)
+  expect(sent.sort()).toEqual(['connection', 'host', 'user-agent'])
 })

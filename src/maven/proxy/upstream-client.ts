@@ -14,7 +14,7 @@ import { readExplanation } from './explanation.ts'
 import { type Ticket, UpstreamHealth } from './upstream-health.ts'
 
 /** The transport's connection limit. Requests wait here instead, where a pause can stop them. */
-const REQUESTS_MAX = 20
+const REQUESTS_MAX = 32
 
 /** More than the parallel downloads of a thousand builds. */
 const QUEUED_MAX = 10_000

@@ -8,7 +8,7 @@ import { SERVERS, StandIns } from './stand-ins.ts'
 export const LATENCY_MS = 50
 
 /** As in `HttpRemotes`. */
-const CONNECTIONS_MAX = 20
+const CONNECTIONS_MAX = 32
 const TIMEOUT_MS = 10_000
 
 export const urlOf = (server) => `https://${server}.invalid/maven2`
