@@ -17,12 +17,18 @@ const LARGE_VALUE_SHARE = 1 / 8
 /** Measured: 250 on the heap for the objects of a cached entry, and as much for its buffer. */
 const ENTRY_OVERHEAD_BYTES = 512
 
+/** A request checks the same missing entries several times, so remembering a few is enough. */
+const MISSING_MAX = 1_024
+
 /** Recently used map entries, by `entryName`. A large value never evicts a record. */
 export class EntryCache {
   readonly #records: BoundedMap<string, CachedEntry>
   readonly #largeValues: BoundedMap<string, CachedEntry>
+  readonly #missing = new Set<string>()
+  readonly #missingMax: number
 
   constructor(capacityBytes: number) {
+    this.#missingMax = Math.min(MISSING_MAX, capacityBytes / ENTRY_OVERHEAD_BYTES)
     const largeBytes = Math.floor(capacityBytes * LARGE_VALUE_SHARE)
     this.#records = boundedMap(Math.max(1, capacityBytes - largeBytes), sizeOf)
     this.#largeValues = boundedMap(Math.max(1, largeBytes), sizeOf)
@@ -39,7 +45,18 @@ export class EntryCache {
     entries.set(name, cached)
   }
 
+  isMissing(name: string): boolean {
+    return this.#missing.has(name)
+  }
+
+  /** Remembers that the entry does not exist, until `set` or `delete` is called for it. */
+  setMissing(name: string): void {
+    this.#missing.add(name)
+    if (this.#missing.size > this.#missingMax) this.#missing.clear()
+  }
+
   delete(name: string): void {
+    this.#missing.delete(name)
     this.#records.delete(name)
     this.#largeValues.delete(name)
   }

@@ -52,6 +52,11 @@ export class LocalMap {
     }
   }
 
+  /** Whether a single node already knows that `get` would find no entry with this name. */
+  isMissing(name: string): boolean {
+    return this.#parts.cache.isMissing(name) && this.#parts.host.refusal() === undefined
+  }
+
   /** Treats damage as `get` does. */
   async scan(location: KeyLocation, wanted: ScanRange): LocalAnswer<'scan'> {
     try {
@@ -65,10 +70,11 @@ export class LocalMap {
   }
 
   async #get(location: KeyLocation, sortKey: string): LocalAnswer<'get'> {
-    const replica = await this.#parts.host.replica(location.partition)
+    const opened = this.#parts.host.replica(location.partition)
+    const replica = opened instanceof Promise ? await opened : opened
     const confirmed = this.#confirm(location, replica, sortKey)
     const entry = this.#lookUp(location, sortKey, replica)
-    const outcome = await confirmed
+    const outcome = confirmed instanceof Promise ? await confirmed : confirmed
     return outcome.ok ? ok(entry) : outcome
   }
 
@@ -216,12 +222,15 @@ export class LocalMap {
 
   /** The engine's current entry, committed or not. */
   #lookUp(location: KeyLocation, sortKey: string, replica: Replica): Versioned | undefined {
-    const { engine, cache } = this.#parts
+    const { engine, cache, isAlone } = this.#parts
     const name = locatedEntryName(location, sortKey)
     const cached = cache.get(name)
     if (cached !== undefined) return cached.entry
     const bytes = engine.get(entryKey(location.keys, sortKey))
-    if (bytes === undefined) return undefined
+    if (bytes === undefined) {
+      if (isAlone && !replica.isPending(name)) cache.setMissing(name)
+      return undefined
+    }
     const { version, value } = decodeEntry(bytes)
     if (value === undefined) return undefined
     const entry = { value, version }

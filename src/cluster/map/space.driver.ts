@@ -36,10 +36,12 @@ export class Space implements MapSpace {
   }
 
   get(partitionKey: string, sortKey: string): GetResult {
-    const { cache, router } = this.#parts
-    const cached =
-      router === undefined ? cache.get(entryName(this.#name, partitionKey, sortKey)) : undefined
-    return cached?.answer ?? this.#get(partitionKey, sortKey)
+    const { cache, local, router } = this.#parts
+    if (router !== undefined) return this.#get(partitionKey, sortKey)
+    const name = entryName(this.#name, partitionKey, sortKey)
+    return local.isMissing(name)
+      ? MISSING
+      : (cache.get(name)?.answer ?? this.#get(partitionKey, sortKey))
   }
 
   peek(partitionKey: string, sortKey: string): Versioned | undefined {
@@ -47,8 +49,9 @@ export class Space implements MapSpace {
     if (staleness?.hasAny && staleness.isStale(this.#locationOf(partitionKey).partition)) {
       return undefined
     }
-    const cached = this.#parts.cache.get(entryName(this.#name, partitionKey, sortKey))
-    if (cached !== undefined) return cached.entry
+    const name = entryName(this.#name, partitionKey, sortKey)
+    const cached = this.#parts.cache.get(name)
+    if (cached !== undefined || this.#parts.cache.isMissing(name)) return cached?.entry
     assertKey(partitionKey)
     assertKey(sortKey)
     return this.#parts.local.peek(this.#locationOf(partitionKey), sortKey)
@@ -97,8 +100,9 @@ export class Space implements MapSpace {
   ): Promise<Result<Versioned | undefined, Unavailable>> {
     assertKey(partitionKey)
     assertKey(sortKey)
-    const { local } = this.#parts
+    const { local, router } = this.#parts
     const location = this.#locationOf(partitionKey)
+    if (router === undefined) return readResult(settled(await local.get(location, sortKey)))
     const call = { kind: 'get', ...targetOf(location), sortKey } as const
     const found = readResult(await this.#route(location, call, () => local.get(location, sortKey)))
     return found.ok && found.value !== undefined
@@ -135,6 +139,8 @@ export type SpaceParts = {
   /** Absent on a node that is alone. */
   readonly router: MapRouter | undefined
 }
+
+const MISSING: GetResult = Promise.resolve(ok(undefined))
 
 /** A few hundred bytes each. */
 const LOCATIONS_MAX = 4_096

@@ -23,8 +23,10 @@ export class JsonEntry<T> {
     this.#sortKey = sortKey
   }
 
-  read(): Promise<Result<T | undefined, Refusal>> {
-    return this.update(() => undefined)
+  async read(): Promise<Result<T | undefined, Refusal>> {
+    const found = await this.#space.get(this.#partitionKey, this.#sortKey)
+    if (!found.ok) return err(storeRefusal(found.error))
+    return ok(found.value && (JSON.parse(text(found.value.value)) as T))
   }
 
   /**

@@ -29,7 +29,7 @@ import { decodeParcel } from './replica-codec.ts'
 import { HealthCounts, type ReplicaHealth } from './replica-health.ts'
 import { ReplicaSender } from './replica-sender.ts'
 import { Scans } from './scans.driver.ts'
-import { hasRecord, openHistory } from './stored-history.driver.ts'
+import { hasRecord, StoredHistories } from './stored-history.driver.ts'
 import { Ticker } from './ticker.driver.ts'
 
 /**
@@ -46,6 +46,7 @@ export class ReplicaHost {
   readonly #options: ReplicaHostOptions
   readonly #placements: Placements
   readonly #marks: MarkTable
+  readonly #histories: StoredHistories
   readonly #remover: PartitionRemover
   readonly #fail: (fault: unknown) => void
   readonly #queue: PersistQueue<Persisting>
@@ -68,6 +69,7 @@ export class ReplicaHost {
     const { engine, highWater, cluster } = options
     this.#options = options
     this.#placements = new Placements(options)
+    this.#histories = new StoredHistories(options)
     this.#sender = new ReplicaSender(cluster?.network)
     this.failed = promise
     this.#fail = resolve
@@ -202,7 +204,7 @@ export class ReplicaHost {
   async #recover(partition: PartitionId, held: readonly Held[]): Promise<Replica> {
     const { engine, self, cluster } = this.#options
     await this.#remover.removal(partition)
-    const history = await openHistory(this.#options, partition, this.#marks.get(partition))
+    const history = await this.#histories.open(partition, this.#marks.get(partition))
     const view = (key: Uint8Array) => engine.get(key)
     const consistency = consistencyOf(partition)
     // Requests are numbered from a random value, far from those of an earlier opening.

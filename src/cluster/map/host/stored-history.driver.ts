@@ -3,8 +3,8 @@ import type { PartitionId } from '../../../base/ids.ts'
 import type { Version } from '../../../base/port.ts'
 import type { Engine } from '../../../storage/index.ts'
 import type { ReplicaHostOptions } from '../host-options.ts'
-import { recordKey } from '../key.ts'
-import { consistencyOf, rowNumberOf } from '../partitioning.ts'
+import { RECORD, recordKey } from '../key.ts'
+import { consistencyOf, PARTITIONS_MAX, rowNumberOf } from '../partitioning.ts'
 import {
   dropHistory,
   findRecord,
@@ -13,11 +13,40 @@ import {
   readOrEmpty,
 } from '../replica/index.ts'
 
+/** Reads the histories of partitions. A new node needs one scan instead of one per partition. */
+export class StoredHistories {
+  readonly #options: ReplicaHostOptions
+  /** 1 for a partition that is known to have no records. Only an open replica writes records. */
+  readonly #isEmpty = new Uint8Array(PARTITIONS_MAX)
+  #surveyed: Promise<void> | undefined
+
+  constructor(options: ReplicaHostOptions) {
+    this.#options = options
+  }
+
+  async open(partition: PartitionId, mark: Version | undefined): ReturnType<typeof readHistory> {
+    this.#surveyed ??= this.#survey()
+    await this.#surveyed
+    const isEmpty = this.#isEmpty[partition] === 1 && mark === undefined
+    this.#isEmpty[partition] = 0
+    return isEmpty ? [] : openHistory(this.#options, partition, mark)
+  }
+
+  async #survey(): Promise<void> {
+    const range = { gte: Uint8Array.of(RECORD), lt: Uint8Array.of(RECORD + 1) }
+    // After an error, each partition's own scan reports what is damaged.
+    const found = await this.#options.engine
+      .scan({ ...range, limit: 1, keysOnly: true })
+      .catch(() => undefined)
+    if (found?.length === 0) this.#isEmpty.fill(1)
+  }
+}
+
 /**
  * The history with which a replica opens. When it has lost writes, it is dropped so that the
  * replica catches up from the others; the only replica of a partition rejects with `data-damaged`.
  */
-export async function openHistory(
+async function openHistory(
   { engine, cluster, damaged }: ReplicaHostOptions,
   partition: PartitionId,
   mark: Version | undefined,
