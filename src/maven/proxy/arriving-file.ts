@@ -32,22 +32,27 @@ export class Fetch<Outcome> {
   /** When all attempts have ended. */
   readonly ended: Promise<Outcome>
   #begun = Promise.withResolvers<ArrivingFile>()
-  #hasBegun = false
+  #file: ArrivingFile | undefined
 
   constructor(work: (fetch: Fetch<Outcome>) => Promise<Outcome>) {
     this.ended = work(this)
   }
 
+  /** The file, once it is verified and until its record is written. */
+  get verified(): ArrivingFile | undefined {
+    return this.#file?.body.sums && this.#file.body.isWhole ? this.#file : undefined
+  }
+
   /** The file begins to arrive. Each attempt may call this. */
   readonly begin = (file: ArrivingFile): void => {
-    this.#hasBegun = true
+    this.#file = file
     this.#begun.resolve(file)
   }
 
   /** The attempt has failed. Clients that come now wait for the next one. */
   readonly fail = (): void => {
-    if (this.#hasBegun) this.#begun = Promise.withResolvers()
-    this.#hasBegun = false
+    if (this.#file !== undefined) this.#begun = Promise.withResolvers()
+    this.#file = undefined
   }
 
   /** Whatever comes first: a file that can be read, or the end. */

@@ -54,6 +54,7 @@ type ReceiverParts = {
   readonly admission: Admission
   readonly uploadBytesMax: number
   readonly decompress: Decompress
+  readonly nextBatch: () => Promise<void>
   readonly sleep: (ms: number) => Promise<void>
 }
 
@@ -238,7 +239,10 @@ export class DownloadReceiver {
     }
     if (checked.ok) {
       body?.store(content.sums)
-      if (arriving.layout.kind !== 'metadata') await this.#passOn(arrived, content)
+      if (arriving.layout.kind !== 'metadata') {
+        this.#passOn(arrived, content)
+        await this.#parts.nextBatch()
+      }
       const { etag, 'last-modified': lastModified } = headers
       const { proxy, redirectedTo } = arriving
       const origin = { url: proxy.url, etag, lastModified, redirectedTo }
@@ -279,16 +283,16 @@ export class DownloadReceiver {
   /**
    * Clients get a small file as soon as it is verified. They need not wait until it is on the disk.
    */
-  async #passOn(arrived: Arrived, { source, sums }: Content): Promise<void> {
+  #passOn(arrived: Arrived, { source, sums }: Content): void {
     if (source.kind !== 'inline') return
-    offer(arrived, await SharedBody.of(source.bytes, sums, this.#parts.store.blobs), sums)
+    offer(arrived, SharedBody.of(source.bytes, sums, this.#parts.store.blobs), sums)
   }
 
-  async #unrecorded(arrived: Arrived, content: Content, refusal: Refusal): Promise<Taken> {
+  #unrecorded(arrived: Arrived, content: Content, refusal: Refusal): Taken {
     const { arriving } = arrived
     if (refusal.kind === 'no-space' && content.source.kind === 'inline') {
       arriving.passedOn(content.sums)
-      if (arriving.layout.kind === 'metadata') await this.#passOn(arrived, content)
+      if (arriving.layout.kind === 'metadata') this.#passOn(arrived, content)
     }
     return err({ by: 'us', refusal })
   }

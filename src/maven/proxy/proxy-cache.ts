@@ -72,6 +72,13 @@ export class ProxyCache {
     repository: Repository,
     layout: ArtifactPath | OtherPath,
   ): Promise<Result<FetchOutcome | ArrivingFile, Refusal>> {
+    // A verified file counts as a stored copy, so its checksum request repeats no ownership check.
+    for (const proxy of proxiesOf(repository)) {
+      const verified = this.#copies.verified(proxy, layout)
+      if (verified === undefined) continue
+      this.#report.missed(proxy.name)
+      return ok(verified)
+    }
     return this.#search(repository, layout, async (proxy) => {
       const opened = await this.#copies.open(proxy, layout)
       if (opened.ok && opened.value.kind === 'arriving') this.#report.missed(proxy.name)

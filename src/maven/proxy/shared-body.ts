@@ -69,15 +69,12 @@ export class SharedBody {
   }
 
   /** A body that is not stored. */
-  static async of(bytes: Uint8Array, sums: Sums, blobs: BlobStore): Promise<SharedBody> {
-    const body = new SharedBody(streamOf([bytes]), bytes.length, {
+  static of(bytes: Uint8Array, sums: Sums, blobs: BlobStore): SharedBody {
+    const body = new SharedBody(streamOf([]), bytes.length, {
       blobs,
       windowBytesMax: () => bytes.length,
     })
-    await body
-      .taken(() => {})
-      [Symbol.asyncIterator]()
-      .next()
+    body.#add(bytes)
     body.verify(sums)
     return body
   }

@@ -20,6 +20,7 @@ import { NegativeCache } from './negative-cache.ts'
 import type { ProxyStorage } from './proxy-storage.ts'
 import { type FetchResult, Upstream, type UpstreamParts } from './upstream.ts'
 import { viaHeader } from './via.ts'
+import { WriteBatching } from './write-batching.ts'
 
 export type UpstreamCopiesParts = Omit<UpstreamParts, 'clock' | 'healthOf'> & {
   readonly storage: ProxyStorage
@@ -64,7 +65,9 @@ export class UpstreamCopies {
   constructor(parts: UpstreamCopiesParts) {
     this.#parts = parts
     this.#clock = { nowMs: () => parts.store.nowMs() }
-    this.#receiver = new DownloadReceiver(parts)
+    const batching = new WriteBatching(parts.sleep)
+    const nextBatch = () => batching.nextBatch(this.#underWay.size)
+    this.#receiver = new DownloadReceiver({ ...parts, nextBatch })
     this.#leases = new FetchLeases(parts)
   }
 
@@ -108,6 +111,11 @@ export class UpstreamCopies {
   /** Whether this node is fetching or recording the file. */
   isUnderWay(proxy: ProxyRepository, path: UpstreamPath): boolean {
     return this.#underWay.size > 0 && this.#underWay.has(fetchKeyOf(proxy, path))
+  }
+
+  /** Returns the file if this node has verified it and is still writing its record. */
+  verified(proxy: ProxyRepository, path: UpstreamPath): ArrivingFile | undefined {
+    return this.#underWay.get(fetchKeyOf(proxy, path))?.verified
   }
 
   /** The checksums of a file that was fetched and could not be stored. */
@@ -275,8 +283,7 @@ export class UpstreamCopies {
 
   /** Returns the state of a proxy's upstream on this node. New settings start a new state. */
   upstreamOf(proxy: ProxyRepository): Upstream {
-    const { via: _, ...settings } = proxy
-    const key = JSON.stringify(settings)
+    const key = settingsKeyOf(proxy)
     let known = this.#upstreams.get(key)
     if (known === undefined) {
       const healthOf = (each: ProxyRepository) => this.upstreamOf(each).health
@@ -285,6 +292,14 @@ export class UpstreamCopies {
     }
     return known
   }
+}
+
+const settingsKeys = new WeakMap<ProxyRepository, string>()
+
+function settingsKeyOf(proxy: ProxyRepository): string {
+  const key = settingsKeys.get(proxy) ?? JSON.stringify({ ...proxy, via: undefined })
+  settingsKeys.set(proxy, key)
+  return key
 }
 
 const STOPPING = new Error('the node is stopping')

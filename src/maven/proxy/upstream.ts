@@ -44,6 +44,9 @@ import {
  */
 const CHECKSUM_STREAK_MIN = 4
 
+/** A 404 only shortens the streak, so an occasional missing file adds no round trips. */
+const CHECKSUM_STREAK_MAX = 3 * CHECKSUM_STREAK_MIN
+
 /** A file that keeps failing delays a build only once in this time. */
 const FAILED_FILES = { rememberedMs: 10 * 60_000, max: 1_000 }
 
@@ -165,7 +168,8 @@ export class Upstream {
     const get = this.#getter(request)
     const path = `${request.path}.${extension}`
     const exchange = await get(path)
-    this.#checksumStreak = exchange.kind === 'found' ? this.#checksumStreak + 1 : 0
+    if (exchange.kind === 'found') this.#checksumStreak += 1
+    else this.#shortenStreak(exchange)
     if (exchange.kind === 'not-found' || exchange.kind === 'excluded') return ok(undefined)
     if (exchange.kind === 'found') {
       return startOf(exchange.response.body, CHECKSUM_FILE_BYTES_MAX).then(ok, (cause: Error) =>
@@ -197,7 +201,7 @@ export class Upstream {
     const sent = this.#client.request(request.path, { ...request.headers, ...request.conditions })
     const earlySha1 = this.#earlySha1(request)
     const exchange = await sent
-    if (request.isArtifact && !needsChecksumFile(exchange)) this.#checksumStreak = 0
+    if (request.isArtifact && !needsChecksumFile(exchange)) this.#shortenStreak(exchange)
     const { redirect } = exchange
     if (exchange.kind === 'paused') {
       const failure = redirect ? { reason: exchange.reason } : this.history.lastFailure()
@@ -228,6 +232,11 @@ export class Upstream {
         return this.#failed(request, { ...failureOf(response), remedy }, showsOutage(exchange))
       }
     }
+  }
+
+  #shortenStreak({ kind }: Exchange): void {
+    const shortened = Math.min(this.#checksumStreak, CHECKSUM_STREAK_MAX) - CHECKSUM_STREAK_MIN
+    this.#checksumStreak = kind === 'not-found' ? Math.max(0, shortened) : 0
   }
 
   #earlySha1(request: UpstreamRequest): Promise<ChecksumFile> | undefined {

@@ -107,3 +107,35 @@ test.each([
   await proxy.get(pathOf(6))
   expect(proxy.asked()).toEqual([pathOf(6)])
 })
+
+test('one missing file among many does not end the requests for checksums in advance', async () => {
+  const proxy = await openPlain()
+  for (let version = 5; version <= 20; version++) {
+    proxy.publish(version)
+    await proxy.get(pathOf(version))
+  }
+  proxy.asked()
+  const requestCounts = []
+  for (const missing of [21, 22, 23]) {
+    await proxy.get(pathOf(missing))
+    requestCounts.push(proxy.asked().length)
+  }
+  expect(requestCounts).toEqual([2, 2, 1])
+})
+
+test('16 parallel downloads and their checksums take one round trip', async () => {
+  const proxy = await openPlain()
+  const versions = Array.from({ length: 16 }, (_, index) => 5 + index)
+  for (const version of versions) proxy.publish(version)
+  const get = proxy.remotes.get.bind(proxy.remotes)
+  const allSent = Promise.withResolvers()
+  let sent = 0
+  proxy.remotes.get = async (...request) => {
+    if (++sent === 32) allSent.resolve()
+    await allSent.promise
+    return get(...request)
+  }
+  const bodies = await Promise.all(versions.map((version) => proxy.get(pathOf(version))))
+  expect(new Set(bodies)).toEqual(new Set([POM]))
+  expect(sent).toBe(32)
+})
