@@ -20,6 +20,7 @@ const BENCHMARKS = {
   messaging: () => import('./messaging.ts'),
   node: () => import('./run.ts'),
   proxy: () => import('./proxy.ts'),
+  'proxy-cpu': () => import('./proxy-cpu.ts'),
   rabia: () => import('./rabia.ts'),
   replay: () => import('./replay.ts'),
   routing: () => import('./routing.ts'),
