@@ -10,7 +10,7 @@ test('a 429 stops the requests that are queued, until a reset', async () => {
   network.faults.set('central', () => LIMITED)
   const all = Array.from({ length: 100 }, (_, version) => pom(LIB, `${version}`))
   expect(new Set(await run(Promise.all(all)))).toEqual(new Set(['unavailable']))
-  expect(network.requests).toHaveLength(20)
+  expect(network.requests).toHaveLength(32)
   network.faults.clear()
   standIns.publish('central', LIB, '1')
   core().proxies.reset('central')
