@@ -11,7 +11,8 @@ import {
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Command, runCommand } from './command.ts'
-import { FILES_PER_VERSION, filesOf, versionsFor } from './console-data.ts'
+import { FILES_PER_VERSION } from './console-data.ts'
+import { type ScaleVersion, scaleFiles, scaleVersions } from './scale-data.ts'
 import { withPeak } from './scale-memory.ts'
 import { fetchBytes, type Server, timed } from './server.ts'
 
@@ -21,6 +22,8 @@ const PART_FILES = 100_000
 /** The totals of all parts so far. They are kept beside the data, so that a fill can go on. */
 export type Fill = {
   readonly files: number
+  /** Files that `copyTeams` has added. No other figure includes them. */
+  readonly copiedFiles?: number
   readonly importSeconds: number
   readonly commandCpuSeconds: number
   readonly nodeCpuSeconds: number
@@ -58,6 +61,14 @@ export function readFill(directory: string): Fill {
   return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : NOTHING
 }
 
+export function writeFill(directory: string, fill: Fill): void {
+  writeFileSync(join(directory, 'fill.json'), JSON.stringify(fill))
+}
+
+export function storedFiles({ files, copiedFiles = 0 }: Fill): number {
+  return files + copiedFiles
+}
+
 const NOTHING: Fill = {
   files: 0,
   importSeconds: 0,
@@ -72,7 +83,9 @@ const NOTHING: Fill = {
 export async function fill(node: Server, options: FillOptions): Promise<void> {
   const { directory, source, files, nodeFlags } = options
   let done = readFill(directory)
-  const versions = versionsFor(files, options.versions).drop(done.files / FILES_PER_VERSION)
+  const versions = scaleVersions(files, options.versions).drop(
+    storedFiles(done) / FILES_PER_VERSION,
+  )
   for (;;) {
     rmSync(source, { recursive: true, force: true })
     const count = writeVersions(source, versions)
@@ -84,6 +97,7 @@ export async function fill(node: Server, options: FillOptions): Promise<void> {
     })
     const { copy, index } = result
     done = {
+      ...done,
       files: done.files + count,
       importSeconds: done.importSeconds + copy.seconds,
       commandCpuSeconds: done.commandCpuSeconds + copy.commandCpuSeconds,
@@ -93,7 +107,7 @@ export async function fill(node: Server, options: FillOptions): Promise<void> {
       commandPeakMB: Math.max(done.commandPeakMB, copy.commandMB),
       nodePeakMB: Math.max(done.nodePeakMB, peak.ownMB),
     }
-    writeFileSync(join(directory, 'fill.json'), JSON.stringify(done))
+    writeFill(directory, done)
     const cpu = [copy.commandCpuSeconds, copy.cpuSeconds, index.cpuSeconds]
     const [command, copying, indexing] = cpu.map((seconds) => Math.round((1e6 * seconds) / count))
     console.log(
@@ -104,12 +118,12 @@ export async function fill(node: Server, options: FillOptions): Promise<void> {
 }
 
 /** Writes the next part, and returns the number of its files. */
-function writeVersions(root: string, versions: Iterator<Parameters<typeof filesOf>[0]>): number {
+function writeVersions(root: string, versions: Iterator<ScaleVersion>): number {
   let count = 0
   for (; count < PART_FILES; count += FILES_PER_VERSION) {
     const next = versions.next()
     if (next.done) break
-    const files = filesOf(next.value)
+    const files = scaleFiles(next.value)
     mkdirSync(dirname(join(root, files[0][0])), { recursive: true })
     for (const [path, bytes] of files) writeFileSync(join(root, path), bytes)
   }

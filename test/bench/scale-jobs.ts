@@ -6,8 +6,16 @@ import { join } from 'node:path'
 import { concurrently } from '../../src/base/concurrently.ts'
 import { affected, exportOf, record } from '../maven/advisories/osv/osv.ts'
 import { type Command, runCommand } from './command.ts'
-import { artifactAt, filesOf, LARGE, versionsFor } from './console-data.ts'
+import { LARGE } from './console-data.ts'
 import { spreadOf } from './report.ts'
+import {
+  KEPT_VERSIONS,
+  NEEDED_VERSIONS,
+  type ScaleVersion,
+  scaleFiles,
+  scaleVersions,
+  serviceAt,
+} from './scale-data.ts'
 import { untilIndexed } from './scale-fill.ts'
 import { sendBy, timed } from './server.ts'
 
@@ -22,7 +30,8 @@ export type Site = Command & {
   readonly scratch: string
 }
 
-export const PREVIEW = 'clean-up preview'
+/** The first preview of a data directory parses every kept POM. Later previews reuse its results. */
+export const PREVIEWS = ['cleanup preview, first', 'cleanup preview']
 export const FIRST_BACKUP = 'first backup'
 
 const CLIENTS = 16
@@ -38,18 +47,18 @@ const RELEASES = '/repository/releases'
 const LARGE_DIRECTORY = `${RELEASES}/com/acme/base/core`
 
 /** In this order: the first meet a node that has just started, and the last change it. */
-export const JOBS = { search, get, metadata, listing, advisories, cleanup, deploy, backup }
+export const JOBS = { search, get, metadata, listing, cleanup, advisories, deploy, backup }
 
 async function search(site: Site): Promise<Row[]> {
-  const artifact = artifactAt(7)
-  const sha1 = hash('sha1', filesOf({ ...artifact, version: '1.2' })[0][1])
+  const artifact = serviceAt(7)
+  const sha1 = hash('sha1', scaleFiles({ ...artifact, version: '1.2' })[0][1])
   const find = (name: string, q: string, expected: string) =>
     repeated(site, name, `/api/v1/search?${new URLSearchParams({ q })}`, expected)
   // The console's first request, for which the node loads its API.
   await send(site.node, 'GET', '/api/v1/status')
   return [
     ...(await find('the start page', '', 'hits":[{')),
-    ...(await find('search: words', 'team7 billing', 'team7')),
+    ...(await find('search: words', 'team0 billing', 'team0')),
     ...(await find('search: SHA-1', sha1, artifact.artifactId)),
     ...(await find('search: a class', artifact.className, artifact.artifactId)),
   ]
@@ -57,8 +66,8 @@ async function search(site: Site): Promise<Row[]> {
 
 async function get(site: Site): Promise<Row[]> {
   const step = Math.ceil(site.files / 4 / UNCACHED_GETS)
-  const spread = versionsFor(site.files, site.versions).filter((_, at) => at % step === 0)
-  const paths = spread.map((version) => `/repository/public/${filesOf(version)[1][0]}`).toArray()
+  const spread = scaleVersions(site.files, site.versions).filter((_, at) => at % step === 0)
+  const paths = spread.map((version) => `/repository/public/${scaleFiles(version)[1][0]}`).toArray()
   const getAll = (name: string, all: readonly string[]) =>
     measured(site, name, all.length, () =>
       concurrently(all, CLIENTS, async (path) => void (await send(site.node, 'GET', path))),
@@ -94,10 +103,10 @@ async function metadata(site: Site): Promise<Row[]> {
 
 async function listing(site: Site): Promise<Row[]> {
   return [
-    ...(await repeated(site, 'listing: all groups', `${RELEASES}/com/acme/`, 'team7/')),
-    ...(await repeated(site, 'listing: a group', `${RELEASES}/com/acme/team7/`, 'service7/')),
+    ...(await repeated(site, 'listing: all groups', `${RELEASES}/com/acme/`, 'team0/')),
+    ...(await repeated(site, 'listing: a group', `${RELEASES}/com/acme/team0/`, 'service7/')),
     ...(await repeated(site, `listing: ${site.versions} versions`, `${LARGE_DIRECTORY}/`, '1.7/')),
-    ...(await repeated(site, 'browse: all groups', '/api/v1/browse?path=com/acme', 'team1')),
+    ...(await repeated(site, 'browse: all groups', '/api/v1/browse?path=com/acme', 'team0')),
   ]
 }
 
@@ -111,13 +120,23 @@ async function advisories(site: Site): Promise<Row[]> {
 }
 
 async function cleanup(site: Site): Promise<Row[]> {
-  const preview = ['repo', 'set', 'releases', '--keep-versions', '3', '--dry-run']
-  return [await command(site, PREVIEW, ...preview)]
+  const rules = ['repo', 'set', 'releases', '--keep-versions', String(KEPT_VERSIONS)]
+  const preview = async () => {
+    const { output } = await runCommand(site, ...rules, '--dry-run', '--json')
+    const { versions, neededVersions, keptVersions, warnings } = JSON.parse(output)
+    const found = `${versions} versions selected, ${keptVersions} kept, ${neededVersions} needed`
+    if (versions === 0 || neededVersions !== NEEDED_VERSIONS)
+      throw new Error(`cleanup preview: ${found} instead of ${NEEDED_VERSIONS}. ${warnings}`)
+    console.log(`  ${found}`)
+  }
+  const rows: Row[] = []
+  for (const name of PREVIEWS) rows.push(await measured(site, name, 1, preview))
+  return rows
 }
 
 async function deploy(site: Site): Promise<Row[]> {
   const version = `2.${Date.now()}`
-  const all = Array.from({ length: DEPLOYED_VERSIONS }, (_, at) => ({ ...artifactAt(at), version }))
+  const all = Array.from({ length: DEPLOYED_VERSIONS }, (_, at) => ({ ...serviceAt(at), version }))
   const row = await measured(site, 'deploy of a version with four files', all.length, () =>
     concurrently(all, CLIENTS, (each) => deployVersion(site, each)),
   )
@@ -135,8 +154,8 @@ async function backup(site: Site): Promise<Row[]> {
   return [first, second]
 }
 
-async function deployVersion({ node }: Site, version: Parameters<typeof filesOf>[0]) {
-  for (const [path, bytes] of filesOf(version))
+async function deployVersion({ node }: Site, version: ScaleVersion) {
+  for (const [path, bytes] of scaleFiles(version))
     await send(node, 'PUT', `${RELEASES}/${path}`, bytes)
 }
 

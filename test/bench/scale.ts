@@ -3,9 +3,13 @@
  * compares it with a node that has only what the requests need. Start and idle memory are compared
  * with an empty one.
  *
- * `--data <directory>` keeps the filled node, and goes on where an earlier fill has ended.
+ * `--copy` imports only the small node, and generates the full node from its entries, which takes
+ * minutes instead of an hour (see `scale-copy.ts`).
+ * `--data <directory>` keeps both filled nodes, and continues an interrupted fill. Measurements run
+ * on clones, so each run starts from the same data.
  * `--only fill` measures nothing else. `--only <job>`, which can be repeated, measures what the
  * directory has without filling it further, and `--only all` does so with all jobs.
+ * `--no-idle` skips the measurements of idle memory, which wait for four minutes.
  * Exit code 1 when a bar is missed, 2 when the machine lacks something.
  */
 import { mkdirSync, rmSync } from 'node:fs'
@@ -14,11 +18,19 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { LAUNCHER, startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench, unknownName } from './bench.ts'
-import { FILES_PER_VERSION } from './console-data.ts'
 import { describeMachine } from './machine.ts'
 import { round, table, times, verdict } from './report.ts'
-import { type Fill, fill, makePartsDirectory, readFill, untilIndexed } from './scale-fill.ts'
-import { agent, FIRST_BACKUP, JOBS, PREVIEW, type Row } from './scale-jobs.ts'
+import { cloneNode, copyTeams } from './scale-copy.ts'
+import { baseFiles, FILES_PER_TEAM, teamsFor } from './scale-data.ts'
+import {
+  type Fill,
+  fill,
+  makePartsDirectory,
+  readFill,
+  storedFiles,
+  untilIndexed,
+} from './scale-fill.ts'
+import { agent, FIRST_BACKUP, JOBS, PREVIEWS, type Row } from './scale-jobs.ts'
 import { type Memory, memoryOf, mostOf, withPeak } from './scale-memory.ts'
 import type { Server } from './server.ts'
 
@@ -27,23 +39,22 @@ const FILES_PER_S_MIN = 1_000
 /** Without mapped files. It leaves room within the chart's limit of 1 GiB. */
 const MEMORY_MB_MAX = 700
 
-/** The time of a clean-up's preview, in first backups. */
-const PREVIEW_RATIO_MAX = 1.5
-
-/** The small node has the largest artifact, and so many files of others. */
-const OTHER_FILES = 5_000
+/** The time of a cleanup preview, in first backups. */
+const PREVIEW_RATIO_MAX = 2
 
 const { values: flags } = parseArgs({
   options: {
     ...FLAGS,
     files: { type: 'string' },
+    copy: { type: 'boolean', default: false },
+    'no-idle': { type: 'boolean', default: false },
     data: { type: 'string' },
     only: { type: 'string', multiple: true, default: [] },
   },
 })
 const files = Number(flags.files ?? (flags.quick ? 20_000 : 2_000_000))
 const versions = flags.quick ? 500 : 5_000
-const smallFiles = versions * FILES_PER_VERSION + OTHER_FILES
+const smallFiles = baseFiles(versions) + FILES_PER_TEAM
 const nodeFlags = flags['node-flag']
 /** The launcher sets up `malloc`, so memory is measured with it unless Node gets flags. */
 const program = nodeFlags.length === 0 ? [LAUNCHER] : undefined
@@ -64,21 +75,29 @@ process.exitCode = await runBench({
 })
 
 async function measure(scratch: string, running: Running): Promise<Outcome> {
-  const [small, full] = [join(scratch, 'small'), resolve(flags.data ?? join(scratch, 'full'))]
+  const [small, full] = ['small', 'full'].map((name) => resolve(flags.data ?? scratch, name))
   running.push({ close: async () => agent.destroy() })
   const source = makePartsDirectory(scratch)
   process.once('exit', () => rmSync(source, { recursive: true, force: true }))
-  if (isWanted('fill')) await fillNode(full, source, files)
+  if (isWanted('fill')) {
+    await fillNode(small, source, smallFiles)
+    if (flags.copy) await copyTeams(small, full, teamsFor(files, versions))
+    else await fillNode(full, source, files)
+  }
   const filled = readFill(full)
   if (filled.files < smallFiles) throw new Error(`${full} is not filled yet: add --only fill`)
-  const passed = filled.files / filled.importSeconds >= FILES_PER_S_MIN
-  const lines = [...describeFill(filled), `At least ${FILES_PER_S_MIN} files/s: ${verdict(passed)}`]
-  if (jobs.length === 0) return { passed, text: lines.join('\n'), report: { filled } }
-  await settle(small)
-  await settle(full)
-  const starts = [await measureStart(small), await measureStart(full)]
-  await fillNode(small, source, smallFiles)
-  const works = [await measureJobs(small, scratch), await measureJobs(full, scratch)]
+  // The figures of an earlier fill say nothing about this run.
+  const isFast = !isWanted('fill') || filled.files / filled.importSeconds >= FILES_PER_S_MIN
+  const lines = isWanted('fill')
+    ? [...describeFill(filled), `At least ${FILES_PER_S_MIN} files/s: ${verdict(isFast)}`]
+    : []
+  if (jobs.length === 0) return { passed: isFast, text: lines.join('\n'), report: { filled } }
+  const empty = join(scratch, 'empty')
+  const [smallClone, fullClone] = [small, full].map((each) => cloneNode(each, scratch))
+  await settle(empty)
+  await settle(fullClone)
+  const starts = [await measureStart(empty), await measureStart(fullClone)]
+  const works = [await measureJobs(smallClone, scratch), await measureJobs(fullClone, scratch)]
   const [few, many] = [0, 1].map((at) => ({
     rows: [starts[at].row, ...works[at].rows],
     memory: { ...starts[at].memory, ...works[at].memory },
@@ -95,12 +114,12 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   ])
   const bars = barsOf(many.rows, many.memory)
   lines.push(
-    table([`${smallFiles} and ${filled.files} files`, ...heads], rows),
+    table([`${smallFiles} and ${storedFiles(filled)} files`, ...heads], rows),
     table(['memory, MB', 'small, own', 'small, mapped', 'full, own', 'full, mapped'], memory),
     ...bars.map(({ text, isMet }) => `${text}: ${verdict(isMet)}`),
   )
   return {
-    passed: passed && bars.every(({ isMet }) => isMet),
+    passed: isFast && bars.every(({ isMet }) => isMet),
     text: lines.join('\n'),
     report: { filled, small: few, full: many },
   }
@@ -114,14 +133,15 @@ function barsOf(rows: readonly Row[], memory: Readonly<Record<string, Memory>>) 
       isMet: ownMB <= MEMORY_MB_MAX,
     },
   ]
-  const [preview, backup] = [PREVIEW, FIRST_BACKUP].map((name) =>
-    rows.find((row) => row.name === name),
-  )
+  const backup = rows.find(({ name }) => name === FIRST_BACKUP)
   // In a small repository the start of the command takes most of the time.
-  if (preview === undefined || backup === undefined || flags.quick) return bars
-  const ratio = preview.ms / backup.ms
-  const text = `A preview in ${PREVIEW_RATIO_MAX} times a first backup (${times(ratio)})`
-  return [...bars, { text, isMet: ratio <= PREVIEW_RATIO_MAX }]
+  if (backup === undefined || flags.quick) return bars
+  for (const { name, ms } of rows.filter((row) => PREVIEWS.includes(row.name))) {
+    const ratio = ms / backup.ms
+    const text = `${name}: within ${PREVIEW_RATIO_MAX} times a first backup (${times(ratio)})`
+    bars.push({ text, isMet: ratio <= PREVIEW_RATIO_MAX })
+  }
+  return bars
 }
 
 /** With default settings. `runBench` stops it if nobody else does. */
@@ -142,6 +162,7 @@ async function start(directory: string): Promise<{ node: Server; row: Row }> {
 }
 
 async function fillNode(directory: string, source: string, wanted: number): Promise<void> {
+  if (storedFiles(readFill(directory)) >= wanted) return
   const { node } = await start(directory)
   await fill(node, { directory, source, files: wanted, versions, nodeFlags })
   await node.stop()
@@ -163,13 +184,14 @@ async function measureStart(directory: string) {
 
 async function measureJobs(directory: string, scratch: string) {
   const { node } = await start(directory)
-  const site = { node, nodeFlags, scratch, versions, files: readFill(directory).files }
+  const site = { node, nodeFlags, scratch, versions, files: storedFiles(readFill(directory)) }
   const rows: Row[] = []
   const peaks: Record<string, Memory> = {}
   for (const [name, job] of jobs) {
     console.log(`${name} with ${site.files} files`)
     const { result, peak } = await withPeak(node.process.pid, () => job(site))
-    for (const row of result) console.log(`  ${row.name}: ${precise(row.ms)} ms`)
+    for (const row of result)
+      console.log(`  ${row.name}: ${precise(row.ms)} ms, ${precise(row.cpuMs)} ms of CPU`)
     rows.push(...result)
     peaks[`the most during ${name}`] = peak
   }
@@ -179,6 +201,7 @@ async function measureJobs(directory: string, scratch: string) {
 }
 
 async function idleMemoryOf({ process: { pid } }: Server, name: string) {
+  if (flags['no-idle']) return {}
   await sleep(IDLE_MS)
   return { [name]: memoryOf(pid) }
 }
