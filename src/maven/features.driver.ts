@@ -43,7 +43,7 @@ export function createFeatures(context: InlineContext) {
   const catalog = add(new ArtifactCatalog({ ...core, pace }))
   const advisories = add(advisoriesFeature({ ...core, pace }, catalog))
   const mirror = new Mirror({ ...core, update: advisories.updates.update })
-  const cleanup = add(cleanupFeature(core))
+  const cleanup = add(cleanupFeature({ ...core, pace }))
   const { stages } = add(stageFeature({ ...core, contents: advisories.contents }))
   add(caches)
   add(trashFeature(core, caches.eviction))

@@ -1,5 +1,7 @@
 import { hash } from 'node:crypto'
 import { onTestFinished } from 'vitest'
+import { systemEventLoop } from '../../src/base/event-loop.driver.ts'
+import { Pace } from '../../src/base/pace.ts'
 import { FindingWarnings } from '../../src/maven/advisories/findings/warnings.ts'
 import { Cleanup } from '../../src/maven/lifecycle/cleanup/cleanup.ts'
 import { findModulesToDelete } from '../../src/maven/lifecycle/modules-to-delete.ts'
@@ -28,6 +30,8 @@ export async function openLifecycle(settings = {}) {
   opened.repositories.use([{ name: 'staging', settings: staging, since: 1, revision: 1 }])
   const repositoryOf = (name) => unwrap(opened.repositories.find(name))
   const warnings = new FindingWarnings({ advisories: opened.advisories })
+  // Its clock stands still, so a cleanup never waits for other tests.
+  const pace = new Pace({ ...systemEventLoop, nowMs: () => 0 })
   const core = () => opened
   const methods = [
     ...trashMethods(core, {
@@ -87,7 +91,7 @@ export async function openLifecycle(settings = {}) {
   ) {
     const artifactsInUse = async () => ({ ok: true, value: inUse })
     const cleanup = new Cleanup(
-      { ...opened, artifactsInUse },
+      { ...opened, pace, artifactsInUse },
       {
         repository: { ...repositoryOf(of), ...rules },
         cause: isDryRun
@@ -110,6 +114,7 @@ export async function openLifecycle(settings = {}) {
 
   return {
     ...opened,
+    pace,
     deployProjects,
     put,
     deploy,

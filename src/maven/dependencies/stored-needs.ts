@@ -14,13 +14,18 @@ import { wasRemovedDeliberately } from '../write/removal-note.ts'
 import { needsOfModule } from './gradle-module.ts'
 import { type Need, needsOf } from './needs.ts'
 import { type ResolverParts, searchOrderOf } from './resolver.ts'
-import { readDescriptor, StoredPoms } from './stored-poms.ts'
+import { type PomInputs, readDescriptor, StoredPoms } from './stored-poms.ts'
 import { VersionChoice } from './version-choice.ts'
 
 export type StoredVersion = ArtifactKey & { readonly version: string }
 
 /** With `fault`, a clause, some POM could not be read, and needs may be missing. */
-export type Needs = { readonly needs: readonly Need[]; readonly fault: string | undefined }
+export type Needs = {
+  readonly needs: readonly Need[]
+  readonly fault: string | undefined
+  /** Present if the needs follow entirely from the given records and these POMs. */
+  readonly inputs?: PomInputs | undefined
+}
 
 /** A version that another needs. `reason` is such as `parent of g:a:1.0`. */
 export type Needed = { readonly artifact: string; readonly reason: string }
@@ -70,7 +75,13 @@ export class StoredNeeds {
     // The given files may have been replaced or deleted since they were read.
     if (known?.ok) return known
     const current = await readNamedFiles(this.#parts, stored, stored.version)
-    return current.ok ? this.#of(stored, current.value) : current
+    const found = current.ok ? await this.#of(stored, current.value) : current
+    return found.ok ? ok({ ...found.value, inputs: undefined }) : found
+  }
+
+  /** Returns the SHA-256 of each parent or BOM `g:a:v`, as a version in `repository` resolves it. */
+  pomDigests(repository: string, names: readonly string[]): ReturnType<StoredPoms['digestsOf']> {
+    return this.#pomsOf(repository).digestsOf(names)
   }
 
   async #of(stored: StoredVersion, files: readonly VersionFile[]): Promise<Result<Needs, Refusal>> {
@@ -82,11 +93,16 @@ export class StoredNeeds {
     const bytes = module ? await readDescriptor(store, module) : ok(undefined)
     if (!bytes.ok) return bytes
     const ofModule = bytes.value && needsOfModule(bytes.value)
-    const needs = [...variants.value.flatMap((pom) => [...needsOf(pom)]), ...(ofModule ?? [])]
-    const [pom] = variants.value
+    const { poms, inputs } = variants.value
+    const needs = [...poms.flatMap((pom) => [...needsOf(pom)]), ...(ofModule ?? [])]
+    const [pom] = poms
     const isUnread = (fileOfKind(files, 'pom') && !pom) || (module && !ofModule)
     const fault = isUnread ? UNREADABLE : pom?.faults[0]
-    return ok({ needs: withSbtPlugins(artifactDirectory, needs), fault })
+    return ok({
+      needs: withSbtPlugins(artifactDirectory, needs),
+      fault,
+      inputs: isUnread ? undefined : inputs,
+    })
   }
 
   /** Whether the repository has the version with its POM. */
@@ -151,7 +167,7 @@ export class StoredNeeds {
 }
 
 /** Saves decoding the records of jars. */
-function mayBeDescriptor({ sortKey }: Entry): boolean {
+export function mayBeDescriptor({ sortKey }: Entry): boolean {
   return sortKey.endsWith('.pom') || sortKey.endsWith('.module')
 }
 

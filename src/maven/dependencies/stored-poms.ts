@@ -1,4 +1,5 @@
 /** The POMs that this server has. No upstream is asked. */
+import { hash } from 'node:crypto'
 import { ok, type Result } from '../../base/result.ts'
 import { formatGav } from '../model/coordinates.ts'
 import { POM_BYTES_MAX, type PomFacts, parsePom } from '../model/pom.ts'
@@ -8,7 +9,7 @@ import { artifactDirectoryOf, idsOf } from '../policy/access/scope.ts'
 import { fileOfKind, readVersion, type VersionFile } from '../read/stored-versions.ts'
 import { bytesOf } from '../store/content.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
-import { orRefusal, ReadFailure } from '../store/read-failure.ts'
+import { orRefusal, orThrow, ReadFailure } from '../store/read-failure.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { type EffectivePom, EffectivePoms } from './effective-poms.ts'
 
@@ -17,6 +18,12 @@ export type PomPlace = { readonly repository: string; readonly groupId: string }
 
 /** An effective POM with the places of all POMs that it is made of. */
 export type PlacedPom = EffectivePom & { readonly places: readonly PomPlace[] }
+
+/** The SHA-256 of each parent and BOM that a result was derived from, by coordinates. */
+export type PomInputs = ReadonlyMap<string, string | undefined>
+
+/** `inputs` is undefined if any POM was missing or unreadable, including the version's own. */
+type Variants = { readonly poms: readonly EffectivePom[]; readonly inputs: PomInputs | undefined }
 
 /** About what is remembered of a POM besides its text, also of one that is missing. */
 const OVERHEAD_BYTES = 1_024
@@ -28,6 +35,8 @@ export class StoredPoms {
   readonly #repositoriesOf: (artifactDirectory: string) => readonly string[]
   /** Keyed by coordinates. */
   readonly #places = new Map<string, PomPlace>()
+  readonly #parsedDigests = new Map<string, string>()
+  readonly #recordedDigests = new Map<string, Promise<string | undefined>>()
   readonly #effective = new EffectivePoms({
     pom: async (gav) => {
       const artifactDirectory = artifactDirectoryOf(gav)
@@ -40,6 +49,7 @@ export class StoredPoms {
         if (!bytes.ok) throw new ReadFailure(bytes.error)
         if (bytes.value === undefined) continue
         this.#places.set(formatGav(gav), { repository, groupId: idsOf(artifactDirectory).groupId })
+        this.#parsedDigests.set(formatGav(gav), hash('sha256', bytes.value, 'hex'))
         this.#rememberedBytes += bytes.value.length
         return bytes.value
       }
@@ -88,11 +98,32 @@ export class StoredPoms {
     artifactDirectory: string,
     version: string,
     files: readonly VersionFile[] = [],
-  ): Promise<Result<readonly EffectivePom[], Refusal>> {
+  ): Promise<Result<Variants, Refusal>> {
     const bytes = await this.#pomIn(files)
     if (!bytes.ok) return bytes
     const gav = { ...idsOf(artifactDirectory), version }
-    return orRefusal(this.#effective.variantsOf(gav, bytes.value))
+    const found = await orRefusal(this.#effective.variantsOf(gav, bytes.value))
+    if (!found.ok) return found
+    const poms = found.value
+    if (bytes.value === undefined || poms.some(({ faults }) => faults.length > 0))
+      return ok({ poms, inputs: undefined })
+    const inputs = new Map<string, string | undefined>()
+    for (const { sources } of poms) {
+      for (const name of sources) inputs.set(name, this.#parsedDigests.get(name))
+    }
+    // A POM can be its own input, as the parent of a BOM that it imports.
+    if (inputs.get(formatGav(gav)) === undefined) inputs.delete(formatGav(gav))
+    return ok({ poms, inputs })
+  }
+
+  /** Returns the SHA-256 of the POM that each `g:a:v` resolves to. Reads only records. */
+  digestsOf(names: readonly string[]): Promise<Result<readonly (string | undefined)[], Refusal>> {
+    const digests = names.map((name) => {
+      const digest = this.#recordedDigests.get(name) ?? this.#readDigest(name)
+      this.#recordedDigests.set(name, digest)
+      return digest
+    })
+    return orRefusal(Promise.all(digests))
   }
 
   /**
@@ -107,6 +138,19 @@ export class StoredPoms {
     if (!pom?.ok) return ok(undefined)
     const literal = (prose: string | undefined) => (prose?.includes('${') ? undefined : prose)
     return ok({ name: literal(pom.value.name), description: literal(pom.value.description) })
+  }
+
+  async #readDigest(name: string): Promise<string | undefined> {
+    const [groupId = '', artifactId = '', version = ''] = name.split(':')
+    const artifactDirectory = artifactDirectoryOf({ groupId, artifactId })
+    this.#rememberedBytes += OVERHEAD_BYTES
+    for (const repository of this.#repositoriesOf(artifactDirectory)) {
+      const key = { repository, artifactDirectory }
+      const files = orThrow(await readVersion(this.#store, key, baseVersionOf(version)))
+      const pom = fileOfKind(files, 'pom')
+      if (pom !== undefined) return pom.stored.record.sums.sha256
+    }
+    return undefined
   }
 
   async #read(key: ArtifactKey, version: string): Promise<Result<Uint8Array | undefined, Refusal>> {

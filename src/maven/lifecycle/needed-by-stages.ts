@@ -79,8 +79,8 @@ function selects(selector: Selector, need: Need): boolean {
 async function* versionsOfStage(parts: Parts, repository: string): Stream<StoredVersion> {
   for await (const directory of allDirectoriesIn(parts.tree, repository)) {
     if (!directory.ok) return yield directory
-    const key = { repository, artifactDirectory: directory.value }
-    for await (const found of wholeVersionsIn(parts, key))
+    const key = { repository, artifactDirectory: directory.value.artifactDirectory }
+    for await (const found of wholeVersionsIn(parts, directory.value))
       yield found.ok ? ok({ ...key, version: found.value.version }) : found
   }
 }

@@ -12,7 +12,7 @@ import type { Entry } from '../store/store.ts'
 import { pagesIn, versionsIn } from '../store/walk.ts'
 import type { CatalogEntry } from './catalog.ts'
 import { ClassUpdate } from './class-update.ts'
-import { bucketOf, type Term, versionKey } from './index-store.ts'
+import { bucketOf, cleanupNeedsKey, type Term, versionKey } from './index-store.ts'
 import { IndexWriter, type WriterParts } from './index-writer.ts'
 import {
   checksumTerms,
@@ -212,6 +212,7 @@ class ArtifactUpdate {
     }
     return this.#writer.add([
       ...postingChanges(this.#key, version, { before, after }, this.#isRebuilt),
+      ...(entry ? [] : [{ kind: 'delete', sortKey: cleanupNeedsKey(this.#key, version) } as const]),
       entry ? { kind: 'put', sortKey, value: encodeJson(entry) } : { kind: 'delete', sortKey },
     ])
   }

@@ -6,6 +6,7 @@
  *     head:<artifact>:<repository>               who writes, and the terms of the latest version
  *     version:<artifact>:<repository>:<version>  what was indexed of a version
  *     classes:<artifact>:<repository>            its classes, each with its highest version
+ *     cleanup:<artifact>:<repository>:<version>  what a version needs; see `needs-cache.ts`
  *     catalog:<shard>                            one line for each artifact of the shard
  *     <term>:<artifact>:<repository>:<detail>    a posting; the detail is a version or a class
  *
@@ -62,6 +63,10 @@ export function versionKey(
   version: string,
 ): string {
   return `version:${artifactDirectory}:${repository}:${version}`
+}
+
+export function cleanupNeedsKey(key: ArtifactKey, version: string): string {
+  return postingKey('cleanup', key, version)
 }
 
 export function postingKey(

@@ -4,6 +4,7 @@
  */
 import { ok, type Result } from '../../base/result.ts'
 import type { Refusal } from '../model/refusal.ts'
+import type { ArtifactKey } from './partition-key.ts'
 import type { Tree } from './tree.ts'
 import type { Stream } from './walk.ts'
 
@@ -57,21 +58,23 @@ export async function* flatMapAhead<T, U>(
   }
 }
 
-/** What `directoriesIn` gives for the root of a repository. */
-export function allDirectoriesIn(tree: Tree, repository: string): Stream<string> {
-  const list = async (directory: string) => {
-    const names = await tree.directories(repository, directory)
-    if (!names.ok) return names
-    const below = names.value.map((name) => (directory === '' ? name : `${directory}/${name}`))
-    return ok({ directory, below })
+/** A directory with the names of its subdirectories, which saves listing it again. */
+export type ListedDirectory = ArtifactKey & { readonly subdirectories: readonly string[] }
+
+/** Yields all directories of a repository, in the order of `directoriesIn`. */
+export function allDirectoriesIn(tree: Tree, repository: string): Stream<ListedDirectory> {
+  const list = async (artifactDirectory: string) => {
+    const names = await tree.directories(repository, artifactDirectory)
+    return names.ok ? ok({ repository, artifactDirectory, subdirectories: names.value }) : names
   }
-  async function* walk(directories: readonly string[]): Stream<string> {
+  async function* walk(directories: readonly string[]): Stream<ListedDirectory> {
     for await (const listed of mapAhead(directories.map(ok), list)) {
       if (!listed.ok) return yield listed
-      const { directory, below } = listed.value
-      yield ok(directory)
-      if (below.length === 0) continue
-      for await (const each of walk(below)) {
+      yield listed
+      const { artifactDirectory, subdirectories } = listed.value
+      if (subdirectories.length === 0) continue
+      const prefix = artifactDirectory === '' ? '' : `${artifactDirectory}/`
+      for await (const each of walk(subdirectories.map((name) => prefix + name))) {
         if (!each.ok) return yield each
         yield each
       }

@@ -13,6 +13,7 @@ import {
   versionsAt,
 } from '../model/version-membership.ts'
 import type { ArtifactKey } from './partition-key.ts'
+import type { ListedDirectory } from './read-ahead.ts'
 import type { ArtifactStore, Entry } from './store.ts'
 import type { Tree } from './tree.ts'
 import {
@@ -38,7 +39,7 @@ type VersionPart = VersionFiles & { readonly artifactDirectory: string }
  */
 export async function* wholeVersionsIn(
   parts: VersionParts,
-  key: ArtifactKey,
+  key: ArtifactKey | ListedDirectory,
   only?: string,
 ): Stream<WholeVersion> {
   const listed = await subdirectoriesOf(parts.tree, key, only)
@@ -113,9 +114,11 @@ function ivyFoldersOf({ artifactDirectory, version }: VersionRef): readonly stri
 /** The tree has a version's directory only if that has held a file without a Maven name. */
 async function subdirectoriesOf(
   tree: Tree,
-  { repository, artifactDirectory }: ArtifactKey,
+  key: ArtifactKey | ListedDirectory,
   only: string | undefined,
 ): Promise<Result<readonly string[], Refusal>> {
+  const { repository, artifactDirectory } = key
+  if (only === undefined && 'subdirectories' in key) return ok(key.subdirectories)
   if (only === undefined) return tree.directories(repository, artifactDirectory)
   const has = await tree.has(repository, `${artifactDirectory}/${only}`)
   return has.ok ? ok(has.value ? [only] : []) : has

@@ -58,5 +58,7 @@ test('walks the directories in the order of a walk without reads ahead', async (
   const names = Array.from({ length: 40 }, (_, at) => `g${at % 2}/a${at % 13}/b${at}`)
   await Promise.all(names.map((name) => tree.add('r', name)))
   const expected = await Array.fromAsync(directoriesIn(tree, 'r', ''))
-  expect(await Array.fromAsync(allDirectoriesIn(tree, 'r'))).toEqual(expected)
+  const listed = await Array.fromAsync(allDirectoriesIn(tree, 'r'))
+  expect(listed.map(({ value }) => ok(value.artifactDirectory))).toEqual(expected)
+  expect(listed[0].value.subdirectories).toEqual(['g0', 'g1'])
 })

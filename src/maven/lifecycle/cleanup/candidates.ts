@@ -1,3 +1,4 @@
+import type { Pace } from '../../../base/pace.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import { isUnknown, type Need, rangeOf } from '../../dependencies/needs.ts'
 import type { ResolverParts } from '../../dependencies/resolver.ts'
@@ -10,15 +11,23 @@ import {
 } from '../../dependencies/stored-needs.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
-import { artifactDirectoryOf } from '../../policy/access/scope.ts'
+import { artifactDirectoryOf, UNINDEXED } from '../../policy/access/scope.ts'
 import { type StageStore, stagesUnderWay } from '../../repositories/stage-store.ts'
 import type { Amount } from '../../store/entry-move.ts'
-import { allDirectoriesIn, flatMapAhead, mapAhead } from '../../store/read-ahead.ts'
+import {
+  allDirectoriesIn,
+  flatMapAhead,
+  type ListedDirectory,
+  mapAhead,
+} from '../../store/read-ahead.ts'
 import type { Entry } from '../../store/store.ts'
 import type { Stream } from '../../store/walk.ts'
-import { wholeVersionsIn } from '../../store/whole-versions.ts'
+import { readWholeVersion, wholeVersionsIn } from '../../store/whole-versions.ts'
+import { isFollowed, readNeedFilter } from './need-filter.ts'
+import { NeedsCache, type NeedsCacheParts } from './needs-cache.ts'
 
-export type CandidatesParts = ResolverParts & { readonly stageStore: StageStore }
+export type CandidatesParts = ResolverParts &
+  NeedsCacheParts & { readonly stageStore: StageStore; readonly pace: Pace }
 
 /** With its records, as they were just read. */
 type Staying = StoredVersion & { readonly entries: readonly Entry[] }
@@ -28,9 +37,6 @@ const VERSIONS_MAX = 500_000
 
 /** Needs that are remembered as followed. Beyond it some are followed again. */
 const FOLLOWED_MAX = 100_000
-
-/** A build that meets these in the POM of an upstream's library reads their POMs too. */
-const FOLLOWED_ROLES: ReadonlySet<Need['role']> = new Set(['dependency', 'relocation', 'variant'])
 
 const NONE: Result<readonly StoredVersion[], never> = ok([])
 
@@ -46,6 +52,8 @@ export class Candidates {
   /** Needs that were looked for among the copies of upstreams. */
   readonly #followed = new Set<string>()
   #siteByVersion: ReadonlyMap<string, string> = new Map()
+  /** Present during `keepNeeded`. */
+  #cache: NeedsCache | undefined
   #count = 0
   #isFull = false
   /** The first POM that could not be read completely. */
@@ -103,8 +111,22 @@ export class Candidates {
    * after each of them, for as long as anything is left to take.
    */
   async *keepNeeded(): Stream<void> {
+    if (this.#count === 0) return
+    const filter = await readNeedFilter(this.#parts)
+    if (!filter.ok) return yield filter
+    const cache = new NeedsCache(this.#parts, this.#stored, filter.value)
+    this.#cache = cache
+    try {
+      yield* this.#keepNeedsOfStaying()
+    } finally {
+      this.#cache = undefined
+      await cache.flush()
+    }
+  }
+
+  async *#keepNeedsOfStaying(): Stream<void> {
     const read = async (user: Staying) => {
-      const needs = await this.#stored.of(user, user.entries)
+      const needs = await this.#needsOf(user, user.entries)
       return needs.ok ? ok({ user, needs: needs.value }) : needs
     }
     const stages = await stagesUnderWay(this.#parts)
@@ -114,7 +136,7 @@ export class Candidates {
     for (const { name } of [...stages.value, ...this.#parts.repositories.hosted()]) {
       if (this.#count === 0) return
       const directories = allDirectoriesIn(this.#parts.tree, name)
-      const staying = flatMapAhead(directories, (each) => this.#stayingIn(name, each))
+      const staying = flatMapAhead(directories, (each) => this.#stayingIn(each))
       for await (const found of mapAhead(staying, read)) {
         if (this.#count === 0) return
         const kept = found.ok ? await this.#keepAll(found.value.user, found.value.needs) : found
@@ -132,8 +154,20 @@ export class Candidates {
     return needs.ok ? this.#keepAll(user, needs.value) : needs
   }
 
-  async *#stayingIn(repository: string, artifactDirectory: string): Stream<Staying> {
-    for await (const found of wholeVersionsIn(this.#parts, { repository, artifactDirectory })) {
+  async #needsOf(user: StoredVersion, entries?: readonly Entry[]): Promise<Result<Needs, Refusal>> {
+    await this.#parts.pace.pause()
+    const { repository, artifactDirectory, version } = user
+    // The search index deletes cache entries with their versions, and it does not cover stages.
+    const isIndexed = repository !== UNINDEXED && this.#parts.repositories.find(repository).ok
+    if (this.#cache === undefined || !isIndexed) return this.#stored.of(user, entries)
+    const key = { repository, artifactDirectory }
+    const records = entries ? ok(entries) : await readWholeVersion(this.#parts, key, version)
+    return records.ok ? this.#cache.of(user, records.value) : records
+  }
+
+  async *#stayingIn(directory: ListedDirectory): Stream<Staying> {
+    const { repository, artifactDirectory } = directory
+    for await (const found of wholeVersionsIn(this.#parts, directory)) {
       if (!found.ok) return yield found
       const { version, files: entries } = found.value
       const goes = repository === this.#repository && this.has(artifactDirectory, version)
@@ -146,7 +180,7 @@ export class Candidates {
     const proxies = this.#parts.repositories.proxies().map(({ name }) => name)
     const left = [first]
     for (let user = left.pop(); user !== undefined; user = left.pop()) {
-      const found = user === first ? ok(itsNeeds) : await this.#stored.of(user)
+      const found = user === first ? ok(itsNeeds) : await this.#needsOf(user)
       if (!found.ok) return found
       const { needs, fault } = found.value
       const isHosted = !proxies.includes(user.repository)
@@ -158,7 +192,7 @@ export class Candidates {
           ? await this.#keepMeant(need, user, fault !== undefined)
           : NONE
         if (!kept.ok) return kept
-        const copy = FOLLOWED_ROLES.has(need.role) ? await this.#copyOf(need, proxies) : NONE
+        const copy = isFollowed(need) ? await this.#copyOf(need, proxies) : NONE
         if (!copy.ok) return copy
         for (const each of kept.value) left.push(each)
         left.push(...copy.value)

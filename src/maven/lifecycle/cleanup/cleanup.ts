@@ -8,7 +8,8 @@ import { versionName } from '../../model/selector.ts'
 import { withCoordinates } from '../../model/version-membership.ts'
 import { warningsOn } from '../../repositories/warnings.ts'
 import { type Amount, addAmounts, NOTHING } from '../../store/entry-move.ts'
-import { allDirectoriesIn, mapAhead } from '../../store/read-ahead.ts'
+import type { ArtifactKey } from '../../store/partition-key.ts'
+import { allDirectoriesIn, type ListedDirectory, mapAhead } from '../../store/read-ahead.ts'
 import type { Stream, VersionFiles } from '../../store/walk.ts'
 import { type WholeVersion, wholeVersionsIn } from '../../store/whole-versions.ts'
 import type { RemovalCause } from '../../write/removal.ts'
@@ -56,6 +57,9 @@ const LISTED_MAX = 1_000
  * then share syncs, and deploys wait behind no more than for one large artifact.
  */
 const TAKEN_AT_ONCE = 32
+
+/** About a millisecond of work, after which requests get their turn. */
+const VERSIONS_PER_STEP = 32
 
 const INTERRUPTED = refusal('unavailable', 'The cleanup was interrupted.')
 
@@ -140,12 +144,15 @@ export class Cleanup {
     return ok(undefined)
   }
 
-  async #examine(artifactDirectory: string): Promise<Result<Examined, Refusal>> {
-    const summaries = await this.#summarizeAll(artifactDirectory)
+  async #examine(directory: ListedDirectory): Promise<Result<Examined, Refusal>> {
+    const { artifactDirectory } = directory
+    const summaries = await this.#summarizeAll(directory)
     if (!summaries.ok) return summaries
     const ranking = this.#rules.rank(summaries.value)
     const removable: VersionSummary[] = []
-    for (const summary of this.#limits.covers(artifactDirectory) ? summaries.value : []) {
+    const covered = this.#limits.covers(artifactDirectory) ? summaries.value : []
+    for (const [at, summary] of covered.entries()) {
+      if ((at + 1) % VERSIONS_PER_STEP === 0) await this.#parts.pace.pause()
       if (this.#options.isCancelled()) return err(INTERRUPTED)
       const goes = await this.#rules.isRemovable(artifactDirectory, summary, ranking)
       if (!goes.ok) return goes
@@ -195,7 +202,7 @@ export class Cleanup {
   async #rankAgain(
     artifactDirectory: string,
   ): Promise<Result<{ artifactDirectory: string; ranking: Ranking }, Refusal>> {
-    const summaries = await this.#summarizeAll(artifactDirectory)
+    const summaries = await this.#summarizeAll(this.#keyOf(artifactDirectory))
     if (!summaries.ok) return summaries
     const ranking = this.#rules.rank(summaries.value)
     for (const summary of summaries.value) {
@@ -208,7 +215,7 @@ export class Cleanup {
 
   /** Judges the very records that are removed. */
   async *#stillRemovable(artifactDirectory: string, ranking: Ranking): Stream<VersionFiles> {
-    for await (const found of this.#versionsIn(artifactDirectory)) {
+    for await (const found of this.#versionsIn(this.#keyOf(artifactDirectory))) {
       if (!found.ok) return yield found
       const { version, files } = found.value
       if (!this.#candidates.has(artifactDirectory, version)) continue
@@ -242,22 +249,28 @@ export class Cleanup {
     this.#listed.push({ artifact: versionName(artifactDirectory, version), bytes: amount.bytes })
   }
 
-  async #summarizeAll(artifactDirectory: string): Promise<Result<VersionSummary[], Refusal>> {
+  #keyOf(artifactDirectory: string): ArtifactKey {
+    return { repository: this.#options.repository.name, artifactDirectory }
+  }
+
+  async #summarizeAll(
+    key: ArtifactKey | ListedDirectory,
+  ): Promise<Result<VersionSummary[], Refusal>> {
     const summaries: VersionSummary[] = []
-    for await (const found of this.#versionsIn(artifactDirectory)) {
+    for await (const found of this.#versionsIn(key)) {
       if (!found.ok) return found
       const { version, files } = found.value
-      const summary = await this.#rules.summarize(artifactDirectory, version, files)
+      const summary = await this.#rules.summarize(key.artifactDirectory, version, files)
       if (!summary.ok) return summary
+      if (summaries.length % VERSIONS_PER_STEP === 0) await this.#parts.pace.pause()
       summaries.push(summary.value)
     }
     return ok(summaries)
   }
 
   /** Leaves out versions that only have Ivy's layout, since nothing tells which are needed. */
-  async *#versionsIn(artifactDirectory: string): Stream<WholeVersion> {
-    const { repository, isCancelled } = this.#options
-    const key = { repository: repository.name, artifactDirectory }
+  async *#versionsIn(key: ArtifactKey | ListedDirectory): Stream<WholeVersion> {
+    const { isCancelled } = this.#options
     for await (const found of wholeVersionsIn(this.#parts, key)) {
       if (!found.ok) return yield found
       if (isCancelled()) return yield err(INTERRUPTED)

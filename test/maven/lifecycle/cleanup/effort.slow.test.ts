@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest'
+import { systemEventLoop } from '../../../../src/base/event-loop.driver.ts'
+import { Pace } from '../../../../src/base/pace.ts'
 import { Cleanup } from '../../../../src/maven/lifecycle/cleanup/cleanup.ts'
 import { newRemovalCause } from '../../../../src/maven/write/removal.ts'
 import { openLifecycle, unwrap } from '../../lifecycle-fixture.ts'
@@ -91,3 +93,52 @@ test.each(['g:a', 'g:z'])(
     expect(await versions(library)).toEqual(['1', '2'])
   },
 )
+
+test('a repeated preview reads only the POMs whose files or parents have changed', async () => {
+  const { store, deployProjects, runCleanup, remove } = await openLifecycle()
+  const managed = Array.from({ length: 100 }, (_, at) => `g:lib:1.${at}`)
+  const apps = versionsOf('g:app', (at) => ({ parent: `g:parent:${at === 7 ? 2 : 1}` }))
+  const parents = { 'g:parent:1': { managed, dependencies: ['g:lib:3'] }, 'g:parent:2': {} }
+  await deployProjects({ ...versionsOf('g:lib'), ...parents, ...apps })
+  const preview = async () => unwrap(await runCleanup(RULES, { isDryRun: true }))
+  const first = await preview()
+  const read = new Set()
+  const sourceOf = store.sourceOf.bind(store)
+  store.sourceOf = (place, stored) => read.add(place.path) && sourceOf(place, stored)
+  expect(await preview()).toEqual(first)
+  expect([...read]).toEqual([])
+  await remove('g/parent/2')
+  await deployProjects({ 'g:parent:2': { dependencies: ['g:lib:3'] } })
+  await preview()
+  expect([...read].sort()).toEqual(['g/app/7/app-7.pom', 'g/parent/2/parent-2.pom'])
+})
+
+test('a preview pauses in each of its steps while the node is busy', async () => {
+  const opened = await openLifecycle()
+  await opened.deployProjects({ ...versionsOf('g:lib'), ...versionsOf('g:app') })
+  let nowMs = 1_000
+  let step = 'examining versions'
+  const paused = new Set()
+  const pace = new Pace({
+    ...systemEventLoop,
+    nowMs: () => nowMs,
+    async utilizationDuring(ms) {
+      paused.add(step)
+      nowMs += ms
+      return 1
+    },
+  })
+  const cleanup = new Cleanup(
+    { ...opened, pace, artifactsInUse: async () => ({ ok: true, value: [] }) },
+    {
+      repository: { ...unwrap(opened.repositories.find('r')), ...RULES },
+      isCancelled: () => false,
+      onProgress({ message }) {
+        step = message
+        nowMs += 1_000
+      },
+    },
+  )
+  expect(unwrap(await cleanup.run()).versions).toBe(VERSIONS - 1)
+  expect([...paused]).toEqual(['examining versions', 'checking the dependencies of kept versions'])
+})

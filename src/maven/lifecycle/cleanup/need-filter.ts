@@ -1,0 +1,44 @@
+/** Which needs can keep a hosted version. A large BOM manages thousands that cannot. */
+import { sha256Hex } from '../../../base/hash.ts'
+import { ok, type Result } from '../../../base/result.ts'
+import type { Need } from '../../dependencies/needs.ts'
+import type { Refusal } from '../../model/refusal.ts'
+import { artifactDirectoryOf } from '../../policy/access/scope.ts'
+import type { Repositories } from '../../repositories/repository.ts'
+import type { Tree } from '../../store/tree.ts'
+
+/** Filters with the same digest accept the same needs. */
+export type NeedFilter = { readonly digest: string; readonly accepts: (need: Need) => boolean }
+
+/** Tells whether builds read the POM of this need, which may need hosted versions in turn. */
+export function isFollowed({ role }: Need): boolean {
+  return role === 'dependency' || role === 'relocation' || role === 'variant'
+}
+
+/**
+ * Accepts the needs that are followed, or that belong to an organisation with hosted files, such as
+ * `com/acme`. It covers all versions that were stored before this call.
+ */
+export async function readNeedFilter(parts: {
+  readonly tree: Tree
+  readonly repositories: Repositories
+}): Promise<Result<NeedFilter, Refusal>> {
+  const organisations = new Set<string>()
+  for (const { name } of parts.repositories.hosted()) {
+    const roots = await parts.tree.directories(name, '')
+    if (!roots.ok) return roots
+    for (const root of roots.value) {
+      const below = await parts.tree.directories(name, root)
+      if (!below.ok) return below
+      for (const each of below.value) organisations.add(`${root}/${each}`)
+    }
+  }
+  return ok({
+    digest: sha256Hex(JSON.stringify([...organisations].sort())),
+    accepts: (need) => isFollowed(need) || organisations.has(organisationOf(need)),
+  })
+}
+
+function organisationOf(need: Need): string {
+  return artifactDirectoryOf(need).split('/', 2).join('/')
+}

@@ -1,0 +1,168 @@
+/**
+ * Stores what each kept version needs, so that the next cleanup does not parse its POM again.
+ *
+ * Invariant: a cleanup has the same result whatever earlier runs have stored. Each entry has a
+ * digest of its inputs: the version's POM and module files, all parents and BOMs, and the service
+ * jar that has parsed them. It is used only if the current records give the same digest. No writer
+ * has to invalidate an entry, so older releases, restores and lost writes are harmless. Incomplete
+ * results are never stored.
+ */
+import { gunzipSync, gzipSync } from 'node:zlib'
+import { bytesToFree } from '../../../base/disk-shortage.ts'
+import { sha256Hex } from '../../../base/hash.ts'
+import { decodeJson, encodeJson } from '../../../base/json.ts'
+import { type DistributedMap, type MapSpace, OPERATIONS_MAX } from '../../../base/port.ts'
+import { ok, type Result } from '../../../base/result.ts'
+import type { Hosting, InlineContext } from '../../../slice/index.ts'
+import type { Need, Role } from '../../dependencies/needs.ts'
+import {
+  mayBeDescriptor,
+  type Needs,
+  type StoredNeeds,
+  type StoredVersion,
+} from '../../dependencies/stored-needs.ts'
+import type { Refusal } from '../../model/refusal.ts'
+import { bucketOf, cleanupNeedsKey, SEARCH_SPACE } from '../../search/index-store.ts'
+import { decodeRecord, isQuarantined } from '../../store/record.ts'
+import type { ArtifactStore, Entry } from '../../store/store.ts'
+import type { NeedFilter } from './need-filter.ts'
+
+export type NeedsCacheParts = {
+  readonly store: ArtifactStore
+  readonly map: DistributedMap
+  readonly context: Partial<Pick<InlineContext, 'identity'>>
+  readonly hosting: Hosting | undefined
+}
+
+type Row = readonly [string, string, string, Role, boolean]
+
+/** `poms` are the coordinates of the parents and BOMs. */
+type Cached = {
+  readonly digest: string
+  readonly poms: readonly string[]
+  readonly rows: readonly Row[]
+}
+
+/** Shorter entries are not worth compressing. */
+const PLAIN_BYTES_MAX = 1_000
+const GZIP_FIRST_BYTE = 0x1f
+
+/** Room for about 2,000 needs. A version with more is parsed on every run. */
+const ENTRY_BYTES_MAX = 16 * 1_024
+
+/** Lists of coordinates do not compress better than this. */
+const UNPACKED_BYTES_MAX = 64 * ENTRY_BYTES_MAX
+
+/** Serves one cleanup run. */
+export class NeedsCache {
+  readonly #parts: NeedsCacheParts
+  readonly #space: MapSpace
+  readonly #stored: StoredNeeds
+  readonly #filter: NeedFilter
+  /** Keyed by bucket, and then by sort key. */
+  readonly #unwritten = new Map<string, Map<string, Uint8Array>>()
+  /** Resolves after the last write, with whether more entries may be written. */
+  #writing: Promise<boolean> | undefined
+
+  constructor(parts: NeedsCacheParts, stored: StoredNeeds, filter: NeedFilter) {
+    this.#parts = parts
+    this.#space = parts.map.space(SEARCH_SPACE)
+    this.#stored = stored
+    this.#filter = filter
+  }
+
+  /** Returns at least the needs that pass the filter. `entries` are the version's records. */
+  async of(user: StoredVersion, entries: readonly Entry[]): Promise<Result<Needs, Refusal>> {
+    const cached = await this.#readIfCurrent(user, entries)
+    if (cached !== undefined) return ok({ needs: cached, fault: undefined })
+    const parsed = await this.#stored.of(user, entries)
+    if (!parsed.ok || parsed.value.inputs === undefined) return parsed
+    const { inputs } = parsed.value
+    const needs = parsed.value.needs.filter(this.#filter.accepts)
+    const digest = this.#digestOf(entries, [...inputs.values()])
+    await this.#add(user, pack({ digest, poms: [...inputs.keys()], rows: rowsOf(needs) }))
+    return ok({ needs, fault: undefined })
+  }
+
+  /** Writes the remaining entries, and waits for all writes. */
+  async flush(): Promise<void> {
+    for (const bucket of [...this.#unwritten.keys()]) await this.#write(bucket)
+    await this.#writing
+  }
+
+  async #readIfCurrent(
+    user: StoredVersion,
+    entries: readonly Entry[],
+  ): Promise<readonly Need[] | undefined> {
+    try {
+      const bucket = bucketOf(user.artifactDirectory)
+      const found = await this.#space.get(bucket, cleanupNeedsKey(user, user.version))
+      if (!found.ok || found.value === undefined) return undefined
+      const { digest, poms, rows } = unpack(found.value.value)
+      const current = await this.#stored.pomDigests(user.repository, poms)
+      if (!current.ok || this.#digestOf(entries, current.value) !== digest) return undefined
+      return rows.map(needOf)
+    } catch {
+      // A damaged entry, or an entry in a later format, counts as missing.
+      return undefined
+    }
+  }
+
+  #digestOf(entries: readonly Entry[], pomDigests: readonly (string | undefined)[]): string {
+    const files = entries.filter(mayBeDescriptor).map(({ sortKey, value }) => {
+      const record = decodeRecord(value)
+      return [sortKey, record.sums.sha256, isQuarantined(record)]
+    })
+    const program = this.#parts.context.identity?.digest
+    return sha256Hex(JSON.stringify([program, this.#filter.digest, files, pomDigests]))
+  }
+
+  async #add(user: StoredVersion, value: Uint8Array): Promise<void> {
+    if (value.length > ENTRY_BYTES_MAX) return
+    const bucket = bucketOf(user.artifactDirectory)
+    const batch = this.#unwritten.get(bucket) ?? new Map<string, Uint8Array>()
+    this.#unwritten.set(bucket, batch.set(cleanupNeedsKey(user, user.version), value))
+    if (batch.size >= OPERATIONS_MAX) await this.#write(bucket)
+  }
+
+  /** Queues a write, and waits only for the previous write. A failure stops further writes. */
+  async #write(bucket: string): Promise<void> {
+    const operations = Array.from(
+      this.#unwritten.get(bucket) ?? [],
+      ([sortKey, value]) => ({ kind: 'put', sortKey, value }) as const,
+    )
+    this.#unwritten.delete(bucket)
+    const previous = this.#writing ?? this.#hasDiskSpace().catch(() => false)
+    const write = async () => (await this.#parts.store.write(this.#space, bucket, operations)).ok
+    this.#writing = previous.then((mayWrite) => mayWrite && write()).catch(() => false)
+    await previous
+  }
+
+  /** Leaves the last free space to the removals. */
+  async #hasDiskSpace(): Promise<boolean> {
+    const space = await this.#parts.hosting?.freeSpace()
+    return space === undefined || bytesToFree(space) === 0
+  }
+}
+
+/** Drops duplicates, since each profile repeats most needs of its POM. */
+function rowsOf(needs: readonly Need[]): readonly Row[] {
+  const rows = needs.map(
+    (it): Row => [it.groupId, it.artifactId, it.version, it.role, it.isTransitive],
+  )
+  return [...new Map(rows.map((row) => [JSON.stringify(row), row])).values()]
+}
+
+function needOf([groupId, artifactId, version, role, isTransitive]: Row): Need {
+  return { groupId, artifactId, version, role, isTransitive }
+}
+
+function pack(cached: Cached): Uint8Array {
+  const json = encodeJson(cached)
+  return json.length > PLAIN_BYTES_MAX ? gzipSync(json) : json
+}
+
+function unpack(value: Uint8Array): Cached {
+  if (value[0] !== GZIP_FIRST_BYTE) return decodeJson(value)
+  return decodeJson(gunzipSync(value, { maxOutputLength: UNPACKED_BYTES_MAX }))
+}
