@@ -89,6 +89,15 @@ test('a script that keeps too much is stopped and undone', async () => {
   expect(await client.ask('exists', 'a')).toBe(':0')
 })
 
+test('a script is undone when the reply to one of its commands is too large', async () => {
+  const client = await start({ scriptLimits: { ...SCRIPT_LIMITS, memoryBytes: 1_024 ** 3 } })
+  const source = `redis.call('set', 'a', ('x'):rep(1e6))
+    local keys = {} for i = 1, 200 do keys[i] = 'a' end
+    redis.call('mget', unpack(keys))`
+  expect(await client.ask('eval', source, '0')).toMatch(/exceeds 128 MB.*its writes were undone/)
+  expect(await client.ask('exists', 'a')).toBe(':0')
+})
+
 test('the writes before an error of the script itself stay, as in Redis', async () => {
   const client = await start({})
   expect(await client.ask('eval', "redis.call('set', 'a', 1) error('no')", '0')).toMatch(/^-ERR/)

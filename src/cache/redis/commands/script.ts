@@ -237,7 +237,7 @@ function isAtLimit(fault: ScriptFault): boolean {
 }
 
 const LIMIT_ERROR =
-  /^OOM |larger than the cache|has no room for|its reply has more than|exceeds maximum allowed/
+  /^OOM |larger than the cache|has no room for|its reply exceeds|exceeds maximum allowed/
 
 /** As Redis words it. */
 function describe({ value, line }: ScriptFault, digest: string, isUndone: boolean): string {
