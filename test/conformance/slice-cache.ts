@@ -23,7 +23,7 @@ export function sliceCacheConformance(
     expect(await cache.get('a')).toBeUndefined()
     await cache.setMany(Object.entries({ c: { x: 1 }, d: { x: 2 } }))
     expect(await cache.deleteMany(['b', 'c', 'e'])).toBe(2)
-    await expect(cache.set('a', undefined as never)).rejects.toThrow('not undefined; delete')
+    await expect(cache.set('a', undefined as never)).rejects.toThrow('not undefined; use delete')
     await cache.clear()
     expect(await cache.stats()).toMatchObject({ entries: 0 })
   })

@@ -63,7 +63,7 @@ test("an advisory's text stays text", async () => {
 
 test('an artifact and an application show their findings, which can be dismissed', async () => {
   const page = await open('/artifacts/com.acme/shop')
-  await see(page, 'It has 1 finding of high severity or worse')
+  await see(page, 'This version has 1 finding of high severity or worse')
   await checkPage(page, 'artifact-with-findings')
   await follow(page, 'Show the findings')
   await submit(page, `Dismiss CVE-2021-44228 in ${LOG4J}:2.14.1`, {

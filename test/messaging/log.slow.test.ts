@@ -186,7 +186,7 @@ test('retention deletes by age and by size, and releases the blobs', async () =>
   await broker.maintain()
   await expect
     .poll(() => world.node.audited.map(({ detail }) => detail))
-    .toEqual(['2 messages, by the retention', '3 messages, by the retention'])
+    .toEqual(['2 messages, by the retention policy', '3 messages, by the retention policy'])
 })
 
 test('retention goes by the time of the cluster, whatever the clock of the owner shows', async () => {

@@ -102,7 +102,7 @@ describe('the form of Nexus', () => {
     const large = new Uint8Array(UPLOAD_BYTES_MAX + 1)
     const [status, detail] = await post(formOf('large', large))
     expect(status).toBe(413)
-    expect(detail).toMatch(/^maven2\.asset1: At most \d+ bytes/)
+    expect(detail).toMatch(/^maven2\.asset1: The size limit is \d+ bytes/)
   })
 
   it('is taken after 100 Continue, and no more of it than is needed to refuse it', async () => {

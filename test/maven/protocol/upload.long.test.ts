@@ -174,7 +174,7 @@ describe('an upload', () => {
       const refused = await client.put(path, bytes, wrong)
       expect([refused.status, detailOf(refused)]).toEqual([
         400,
-        expect.stringMatching(/^The .* not /),
+        expect.stringMatching(/^The .*, but the request header says /),
       ])
       expect((await client.get(path)).status).toBe(404)
       const right = { [header]: valueFor(bytes) }

@@ -93,7 +93,9 @@ test('one that is too large for its record is refused with what to do', async ()
   expect(body.faults).toEqual([
     {
       line: 3,
-      detail: expect.stringMatching(/^its 60 slices take \d+ KB.*split it into several$/),
+      detail: expect.stringMatching(
+        /^its 60 slices take \d+ KB.*split it into several blueprints$/,
+      ),
     },
   ])
 })

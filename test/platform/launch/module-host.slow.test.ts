@@ -129,7 +129,7 @@ describe('the host of a JavaScript slice', () => {
       expect(await answer.text()).toBe('Internal Server Error\n')
     }
     await expect.poll(() => instance.output).toContain('the database is away')
-    await expect.poll(() => instance.output).toContain('gave nothing, not a Response')
+    await expect.poll(() => instance.output).toContain('returned nothing, not a Response')
   })
 
   it('breaks an answer off when its body fails, and tells the client nothing of it', async () => {

@@ -88,7 +88,7 @@ describe('a trial of three nodes', () => {
       await expect.poll(answer, { timeout: 30_000 }).toBe(200)
       second.close()
     }
-    expect(trial.stderr()).not.toContain('n2 has ended')
+    expect(trial.stderr()).not.toContain('n2 exited')
     client.close()
   })
 

@@ -68,7 +68,7 @@ describe('the plan', () => {
       /keep_versions is removed.*only if you confirm:\nchange repository snapshots\n/s,
     )
     expect(unconfirmed.stdout).toContain('with the password in PARTNER_PASSWORD')
-    expect(unconfirmed.stdout).toContain('anybody may delete everything, by loopback')
+    expect(unconfirmed.stdout).toContain('anybody may delete everything, via loopback')
     expect(unconfirmed.stdout).toContain('realm = "Sonatype Nexus Repository Manager"')
 
     const file = join(cwd, '127.0.0.1.toml')
@@ -101,7 +101,7 @@ describe('the plan', () => {
     await gone.upstream.close()
 
     const plan = await migrate('--dry-run')
-    expect(plan).toMatch(/4 that begin with net.secret\n +org.lib:other\n/)
+    expect(plan).toMatch(/4 names that begin with net.secret\n +org.lib:other\n/)
     expect(plan).toMatch(/The upstream of partner fails .* public would return 503/)
     const commands = plan.match(
       /(?<=aether )(claim share org\S+ --with \w+|repo set \w+ --offline)/g,
@@ -116,7 +116,7 @@ describe('the plan', () => {
     const made = Number(/This plan took (\d+) requests/.exec(plan)[1])
     expect(Math.abs(nexus.requests.length - before - made - requests)).toBeLessThanOrEqual(2)
     expect(answers.different).toContainEqual(
-      expect.objectContaining({ path: upstream, why: 'it lacks 1.0, 2.0' }),
+      expect.objectContaining({ path: upstream, why: 'it is missing 1.0, 2.0' }),
     )
     for (const command of commands) expect((await cli(command)).exitCode).toBe(0)
     expect(await node.versions('org/lib/lib')).toEqual(['1.0', '1.0-patched', '2.0'])
@@ -265,7 +265,7 @@ test('a replay skips repositories of other formats, and finds the prefixes file'
     `10.0.0.7 - ci [02/Jan/2025:03:04:05 +0000] "GET /repository/${path} HTTP/1.1" 200 - 1 4 "a"\n`
   writeFileSync(join(cwd, 'request.log'), paths.map(line).join(''))
   const output = await migrate('--replay request.log')
-  expect(output).toContain('All 2 different reads would pass')
+  expect(output).toContain('All 2 distinct reads would pass')
   expect(output).toContain('Skipped repositories of other formats: js-all')
 })
 

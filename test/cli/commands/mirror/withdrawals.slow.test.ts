@@ -102,7 +102,9 @@ test('a shared patched library has the same versions inside, and a jar may follo
   )
   const listing = vendor.listing('com/acme/patched', '2', '3')
   const own = await release('patched', '1')
-  expect(String((await outside.client.get(`public/${newest.pom}`)).body)).toContain("nor 'second'")
+  expect(String((await outside.client.get(`public/${newest.pom}`)).body)).toContain(
+    "nor is 'second'",
+  )
   await outside.json('claim', 'share', 'com.acme:patched', '--with', 'vendor')
   await outside.record('yard', listing, older.pom, newest.pom, newest.jar, ...own)
   await inside.import(await outside.export('yard'))

@@ -155,7 +155,7 @@ describe('aether slice build', () => {
     [{ ...MANIFEST, name: 'Greeter' }, /has the name "Greeter".*\n.*lowercase/],
     [{ ...MANIFEST, version: undefined }, /has no version\n.*"version": "1.0.0"/],
     [{ ...MANIFEST, aether: {} }, /the slice's group.*\n.*"group": "com.acme"/],
-    [{ ...MANIFEST, files: ['gone'] }, /names gone, which does not exist/],
+    [{ ...MANIFEST, files: ['gone'] }, /lists gone, which does not exist/],
     ['{,}', /package.json is not valid JSON/],
   ])('says what %j lacks', async (manifest, message) => {
     const { exitCode, stderr } = await aether(['slice', 'build'], {

@@ -102,7 +102,7 @@ test('unknown classes are a gap of all that pack or need them, and affected sing
     worstGap: 'unidentified',
   })
   const { stdout } = await node.run('affected', 'CVE-2021-44228')
-  expect(stdout.split('Unknown classes')[1].match(/^com.acme:\w+/gm)).toEqual([
+  expect(stdout.split("Classes in the library's packages")[1].match(/^com.acme:\w+/gm)).toEqual([
     'com.acme:logging',
     'com.acme:needs',
     'com.acme:packs',
@@ -287,8 +287,8 @@ test('a library that the reader may not see counts as not read, also beside a le
   expect(JSON.parse(stdout)).toMatchObject({
     worstGap: 'unread',
     doubts: [
-      expect.stringMatching(/^the POM .* not readable/),
-      expect.stringMatching(/^the jar .* not readable/),
+      expect.stringMatching(/^the POM .* do not have permission to read it/),
+      expect.stringMatching(/^the jar .* do not have permission to read it/),
       expect.stringContaining('not identified'),
     ],
   })
