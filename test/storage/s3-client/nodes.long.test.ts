@@ -128,7 +128,9 @@ describe.each(SERVERS)('with %s as the store', (server) => {
 
     for (const directory of [copy, data]) {
       const node = await start({ cwd, data: directory })
-      await expect.poll(summaryOf(node), SLOW).toMatch(/cannot delete unused objects: a copy of/)
+      await expect
+        .poll(summaryOf(node), SLOW)
+        .toMatch(/cannot delete unused objects: another cluster with a copy of/)
       expect(await node.text('/metrics')).toContain('aether_storage_failing 1')
       expect(await node.digest(jarPath('app'))).toBe(sha256(bytesOf('app', MiB)))
     }
