@@ -80,6 +80,10 @@ export class Maven {
     this.#program = program
   }
 
+  get program(): string {
+    return this.#program
+  }
+
   /** Another version of Maven, which this one fetches. */
   async fetchMaven(version: string): Promise<Maven> {
     const directory = join(this.#directory, `maven-${version}`)

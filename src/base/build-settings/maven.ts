@@ -1,5 +1,6 @@
 /** The settings of Maven and its wrapper. */
 import { shellWord } from '../shell-word.ts'
+import { PARALLEL_PROFILE, parallelProfileLines } from './maven-parallel.ts'
 import { ALL_EXTERNAL, type BuildAccess, element, type SetupSnippet } from './snippet.ts'
 
 /** The server in a `settings.xml`. */
@@ -32,6 +33,10 @@ export function profileLines(server: MavenServer): readonly string[] {
     ...element('repositories', element('repository', source)),
     ...element('pluginRepositories', element('pluginRepository', source)),
   ])
+}
+
+export function activeProfileLine(id: string): string {
+  return `<activeProfile>${id}</activeProfile>`
 }
 
 /**
@@ -87,15 +92,17 @@ function pomXml(server: MavenServer): SetupSnippet {
 }
 
 function settingsXml(access: BuildAccess): SetupSnippet {
-  const { id, mayDeploy, token = TOKEN_FROM_VARIABLE, proxies } = access
+  const { id, mayDeploy, token = TOKEN_FROM_VARIABLE, proxies, isParallel } = access
   const wanted = access.mirrorOf ?? (proxies.hasCentral ? 'central' : undefined)
   const mirrorOf = mirrorOfFor(access, wanted)
   const offer = wanted === 'central' ? [MIRROR_OFFER] : []
+  const parallelProfile = isParallel ? parallelProfileLines() : []
+  const activeIds = isParallel ? [id, PARALLEL_PROFILE] : [id]
   const lines = element('settings', [
     ...(mayDeploy ? [] : element('servers', serverLines(id, token))),
     ...(mirrorOf ? element('mirrors', [...offer, ...mirrorLines(access, mirrorOf)]) : []),
-    ...element('profiles', profileLines(access)),
-    `<activeProfiles><activeProfile>${id}</activeProfile></activeProfiles>`,
+    ...element('profiles', [...parallelProfile, ...profileLines(access)]),
+    ...element('activeProfiles', activeIds.map(activeProfileLine)),
   ])
   const purpose = 'for libraries, plugins and snapshots; add its parts to one that you have'
   return { file: '~/.m2/settings.xml', purpose, text: lines.join('\n'), kind: 'user' }

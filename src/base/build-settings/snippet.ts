@@ -34,6 +34,8 @@ export type BuildAccess = {
   readonly realm?: string | undefined
   /** What builds get from here instead of elsewhere, if the user has chosen that. */
   readonly mirrorOf?: string | undefined
+  /** Whether Maven's settings enable parallel downloads. */
+  readonly isParallel?: boolean | undefined
   readonly proxies: PublicProxies
 }
 

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { listPublicProxies } from '../../api-types/repositories.ts'
 import type { signInMethod } from '../../api-types/users.ts'
+import { PARALLEL_REQUIREMENT } from '../../base/build-settings/maven-parallel.ts'
 import {
   BUILD_TOOLS,
   type BuildAccess,
@@ -15,6 +16,7 @@ import { call, callRepository } from '../api/client.ts'
 import { loadSession, useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
 import { Loaded } from '../components/feedback.tsx'
+import { Checkbox } from '../components/form.tsx'
 import { SetupFiles } from '../components/setup-files.tsx'
 import { Tabs } from '../components/tabs.tsx'
 
@@ -59,13 +61,26 @@ const CHOICE_KEY = 'aether-tab:Build tool'
 function BuildFiles({ access }: { readonly access: BuildAccess }) {
   const [chosen, setChosen] = useState(() => localStorage.getItem(CHOICE_KEY))
   const tool = BUILD_TOOLS.find((each) => NAMES[each] === chosen) ?? 'maven'
+  const [wantsParallel, setWantsParallel] = useState(false)
+  const isParallel = wantsParallel && tool === 'maven'
   const choose = (tab: string) => {
     localStorage.setItem(CHOICE_KEY, tab)
     setChosen(tab)
   }
   return (
     <Tabs label="Build tool" tabs={Object.values(NAMES)} selected={NAMES[tool]} onSelect={choose}>
-      <SetupFiles label="Files of a build" snippets={setupSnippets(tool, access)} />
+      {tool === 'maven' && (
+        <Checkbox
+          name="parallel"
+          label={`Download dependencies in parallel (requires ${PARALLEL_REQUIREMENT})`}
+          checked={isParallel}
+          onChange={(event) => setWantsParallel(event.currentTarget.checked)}
+        />
+      )}
+      <SetupFiles
+        label="Files of a build"
+        snippets={setupSnippets(tool, { ...access, isParallel })}
+      />
       <p class="faint small">
         {!access.mayDeploy && access.token === undefined && (
           <>
@@ -75,6 +90,7 @@ function BuildFiles({ access }: { readonly access: BuildAccess }) {
         To have your own files written:{' '}
         <code>
           aether setup {shellWord(tool)} --write --server {shellWord(access.baseUrl)}
+          {isParallel && ' --parallel'}
         </code>
       </p>
     </Tabs>

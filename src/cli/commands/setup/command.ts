@@ -1,4 +1,5 @@
 import { Argument, type Command, Option } from 'commander'
+import { PARALLEL_REQUIREMENT } from '../../../base/build-settings/maven-parallel.ts'
 import {
   ALL_EXTERNAL,
   BUILD_TOOLS,
@@ -18,6 +19,7 @@ export function defineSetup(
     .description('print build tool settings for libraries, plugins, snapshots and the wrapper')
     .addArgument(new Argument('<tool>', 'the build tool').choices(BUILD_TOOLS))
     .option('--write', 'merge the settings and your token into your own settings files')
+    .option('--parallel', `download dependencies in parallel (requires ${PARALLEL_REQUIREMENT})`)
     .addOption(
       new Option(
         '--mirror-of <repositories>',

@@ -19,6 +19,7 @@ import {
   withMirror,
   withoutOlderMirrors,
 } from './maven-mirrors.ts'
+import { describeParallel, withParallelProfile } from './maven-parallel.ts'
 import { foreignProfile, storedPasswordIn, withProfile, withToken } from './maven-settings.ts'
 import { SettingsFile } from './settings-file.ts'
 import { ID_IS_TAKEN, mayStoreToken } from './stored-password.ts'
@@ -43,12 +44,13 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   if (!before.ok) return before
   const global = await globalSettings(environment.env)
   const plan = { id, baseUrl, hasCentral: proxies.hasCentral, mirrorOf, global }
-  const settings = await chooseSettings(before.value, plan, request)
-  if (!settings.ok) return settings
+  const chosen = await chooseSettings(before.value, plan, request)
+  if (!chosen.ok) return chosen
+  const settings = access.isParallel ? withParallelProfile(chosen.value) : chosen.value
   const stored = { path: file.value.path, ...storedPasswordIn(parsed.value, access) }
   const takesToken = await mayStoreToken(stored, request)
   if (!takesToken.ok) return takesToken
-  const mirror = centralMirror(settings.value, plan)
+  const mirror = centralMirror(settings, plan)
   if (mirror !== undefined && mirror.id !== id) {
     const next = `If it needs it, give it the id ${id}.`
     warn({ environment }, `${describe(mirror)} is this server, but does not get the token. ${next}`)
@@ -58,9 +60,10 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   if (proxies.hasCentral && mirror && !mirror.mirrorOf.includes('*')) {
     notes.push(`For all other repositories too: ${command} --mirror-of '${ALL_EXTERNAL}'`)
   }
+  notes.push(...describeParallel(settings).map(plain))
   const files = (token: string | undefined) => {
     const isOpen = token === undefined && access.mayDeploy
-    const { text } = isOpen ? settings.value : withToken(settings.value, id, token)
+    const { text } = isOpen ? settings : withToken(settings, id, token)
     return [{ ...file.value, text }]
   }
   return ok({ files, takesToken: takesToken.value, notes })

@@ -9,7 +9,7 @@ import {
 } from '../../../build-tools/mirror-of.ts'
 import { escapeXml } from '../../../maven/index.ts'
 import { type SettingsFile, textIn } from './settings-file.ts'
-import { commentOut, insertBefore, setChild, type XmlElement } from './xml-edit.ts'
+import { commentOut, setChild, type XmlElement } from './xml-edit.ts'
 
 export type Mirror = {
   readonly id: string
@@ -89,9 +89,7 @@ export function withMirror(
   }
   const isDone = plan.mirrorOf === undefined && replaced.length === 0 && centralMirror(file, plan)
   if (isDone) return file
-  const [first] = file.entries('mirrors')
-  const lines = mirrorLines(plan, text)
-  return first ? file.edit((xml) => insertBefore(xml, first, lines)) : file.add('mirrors', lines)
+  return file.addFirst('mirrors', mirrorLines(plan, text))
 }
 
 /** Another server may have the same host, and a path of its own. */

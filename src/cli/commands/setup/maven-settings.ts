@@ -1,4 +1,5 @@
 import {
+  activeProfileLine,
   type MavenServer,
   profileLines,
   serverLines,
@@ -52,10 +53,11 @@ export function withProfile(file: SettingsFile, server: MavenServer): SettingsFi
     return urls.some((url) => url.startsWith(prefix) && !url.startsWith(mount + STAGE_PREFIX))
   })
   if (isNamed || file.entry('profiles', id)) return file
-  const added = file.add('profiles', profileLines(server))
-  return isActivated(file, id)
-    ? added
-    : added.add('activeProfiles', [`<activeProfile>${id}</activeProfile>`])
+  return withActiveProfile(file.add('profiles', profileLines(server)), id)
+}
+
+export function withActiveProfile(file: SettingsFile, id: string): SettingsFile {
+  return isActivated(file, id) ? file : file.add('activeProfiles', [activeProfileLine(id)])
 }
 
 /** The profile of this id, if a repository of that id in it is on another server. */
@@ -79,7 +81,7 @@ function isAlwaysActive(file: SettingsFile, profile: XmlElement): boolean {
   return isActivated(file, textIn(profile, 'id'))
 }
 
-function isActivated(file: SettingsFile, id: string): boolean {
+export function isActivated(file: SettingsFile, id: string): boolean {
   return file.entries('activeProfiles').some(({ text }) => text.trim() === id)
 }
 

@@ -1,7 +1,7 @@
 import { assert } from '../../../base/assert.ts'
 import { element } from '../../../base/build-settings/snippet.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { append, childOf, parseXml, type XmlElement } from './xml-edit.ts'
+import { append, childOf, insertBefore, parseXml, type XmlElement } from './xml-edit.ts'
 
 const EMPTY = '<settings xmlns="http://maven.apache.org/SETTINGS/1.0.0">\n</settings>\n'
 
@@ -37,6 +37,12 @@ export class SettingsFile {
     const parent = childOf(this.root, section)
     if (parent !== undefined) return this.edit((xml) => append(xml, parent, lines))
     return this.edit((xml) => append(xml, this.root, element(section, lines)))
+  }
+
+  /** Adds an entry at the start of a section, which need not exist. */
+  addFirst(section: string, lines: readonly string[]): SettingsFile {
+    const [first] = this.entries(section)
+    return first ? this.edit((xml) => insertBefore(xml, first, lines)) : this.add(section, lines)
   }
 
   /** An edit moves what follows it, so the elements of this file do not fit the new one. */

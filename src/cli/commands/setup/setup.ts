@@ -15,6 +15,7 @@ import { ADMIN_TOKEN_IN_BUILDS } from '../../../safeguards/credentials.ts'
 import { warn } from '../../output/warn.ts'
 import { keptToken } from '../../session/kept-tokens.ts'
 import type { Outcome, Session } from '../../session/session.ts'
+import { checkMavenVersion, PARALLEL_OFFER } from './maven-parallel.ts'
 import { NEW_TOKEN, type WriteRequest } from './user-files.ts'
 import { accessTo, type BuildFlags, checkId, writeSettings } from './write-settings.ts'
 
@@ -27,11 +28,15 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
   const access = await accessTo(session.server, flags)
   if (!access.ok) return access
   const snippets = setupSnippets(tool, access.value)
-  const command = `aether setup ${shellWord(tool)} --write`
+  const versionWarning = flags.parallel && (await checkMavenVersion(session.environment))
+  if (versionWarning) warn(session, versionWarning)
+  const writeCommand = `aether setup ${shellWord(tool)} --write`
+  const command = flags.parallel ? `${writeCommand} --parallel` : writeCommand
   if (!flags.write) {
     const closing = [
       ...(access.value.mayDeploy ? [] : [WHERE_THE_TOKEN_IS]),
       `To change your own files, and keep what they have: ${command}`,
+      ...(tool === 'maven' && !flags.parallel ? [PARALLEL_OFFER] : []),
     ]
     return ok({ data: { tool, files: [], snippets }, text: show(snippets, closing.join('\n')) })
   }
@@ -67,6 +72,10 @@ function show(snippets: readonly SetupSnippet[], ...more: string[]): string {
 function checkFlags(tool: BuildTool, flags: SetupFlags): Failure | undefined {
   if (flags.replaceMirror && !flags.write) return badUsage('--replace-mirror needs --write')
   if (flags.replacePassword && !flags.write) return badUsage('--replace-password needs --write')
+  if (flags.parallel && tool !== 'maven') {
+    const next = 'Omit it: Gradle and sbt already download in parallel.'
+    return badUsage('--parallel applies only to Maven', next)
+  }
   if (flags.mirrorOf && tool === 'sbt') {
     const next = 'To replace all repositories of a build, run sbt -Dsbt.override.build.repos=true'
     return badUsage('--mirror-of is for Maven and Gradle', next)

@@ -25,6 +25,7 @@ export type BuildFlags = {
   readonly id: string
   /** `central`, or `external:*`. */
   readonly mirrorOf?: string
+  readonly parallel?: true
   readonly replaceMirror?: true
   readonly replacePassword?: true
 }
@@ -129,7 +130,7 @@ async function newBuildToken(server: Server): Promise<Result<BuildToken, Failure
 /** Asks the server what builds of this user need. */
 export async function accessTo(
   server: Server,
-  { id, mirrorOf }: BuildFlags,
+  { id, mirrorOf, parallel }: BuildFlags,
 ): Promise<Result<BuildAccess, Failure>> {
   const withoutToken = new Server(server.url, undefined, () => {})
   const anonymous = await callApi(withoutToken, whoAmI)
@@ -146,6 +147,7 @@ export async function accessTo(
     mayDeploy: rights.find('deploy', {}) !== undefined,
     realm: signIn.value.realm,
     mirrorOf,
+    isParallel: parallel,
     proxies: proxies.value,
   })
 }

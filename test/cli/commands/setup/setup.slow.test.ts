@@ -88,6 +88,69 @@ test('--write adds to the files of the user, and a second time changes nothing',
   expect(await writeAll()).toEqual([settings, properties, repositories])
 })
 
+const PARALLEL = '<activeProfile>aether-parallel</activeProfile>'
+
+test('--parallel is offered for Maven only, and is off by default', async () => {
+  const { user, read } = userWith({})
+  for (const command of ['setup maven', 'setup maven --write']) {
+    const printed = await user.ok(command)
+    expect(printed).toContain('aether setup maven --write --parallel')
+    expect(printed).not.toContain('aether-parallel')
+  }
+  expect(read(SETTINGS)).not.toContain('aether-parallel')
+  const printed = await user.ok('setup maven --parallel')
+  expect(printed).toContain(PARALLEL)
+  expect(printed).toMatch(/aether setup maven --write --parallel$/)
+  expect(await user.ok('setup gradle')).not.toContain('--parallel')
+  expect(await user.run('setup gradle --parallel')).toMatchObject({ exitCode: 2 })
+})
+
+test('a later --write keeps the parallel profile, and only --parallel reactivates it', async () => {
+  const { user, read } = userWith({})
+  await user.ok('setup maven --write')
+  await user.ok('setup maven --write --parallel')
+  const tuned = read(SETTINGS).replace('bf.threads>16', 'bf.threads>8')
+  userWith({ [SETTINGS]: tuned }, user)
+  for (const command of ['setup maven --write', 'setup maven --write --parallel']) {
+    expect(await user.ok(command)).toContain('bf.threads is 8')
+    expect(read(SETTINGS)).toBe(tuned)
+  }
+  userWith({ [SETTINGS]: tuned.replace(PARALLEL, '') }, user)
+  await user.ok('setup maven --write')
+  expect(read(SETTINGS)).not.toContain(PARALLEL)
+  await user.ok('setup maven --write --parallel')
+  expect(read(SETTINGS)).toBe(tuned)
+})
+
+test.each([
+  ['reports an active', '<activeProfile>mine</activeProfile>', true],
+  ['ignores an inactive', '', false],
+])('--parallel %s profile that selects another collector', async (_, active, isReported) => {
+  const name = 'aether.dependencyCollector.impl'
+  const profile = `<profile><id>mine</id><properties><${name}>df</${name}></properties></profile>`
+  const { user, read } = userWith({
+    [SETTINGS]: `<settings><profiles>${profile}</profiles><activeProfiles>${active}</activeProfiles></settings>`,
+  })
+  const printed = await user.ok('setup maven --write --parallel')
+  expect(printed.includes(`${name} is df`)).toBe(isReported)
+  expect(read(SETTINGS)).toContain(profile)
+})
+
+test.each([
+  ['3.8.9', 'classworlds', /one at a time/],
+  ['3.9.3', 'classworlds $MAVEN_ARGS', /StackOverflowError/],
+  ['3.9.4', 'classworlds $MAVEN_ARGS', /^$/],
+  ['3.9.11', 'classworlds $MAVEN_ARGS', /^$/],
+])('--parallel checks whether Maven %s is too old', async (version, script, warning) => {
+  const home = '.sdkman/candidates/maven/current'
+  const { user } = userWith({
+    [`${home}/bin/mvn`]: script,
+    [`${home}/lib/maven-core-${version}.jar`]: '',
+  })
+  const ran = await user.run('setup maven --write --parallel')
+  expect(ran).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(warning) })
+})
+
 const OTHER =
   '<repositories><repository><id>aether</id><url>https://other.test/r</url></repository></repositories>'
 
