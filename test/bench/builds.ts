@@ -1,103 +1,173 @@
 /**
- * `npm run bench -- builds`: how long real builds with an empty local repository take through a
- * node, through Nexus, and from nginx, which is also the upstream of the other two. All share the
- * machine. Takes a quarter of an hour.
+ * `npm run bench -- builds`: how long real builds with an empty local repository take. The builds
+ * and servers share the machine. Each figure is the median of three rounds, or one with `--quick`.
+ *
+ * `--only <part>` selects parts, and can be repeated. The first two run by default:
+ * - `near`: Maven with nginx and with a warm node, plain and with `setup maven --parallel`.
+ * - `far`: Maven with that node at a distance, directly and through a new, empty proxy.
+ * - `gradle`: Gradle with nginx and with the warm node.
+ *
+ * `--nexus` adds a warm Nexus to `near` and `gradle`. `--maven <version>` selects another Maven.
  */
-import { globSync, mkdirSync, statSync } from 'node:fs'
+import { mkdtempSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { Maven } from '../clients/maven.ts'
 import { startAether } from './aether.ts'
-import { FLAGS, type Outcome, type Running, runBench } from './bench.ts'
-import { Project, TOOLS, type Tool } from './builds-project.ts'
+import { FLAGS, type Outcome, type Running, runBench, unknownName } from './bench.ts'
+import { atDistance } from './builds-distance.ts'
+import { Project, type Tool } from './builds-project.ts'
+import { warmUp } from './builds-warm-up.ts'
 import { describeMachine } from './machine.ts'
 import { startNexusRepository } from './nexus.ts'
 import { nginxVersion, startNginx } from './nginx.ts'
 import { writeProxySettings } from './proxy-servers.ts'
-import { round, spreadOf, table } from './report.ts'
+import { ratioText, round, spreadOf, table } from './report.ts'
 import { type Contender, untilQuiet } from './server.ts'
 
-const { values: flags } = parseArgs({ options: FLAGS })
+const { values: flags } = parseArgs({
+  options: {
+    ...FLAGS,
+    only: { type: 'string', multiple: true, default: ['near', 'far'] },
+    nexus: { type: 'boolean', default: false },
+    maven: { type: 'string', default: '3.9.16' },
+  },
+})
 
 const ROUNDS = flags.quick ? 1 : 3
 
-/** One build: how long it took, and how long the server computed for it. */
+/** Typical of a VPN or a public upstream. */
+const ROUND_TRIP_MS = 40
+
+/** Node compiles its hot code within seconds, whereas the JVM needs minutes. */
+const WARM_UP_WINDOW_MS = flags.quick ? { aether: 0, nexus: 0 } : { aether: 2_000, nexus: 20_000 }
+
+/** A build's duration, and the server's CPU time during the build. */
 type Sample = { readonly seconds: number; readonly serverSeconds: number }
+type Case = { readonly title: string; readonly build: () => Promise<Sample> }
+type Row = { readonly title: string; readonly samples: Sample[] }
+
+type Site = {
+  readonly scratch: string
+  readonly project: Project
+  readonly aether: Contender
+  /** The origin at which `aether` is far away. */
+  readonly farOrigin: string
+  readonly servers: readonly Contender[]
+}
+
+/** The first case of each part is its baseline. */
+const PARTS: Readonly<Record<string, (site: Site) => Case[]>> = {
+  near: (site) => [
+    ...site.servers.map((server) => near(site, 'Maven', server)),
+    near(site, 'Maven --parallel', site.aether),
+  ],
+  far: (site) => [
+    far(site, 'Maven'),
+    far(site, 'Maven --parallel'),
+    throughEmptyProxy(site, 'Maven'),
+    throughEmptyProxy(site, 'Maven --parallel'),
+  ],
+  gradle: (site) => site.servers.map((server) => near(site, 'Gradle', server)),
+}
 
 process.exitCode = await runBench({
   flags,
   packages: { nginx: 'nginx', mvn: 'maven' },
-  machine: () => ({ ...describeMachine(), nginx: `nginx ${nginxVersion()}` }),
+  lack: () => unknownName(flags.only, Object.keys(PARTS)),
+  machine: () => ({
+    ...describeMachine(),
+    nginx: `nginx ${nginxVersion()}`,
+    maven: `Maven ${flags.maven}`,
+  }),
   measure,
 })
 
 async function measure(scratch: string, running: Running): Promise<Outcome> {
-  const project = new Project(scratch)
-  const repository = join(scratch, 'upstream')
   console.log('… fetching what the builds need')
-  await project.fetchInto(repository)
-  const servers = await startServers(scratch, repository, running)
-  const rows = []
-  for (const tool of TOOLS) {
-    // Gradle finds most of its files in the proxies already, so only Maven has a first build.
-    console.log(`… ${tool}, filling the proxies`)
-    const first = await buildWithEach(project, tool, servers, 1)
-    if (tool === 'Maven') rows.push({ title: 'Maven, empty proxies', samples: first })
-    console.log(`… ${tool}`)
-    rows.push({ title: tool, samples: await buildWithEach(project, tool, servers, ROUNDS) })
+  const { program } = await new Maven(scratch, '').fetchMaven(flags.maven)
+  const project = new Project(scratch, program)
+  const repository = join(scratch, 'upstream')
+  const files = await project.fetchInto(repository, flags.only.includes('gradle'))
+  const sizeBytes = files.reduce((sum, path) => sum + statSync(join(repository, path)).size, 0)
+  const notes = [`The builds need ${files.length} files of ${round(sizeBytes / 1e6)} MB.`]
+
+  console.log('… warming up')
+  const directory = mkdtempSync(join(scratch, 'nginx-'))
+  const nginx = await startNginx({ directory, repository, core: 'any' })
+  const aether = await startProxy(scratch, nginx.origin)
+  const servers: Contender[] = [nginx, aether]
+  const paths = files.flatMap((path) => [path, `${path}.sha1`])
+  notes.push(await warmUp(aether, paths, WARM_UP_WINDOW_MS.aether))
+  if (flags.nexus) {
+    const nexus = await startNexusRepository({ upstreamUrl: `${nginx.origin}/repository/public` })
+    running.push({ close: nexus.stop })
+    servers.push(nexus)
+    notes.push(await warmUp(nexus, paths, WARM_UP_WINDOW_MS.nexus))
   }
-  const heads = ['seconds of a build (of the server)', ...servers.map(({ name }) => name)]
-  const cells = rows.map(({ title, samples }) => [title, ...samples.map(describeSamples)])
-  const text = `\n${table(heads, cells)}\n${describeFiles(repository)}\n`
-  return { passed: true, text, report: { servers: heads.slice(1), rows } }
+
+  const farOrigin = await atDistance(aether.origin, ROUND_TRIP_MS, running)
+  const site = { scratch, project, aether, farOrigin, servers }
+  const parts: Record<string, Row[]> = {}
+  for (const name of flags.only) parts[name] = await measureCases(PARTS[name](site))
+  const text = ['', ...Object.values(parts).map(tableOf), ...notes].join('\n')
+  return { passed: true, text, report: { parts, notes } }
 }
 
-async function startServers(
-  scratch: string,
-  repository: string,
-  running: Running,
-): Promise<readonly Contender[]> {
-  const [ours, theirs] = [join(scratch, 'aether'), join(scratch, 'nginx')]
-  for (const directory of [ours, theirs]) mkdirSync(directory)
-  const nginx = await startNginx({ directory: theirs, repository, core: 'any' })
-  const upstreamUrl = urlOf(nginx)
-  const settings = writeProxySettings(ours, upstreamUrl)
-  const aether = await startAether({ directory: ours, core: 'any', flags: ['--config', settings] })
-  const nexus = await startNexusRepository({ upstreamUrl })
-  running.push({ close: nexus.stop })
-  await untilQuiet(nexus)
-  return [aether, nexus, nginx]
+function startProxy(scratch: string, upstreamOrigin: string): Promise<Contender> {
+  const directory = mkdtempSync(join(scratch, 'aether-'))
+  const settings = writeProxySettings(directory, `${upstreamOrigin}/repository/public`)
+  const nodeFlags = flags['node-flag']
+  return startAether({ directory, core: 'any', flags: ['--config', settings], nodeFlags })
 }
 
-/** The samples of each server. Another server goes first in each round. */
-async function buildWithEach(
-  project: Project,
-  tool: Tool,
-  servers: readonly Contender[],
-  rounds: number,
-): Promise<Sample[][]> {
-  const samples = servers.map((): Sample[] => [])
-  for (let turn = 0; turn < rounds * servers.length; turn++) {
-    const at = (turn + Math.floor(turn / servers.length)) % servers.length
-    const server = servers[at]
-    const beforeMs = server.process.cpuMs()
-    const seconds = await project.build(tool, urlOf(server))
-    await untilQuiet(server)
-    samples[at].push({ seconds, serverSeconds: (server.process.cpuMs() - beforeMs) / 1_000 })
+function near({ project }: Site, tool: Tool, server: Contender): Case {
+  return { title: `${tool}, ${server.name}`, build: () => timeBuild(project, tool, server) }
+}
+
+function far({ project, aether, farOrigin }: Site, tool: Tool): Case {
+  return {
+    title: `${tool}, aether at ${ROUND_TRIP_MS} ms`,
+    build: () => timeBuild(project, tool, { ...aether, origin: farOrigin }),
   }
-  return samples
 }
 
-function urlOf({ origin }: Contender): string {
-  return `${origin}/repository/public`
+function throughEmptyProxy({ scratch, project, farOrigin }: Site, tool: Tool): Case {
+  return {
+    title: `${tool}, empty proxy, upstream at ${ROUND_TRIP_MS} ms`,
+    async build() {
+      const proxy = await startProxy(scratch, farOrigin)
+      return timeBuild(project, tool, proxy).finally(() => proxy.stop())
+    },
+  }
 }
 
-function describeSamples(samples: readonly Sample[]): string {
-  const median = (key: keyof Sample) => round(spreadOf(samples.map((each) => each[key])).median)
-  return `${median('seconds')} (${median('serverSeconds')})`
+async function timeBuild(project: Project, tool: Tool, server: Contender): Promise<Sample> {
+  await untilQuiet(server)
+  const beforeMs = server.process.cpuMs()
+  const seconds = await project.build(tool, server.origin)
+  return { seconds, serverSeconds: (server.process.cpuMs() - beforeMs) / 1_000 }
 }
 
-function describeFiles(repository: string): string {
-  const files = globSync(join(repository, '**/*.{jar,pom,module}'))
-  const sizeBytes = files.reduce((sum, path) => sum + statSync(path).size, 0)
-  return `Together the two builds need ${files.length} files of ${round(sizeBytes / 1e6)} MB.`
+/** Runs each case once per round. A different case goes first in each round. */
+async function measureCases(cases: readonly Case[]): Promise<Row[]> {
+  const rows = cases.map(({ title }): Row => ({ title, samples: [] }))
+  for (let turn = 0; turn < ROUNDS * cases.length; turn++) {
+    const at = (turn + Math.floor(turn / cases.length)) % cases.length
+    const sample = await cases[at].build()
+    console.log(`… ${cases[at].title}: ${round(sample.seconds)} s`)
+    rows[at].samples.push(sample)
+  }
+  return rows
+}
+
+function tableOf(rows: readonly Row[]): string {
+  const baseline = rows[0].samples
+  const cells = rows.map(({ title, samples }) => {
+    const median = (key: keyof Sample) =>
+      `${round(spreadOf(samples.map((it) => it[key])).median)} s`
+    const ratios = samples.map(({ seconds }, at) => seconds / baseline[at].seconds)
+    return [title, median('seconds'), ratioText(spreadOf(ratios)), median('serverSeconds')]
+  })
+  return table(['build', 'time', 'relative to the first row', 'server CPU time'], cells)
 }

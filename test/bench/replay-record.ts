@@ -23,12 +23,11 @@ const scratch = mkdtempSync(join(tmpdir(), 'aether-record-'))
 const node = await startAether({ directory: scratch, core: 'any' })
 try {
   execFileSync(process.execPath, [LAUNCHER, '--server', node.origin, 'repo', 'add', 'central'])
-  const url = node.origin + PUBLIC
   const project = new Project(scratch)
-  await project.build('Maven', url)
-  await project.buildAgain('Maven', url, ['dependency:sources', ...UPDATES])
-  await project.build('Gradle', url)
-  await project.buildAgain('Gradle', url, ['--refresh-dependencies'])
+  await project.build('Maven', node.origin)
+  await project.buildAgain('Maven', node.origin, ['dependency:sources', ...UPDATES])
+  await project.build('Gradle', node.origin)
+  await project.buildAgain('Gradle', node.origin, ['--refresh-dependencies'])
   const lines = []
   for (const { method, status, url: target } of loggedRequests(join(scratch, 'aether.log'))) {
     const { headers } = await fetch(node.origin + target, { method: 'HEAD' })
