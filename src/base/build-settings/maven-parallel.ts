@@ -16,7 +16,7 @@ const THREADS = '16'
  */
 export const PARALLEL_PROPERTIES: Readonly<Record<string, string>> = {
   'aether.dependencyCollector.impl': 'bf',
-  // The skipper is reported to resolve ranges incorrectly (apache/maven#14155). It also omits POMs
+  // The skipper can lose dependencies with ranges (apache/maven#14155). It also omits POMs
   // that the sequential collector needs, so recorded bundles would be incomplete.
   'aether.dependencyCollector.bf.skipper': 'false',
   'aether.dependencyCollector.bf.threads': THREADS,
