@@ -12,7 +12,7 @@ import { isMirrorOf, MAVEN_CENTRAL } from './mirror-of.ts'
 const CENTRAL = MAVEN_CENTRAL.id
 
 const ADD = 'aether repo add central --url'
-const NEXT = `Name it: ${ADD} <address of the Maven repository>`
+const NEXT = `Specify the URL: ${ADD} <Maven repository URL>`
 
 /**
  * Where Maven on this machine gets `central` from: a mirror, an active profile, the repositories of
@@ -38,10 +38,13 @@ export async function findCentral(
     return url ? ok(url) : err(await withoutMaven(env))
   }
   const { url, file, serverId } = found
-  if (url.includes('${')) return err(refused(`${file} has the address ${url}`, NEXT))
+  if (url.includes('${'))
+    return err(
+      refused(`the URL for central in ${file} contains an unresolved variable: ${url}`, NEXT),
+    )
   const login = serverId && loginFlagsFor(serverId, settings.value)
   if (!login) return ok(url)
-  const message = `${url}, which ${file} names for central, needs a password`
+  const message = `${url}, configured for central in ${file}, needs a password`
   return err(refused(message, `${ADD} ${url} ${login}`))
 }
 
@@ -156,12 +159,12 @@ function interpolate(text: string, properties: ReadonlyMap<string, string | unde
 
 /** Gradle's address is only suggested: its init scripts, which may replace it, are programs. */
 async function withoutMaven(env: Variables): Promise<Failure> {
-  const message = 'there is no Maven here that knows where central is'
+  const message = 'cannot find a Maven installation to read the URL of Maven Central from'
   const gradle = installationOf(GRADLE, env)
   const url = gradle && (await gradleUrl(join(gradle, 'lib')))
-  if (url) return refused(message, `For the address of Gradle's mavenCentral(): ${ADD} ${url}`)
+  if (url) return refused(message, `To use the URL of Gradle's mavenCentral(): ${ADD} ${url}`)
   const script = 'println(repositories.mavenCentral().url)'
-  return refused(message, `${NEXT}. In a build script of Gradle, ${script} prints the usual one.`)
+  return refused(message, `${NEXT}. In a Gradle build script, ${script} prints the default URL.`)
 }
 
 /** The constant `MAVEN_CENTRAL_URL` of Gradle's API, which a class file has as text. */

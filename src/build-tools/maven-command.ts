@@ -41,7 +41,8 @@ export type MavenCommand = {
   readonly globalSettings: MavenSettings
 }
 
-const NAME_THE_FILE = "The build was not started. Fix the file, or name Maven's settings with -s."
+const NAME_THE_FILE =
+  'The build was not started. Fix the file, or specify another settings file with -s.'
 
 export function isMavenProgram(program: string): boolean {
   return /^mvnw?d?(?:\.cmd)?$/i.test(basename(program))
@@ -61,7 +62,8 @@ export async function readMavenCommand(
   const usualFlags = launcher.isModern || !isMaven ? wordsIn(env['MAVEN_ARGS']) : []
   const replaceable = settingsNamedIn(wordsIn(given['MAVEN_ARGS']))
   if (settingsNamedIn(usualFlags).some((file) => !replaceable.includes(file))) {
-    const message = 'MAVEN_ARGS in a mavenrc file names settings, which this command cannot extend'
+    const message =
+      'MAVEN_ARGS in a mavenrc file specifies a settings file, which this command cannot override'
     return err(refused(message, 'Set that variable in your shell instead.'))
   }
   const pomFile = pomFileOf([...usualFlags, ...args], cwd)
@@ -177,6 +179,7 @@ async function settingsOf(
     return file && existsSync(file) ? readSettingsFile(file) : ok(NO_SETTINGS)
   }
   const path = named.replace(/\$\{([^}]+)\}/g, (whole, name) => properties.get(name) ?? whole)
-  if (path.includes('${')) return err(refused(`${option.long} ${path} has an unknown property`))
+  if (path.includes('${'))
+    return err(refused(`${option.long} ${path} refers to an undefined property`))
   return readSettingsFile(resolve(cwd, path))
 }

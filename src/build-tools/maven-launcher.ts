@@ -38,7 +38,7 @@ export async function afterRcFiles(
     const [MAVEN_OPTS, MAVEN_ARGS] = stdout.split('\0')
     return ok({ ...env, MAVEN_OPTS, MAVEN_ARGS })
   } catch {
-    const message = `${files.join(' or ')} fails, so Maven's settings are unknown`
+    const message = `${files.join(' or ')} failed to run, so Maven's settings cannot be determined`
     return err(refused(message, 'Fix it, or set MAVEN_SKIP_RC=1.'))
   }
 }

@@ -21,7 +21,7 @@ def visit = { repositories, repository ->
   } else if (repository instanceof MavenArtifactRepository) {
     redirectWithToken(repository)
   } else if (warned.add(url)) {
-    logger.error("aether: what comes from the Ivy repository '\${repository.name}' is not recorded")
+    logger.error("aether: files from the Ivy repository '\${repository.name}' are not recorded")
   }
 }
 def record = { repositories -> repositories.all { visit(repositories, it) } }

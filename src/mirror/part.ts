@@ -50,8 +50,8 @@ export async function withPart<T>(
 async function read(path: string, zip: StoredZip): Promise<Result<Part, Failure>> {
   const bytes = await zip.document(MANIFEST, MANIFEST_BYTES_MAX)
   if (bytes === undefined) {
-    const next = 'Parts are made with: aether mirror export'
-    return err(refused(`${path} is no part of a bundle: it has no ${MANIFEST}`, next))
+    const next = 'To create a bundle, run: aether mirror export'
+    return err(refused(`${path} is not a bundle part: ${MANIFEST} is missing`, next))
   }
   const signature = await zip.document(SIGNATURE, MANIFEST_BYTES_MAX)
   const signers = signature === undefined ? ok([]) : signersOf(signature, bytes)
@@ -79,10 +79,10 @@ export async function findDamage(
   }
   const known = new Set([...expected.keys(), MANIFEST, SIGNATURE])
   const stranger = [...zip.entries.keys()].find((name) => !known.has(name))
-  if (stranger !== undefined) return `it has ${stranger}, which its manifest does not list`
+  if (stranger !== undefined) return `it contains ${stranger}, which its manifest does not list`
   let doneBytes = 0
   for (const [name, sha256] of expected) {
-    if (!zip.entries.has(name)) return `it lacks ${name}`
+    if (!zip.entries.has(name)) return `${name} is missing`
     const sum = createHash('sha256')
     for await (const piece of zip.bytesOf(name)) {
       sum.update(piece)

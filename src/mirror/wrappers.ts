@@ -39,7 +39,7 @@ export async function recordWrappers(
 const MAVEN = '.mvn/wrapper/maven-wrapper.properties'
 const GRADLE = 'gradle/wrapper/gradle-wrapper.properties'
 
-const INSIDE = '<server inside>/repository'
+const INSIDE = '<air-gapped server>/repository'
 
 async function recordMaven(
   properties: ReadonlyMap<string, string>,
@@ -51,13 +51,13 @@ async function recordMaven(
   )
   if (!properties.has('distributionUrl')) return undefined
   if (distribution === undefined || !(await has(server, repository, distribution))) {
-    const why = `'${repository}' does not have the distributionUrl of ${MAVEN}`
-    return { isRecorded: false, note: `The Maven of mvnw is not recorded: ${why}.` }
+    const why = `'${repository}' does not have the file specified by distributionUrl in ${MAVEN}`
+    return { isRecorded: false, note: `The Maven distribution for mvnw is not recorded: ${why}.` }
   }
   // On a machine without unzip the wrapper asks for the tarball instead.
   await has(server, repository, distribution.replace(/\.zip$/, '.tar.gz'))
   if (wrapper !== undefined) await has(server, repository, wrapper)
-  const note = `The Maven of mvnw is recorded. Inside, set MVNW_REPOURL=${INSIDE}/public`
+  const note = `The Maven distribution for mvnw is recorded. In the air-gapped network, set MVNW_REPOURL=${INSIDE}/public`
   return { isRecorded: true, note }
 }
 
@@ -80,10 +80,10 @@ async function recordGradle(
   for (const place of places) {
     if (!(await has(server, place.name, place.path))) continue
     const setting = `distributionUrl=${INSIDE}/${place.name}/${place.path}`
-    return `The Gradle of gradlew is recorded. Inside, ${GRADLE} needs ${setting}`
+    return `The Gradle distribution for gradlew is recorded. In the air-gapped network, ${GRADLE} needs ${setting}`
   }
   const add = `aether repo add gradle --url ${shellWord(plain.slice(0, plain.lastIndexOf('/')))}`
-  return `The Gradle of gradlew is not recorded: no repository has ${plain}. Record again after: ${add}`
+  return `The Gradle distribution for gradlew is not recorded: no repository has ${plain}. Add a proxy, then record again: ${add}`
 }
 
 /** Asking for a file notes it for the site. */

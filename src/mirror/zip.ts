@@ -36,9 +36,9 @@ export class StoredZip {
    */
   async *bytesOf(name: string): AsyncGenerator<Buffer, undefined> {
     const entry = this.entries.get(name)
-    if (entry === undefined) throw new Error(`it lacks ${name}`)
+    if (entry === undefined) throw new Error(`${name} is missing`)
     const header = await this.#at(entry.offset, LOCAL_HEADER_BYTES)
-    if (header.readUInt32LE(0) !== 0x04034b50) throw new Error(`${name} is not where it should be`)
+    if (header.readUInt32LE(0) !== 0x04034b50) throw new Error(`${name} has an invalid ZIP header`)
     const start = header.readUInt16LE(26) + header.readUInt16LE(28) + LOCAL_HEADER_BYTES
     for (let at = 0; at < entry.sizeBytes; ) {
       const piece = await this.#at(entry.offset + start + at, 1, entry.sizeBytes - at)
@@ -68,7 +68,7 @@ export class StoredZip {
     if (from < 0 || from + bytesMin > bytes.length) {
       const block = Buffer.allocUnsafe(BLOCK_BYTES)
       const { bytesRead } = await this.#file.read(block, 0, BLOCK_BYTES, offset)
-      if (bytesRead < bytesMin) throw new Error('it is cut off')
+      if (bytesRead < bytesMin) throw new Error('it is truncated')
       this.#block = { start: offset, bytes: block.subarray(0, bytesRead) }
       return this.#block.bytes.subarray(0, bytesMax)
     }
@@ -85,7 +85,8 @@ async function entriesOf(path: string): Promise<Result<ReadonlyMap<string, ZipEn
   try {
     const zip = await openPromise(path, { autoClose: false, lazyEntries: true })
     try {
-      if (zip.entryCount > ENTRIES_MAX) return damaged(path, `it has ${zip.entryCount} files`)
+      if (zip.entryCount > ENTRIES_MAX)
+        return damaged(path, `it contains too many files (${zip.entryCount})`)
       for await (const entry of zip.eachEntry()) {
         const damage = findDamage(entry, entries)
         if (damage !== undefined) return damaged(path, damage)
@@ -104,11 +105,13 @@ async function entriesOf(path: string): Promise<Result<ReadonlyMap<string, ZipEn
 
 function findDamage(entry: Entry, others: ReadonlyMap<string, ZipEntry>): string | undefined {
   const { fileName, compressionMethod, compressedSize, uncompressedSize } = entry
-  if (others.has(fileName)) return `it has two files called ${fileName}`
+  if (others.has(fileName)) return `it contains two files named ${fileName}`
   const isStored = compressionMethod === 0 && compressedSize === uncompressedSize
-  return isStored ? undefined : `${fileName} is compressed, so another program has packed it again`
+  return isStored
+    ? undefined
+    : `${fileName} is compressed, which means that another program has repacked the archive`
 }
 
 export function damaged(path: string, why: string): Result<never, Failure> {
-  return err(refused(`${path} is damaged or no part of a bundle: ${why}`, 'Copy it again.'))
+  return err(refused(`${path} is damaged or not a bundle part: ${why}`, 'Copy it again.'))
 }

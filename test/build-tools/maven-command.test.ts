@@ -42,7 +42,7 @@ test.each([
 test.each([
   ['mvn -s nosuch.xml', 'nosuch.xml', {}],
   ['mvn -gs nosuch.xml', 'nosuch.xml', {}],
-  [`mvn -s \${unknown}/own.xml`, 'unknown property', {}],
+  [`mvn -s \${unknown}/own.xml`, 'undefined property', {}],
   ['mvn', 'cannot be read', { '.m2/settings.xml': '<settings><servers></settings>' }],
   ['mvn', 'MAVEN_ARGS in a mavenrc', { '.mavenrc': 'MAVEN_ARGS="-s own.xml"' }],
 ])('%s stops with "%s"', async (command, message, files) => {

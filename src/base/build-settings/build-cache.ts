@@ -18,7 +18,7 @@ export function buildCacheSnippets(url: string): readonly SetupSnippet[] {
     ...mavenCacheSnippets(cache),
     snippet(
       '~/.m2/settings.xml',
-      `for Maven, unless it has the server ${DEFAULT_ID} already`,
+      `for Maven, unless the server ${DEFAULT_ID} is already configured`,
       element('servers', serverLines(DEFAULT_ID, TOKEN_FROM_VARIABLE)),
     ),
   ]
@@ -37,7 +37,7 @@ function cacheInSettings(tool: GradleTool, { url, id }: Cache): SetupSnippet {
     ...locationLines(dialect, { url: `${url}/`, id, needsToken: true, owner: 'settings' }),
     `${dialect.flag('Push')} = System.getenv("CI") != null`,
   ])
-  const purpose = "for Gradle's build cache, to which it writes where CI is set"
+  const purpose = "for Gradle's build cache (read-only unless the environment variable CI is set)"
   return snippet(`settings${dialect.extension}`, purpose, block('buildCache', remote))
 }
 
@@ -55,12 +55,12 @@ export function mavenCacheSnippets({ url, id }: Cache): readonly SetupSnippet[] 
     ),
     snippet(
       '.mvn/maven-build-cache-config.xml',
-      'for Maven, which would otherwise skip deploys, and tests that have never passed',
+      'so that a cache hit in Maven does not skip deploys or tests that have not passed yet',
       cacheConfigLines(),
     ),
     snippet(
       '.mvn/maven.config',
-      'for Maven, which writes where the command has -Dmaven.build.cache.remote.save.enabled=true',
+      'for the Maven build cache (read-only unless you pass -Dmaven.build.cache.remote.save.enabled=true)',
       [
         '-Dmaven.build.cache.remote.enabled=true',
         `-Dmaven.build.cache.remote.url=${url}`,

@@ -92,7 +92,7 @@ gradle.taskGraph.whenReady { graph ->
     def isUpload = task instanceof PublishToMavenRepository || task instanceof PublishToIvyRepository
     def url = isUpload ? task.repository?.url : null
     if (url?.host ? !isOurs(url) : task.name ==~ publishers) {
-      logger.error("aether: warning: \${task.path} publishes to \${url?.host ?: 'another server'}, which the stage cannot hold back.")
+      logger.error("aether: warning: \${task.path} publishes to \${url?.host ?: 'another server'}, so that upload is not staged.")
     }
   }
 }`

@@ -98,14 +98,14 @@ function buildScript(dialect: Dialect, access: BuildAccess): SetupSnippet {
     ...block('repositories', publicLines(dialect, access, 'project')),
     ...block('publishing', block('repositories', target)),
   ]
-  const purpose = 'with the plugin maven-publish and the version set above this'
+  const purpose = 'after applying the maven-publish plugin and setting the version'
   return { file: `build${dialect.extension}`, purpose, text: lines.join('\n'), kind: 'essential' }
 }
 
 function settingsScript(dialect: Dialect, access: BuildAccess): SetupSnippet {
   const sources = [...publicLines(dialect, access, 'settings'), 'gradlePluginPortal()']
   const text = block('pluginManagement', block('repositories', sources)).join('\n')
-  const purpose = 'at its top, for plugins that are published here'
+  const purpose = 'at the top, to resolve plugins from this server'
   return { file: `settings${dialect.extension}`, purpose, text, kind: 'optional' }
 }
 
@@ -118,7 +118,7 @@ function userProperties(id: string, token: string): SetupSnippet {
 function initScript({ id, baseUrl, mirrorOf, proxies }: BuildAccess): SetupSnippet {
   const isForAll = mirrorOf === ALL_EXTERNAL
   const text = gradleInitScript({ id, baseUrl, urls: proxies.urls, isForAll })
-  const purpose = 'so that mavenCentral() comes from here'
+  const purpose = 'to redirect mavenCentral() to this server'
   return { file: `~/.gradle/init.d/${id}.gradle`, purpose, text, kind: 'user' }
 }
 
@@ -126,13 +126,14 @@ function initScript({ id, baseUrl, mirrorOf, proxies }: BuildAccess): SetupSnipp
 function wrapperSettings({ baseUrl, mayRead }: BuildAccess): readonly SetupSnippet[] {
   const address = {
     file: 'gradle/wrapper/gradle-wrapper.properties',
-    purpose: 'with your version, once the proxy gradle has the directory of its present URL',
+    purpose:
+      'with your Gradle version (first add a proxy named gradle for the directory of the current distributionUrl)',
     text: `distributionUrl=${baseUrl}/repository/gradle/gradle-9.3.1-bin.zip`,
     kind: 'optional',
   } as const
   const download = {
     file: 'Shell',
-    purpose: 'once for each version, so that gradlew can download it',
+    purpose: 'once per Gradle version, so that gradlew can download it',
     text: 'GRADLE_OPTS="-Dgradle.wrapperUser=token -Dgradle.wrapperPassword=$AETHER_TOKEN" ./gradlew --version',
     kind: 'optional',
   } as const

@@ -104,11 +104,11 @@ function settingsXml(access: BuildAccess): SetupSnippet {
     ...element('profiles', [...parallelProfile, ...profileLines(access)]),
     ...element('activeProfiles', activeIds.map(activeProfileLine)),
   ])
-  const purpose = 'for libraries, plugins and snapshots; add its parts to one that you have'
+  const purpose = 'for libraries, plugins and snapshots (merge it into your existing file)'
   return { file: '~/.m2/settings.xml', purpose, text: lines.join('\n'), kind: 'user' }
 }
 
-const MIRROR_OFFER = `<!-- Remove older mirrors. With a mirrorOf of ${ALL_EXTERNAL} Maven asks no other server. -->`
+const MIRROR_OFFER = `<!-- Remove older mirrors. To use only this server, set mirrorOf to ${ALL_EXTERNAL}. -->`
 
 /** The wrapper sends its password to whatever server it asks, so the variables belong together. */
 function wrapperVariables({ baseUrl, mayRead }: BuildAccess): SetupSnippet {
@@ -116,6 +116,6 @@ function wrapperVariables({ baseUrl, mayRead }: BuildAccess): SetupSnippet {
     `export MVNW_REPOURL=${shellWord(`${baseUrl}/repository/public`)}`,
     ...(mayRead ? [] : ['export MVNW_USERNAME=token MVNW_PASSWORD="$AETHER_TOKEN"']),
   ]
-  const purpose = 'so that mvnw gets its Maven from here'
+  const purpose = 'so that mvnw downloads Maven from this server'
   return { file: 'Shell', purpose, text: lines.join('\n'), kind: 'optional' }
 }

@@ -63,6 +63,7 @@ function BuildFiles({ access }: { readonly access: BuildAccess }) {
   const tool = BUILD_TOOLS.find((each) => NAMES[each] === chosen) ?? 'maven'
   const [wantsParallel, setWantsParallel] = useState(false)
   const isParallel = wantsParallel && tool === 'maven'
+  const command = `aether setup ${shellWord(tool)} --write --server ${shellWord(access.baseUrl)}`
   const choose = (tab: string) => {
     localStorage.setItem(CHOICE_KEY, tab)
     setChosen(tab)
@@ -77,21 +78,15 @@ function BuildFiles({ access }: { readonly access: BuildAccess }) {
           onChange={(event) => setWantsParallel(event.currentTarget.checked)}
         />
       )}
-      <SetupFiles
-        label="Files of a build"
-        snippets={setupSnippets(tool, { ...access, isParallel })}
-      />
+      <SetupFiles label="Build files" snippets={setupSnippets(tool, { ...access, isParallel })} />
       <p class="faint small">
         {!access.mayDeploy && access.token === undefined && (
           <>
-            These read your token from the variable <code>AETHER_TOKEN</code>.{' '}
+            These settings read your token from the environment variable <code>AETHER_TOKEN</code>.{' '}
           </>
         )}
-        To have your own files written:{' '}
-        <code>
-          aether setup {shellWord(tool)} --write --server {shellWord(access.baseUrl)}
-          {isParallel && ' --parallel'}
-        </code>
+        To update your settings files automatically, run:{' '}
+        <code>{isParallel ? `${command} --parallel` : command}</code>
       </p>
     </Tabs>
   )

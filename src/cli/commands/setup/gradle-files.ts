@@ -34,7 +34,7 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
   const url = addressIn(oldScript.value) ?? stored.get(urlKey)
   const server = await serverOf(url, password, request)
   if (server === 'other' && !request.replaceMirror) {
-    return err(refused(`${id} in ${dirname(path)} is another server`, ID_IS_TAKEN))
+    return err(refused(`the ID ${id} in ${dirname(path)} belongs to another server`, ID_IS_TAKEN))
   }
   const takesToken = await mayStoreToken({ path, password, server }, request)
   if (!takesToken.ok) return takesToken
@@ -42,7 +42,7 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
   if (script === undefined && server === 'other' && addressIn(oldScript.value) !== undefined) {
     const message = `${oldScript.value.path} would send your token to another server`
     return err(
-      refused(message, 'Nothing was changed. Delete it, or choose another name with --id.'),
+      refused(message, 'Nothing was changed. Delete that file, or choose another ID with --id.'),
     )
   }
   const scripts = script ? [script] : []
@@ -53,7 +53,7 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
     const changed = withProperties(text, { ...gradleLogin(id, token), ...owner })
     return [{ ...properties.value, text: changed }, ...scripts]
   }
-  const notes = scripts.map(() => 'Gradle asks this server instead of mavenCentral().')
+  const notes = scripts.map(() => 'Gradle uses this server instead of mavenCentral().')
   return ok({ files, takesToken: takesToken.value, notes })
 }
 
@@ -77,7 +77,10 @@ function initScript(
 ): UserFile | undefined {
   if (!proxies.hasCentral && mirrorOf === undefined) return undefined
   if (text !== '' && !text.startsWith(INIT_SCRIPT_TITLE)) {
-    warn({ environment }, `${path} is not Aether's and stays, so Gradle may ask Central itself.`)
+    warn(
+      { environment },
+      `${path} was not created by Aether, so it was not replaced. Gradle may still download directly from Maven Central.`,
+    )
     return undefined
   }
   const isForAll = mirrorOf ? mirrorOf === ALL_EXTERNAL : /^def all = true/m.test(text)

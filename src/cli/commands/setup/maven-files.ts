@@ -37,7 +37,7 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   if (!file.ok) return file
   const parsed = SettingsFile.parse(file.value.text)
   if (!parsed.ok) {
-    const next = `Nothing was changed. Mend it, then: ${command}`
+    const next = `Nothing was changed. Fix the file, then run: ${command}`
     return err(refused(`${file.value.path} cannot be read: ${parsed.error}`, next))
   }
   const before = withoutForeignProfile(parsed.value, request)
@@ -52,13 +52,18 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   if (!takesToken.ok) return takesToken
   const mirror = centralMirror(settings, plan)
   if (mirror !== undefined && mirror.id !== id) {
-    const next = `If it needs it, give it the id ${id}.`
-    warn({ environment }, `${describe(mirror)} is this server, but does not get the token. ${next}`)
+    const next = `If it needs the token, change its ID to ${id}.`
+    warn(
+      { environment },
+      `${describe(mirror)} points to this server, but Maven will not send it your token. ${next}`,
+    )
   }
   const notes = [`Maven uses this server for repositories with <id>${id}</id>.`]
-  if (mirror) notes.push(plain(`Maven asks this server instead of: ${mirror.mirrorOf}`))
+  if (mirror) notes.push(plain(`Maven uses this server as the mirror of: ${mirror.mirrorOf}`))
   if (proxies.hasCentral && mirror && !mirror.mirrorOf.includes('*')) {
-    notes.push(`For all other repositories too: ${command} --mirror-of '${ALL_EXTERNAL}'`)
+    notes.push(
+      `To mirror all other repositories too, run: ${command} --mirror-of '${ALL_EXTERNAL}'`,
+    )
   }
   notes.push(...describeParallel(settings).map(plain))
   const files = (token: string | undefined) => {
@@ -87,7 +92,7 @@ function withoutForeignProfile(
   const profile = foreignProfile(file, access)
   if (profile === undefined) return ok(file)
   if (replaceMirror) return ok(file.edit((xml) => commentOut(xml, profile, 'Replaced by aether')))
-  const message = `the profile ${access.id} in settings.xml names another server, which would get your token`
+  const message = `the profile ${access.id} in settings.xml points to another server, which would receive your token`
   return err(refused(message, ID_IS_TAKEN))
 }
 
@@ -106,7 +111,7 @@ async function chooseSettings(
   if (!isReplaced && namesake !== undefined) {
     return err(
       refused(
-        plain(`${describe(namesake)} has the same id, and would get your token`),
+        plain(`${describe(namesake)} has the same ID as this server, and would receive your token`),
         ID_IS_TAKEN,
       ),
     )
@@ -115,15 +120,17 @@ async function chooseSettings(
     ? withMirror(withProfile(withoutOlderMirrors(file, plan), plan), plan, older)
     : withProfile(file, plan)
   for (const mirror of winningMirrors(changed, plan)) {
-    const next = isReplaced ? 'Remove it there.' : `To replace it: ${command} --replace-mirror`
-    warn({ environment }, `Maven still asks ${describe(mirror)} instead of this server. ${next}`)
+    const next = isReplaced
+      ? 'Remove the mirror from that file.'
+      : `To replace it: ${command} --replace-mirror`
+    warn({ environment }, `Maven still uses ${describe(mirror)} instead of this server. ${next}`)
   }
   return ok(changed)
 }
 
 function agreesToReplace(older: readonly Mirror[], environment: CliEnvironment): Promise<boolean> {
   const mirrors = plain(older.map(describe).join(' and '))
-  return askYesNo(`Maven would ask ${mirrors} instead of this server. Replace it?`, environment)
+  return askYesNo(`Maven would use ${mirrors} instead of this server. Replace it?`, environment)
 }
 
 /** An address may contain a password. */

@@ -22,7 +22,12 @@ export async function sbtChanges(request: WriteRequest): Promise<Result<Changes,
   const namesake = new RegExp(`^\\s*${access.id}\\s*:\\s*([^\\s,]+)`, 'm')
   const url = namesake.exec(repositories.value.text)?.[1]
   if (url !== undefined && !isSameServer(url, access.baseUrl) && !request.replaceMirror) {
-    return err(refused(`${access.id} in ${repositories.value.path} is another server`, ID_IS_TAKEN))
+    return err(
+      refused(
+        `the ID ${access.id} in ${repositories.value.path} belongs to another server`,
+        ID_IS_TAKEN,
+      ),
+    )
   }
   const login = propertiesIn(credentials.value.text)
   const isOurs = url
@@ -39,7 +44,10 @@ export async function sbtChanges(request: WriteRequest): Promise<Result<Changes,
   if (!takesToken.ok) return takesToken
   const present = environment.env['SBT_CREDENTIALS']
   if (present && present !== credentials.value.path && !access.mayDeploy) {
-    warn({ environment }, `SBT_CREDENTIALS names ${present}, and sbt reads only one such file.`)
+    warn(
+      { environment },
+      `SBT_CREDENTIALS is already set to ${present}, and can specify only one credentials file.`,
+    )
   }
   const listed = { ...repositories.value, text: withRepository(repositories.value.text, access) }
   const files = (token: string | undefined) => {

@@ -15,7 +15,7 @@ export class SettingsFile {
     const xml = text.trim() === '' ? EMPTY : text
     const root = parseXml(xml)
     if (!root.ok) return root
-    if (root.value.name !== 'settings') return err('its root is not <settings>')
+    if (root.value.name !== 'settings') return err('its root element is not <settings>')
     return ok(new SettingsFile(xml, root.value))
   }
 

@@ -35,7 +35,7 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
   if (!flags.write) {
     const closing = [
       ...(access.value.mayDeploy ? [] : [WHERE_THE_TOKEN_IS]),
-      `To change your own files, and keep what they have: ${command}`,
+      `To merge these settings into your existing files, run: ${command}`,
       ...(tool === 'maven' && !flags.parallel ? [PARALLEL_OFFER] : []),
     ]
     return ok({ data: { tool, files: [], snippets }, text: show(snippets, closing.join('\n')) })
@@ -55,7 +55,7 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
   const written = await writeSettings([tool], request, session.server)
   if (!written.ok) return written
   const rest = snippets.filter(({ kind }) => kind !== 'user')
-  const text = `${written.value.text}\n\nThe rest belongs into your project or your shell.`
+  const text = `${written.value.text}\n\nAdd the remaining settings to your project or shell.`
   return ok({
     data: { tool, files: written.value.files, snippets: rest },
     text: `${text}\n\n${show(rest)}`,
@@ -63,7 +63,7 @@ export async function setup(tool: BuildTool, flags: SetupFlags, session: Session
 }
 
 const WHERE_THE_TOKEN_IS =
-  'Builds take the token that --write has stored, and otherwise the variable AETHER_TOKEN.'
+  'Builds use the token stored by --write, or else the environment variable AETHER_TOKEN.'
 
 function show(snippets: readonly SetupSnippet[], ...more: string[]): string {
   return [...snippets.map((snippet) => showSnippet(snippet)), ...more].join('\n\n')
@@ -78,7 +78,7 @@ function checkFlags(tool: BuildTool, flags: SetupFlags): Failure | undefined {
   }
   if (flags.mirrorOf && tool === 'sbt') {
     const next = 'To replace all repositories of a build, run sbt -Dsbt.override.build.repos=true'
-    return badUsage('--mirror-of is for Maven and Gradle', next)
+    return badUsage('--mirror-of applies only to Maven and Gradle', next)
   }
   return checkId(flags.id)
 }
@@ -102,10 +102,10 @@ async function tokenFor(
   if (isGiven || mayDeploy) return ok(isGiven ? withoutStageMarker(token) : undefined)
   if (!mayRead) {
     const next = `Nothing was changed. ${isAdministrator ? WEAKER : 'Run aether login.'}`
-    return err(refused('builds need a token of their own in AETHER_TOKEN', next))
+    return err(refused('builds need a separate token: set AETHER_TOKEN', next))
   }
-  warn(session, 'no token is stored. To deploy, builds need one in AETHER_TOKEN.')
+  warn(session, 'no token was stored. To deploy, builds need a token in AETHER_TOKEN.')
   return ok(undefined)
 }
 
-const WEAKER = 'Make one for them: aether token create <name> --role deploy'
+const WEAKER = 'Create a token for builds: aether token create <name> --role deploy'

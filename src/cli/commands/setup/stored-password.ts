@@ -13,7 +13,7 @@ export type StoredPassword = {
 }
 
 export const ID_IS_TAKEN =
-  'Nothing was changed. Add --replace-mirror, or choose another name with --id.'
+  'Nothing was changed. Add --replace-mirror, or choose another ID with --id.'
 
 /** Maven's `{encrypted}`, which may have a comment around it, or a `${variable}`. */
 const PROTECTED = /\{.+\}/s
@@ -35,13 +35,16 @@ export async function mayStoreToken(
   const reason = isKeepable
     ? 'is encrypted or refers to a variable'
     : 'may belong to another server'
-  const problem = `password of ${access.id} in ${path} ${reason}`
-  if (await askYesNo(`The ${problem}. Replace it by your token in plain text?`, environment))
+  const problem = `password for ${access.id} in ${path} ${reason}`
+  if (await askYesNo(`The ${problem}. Replace it with your token in plain text?`, environment))
     return ok(true)
   if (isKeepable) {
-    warn({ environment }, `the ${problem}, and stays. To store your token, add --replace-password.`)
+    warn(
+      { environment },
+      `the ${problem}, so it was not replaced. To store your token, add --replace-password.`,
+    )
     return ok(false)
   }
-  const next = 'Nothing was changed. Add --replace-password, or choose another name with --id.'
+  const next = 'Nothing was changed. Add --replace-password, or choose another ID with --id.'
   return err(refused(`the ${problem}`, next))
 }

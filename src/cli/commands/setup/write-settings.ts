@@ -44,7 +44,9 @@ const CHANGES = {
 
 /** Gradle makes the names of properties from the id. */
 export function checkId(id: string): Failure | undefined {
-  return /^[a-z][a-z0-9]*$/i.test(id) ? undefined : badUsage('--id has only letters and digits')
+  return /^[a-z][a-z0-9]*$/i.test(id)
+    ? undefined
+    : badUsage('--id must start with a letter, and contain only letters and digits')
 }
 
 /** The files that `aether login` offers to write. */
@@ -75,7 +77,8 @@ export async function setUpBuildTools(
   return ok({ ...written.value, text: `${written.value.text}\n${FOR_PROJECTS}` })
 }
 
-const FOR_PROJECTS = 'What belongs into a project: aether setup maven, gradle, gradle-kotlin or sbt'
+const FOR_PROJECTS =
+  'To print the project settings, run: aether setup maven (or gradle, gradle-kotlin, sbt)'
 
 /**
  * Changes the user's files of these tools, and keeps everything else in them. No token is made and
@@ -110,7 +113,7 @@ export async function writeSettings(
       return `Wrote ${path}${hasToken ? `, with your ${name ? `new token ${name}` : 'token'}` : ''}.`
     }),
     ...backups.map((path) => `The previous content is in ${path}.`),
-    ...(files.length === 0 ? ['There is nothing to write into your own files.'] : []),
+    ...(files.length === 0 ? ['Your settings files need no changes.'] : []),
     ...changes.flatMap(({ notes }) => notes),
     ...(request.access.proxies.hasCentral ? [] : [NO_CENTRAL]),
   ]
@@ -118,7 +121,7 @@ export async function writeSettings(
 }
 
 const NO_CENTRAL =
-  'This server has no proxy named central that you may read. Its blocks do not hold for what builds get elsewhere.'
+  'This server has no proxy named central that you can read. Blocks do not apply to artifacts that builds download from other servers.'
 
 /** It is not the token of the sign-in: builds run other people's code, which should at most deploy. */
 async function newBuildToken(server: Server): Promise<Result<BuildToken, Failure>> {

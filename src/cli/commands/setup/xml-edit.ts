@@ -43,7 +43,7 @@ export function parseXml(xml: string): Result<XmlElement, string> {
     return err(`line ${parser.line + 1}: ${errorMessage(cause).split('\n')[0]}`)
   }
   const [root] = document.children
-  return root === undefined ? err('it has no element') : ok(root)
+  return root === undefined ? err('it contains no XML element') : ok(root)
 }
 
 export function childOf({ children }: XmlElement, name: string): XmlElement | undefined {

@@ -57,10 +57,12 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
 
   test('Central comes from the server for those who may read its proxy', async () => {
     const [alice, bob] = [userWith({}), userWith({}, 'bob')]
-    expect((await alice.login()).stdout).toContain('Maven asks this server instead of: central')
+    expect((await alice.login()).stdout).toContain(
+      'Maven uses this server as the mirror of: central',
+    )
     expect(alice.mirrors()).toEqual(['aether central'])
     expect(alice.read(SCRIPT)).toContain('"https://upstream.test/maven2"]')
-    expect((await bob.login()).stdout).toContain('no proxy named central that you may read')
+    expect((await bob.login()).stdout).toContain('no proxy named central that you can read')
     expect([bob.mirrors(), existsSync(join(bob.home, SCRIPT))]).toEqual([[], false])
   })
 
@@ -79,7 +81,7 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
     ['bob', mirror('nexus', '*'), ['nexus !aether,*']],
   ])('%s is told of an older mirror, which goes only on request (%#)', async (name, old, after) => {
     const user = userWith({ [SETTINGS]: settingsWith(old) }, name)
-    expect((await user.login()).stderr).toMatch(/still asks the mirror nexus.*--replace-mirror/)
+    expect((await user.login()).stderr).toMatch(/still uses the mirror nexus.*--replace-mirror/)
     expect(user.read(SETTINGS)).toContain(old)
     expect((await user.login('--replace-mirror')).stderr).not.toContain('mirror')
     expect(user.mirrors()).toEqual(after)
@@ -107,9 +109,9 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
     const at = (path: string) =>
       settingsWith(mirror('all', '*').replace('https://old.test/all', company.admin.url + path))
     const own = await userWith({ [SETTINGS]: at('/repository/public') }).login()
-    expect(own.stderr).toContain('is this server, but does not get the token')
+    expect(own.stderr).toContain('this server, but Maven will not send it your token')
     const other = await userWith({ [SETTINGS]: at('/nexus/repository/public') }).login()
-    expect(other.stderr).toContain('still asks the mirror all')
+    expect(other.stderr).toContain('still uses the mirror all')
   })
 
   test('the token is not written for a mirror of another server with the same id', async () => {
@@ -121,7 +123,7 @@ describe.skipIf(isSlapdMissing)('aether login and mirrors', () => {
   test("a file in UTF-16 stays so, and the user's own init script stays", async () => {
     const utf16 = Buffer.from('\ufeff<settings><!-- Jürgen ✓ --></settings>', 'utf16le')
     const user = userWith({ [SETTINGS]: utf16, [SCRIPT]: 'println 1' })
-    expect((await user.login()).stderr).toContain("is not Aether's and stays")
+    expect((await user.login()).stderr).toContain('not created by Aether, so it was not replaced')
     expect(user.read(SETTINGS, 'utf16le')).toMatch(/^\ufeff.*Jürgen ✓.*<mirrorOf>central</s)
     expect(user.read(SCRIPT)).toBe('println 1')
   })
