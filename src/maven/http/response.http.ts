@@ -138,6 +138,7 @@ export async function sendArriving(
   head: Head,
   body: SharedBody,
 ): Promise<void> {
+  if (body.bytes !== undefined) return sendBytes(exchange, head, body.bytes)
   const { request, response } = exchange
   const decision = decideOn(request, head)
   if (answerWithoutBody(exchange, head, decision)) return

@@ -34,6 +34,7 @@ export class SharedBody {
   readonly #window: Piece[] = []
   readonly #readers = new Set<Reader>()
   #stored: PartialBlob | undefined
+  #bytes: Uint8Array | undefined
   #isPassedOn = false
   #arrivedBytes = 0
   #verified: Sums | undefined
@@ -75,6 +76,7 @@ export class SharedBody {
       windowBytesMax: () => bytes.length,
     })
     body.#add(bytes)
+    body.#bytes = bytes
     body.verify(sums)
     return body
   }
@@ -87,6 +89,11 @@ export class SharedBody {
   /** False when the beginning is no longer available: only for a body that is not stored. */
   get isWhole(): boolean {
     return this.#has(0)
+  }
+
+  /** All bytes of a small file, which was verified before anyone could read it. */
+  get bytes(): Uint8Array | undefined {
+    return this.#bytes
   }
 
   /** The checksums of the file, once it is verified. */

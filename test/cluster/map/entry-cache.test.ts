@@ -37,3 +37,20 @@ test.each([
   cache.delete('name')
   expect(cache.get('name')).toBeUndefined()
 })
+
+test.each([
+  ['it is cached', (cache) => cache.set('a', entryOf(1))],
+  ['a write invalidates it', (cache) => cache.delete('a')],
+  [
+    'many others are missing',
+    (cache) => {
+      for (let index = 0; index < 2_000; index++) cache.setMissing(`${index}`)
+    },
+  ],
+])('an entry is known to be missing until %s', (_, change) => {
+  const cache = new EntryCache(CAPACITY_BYTES)
+  cache.setMissing('a')
+  expect(cache.isMissing('a')).toBe(true)
+  change(cache)
+  expect(cache.isMissing('a')).toBe(false)
+})
