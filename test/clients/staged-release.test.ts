@@ -176,7 +176,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
       dependencies { api project(':api') }`,
     })
     const output = await user.succeed(cwd, `${AETHER} stage run --hold -- ./gradlew publish`)
-    expect(output).toMatch(/PartnerRepository publishes to 127.0.0.1, which the stage cannot hold/)
+    expect(output).toMatch(/PartnerRepository publishes to 127.0.0.1, so that upload is not staged/)
     expect(await ci.status('payroll/com/bank/')).toBe(404)
     const id = stageIn(output)
     const consumer = gradleProject({

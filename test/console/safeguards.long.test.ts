@@ -284,6 +284,6 @@ test('Home has the findings of doctor, and closes an open server with one button
   await press(page.getByRole('list', { name: 'First steps' }), 'Require sign-in')
   await press(page.getByRole('dialog'), 'Require sign-in')
   await see(page, 'every request needs a token')
-  await see(page, 'These read your token from the variable')
+  await see(page, 'These settings read your token from the environment variable')
   expect(await new Actor(url).deploy('com.acme:app:1')).toBe(401)
 })

@@ -301,7 +301,7 @@ test('only parts with the signature of a trusted key are taken in', async () => 
 test.each([
   [['export', '--for', 'nowhere', '-o', 'x'], 'there is no site nowhere'],
   [['record', 'Site A', '--', 'true'], 'not a valid site name'],
-  [['import', '/dev/null'], 'no part of a bundle'],
+  [['import', '/dev/null'], 'not a bundle part'],
   [['import', '/no/such.zip'], 'no such file'],
 ])('%j says what is wrong', async (args, why) => {
   const ran = await mirror(open, ...args)
