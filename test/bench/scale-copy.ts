@@ -17,6 +17,7 @@ import { bucketOf, CATALOG, SEARCH_SPACE, shardKey } from '../../src/maven/searc
 import { localDisk } from '../../src/storage/disk.ts'
 import { openLevelStore } from '../../src/storage/level.disk.ts'
 import { openStorage } from '../../src/storage/storage.disk.ts'
+import { openValueFiles } from '../../src/storage/value-files.ts'
 import { FILES_PER_TEAM } from './scale-data.ts'
 import { readFill, writeFill } from './scale-fill.ts'
 
@@ -74,6 +75,7 @@ export async function copyTeams(from: string, to: string, teams: number): Promis
     if (partition % 128 === 0) console.log(`copied ${partition} of ${PARTITION_COUNT} partitions`)
   }
   await storage.close()
+  await markCollected(join(data, 'values'))
   writeFill(to, { ...readFill(from), copiedFiles })
 }
 
@@ -158,6 +160,15 @@ async function writeInOrder(engine, values: ReadonlyMap<string, Uint8Array>): Pr
       .map((key) => ({ kind: 'put', key: Buffer.from(key, 'latin1'), value: values.get(key) }))
     if (!(await engine.commit(operations)).ok) throw new Error('the disk is full')
   }
+}
+
+/** Records that the value files have no garbage. Otherwise each clone would search for some. */
+async function markCollected(directory: string): Promise<void> {
+  const values = await openValueFiles({ disk: localDisk, directory })
+  values.collected()
+  // The name of the next file holds that state.
+  await values.append([Uint8Array.of(0)])
+  await values.close()
 }
 
 function latin1(bytes: Uint8Array): string {
