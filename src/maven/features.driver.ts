@@ -48,8 +48,8 @@ export function createFeatures(context: InlineContext) {
   add(caches)
   add(trashFeature(core, caches.eviction))
   add(usageFeature(core))
-  const claimDerivation = add(new ClaimDerivation(core))
-  add(new LocationBackfill(core))
+  const claimDerivation = add(new ClaimDerivation({ ...core, pace }))
+  add(new LocationBackfill({ ...core, pace }))
   const recovery = new OutboxRecovery(core)
   const service = new ArtifactService(core)
 

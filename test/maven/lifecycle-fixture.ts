@@ -1,7 +1,5 @@
 import { hash } from 'node:crypto'
 import { onTestFinished } from 'vitest'
-import { systemEventLoop } from '../../src/base/event-loop.driver.ts'
-import { Pace } from '../../src/base/pace.ts'
 import { FindingWarnings } from '../../src/maven/advisories/findings/warnings.ts'
 import { Cleanup } from '../../src/maven/lifecycle/cleanup/cleanup.ts'
 import { findModulesToDelete } from '../../src/maven/lifecycle/modules-to-delete.ts'
@@ -16,6 +14,7 @@ import { trashMethods } from '../../src/maven/write/trash/trash-admin.ts'
 import { createPrincipal } from '../../src/slice/index.ts'
 import { pomOf } from './dependencies/poms.ts'
 import { deployerNamed, openRepository } from './fixture.ts'
+import { pace } from './idle-pace.ts'
 
 export const DAY_MINUTES = 24 * 60
 
@@ -30,8 +29,6 @@ export async function openLifecycle(settings = {}) {
   opened.repositories.use([{ name: 'staging', settings: staging, since: 1, revision: 1 }])
   const repositoryOf = (name) => unwrap(opened.repositories.find(name))
   const warnings = new FindingWarnings({ advisories: opened.advisories })
-  // Its clock stands still, so a cleanup never waits for other tests.
-  const pace = new Pace({ ...systemEventLoop, nowMs: () => 0 })
   const core = () => opened
   const methods = [
     ...trashMethods(core, {

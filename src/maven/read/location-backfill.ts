@@ -1,4 +1,5 @@
 import type { Job, Jobs } from '../../base/jobs.ts'
+import type { Pace } from '../../base/pace.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
@@ -14,6 +15,7 @@ type BackfillParts = {
   readonly locations: LocationIndex
   readonly repositories: Repositories
   readonly jobs: Jobs
+  readonly pace: Pace
   readonly sleep: (ms: number) => Promise<void>
 }
 
@@ -65,13 +67,14 @@ export class LocationBackfill {
   }
 
   async #walk(repository: string, signal: AbortSignal): Promise<Result<unknown, Refusal>> {
-    const { tree, sleep } = this.#parts
+    const { tree, sleep, pace } = this.#parts
     let count = 0
     for await (const directory of directoriesIn(tree, repository, '')) {
       if (signal.aborted) return STOPPED
       const added = directory.ok ? await this.#add(repository, directory.value) : directory
       if (!added.ok) return added
       if (++count % DIRECTORIES_PER_PAUSE === 0) await sleep(PAUSE_MS)
+      await pace.pause()
     }
     return ok(undefined)
   }

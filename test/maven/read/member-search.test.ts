@@ -4,6 +4,7 @@ import { text, utf8 } from '../../../src/base/bytes.ts'
 import { parseLayout } from '../../../src/maven/model/layout.ts'
 import { LocationBackfill } from '../../../src/maven/read/location-backfill.ts'
 import { deployerNamed, openRepository } from '../fixture.ts'
+import { pace } from '../idle-pace.ts'
 
 const JAR = 'com/acme/app/1.0/app-1.0.jar'
 const HOSTED = { type: 'hosted', versions: 'any', adminOnly: false }
@@ -44,7 +45,7 @@ async function openGroup() {
       expect((await upload.value.receive(Readable.from([utf8(`from ${name}`)]))).ok).toBe(true)
       opened.pass(8 * 60)
     },
-    backfill: () => new LocationBackfill(node).run(new AbortController().signal),
+    backfill: () => new LocationBackfill({ ...node, pace }).run(new AbortController().signal),
     /** The member whose file is served without asking another node. */
     atHand: (path = JAR) => node.reader.fileAtHand(find('public'), parseLayout(path))?.repository,
     async read(path = JAR) {

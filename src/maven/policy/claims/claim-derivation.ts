@@ -1,4 +1,5 @@
 import type { Job, Jobs } from '../../../base/jobs.ts'
+import type { Pace } from '../../../base/pace.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { Hosting } from '../../../slice/index.ts'
 import { parseLayout } from '../../model/layout.ts'
@@ -12,6 +13,7 @@ type DerivationParts = EvidenceParts & {
   readonly claims: Claims
   readonly hosting: Hosting | undefined
   readonly jobs: Jobs
+  readonly pace: Pace
   readonly sleep: (ms: number) => Promise<void>
 }
 
@@ -65,7 +67,7 @@ export class ClaimDerivation {
   }
 
   async run(signal: AbortSignal): Promise<Result<unknown, Refusal>> {
-    const { repositories, tree, sleep } = this.#parts
+    const { repositories, tree, sleep, pace } = this.#parts
     const state = await this.#restoreState()
     if (!state.ok || state.value === this.#doneFor || state.value.endsWith('running')) return state
     let count = 0
@@ -75,6 +77,7 @@ export class ClaimDerivation {
         const derived = await this.#derive({ repository, artifactDirectory: directory.value })
         if (!derived.ok) return derived
         if (++count % DIRECTORIES_PER_PAUSE === 0) await sleep(PAUSE_MS)
+        await pace.pause()
       }
     }
     this.#doneFor = state.value

@@ -6,6 +6,7 @@ import { proxySettings } from '../../../../src/maven/repositories/repository.ts'
 import { recordKeyOf } from '../../../../src/maven/store/partition-key.ts'
 import { encodeRecord } from '../../../../src/maven/store/record.ts'
 import { serverActor } from '../../../../src/maven/write/entry-points.ts'
+import { pace } from '../../idle-pace.ts'
 import { file, openProxy } from '../../proxy/proxy-fixture.ts'
 
 const POM = '<project><packaging>pom</packaging></project>'
@@ -42,7 +43,7 @@ async function stored() {
   return Object.fromEntries(entries.map(({ value: [name, { kind }] }) => [name, kind]))
 }
 
-const derive = () => new ClaimDerivation(proxy).run(new AbortController().signal)
+const derive = () => new ClaimDerivation({ ...proxy, pace }).run(new AbortController().signal)
 
 test('a claim outlasts its files, and the fetch of a group below it', async () => {
   await proxy.put(pom('com/acme/app', '1'), POM)
