@@ -17,13 +17,14 @@ import { startAether } from './aether.ts'
 import { FLAGS, type Outcome, type Running, runBench, unknownName } from './bench.ts'
 import { atDistance } from './builds-distance.ts'
 import { Project, type Tool } from './builds-project.ts'
-import { warmUp } from './builds-warm-up.ts'
 import { describeMachine } from './machine.ts'
 import { startNexusRepository } from './nexus.ts'
 import { nginxVersion, startNginx } from './nginx.ts'
 import { writeProxySettings } from './proxy-servers.ts'
+import { Replay } from './replay-client.ts'
 import { ratioText, round, spreadOf, table } from './report.ts'
 import { type Contender, untilQuiet } from './server.ts'
+import { warmUntilSteady } from './warm-up.ts'
 
 const { values: flags } = parseArgs({
   options: {
@@ -40,7 +41,7 @@ const ROUNDS = flags.quick ? 1 : 3
 const ROUND_TRIP_MS = 40
 
 /** Node compiles its hot code within seconds, whereas the JVM needs minutes. */
-const WARM_UP_WINDOW_MS = flags.quick ? { aether: 0, nexus: 0 } : { aether: 2_000, nexus: 20_000 }
+const NODE_WARM_UP_MS = 5_000
 
 /** A build's duration, and the server's CPU time during the build. */
 type Sample = { readonly seconds: number; readonly serverSeconds: number }
@@ -97,13 +98,22 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   const nginx = await startNginx({ directory, repository, core: 'any' })
   const aether = await startProxy(scratch, nginx.origin)
   const servers: Contender[] = [nginx, aether]
-  const paths = files.flatMap((path) => [path, `${path}.sha1`])
-  notes.push(await warmUp(aether, paths, WARM_UP_WINDOW_MS.aether))
+  const requests = files
+    .flatMap((path) => [path, `${path}.sha1`])
+    .map((path) => ({
+      method: 'GET',
+      status: 200,
+      path,
+      sizeBytes: statSync(join(repository, path)).size,
+    }))
+  const loadOn = ({ origin }: Contender) => new Replay(`${origin}/repository/public`, requests)
+  await loadOn(aether).run(0)
+  await loadOn(aether).run(NODE_WARM_UP_MS)
   if (flags.nexus) {
     const nexus = await startNexusRepository({ upstreamUrl: `${nginx.origin}/repository/public` })
     running.push({ close: nexus.stop })
     servers.push(nexus)
-    notes.push(await warmUp(nexus, paths, WARM_UP_WINDOW_MS.nexus))
+    await warmUntilSteady(loadOn(nexus))
   }
 
   const farOrigin = await atDistance(aether.origin, ROUND_TRIP_MS, running)
