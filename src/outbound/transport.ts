@@ -55,7 +55,7 @@ export class Transport {
   }
 
   request(url: string | URL, options: RequestOptions): ClientRequest {
-    const target = typeof url === 'string' ? new URL(url) : url
+    const target = new URL(url)
     const agents = this.agentsFor(target)
     return target.protocol === 'https:'
       ? https.request(target, { ...options, agent: agents.https })

@@ -10,7 +10,7 @@ import { factsOf, isIoFile, readSources, type SourceFile } from './source.ts'
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
   storage: ['base'],
-  outbound: ['base'],
+  outbound: [],
   'storage/s3-client': ['base', 'outbound'],
   cluster: ['base', 'storage', 'storage/s3-client'],
   slice: ['base'],
@@ -190,7 +190,7 @@ const PACKAGES: Readonly<Record<string, { in: readonly string[]; doesIo?: true }
   commander: { in: ['cli'], doesIo: true },
   'cross-spawn': { in: ['build-tools'], doesIo: true },
   esbuild: { in: ['cli'], doesIo: true },
-  got: { in: ['client', 'migration', 'cli'], doesIo: true },
+  got: { in: ['node', 'client', 'migration', 'cli'], doesIo: true },
   hashring: { in: ['cluster'] },
   hono: { in: ['node'], doesIo: true },
   jose: { in: ['node'] },

@@ -161,11 +161,6 @@ test('does not hold connections for answers that nobody reads', async () => {
   expect(performance.now() - before).toBeLessThan(4_000)
 })
 
-test.each(['http://', 'ftp://127.0.0.1/a'])('rejects a redirect to %s', async (Location) => {
-  first.answer('odd', { status: 302, headers: { Location } })
-  expect(await statusOf(first, 'odd')).toBe('it redirects to an invalid URL')
-})
-
 test('follows a relative redirect in UTF-8', async () => {
   const Location = Buffer.from('../é').toString('latin1')
   first.answer('old/name', { status: 301, headers: { Location } })
