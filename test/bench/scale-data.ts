@@ -10,7 +10,7 @@ const VERSIONS_PER_ARTIFACT = 5
 export const FILES_PER_TEAM = SERVICES_PER_TEAM * VERSIONS_PER_ARTIFACT * FILES_PER_VERSION
 
 /** The first team's services that other services use. */
-const SHARED_SERVICES = 50
+export const SHARED_SERVICES = 50
 const USED_LIBRARY_VERSIONS = 100
 const MANAGED_LIBRARIES = 20
 

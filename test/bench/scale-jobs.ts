@@ -12,6 +12,7 @@ import {
   KEPT_VERSIONS,
   NEEDED_VERSIONS,
   type ScaleVersion,
+  SHARED_SERVICES,
   scaleFiles,
   scaleVersions,
   serviceAt,
@@ -136,7 +137,10 @@ async function cleanup(site: Site): Promise<Row[]> {
 
 async function deploy(site: Site): Promise<Row[]> {
   const version = `2.${Date.now()}`
-  const all = Array.from({ length: DEPLOYED_VERSIONS }, (_, at) => ({ ...serviceAt(at), version }))
+  const all = Array.from({ length: DEPLOYED_VERSIONS }, (_, at) => ({
+    ...serviceAt(SHARED_SERVICES + at),
+    version,
+  }))
   const row = await measured(site, 'deploy of a version with four files', all.length, () =>
     concurrently(all, CLIENTS, (each) => deployVersion(site, each)),
   )
