@@ -54,7 +54,6 @@ type ReceiverParts = {
   readonly admission: Admission
   readonly uploadBytesMax: number
   readonly decompress: Decompress
-  readonly nextBatch: () => Promise<void>
   readonly sleep: (ms: number) => Promise<void>
 }
 
@@ -239,10 +238,7 @@ export class DownloadReceiver {
     }
     if (checked.ok) {
       body?.store(content.sums)
-      if (arriving.layout.kind !== 'metadata') {
-        this.#passOn(arrived, content)
-        await this.#parts.nextBatch()
-      }
+      if (arriving.layout.kind !== 'metadata') this.#passOn(arrived, content)
       const { etag, 'last-modified': lastModified } = headers
       const { proxy, redirectedTo } = arriving
       const origin = { url: proxy.url, etag, lastModified, redirectedTo }

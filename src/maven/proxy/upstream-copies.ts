@@ -20,7 +20,6 @@ import { NegativeCache } from './negative-cache.ts'
 import type { ProxyStorage } from './proxy-storage.ts'
 import { type FetchResult, Upstream, type UpstreamParts } from './upstream.ts'
 import { viaHeader } from './via.ts'
-import { WriteBatching } from './write-batching.ts'
 
 export type UpstreamCopiesParts = Omit<UpstreamParts, 'clock' | 'healthOf'> & {
   readonly storage: ProxyStorage
@@ -65,9 +64,7 @@ export class UpstreamCopies {
   constructor(parts: UpstreamCopiesParts) {
     this.#parts = parts
     this.#clock = { nowMs: () => parts.store.nowMs() }
-    const batching = new WriteBatching(parts.sleep)
-    const nextBatch = () => batching.nextBatch(this.#underWay.size)
-    this.#receiver = new DownloadReceiver({ ...parts, nextBatch })
+    this.#receiver = new DownloadReceiver(parts)
     this.#leases = new FetchLeases(parts)
   }
 
