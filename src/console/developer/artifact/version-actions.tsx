@@ -111,11 +111,14 @@ type PromoteProps = {
   readonly onClose: () => void
 }
 
-/** Shows what a dry run answers for the choices that are made. */
+/** Shows the result of a dry run for the selected options. */
 function PromoteDialog({ version, sources, targets, onChange, onClose }: PromoteProps) {
   const [browsed] = useQueryParameter('repository')
-  const [from, setFrom] = useState(sources.find((name) => name === browsed) ?? sources[0] ?? '')
-  const [to, setTo] = useState(targets.find((name) => name === 'releases') ?? targets[0] ?? '')
+  const [preferredFrom, setFrom] = useState(browsed)
+  const [preferredTo, setTo] = useState('releases')
+  // The lists change if the version is reloaded while the dialog is open.
+  const from = sources.find((name) => name === preferredFrom) ?? sources[0] ?? ''
+  const to = targets.find((name) => name === preferredTo) ?? targets[0] ?? ''
   const [modules, setModules] = useState(version.packaging === 'pom')
   const input = { artifact: coordinatesOf(version), from, to, modules }
   const preview = useLoad(
