@@ -43,7 +43,7 @@ export async function formWithout(
   }
   throw new AetherError(
     'data-directory-foreign',
-    `no node with the data directory ${data} is waiting for other founding nodes`,
+    `the node for ${data} is not running, or is not waiting for other founding nodes`,
     'Start the node first. If it is running, /health/ready shows what it is waiting for.',
   )
 }

@@ -89,7 +89,9 @@ test('a script that keeps too much is stopped and undone', async () => {
   expect(await client.ask('exists', 'a')).toBe(':0')
 })
 
-test('a script is undone when the reply to one of its commands is too large', async () => {
+test('a script is undone when the reply to one of its commands is too large', {
+  tags: ['ci'],
+}, async () => {
   const client = await start({ scriptLimits: { ...SCRIPT_LIMITS, memoryBytes: 1_024 ** 3 } })
   const source = `redis.call('set', 'a', ('x'):rep(1e6))
     local keys = {} for i = 1, 200 do keys[i] = 'a' end

@@ -156,7 +156,7 @@ test('the only member binds itself to its disk, and keeps what it was', async ()
   const bound = await withMember(disk, boundStatus)
   expect(bound).toMatchObject({ self: n1, hasQuorum: true, waiting: [] })
   await withMember(disk.kill(), async (member) => {
-    expect(member.status().members).toEqual(bound.members)
+    await expect.poll(() => member.status().members).toEqual(bound.members)
     expect(await member.remove(n1)).toEqual({ ok: false, error: { kind: 'last-voter' } })
     expect(await member.add(n1)).toEqual({ ok: false, error: { kind: 'already-member' } })
   })

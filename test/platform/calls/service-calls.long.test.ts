@@ -79,7 +79,12 @@ describe('a call to a service', { tags: ['ci'], shuffle: false }, () => {
     ['http-routing', 'register', {}, /^unknown.* has routes, traffic$/],
     ['http-routing', 'routes', { slice: 'web' }, /^refused-input.* takes no input/],
     ['caching', 'put', book, /^refused-input.* value: is missing/],
-    ['caching', 'put', { ...book, value: 1, ttl: 5 }, /^refused-input.* only cache, key, value/],
+    [
+      'caching',
+      'put',
+      { ...book, value: 1, ttl: 5 },
+      /^refused-input.* only these fields: cache, key, value/,
+    ],
     ['caching', 'putWithTtl', { ...book, value: 1, ttl: 'soon' }, /^refused-input.* ttl: must be/],
     ['caching', 'get', { ...book, cache: 'depot/prices' }, /^refused-input.* cache: must be/],
     ['messaging', 'send', { queue: 'a/b', value: 1 }, /^refused-input.* queue: must be/],

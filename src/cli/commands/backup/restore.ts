@@ -117,4 +117,4 @@ async function decrypt(backup: Backup, keyFile: string | undefined): Promise<Con
 }
 
 const WITHOUT_KEY =
-  "Repositories, tokens, blueprints and secrets were not restored. A repository's artifacts reappear when you add it under its old name."
+  "Repositories, tokens, blueprints and secrets were not restored. To get a repository's artifacts back, add the repository again under its old name."
