@@ -44,7 +44,7 @@ export function showObjectStorage(registry: Registry, cluster: Cluster): void {
   if (cluster.offloadStatus() === undefined) return
   new Gauge({
     name: 'aether_storage_bytes',
-    help: 'Size of large files in the partitions that this node leads, and in its cache.',
+    help: 'Size of large files, by location. Covers the local cache and the partitions that this node leads.',
     labelNames: ['place'],
     registers: [registry],
     collect() {

@@ -48,8 +48,8 @@ async function confirm(plan: RecoveryPlan, options: RecoverOptions): Promise<boo
   throw new AetherError(
     'data-directory-in-use',
     `${running.id} may still be running: a process responds at ${running.address}`,
-    'If a majority of the nodes is running, start this node instead. ' +
-      'Otherwise stop that node, and run this command again.',
+    'If a majority of the nodes is running, no recovery is needed: start this node instead. ' +
+      `Otherwise stop ${running.id}, and run this command again.`,
   )
 }
 

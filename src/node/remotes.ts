@@ -36,7 +36,7 @@ const PROGRESS_MIN = { bytes: 64 * 1_024, withinMs: 10 * 60_000 }
 
 const REDIRECTS_MAX = 5
 
-const SET_AUTHORITY = 'To trust it for this repository only, set certificate_authority'
+const SET_AUTHORITY = 'To trust that CA for this repository only, set certificate_authority'
 
 /** The page of an error is shorter, and a new connection takes longer than to read this much. */
 const DISCARDED_BYTES_MAX = 64 * 1_024

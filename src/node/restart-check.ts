@@ -100,7 +100,7 @@ async function earlierRelease({ program, env }: Restart): Promise<NodeIdentity['
 /** Settings that are valid, but with which the node would lose its data or its cluster. */
 export function changeProblem(running: RunningNode, next: NodeIdentity): string | undefined {
   const { data, id, secrets, encryptionKey, hasPeers } = running
-  if (next.data !== data) return `its data is in ${data}, but its settings specify ${next.data}`
+  if (next.data !== data) return `its data is in ${data}, but its settings now specify ${next.data}`
   if (encryptionKey !== undefined && !next.encryptionKeys.includes(encryptionKey)) {
     return (
       `its settings are missing the encryption key ${encryptionKey}, which is in use: ` +

@@ -37,4 +37,4 @@ export const slice: Slice = {
 }
 
 const RUNNER_TOO_OLD =
-  'TLS is not available yet: the aether-runner process is from an older version. Stop that process, which restarts all instances on this node'
+  'TLS is not available yet: the aether-runner process is from an older version. To update it, stop that process. This restarts all instances on this node'

@@ -31,7 +31,7 @@ export function unreadMembers(
       .filter((subject) => !reads(subject, name))
       .map(
         (subject) =>
-          `${subject} may read the other members of ${group}, but not ${name}: aether grant ${shellWord(subject)} read --repository ${shellWord(name)}`,
+          `${subject} may read the other members of ${group}, but not ${name}. To allow that: aether grant ${shellWord(subject)} read --repository ${shellWord(name)}`,
       ),
   )
 }

@@ -38,5 +38,5 @@ export function challengeOf(
 /** How the instances of a blueprint get rights in the repository; nothing for other principals. */
 export function grantHint(instanceOf: string | undefined): string {
   if (instanceOf === undefined || instanceOf.startsWith('service.')) return ''
-  return ` The blueprint has to require artifact-repo, and needs a grant: aether grant blueprint:${shellWord(instanceOf)} <action>`
+  return ` Make sure that the blueprint ${instanceOf} has "artifact-repo" in its "requires" list. Then grant it access: aether grant blueprint:${shellWord(instanceOf)} <action>`
 }

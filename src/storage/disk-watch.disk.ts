@@ -78,7 +78,7 @@ export type DiskWatchOptions = {
   readonly report: (level: 'info' | 'warn', message: string, detail: { directory: string }) => void
 }
 
-const STALLED = `the disk has stalled: a sync takes more than ${STALLED_MS / 1_000} s`
+const STALLED = `the disk has stalled: an fsync call is taking more than ${STALLED_MS / 1_000} s`
 
 const TICK_MS = 250
 

@@ -30,7 +30,7 @@ export class FailStop {
     this.#error ??= new AetherError(
       'disk-failed',
       `a write to the data directory failed: ${errorMessage(cause)}`,
-      'check the disk and the kernel log, then restart the node, which recovers all synced data',
+      'check the disk and the kernel log, then restart the node; it recovers all data that was flushed to disk',
       cause,
     )
     this.#failure.resolve(this.#error)

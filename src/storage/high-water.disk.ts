@@ -95,7 +95,7 @@ function decodeMarks(sealed: Uint8Array): Marks {
     throw new AetherError(
       'data-damaged',
       'the high-water file is damaged',
-      'check the disk; restore this node from its peers or from a backup',
+      'check the disk; restore this node from the other nodes or from a backup',
     )
   }
   const view = new DataView(body.buffer, body.byteOffset)

@@ -210,7 +210,7 @@ function openFault(directory: string, error: unknown): AetherError {
 function readFault(cause: unknown): AetherError {
   const message = `LevelDB cannot read its files: ${errorMessage(cause)}`
   if (errorCode(cause) === 'LEVEL_CORRUPTION') {
-    const next = 'check the disk; restore this node from its peers or from a backup'
+    const next = 'check the disk; restore this node from the other nodes or from a backup'
     return new AetherError('data-damaged', message, next, cause)
   }
   const next =

@@ -295,7 +295,7 @@ function damaged(what: string, at?: Damage): AetherError {
   return new AetherError(
     'data-damaged',
     `consensus log: ${what}`,
-    'This node must not vote again: remove it from the cluster, empty its data directory and add it as a new member. ' +
+    'This node must not vote again with a damaged log: remove it from the cluster, empty its data directory and add it as a new member. ' +
       'The log was left unchanged. No other action is needed as long as the other members form a majority.',
     at && new DamagedPlace(at),
   )

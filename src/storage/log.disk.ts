@@ -266,7 +266,7 @@ function broken(cause: unknown): AetherError {
   return new AetherError(
     'disk-failed',
     'the consensus log could not be read, written or synced',
-    'Check the disk (kernel log, SMART), then restart the node, which recovers all synced data.',
+    'Check the disk (kernel log, SMART), then restart the node. It recovers all data that was flushed to disk.',
     cause,
   )
 }

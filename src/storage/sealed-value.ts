@@ -43,7 +43,7 @@ export function openSealed(key: Uint8Array, sealed: Uint8Array): Uint8Array | Va
     throw new AetherError(
       'data-damaged',
       'a stored value does not match its checksum',
-      'check the disk; restore this node from its peers or from a backup',
+      'check the disk; restore this node from the other nodes or from a backup',
     )
   }
   const format = sealed[4]

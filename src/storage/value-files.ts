@@ -243,6 +243,6 @@ function damaged(detail: string): AetherError {
   return new AetherError(
     'data-damaged',
     `a stored value cannot be read: ${detail}`,
-    'check the disk; restore this node from its peers or from a backup',
+    'check the disk; restore this node from the other nodes or from a backup',
   )
 }

@@ -31,7 +31,7 @@ export function greeting(given: Greeting): string {
     '',
     ...(hasCentral ? [] : step('Proxy Maven Central:', 'repo add central')),
     ...step(
-      'Point Maven at this server (or replace maven with gradle, gradle-kotlin or sbt):',
+      'Point Maven at this server (for other tools, replace "maven" with gradle, gradle-kotlin or sbt):',
       'setup maven --write',
     ),
     ...step('Deploy a jar:', 'deploy my-app.jar'),

@@ -18,7 +18,7 @@ export function blueprintOfCall(
   records: Pick<Records, 'blueprints' | 'assignments'>,
 ): Result<string, CallFailure> {
   if (caller !== undefined && (named ?? caller) !== caller) {
-    const detail = `${caller} can use only its own data in ${service}: call '${service}'`
+    const detail = `${caller} can use only its own data in ${service}: call '${service}' without a blueprint prefix`
     return err({ kind: 'forbidden', detail })
   }
   const clients = [...records.blueprints.keys()].flatMap((name) => {
@@ -35,6 +35,6 @@ export function blueprintOfCall(
   if (!records.blueprints.has(blueprint)) {
     return err({ kind: 'unknown', detail: `there is no blueprint '${blueprint}'` })
   }
-  const detail = `${blueprint} does not require ${service}: add "${service}" to requires in its [blueprint]`
+  const detail = `${blueprint} does not require ${service}: add "${service}" to the "requires" list in its [blueprint] section`
   return err({ kind: 'forbidden', detail })
 }

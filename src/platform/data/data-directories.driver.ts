@@ -200,7 +200,7 @@ function findDeletable(name: string, records: Records): Result<ListedDirectory, 
     return err({ kind: 'conflict', detail: `an instance uses the data directory ${id}`, next })
   }
   if (isNeededForRollback(found, records)) {
-    const detail = `${blueprint} is being rolled out, and needs ${id} if the rollout fails`
+    const detail = `${blueprint} is being rolled out, and needs the data directory ${id} if the rollout fails`
     return err({
       kind: 'conflict',
       detail,

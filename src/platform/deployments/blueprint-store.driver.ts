@@ -95,7 +95,7 @@ export type Changed = {
 
 /** New instances would write data that is then deleted. */
 function stillCleaning(name: string, { services }: CleanupRecord): PlatformRefusal {
-  const detail = `${name} was deleted, but ${services.join(', ')} has not deleted its data yet`
+  const detail = `${name} was deleted, but its data has not been removed from ${services.join(', ')} yet`
   return {
     kind: 'conflict',
     detail,

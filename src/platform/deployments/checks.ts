@@ -41,7 +41,7 @@ export function unreplacedSecrets({ slices, services }: Blueprint): readonly str
     args.flatMap((arg) => {
       const [, text] = /(?:^|=)(secret:.+)$/.exec(arg) ?? []
       if (text === undefined) return []
-      return `${name}: "${text}" in args is passed as literal text, because every user on a machine can read process arguments. Put secrets in env, files or config`
+      return `${name}: "${text}" in args is passed as literal text, because every user on a machine can read process arguments. Put secrets in the "env", "files" or "config" setting`
     }),
   )
   const inServices = secretsBelow(services, ['services']).map(
@@ -161,7 +161,7 @@ export function oversizeOf(
   const bytes = utf8(JSON.stringify(desired)).length
   if (bytes > DEPLOYMENT_BYTES_MAX) {
     const sizes = `${Math.ceil(bytes / 1_024)} KB, but the limit is ${DEPLOYMENT_BYTES_MAX / 1_024} KB`
-    return `its ${desired.slices.length} slices take ${sizes} per blueprint: split it into several blueprints`
+    return `its ${desired.slices.length} slice definitions take ${sizes} per blueprint: split it into several blueprints`
   }
   const mostOf = (slice: DeployedSlice) => slice.autoscaling?.max ?? slice.instances
   const instances = running.reduce((sum, slice) => sum + mostOf(slice), 0)

@@ -199,7 +199,7 @@ export class Deployments {
         )
       }
       for (const reason of await this.#kept.blocksOn(slice)) {
-        notes.add(`${slice.name} runs a blocked version again. ${reason}`)
+        notes.add(`${slice.name} is being rolled back to a blocked version. ${reason}`)
       }
     }
     const again = { ...deployment, slices, appliedMs: Date.now(), by: author.by }
@@ -232,7 +232,7 @@ export class Deployments {
       const stateful = found.desired.slices.find(({ hasData }) => hasData)
       if (stateful === undefined || withData) return ok(undefined)
       const detail = `${stateful.name} has data directories, so deleting ${name} requires --data`
-      const next = `aether blueprint delete ${shellWord(name)} --data. To keep the directories instead, first apply the blueprint without the slices that have data.`
+      const next = `aether blueprint delete ${shellWord(name)} --data. To keep the directories instead, first remove the slices with data = true from the blueprint and apply it.`
       return err({ kind: 'conflict', detail, next })
     }
     const written = await this.#store.change(name, remove, (records) =>

@@ -17,7 +17,7 @@ function moveWarnings({ name, environment }: Deployment, { blueprints }: RouteRe
   if (current === undefined || current.environment === environment) return []
   const from = current.environment ?? DEFAULT_ENVIRONMENT
   return [
-    `${name} moves from the environment ${from} to ${environment ?? DEFAULT_ENVIRONMENT}: calls by short name between it and the blueprints of ${from} stop working`,
+    `${name} moves from the environment ${from} to ${environment ?? DEFAULT_ENVIRONMENT}: calls between ${name} and the blueprints in ${from} will fail unless they use the full name <blueprint>/<slice>`,
   ]
 }
 
@@ -27,7 +27,7 @@ function nameWarnings(next: Deployment, { blueprints }: RouteRecords): string[] 
     const other = owners.find((owner) => owner !== next.name)
     if (other === undefined) return []
     const effect = owners.length > 1 ? 'fail' : `still go to ${other}/${name}`
-    return `the blueprint ${other} also has a slice ${name}, so other blueprints' calls to "${name}" ${effect}. Call this slice as ${next.name}/${name}, or set another environment in [blueprint]`
+    return `the blueprint ${other} also has a slice ${name}, so calls from other blueprints to "${name}" ${effect}. Either call this slice as ${next.name}/${name}, or set another environment in [blueprint]`
   })
 }
 

@@ -105,7 +105,7 @@ async function missingMethods(
     if (!file?.ok) return []
     const missing = await lackedMethods(file.value, [...new Set(calls)])
     return missing.map(
-      (method) => `${name} seems to have no method ${method}, which [routing] calls`,
+      (method) => `[routing] calls the method ${method}, but ${name} does not seem to have it`,
     )
   })
   return (await Promise.all(notes)).flat()

@@ -82,7 +82,7 @@ export class Secrets {
       }
       const user = this.#userOf(name)
       if (user !== undefined) {
-        const detail = `${user} uses the secret "${name}", and could not start without it`
+        const detail = `${user} uses the secret "${name}", and would fail to start without it`
         return err({ kind: 'conflict', detail })
       }
       const { changedMs } = found.record

@@ -160,7 +160,7 @@ function describeMissing(mainClass: string, attributes: ReadonlyMap<string, stri
   const others = attributes.get('class-path')?.split(' ', 1)[0]
   if (others === undefined)
     return `${missing}: build it again, or set classpath = "pom" if a dependency has that class`
-  return `${missing}: it needs files beside it, such as ${others}. Set classpath = "pom" if those are the dependencies in its POM, or build one jar with everything in it; with Quarkus that is -Dquarkus.package.jar.type=uber-jar`
+  return `${missing}: the jar depends on external files, such as ${others}. If its POM lists them as dependencies, set classpath = "pom". Otherwise build a fat jar (with Quarkus: -Dquarkus.package.jar.type=uber-jar)`
 }
 
 /** Only the plain launcher has a class path that can be derived from the jar. */

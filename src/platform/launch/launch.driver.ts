@@ -184,7 +184,7 @@ function describeMissing(
   const needed = wanted === undefined ? `Java ${least} or newer` : `Java ${wanted}`
   const there = javas.map(({ version }) => version).join(', ') || 'none'
   const install = `apt-get install openjdk-${wanted ?? least}-jre-headless`
-  return `it needs ${needed}, but this node has ${there}. Install it (${install}), or set JAVA_HOME to its directory when starting the node`
+  return `it needs ${needed}, but this node has ${there}. Install the required version (${install}), or set JAVA_HOME to its directory when starting the node`
 }
 
 async function startModule(

@@ -34,7 +34,7 @@ export class PortDiagnosis {
     const closed = { isHealthy: false, isSilent: true } as const
     if (listening.includes(expected)) {
       const reason = `its port ${expected} is not reachable on 127.0.0.1`
-      return { ...closed, reason, advice: 'make it listen on the address in HOST' }
+      return { ...closed, reason, advice: 'make it listen on the address in the HOST environment variable' }
     }
     const others = listening.filter((it) => it !== port && !Object.values(named).includes(it))
     const hasAgent = hasJavaAgent(this.#spec)
@@ -46,8 +46,8 @@ export class PortDiagnosis {
       const placeholder = name === undefined ? '{port}' : `{port:${name}}`
       return {
         ...closed,
-        reason: `it listens on port ${others.join(', ')} and not on its port ${expected}`,
-        advice: `make it read ${variable}, or pass it ${placeholder} in args, env or files`,
+        reason: `it listens on port ${others.join(', ')} instead of its assigned port ${expected}`,
+        advice: `make it read ${variable}, or pass it ${placeholder} in the "args", "env" or "files" setting`,
         isHopeless: isIdle && !hasAgent,
       }
     }

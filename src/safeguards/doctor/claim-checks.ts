@@ -27,8 +27,8 @@ export function checkClaims(facts: Facts): Finding[] {
       .flatMap(({ target, hides }) =>
         hides.map((upstream) =>
           warning(
-            `the claim on ${target} hides its versions in ${upstream}`,
-            `add the group to private_groups if you own it; otherwise: ${shareCommand(target, upstream)}`,
+            `the claim on ${target} hides the upstream versions in ${upstream}`,
+            `if you own this groupId, add it to the private_groups setting; otherwise: ${shareCommand(target, upstream)}`,
           ),
         ),
       )
@@ -38,7 +38,7 @@ export function checkClaims(facts: Facts): Finding[] {
     if (!isComplete) findings.push(notChecked('some claims were not checked', LIST))
     return orGood(
       findings,
-      'no deployed artifact hides the upstream versions of a cached library; if you deploy a patched library, run: aether claim share',
+      'no deployed artifact hides the upstream versions of a cached library; to keep them available when you deploy a patched library, run: aether claim share',
     )
   })
 }
@@ -47,7 +47,7 @@ export function checkStoppedCopies(facts: Facts): Finding[] {
   if (!hasProxies(facts) || isServiceOld(facts)) return []
   return given(facts.stoppedCopies, ({ copies: [first] }) => {
     if (first === undefined) return []
-    const summary = `private_groups blocks files that builds have fetched, such as ${first.path} from ${first.repository}`
+    const summary = `the private_groups setting blocks files that builds downloaded earlier, such as ${first.path} from ${first.repository}`
     return [warning(summary, 'aether claim copies')]
   })
 }

@@ -70,8 +70,8 @@ export function checkBackupKey(facts: Facts): Finding[] {
     const { directory, keyFile, keyId, isKeyInData } = backup
     const verify = `aether backup verify ${shellWord(directory)} --key ${shellWord(keyFile)}`
     if (isKeyInData) {
-      const next = `move the key file, set key_file in [backup], ${THEN_RESTART}`
-      return problem(`${keyFile} would be lost with the data directory`, next)
+      const next = `move the key file out of the data directory, set key_file in [backup] to the new path, ${THEN_RESTART}`
+      return problem(`${keyFile} is inside the data directory, and would be lost with it`, next)
     }
     const wanted = schedules.find((schedule) => schedule.node === node)?.keyId
     if (wanted === undefined)
@@ -144,7 +144,7 @@ export function checkObjectStore({ storage }: Facts): Finding[] {
     if (nodes.every((node) => node.storage === undefined)) return failures
     const unchecked = nodes.flatMap(({ node, storage }) => (storage?.isChecked ? [] : node))
     const unknown = unchecked.map((node) =>
-      notChecked(`${node} has not read from the object store`, next),
+      notChecked(`${node} has not read from the object store yet`, next),
     )
     return orGood(
       [...failures, ...unknown, ...unanswered(silent)],
@@ -157,7 +157,7 @@ export function checkLimits(facts: Facts): Finding[] {
   const files = onEachNode(facts, ({ openFilesMax = Infinity }) => {
     if (openFilesMax >= OPEN_FILES_MIN) return []
     const next =
-      'set LimitNOFILE=65536 with: systemctl edit aether; or before starting the node: ulimit -n 65536'
+      'under systemd, set LimitNOFILE=65536 with: systemctl edit aether; otherwise, before starting the node, run: ulimit -n 65536'
     return warning(`the open file limit is only ${openFilesMax}, which limits connections`, next)
   })
   const growth = given(facts.repositories, ({ repositories }) => {

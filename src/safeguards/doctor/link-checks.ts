@@ -11,7 +11,7 @@ export function checkLinks(facts: Facts): Finding[] {
     const unchecked = links.filter(({ state }) => state === 'unchecked')
     const kinds = new Set(unchecked.map(({ service }) => service ?? 'the nodes'))
     if (kinds.size > 0) {
-      const summary = `some cluster connections of ${[...kinds].join(', ')} cannot be checked, because they were just opened or one end runs an older version`
+      const summary = `some cluster connections (used by ${[...kinds].join(', ')}) cannot be checked: either they were just opened, or a node or service runs an older version`
       findings.push(notChecked(summary, 'aether infra list'))
     }
     return orGood(findings, `heartbeats succeed on ${showCount(links.length, 'link')}`)
@@ -22,7 +22,7 @@ export function checkLinkEncryption(facts: Facts): Finding[] {
   return withLinks(facts, (links) => {
     const findings = clearLinks(links).map(({ summary, next }) => warning(summary, next))
     const kinds = new Set(links.map(({ service }) => service ?? 'the nodes'))
-    return orGood(findings, `the links of ${[...kinds].join(', ')} are encrypted`)
+    return orGood(findings, `the cluster connections used by ${[...kinds].join(', ')} are encrypted`)
   })
 }
 

@@ -27,7 +27,7 @@ export function failingLinks(links: readonly Link[]): LinkFault[] {
       const summary = `${describeFailingLink(link)} (${failure})`
       return {
         summary: effect === undefined ? summary : `${summary}: ${effect}`,
-        next: `check that the host of ${from} can connect to ${address}, including with large packets`,
+        next: `check that the host of ${from} can connect to ${address}, and that large packets get through (MTU)`,
       }
     })
 }

@@ -29,7 +29,7 @@ export function checkTls(facts: Facts): Finding[] {
     }
     if (facts.url.startsWith('https:')) return good(`TLS terminates at the proxy ${facts.url}`)
     if (isLocalOnly) return good('no TLS, but only local connections are accepted')
-    const orProxy = 'Behind a proxy with TLS: aether doctor --server https://<proxy>'
+    const orProxy = 'If a reverse proxy already provides TLS, run the check through that proxy instead: aether doctor --server https://<proxy>'
     return problem('no TLS, so tokens are sent unencrypted', `${next}. ${orProxy}`)
   })
 }
@@ -63,7 +63,7 @@ export function checkEncryption({ cluster }: Facts): Finding[] {
     }
     if (keyId === undefined) {
       const make = '(umask 077; openssl rand -hex 32 > encryption.key)'
-      const next = `${make}, set encryption_key_file to that file on every node, ${THEN_RESTART}`
+      const next = `create a key with ${make}, copy the file to every node, set encryption_key_file to its path, ${THEN_RESTART}`
       return [problem('secrets are stored unencrypted', next)]
     }
     if (waitingFor.length > 0) return [notChecked(summary, 'aether cluster status')]
@@ -144,7 +144,7 @@ export function checkPrivateGroups(facts: Facts): Finding[] {
         Object.entries(settings).find(([name]) => /^private[_-]?groups$/i.test(name)) ?? []
       if (`${groups}` !== '') return good(`upstreams are never queried for ${groups}`)
       const next = `set private_groups = ["com.example"], ${THEN_RESTART}`
-      return warning('upstreams are also queried for your own groups', next)
+      return warning('upstreams are also queried for your own groupIds', next)
     })
   })
 }

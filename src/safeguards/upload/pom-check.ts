@@ -47,7 +47,7 @@ function checkMaven4({ bytes }: NewPom): PomWarning | undefined {
   const children = ['modelVersion', 'parent']
   const project = parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children })
   if (!project.ok) return undefined
-  const next = 'Deploy it with mvn deploy, or specify its consumer POM from target/ with --pom.'
+  const next = 'Deploy it with mvn deploy, or use --pom to specify the consumer POM that Maven 4 writes to target/.'
   const [parent] = childrenOf(project.value, 'parent')
   if (parent && ['groupId', 'artifactId', 'version'].some((name) => !textOf(parent, name))) {
     return {
@@ -91,7 +91,7 @@ async function checkReferences(
     return { reason, next: `Make sure that they are deployed, or ${other}` }
   }
   if (fault !== undefined && isAnyMissing) {
-    const next = `Unless builds get the missing POM from another server, deploy it too (aether deploy <its pom.xml>), or ${other}`
+    const next = `Deploy the missing POM too (aether deploy <its pom.xml>), unless builds get it from another server. Alternatively, ${other}`
     return { reason: fault, next }
   }
   const open = effective?.dependencies.find(

@@ -9,7 +9,7 @@ export type S3Failure = {
 }
 
 const PERMISSIONS =
-  'Allow s3:GetObject, s3:PutObject, s3:DeleteObject and s3:ListBucket for these keys.'
+  'Allow s3:GetObject, s3:PutObject, s3:DeleteObject and s3:ListBucket for these credentials.'
 
 /** What mends the cause of a failed call. */
 export function adviceFor(failure: S3Failure): string {

@@ -74,7 +74,7 @@ export class ServiceConnections {
     await this.#changes.until(() => this.#isClosing || find() !== undefined, ADMIN_WAIT_MS)
     const connection = this.#isClosing || call.signal.aborted ? undefined : find()
     if (connection !== undefined) return connection.callAdmin(method, input, call)
-    const detail = `The service ${service} does not run on this node. It runs while a blueprint requires it.`
+    const detail = `The service ${service} does not run on this node. A service runs only while a blueprint lists it in "requires".`
     return err({ kind: 'unavailable', detail, next: 'aether infra list' })
   }
 
