@@ -43,7 +43,7 @@ export class Callee {
     const method = Object.hasOwn(methods, name) ? methods[name] : undefined
     if (method === undefined) {
       const names = Object.keys(methods).join(', ') || 'none'
-      const text = `there is no such method; '${this.#options.name}' has these methods: ${names}`
+      const text = `there is no such method; '${this.#options.name}' has ${names}`
       answer(unsent('unknown', text))
       return
     }
