@@ -154,7 +154,7 @@ const Components = z.array(Name).check(z.minLength(1), z.maxLength(EXEMPTIONS_AT
 
 export const exemptVersions = adminSpec({
   name: 'exempt',
-  description: 'Temporarily serve versions despite their advisories; findings are still reported',
+  description: 'Temporarily allow downloads of versions that have advisories; the advisories are still reported',
   right: 'administer',
   audit: { action: 'exempt' },
   input: z.strictObject({
@@ -204,7 +204,7 @@ export const previewRefusal = adminSpec({
   right: 'administer',
   readOnly: true,
   input: z.strictObject({ repository: Name, refuse: z.array(z.enum(REFUSABLE)) }),
-  usage: `Specify "repository", and "refuse" with one or more of: ${REFUSABLE.join(', ')}.`,
+  usage: `The request body must specify "repository" and "refuse". Set "refuse" to one or more of: ${REFUSABLE.join(', ')}.`,
   output: z.object({
     /** The days of downloads that were looked at. */
     days: z.int(),

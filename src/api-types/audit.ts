@@ -44,7 +44,7 @@ export function concernsRepository(
 export const listAudit = endpoint({
   method: 'GET',
   path: '/audit',
-  summary: 'List changes, newest first; pass `next` as `after` for the following page',
+  summary: 'List audit log entries, newest first. For the next page, set `after` to the `next` value from the response',
   right: 'administer',
   query: z.object({
     count: Text,

@@ -54,7 +54,7 @@ export const endBackup = endpoint({
   ...STEP,
   method: 'DELETE',
   path: '/backup/lease',
-  summary: 'Resume blob deletion; createdMs marks the backup as complete',
+  summary: 'Resume blob deletion. If `createdMs` is set, also record the backup as complete',
   query: z.object({ lease: z.uuid(), createdMs: z.optional(Count) }),
   response: Nothing,
 })
@@ -81,7 +81,7 @@ export const readPage = endpoint({
   method: 'GET',
   path: '/backup/page',
   summary:
-    'Get a length-prefixed JSON header with cursor, isUpdate and next, then a page of entries',
+    'Get one page of entries from a partition. The response starts with a length-prefixed JSON header (`cursor`, `isUpdate`, `next`)',
   query: z.object({
     group: z.enum(GROUPS),
     partition: Count,

@@ -207,7 +207,7 @@ export const applyBlueprint = endpoint({
   method: 'POST',
   path: '/blueprints',
   summary:
-    'Apply a blueprint; if canary is set, only that percentage of requests goes to the new version',
+    'Apply a blueprint; if `canary` is set, only that percentage of requests goes to the new version',
   right: 'release',
   audit: { action: 'apply' },
   query: z.object({
@@ -256,7 +256,7 @@ export const restartBlueprint = endpoint({
   right: 'administer',
   audit: { action: 'restart' },
   body: z.strictObject({ slice: z.optional(z.string()) }),
-  usage: 'The request body must specify "slice", or be {}.',
+  usage: 'The request body must specify "slice". To restart all slices, send {}.',
   status: 202,
   response: Revision,
 })
@@ -264,7 +264,7 @@ export const restartBlueprint = endpoint({
 export const scaleBlueprint = endpoint({
   method: 'POST',
   path: '/blueprints/{name}/scale',
-  summary: "Set a slice's instance count until the next apply",
+  summary: "Set a slice's instance count until its blueprint is applied again",
   right: 'administer',
   audit: { action: 'scale' },
   body: z.strictObject({ slice: z.string(), instances: z.int().check(z.gte(0), z.lte(100)) }),
@@ -286,11 +286,11 @@ export const promoteCanary = endpoint({
 export const rollBackBlueprint = endpoint({
   method: 'POST',
   path: '/blueprints/{name}/rollback',
-  summary: 'Roll back to the previous or a specified revision',
+  summary: 'Roll back to the previous revision, or to the revision that you specify',
   right: 'release',
   audit: { action: 'rollback' },
   body: z.strictObject({ revision: z.optional(z.int().check(z.gte(1))) }),
-  usage: 'The request body must specify "revision", or be {}.',
+  usage: 'The request body must specify "revision". To roll back to the previous revision, send {}.',
   status: 202,
   response: z.extend(Revision, {
     /** Warnings, such as changed secrets and blocked versions. */

@@ -63,7 +63,7 @@ export const clearCache = adminSpec({
 
 export const purgeCaches = adminSpec({
   name: 'purge',
-  description: 'Delete the entries and options of all caches of a deleted blueprint',
+  description: 'Delete all cache entries and cache options that a deleted blueprint left behind',
   right: 'administer',
   audit: { action: 'purge', subject: 'caches of {blueprint}' },
   input: z.strictObject({ blueprint: z.string() }),

@@ -42,7 +42,7 @@ export const listClaims = adminSpec({
 
 export const removeClaim = adminSpec({
   name: 'remove-claim',
-  description: 'Remove the claim on an artifact or group',
+  description: 'Remove the claim that stops an artifact or group from being fetched from upstreams',
   right: 'administer',
   audit: { action: 'unclaim', subject: '{target}' },
   input: z.strictObject({ target: Target }),
@@ -59,7 +59,7 @@ const Sharing = { target: Target, upstream: z.string() }
 
 export const shareClaim = adminSpec({
   name: 'share-claim',
-  description: 'Let a proxy repository supply a claimed artifact or group too',
+  description: 'Allow one proxy repository to fetch an artifact or group even though it is claimed',
   right: 'administer',
   audit: { action: 'share', subject: '{target} with {upstream}' },
   input: z.strictObject(Sharing),
@@ -68,7 +68,7 @@ export const shareClaim = adminSpec({
 
 export const unshareClaim = adminSpec({
   name: 'unshare-claim',
-  description: 'Stop sharing an artifact or a group with a proxy repository',
+  description: 'Stop allowing a proxy repository to fetch a claimed artifact or group',
   right: 'administer',
   audit: { action: 'unshare', subject: '{target} with {upstream}' },
   input: z.strictObject(Sharing),
@@ -77,7 +77,7 @@ export const unshareClaim = adminSpec({
 
 export const listStoppedCopies = adminSpec({
   name: 'stopped-copies',
-  description: 'List cached files that private_groups hides from builds',
+  description: 'List cached files that the `private_groups` setting hides from builds',
   right: 'administer',
   readOnly: true,
   input: z.strictObject({}),

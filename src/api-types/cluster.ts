@@ -205,7 +205,7 @@ export const restartMember = endpoint({
 export const checkMemberRestart = endpoint({
   method: 'GET',
   path: '/cluster/members/{id}/restart-check',
-  summary: 'Check that a node can restart, and get the version that it would run',
+  summary: 'Check that a node can restart, and get the version that it would run after the restart',
   right: 'administer',
   /** Nodes up to 0.5.0 report no version, and those up to 0.4.0 prevent the check of others. */
   response: z.object({ isChecked: z.boolean(), version: z.optional(z.string()) }),
@@ -214,7 +214,7 @@ export const checkMemberRestart = endpoint({
 export const acceptLoss = endpoint({
   method: 'PUT',
   path: '/cluster/accept-loss',
-  summary: 'Resume lost partitions with their remaining data',
+  summary: 'Accept data loss, and bring lost partitions back online with the data that remains',
   right: 'administer',
   audit: { action: 'accept', subject: 'loss of partitions' },
   response: ClusterStatus,

@@ -264,7 +264,7 @@ export const getRunningContents = adminSpec({
 
 export const getSbom = adminSpec({
   name: 'sbom',
-  description: 'Describe a version as CycloneDX 1.6, with licences and findings',
+  description: 'Get a CycloneDX 1.6 SBOM for a version, with licences and findings',
   right: 'read:somewhere',
   readOnly: true,
   input: OfVersion,

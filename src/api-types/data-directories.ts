@@ -18,7 +18,7 @@ export type ListedDirectory = Infer<typeof ListedDirectory>
 export const listDataDirectories = endpoint({
   method: 'GET',
   path: '/data-directories',
-  summary: 'List the data directories of all blueprints, deleted blueprints included',
+  summary: 'List the data directories of all blueprints, including deleted blueprints',
   right: 'administer',
   response: z.object({ directories: z.array(ListedDirectory) }),
 })

@@ -121,7 +121,7 @@ export const unpublishBucket = adminSpec({
 
 export const purgeFiles = adminSpec({
   name: 'purge',
-  description: 'Delete all buckets of a blueprint that no longer requires the service',
+  description: 'Delete all buckets of a blueprint that no longer lists this service in `requires`',
   right: 'administer',
   audit: { action: 'delete', subject: 'buckets of {blueprint}' },
   input: OfBlueprint,

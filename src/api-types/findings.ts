@@ -76,7 +76,7 @@ export type SentInventory = Infer<typeof SentInventory>
 
 export const checkJar = adminSpec({
   name: 'check-jar',
-  description: 'List advisories for a jar that is not stored; the body is its inventory as JSON',
+  description: 'List advisories for a jar that is not stored on the server. The request body is a JSON inventory of what the jar contains',
   right: 'read:somewhere',
   readOnly: true,
   streams: 'request',

@@ -69,7 +69,7 @@ export const listGrants = endpoint({
 export const addGrant = endpoint({
   method: 'POST',
   path: '/grants',
-  summary: 'Grant a permission on a repository and a groupId or artifact',
+  summary: 'Grant a permission on a repository, optionally limited to a groupId or artifact',
   right: 'administer',
   audit: { action: 'grant' },
   body: Grant,
@@ -109,7 +109,7 @@ export const checkAccess = endpoint({
 export const requireTokens = endpoint({
   method: 'PUT',
   path: '/access/tokens-required',
-  summary: 'Require tokens on loopback too, on all nodes and without a restart',
+  summary: 'Require a token even for requests from localhost; applies to all nodes without a restart',
   right: 'administer',
   audit: { action: 'set', subject: 'tokens required on loopback: {isRequired}' },
   body: z.strictObject({ isRequired: z.boolean() }),

@@ -39,7 +39,7 @@ export type PathDetails = z.output<typeof PathDetails>
 export const lookUpFiles = adminSpec({
   name: 'look-up-files',
   description:
-    'For a migration, get the SHA-1 of stored files without querying any upstream, and record when the files were last ' +
+    'Get the SHA-1 of stored files for a migration, without querying upstreams. Also record when each file was last ' +
     'downloaded from the source server',
   right: 'administer',
   input: z.strictObject({
@@ -87,7 +87,7 @@ export type BatchedFile = z.output<typeof BatchHead>['files'][number]
 export const importFiles = adminSpec({
   name: 'import-files',
   description:
-    'Deploy small files to hosted repositories; the body is a JSON line that lists the files, followed by their content',
+    'Deploy small files to hosted repositories. The request body is one line of JSON that lists the files, followed by the file contents',
   right: 'administer',
   streams: 'request',
   input: z.strictObject({}),
@@ -109,7 +109,7 @@ export const MIGRATION_ENTRIES_MAX = 50
 
 export const getMigrationRecord = adminSpec({
   name: 'migration-record',
-  description: 'Get the record of what earlier runs of aether migrate copied from another server',
+  description: 'List what `aether migrate` has already copied from another server',
   right: 'administer',
   readOnly: true,
   input: z.strictObject({ source: MigrationSource }),
@@ -118,7 +118,7 @@ export const getMigrationRecord = adminSpec({
 
 export const updateMigrationRecord = adminSpec({
   name: 'update-migration-record',
-  description: 'Record what aether migrate copied from another server; null removes an entry',
+  description: 'Record what `aether migrate` copied from another server. To remove an entry, set it to null',
   right: 'administer',
   input: z.strictObject({
     source: MigrationSource,

@@ -78,7 +78,7 @@ export const listTrash = adminSpec({
 
 export const restoreFromTrash = adminSpec({
   name: 'restore',
-  description: 'Restore the most recently deleted copy of a target, or all items of one deletion',
+  description: 'Restore from the trash: either the most recently deleted copy of `target`, or everything that one deletion removed',
   right: 'delete:somewhere',
   audit: { action: 'restore' },
   input: z.strictObject(TrashFilter),
@@ -137,7 +137,7 @@ const Block = z.object({
 
 export const addBlock = adminSpec({
   name: 'block',
-  description: 'Block versions, or a file by its checksum, for all builds',
+  description: 'Block all builds from downloading specific versions, or a file with a specific checksum',
   right: 'administer',
   audit: { action: 'block', subject: '{target} ({reason})' },
   input: z.strictObject({
@@ -158,7 +158,7 @@ export const removeBlock = adminSpec({
 
 export const listBlocks = adminSpec({
   name: 'blocks',
-  description: 'List the blocks, oldest first',
+  description: 'List blocked versions and files, oldest first',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({}),

@@ -27,7 +27,7 @@ export const listSites = adminSpec({
 
 export const startRecording = adminSpec({
   name: 'start-recording',
-  description: 'Create a read token whose downloads are recorded for a site',
+  description: 'Start recording for an air-gapped site. Returns a read token; downloads made with that token are recorded',
   right: 'deploy',
   audit: { action: 'record', subject: 'site {site}' },
   input: z.strictObject({ site: z.string().check(z.regex(SITE_NAME)) }),
@@ -39,7 +39,7 @@ export const startRecording = adminSpec({
 
 export const endRecording = adminSpec({
   name: 'end-recording',
-  description: 'Revoke the token of a recording',
+  description: 'Stop a recording and revoke its token',
   right: 'deploy',
   audit: { action: 'revoke', subject: 'token {name}' },
   input: z.object({ name: z.string() }),
@@ -50,7 +50,7 @@ export const endRecording = adminSpec({
 
 export const nextPart = adminSpec({
   name: 'next-part',
-  description: 'Get the next bundle part for a site: a line of JSON, then the bytes of its files',
+  description: 'Get the next bundle part for a site. The response is one line of JSON, followed by the file contents',
   right: 'administer',
   streams: 'response',
   /** With `advisories`, the last part has those of this server, if the site lacks them. */
@@ -62,7 +62,7 @@ export const nextPart = adminSpec({
 export const confirmPart = adminSpec({
   name: 'confirm-part',
   description:
-    'Confirm that a bundle part was exported; the body is a line of JSON with its manifest',
+    'Confirm that a bundle part was exported. The request body is one line of JSON that contains the manifest',
   right: 'administer',
   audit: { action: 'export' },
   streams: 'request',
@@ -108,7 +108,7 @@ export type Examined = Infer<typeof Examined>
 export const examinePart = adminSpec({
   name: 'examine-part',
   description:
-    'Preview what a bundle part would change; the body is a line of JSON with its manifest',
+    'Preview what a bundle part would change. The request body is one line of JSON that contains the manifest',
   right: 'administer',
   streams: 'request',
   input: Nothing,
@@ -119,7 +119,7 @@ export const examinePart = adminSpec({
 export const importPart = adminSpec({
   name: 'import-part',
   description:
-    'Import a bundle part: a line of JSON with its manifest, then the bytes of its files',
+    'Import a bundle part. The request body is one line of JSON that contains the manifest, followed by the file contents',
   right: 'administer',
   audit: { action: 'import' },
   streams: 'request',
@@ -132,7 +132,7 @@ const MissingFile = z.object({ repository: z.string(), path: z.string(), sha256:
 
 export const listMissing = adminSpec({
   name: 'list-missing',
-  description: 'List the files of bundle parts that have not arrived yet',
+  description: 'List the files that are missing because their bundle part has not been imported yet',
   right: 'read',
   readOnly: true,
   input: Nothing,

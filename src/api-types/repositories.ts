@@ -75,7 +75,7 @@ export const listRepositories = adminSpec({
 
 export const addRepository = adminSpec({
   name: 'add-repository',
-  description: 'Add a repository; additional fields are its settings',
+  description: 'Add a repository; pass its settings as additional fields in the request body',
   right: 'administer',
   audit: { action: 'add', subject: 'repository {name}' },
   input: z
@@ -103,7 +103,7 @@ export const changeRepository = adminSpec({
 export const previewRepository = adminSpec({
   name: 'preview-repository',
   description:
-    'Preview which stored files a repository with these settings would reuse. If no settings are given, preview which files would remain after the repository is removed',
+    'Preview a repository change. With `settings`, show which stored files the repository would reuse. Without `settings`, show which files would remain if the repository were removed',
   right: 'administer',
   readOnly: true,
   input: z.strictObject({
@@ -125,7 +125,7 @@ export const removeRepository = adminSpec({
 
 export const evictCopies = adminSpec({
   name: 'evict-copies',
-  description: 'Permanently delete the cached files of a removed proxy or of one upstream',
+  description: 'Permanently delete cached files: either those left by a removed proxy, or those fetched from one upstream',
   right: 'administer',
   audit: { action: 'evict' },
   input: z.strictObject({ name: RepositoryName, from: z.optional(z.string()) }),
@@ -173,7 +173,7 @@ export const setOffline = adminSpec({
 
 export const listPublicProxies = adminSpec({
   name: 'public-proxies',
-  description: "List the servers that the caller's builds can reach through the public repository",
+  description: "List the upstream servers that the caller's builds can reach through the public repository",
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({}),

@@ -228,7 +228,7 @@ export const REPOSITORY_SETTINGS = {
   notFoundStatuses: {
     type: 'statuses',
     of: ['proxy'],
-    help: '401 or 403, if the upstream returns that status for missing files',
+    help: 'treat this status (401 or 403) as "not found", for upstreams that return it for missing files',
     feature: 'upstream-settings',
   },
   checksumOverrides: {

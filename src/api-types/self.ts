@@ -44,7 +44,7 @@ export const putRoutes = endpoint({
 export const putTraffic = endpoint({
   method: 'PUT',
   path: '/self/{port}/traffic',
-  summary: 'Report traffic for all routes (for services that subscribe to routes)',
+  summary: 'Report traffic for all routes; called by services that subscribe to route changes',
   right: 'instance',
   audit: false,
   body: JSON_BODY,

@@ -92,7 +92,7 @@ export type StageRun = Infer<typeof openStageRun.output>
 export const listOutsideReleases = adminSpec({
   name: 'outside-releases',
   description:
-    'List the releases that the caller deployed directly, bypassing the stage while it was open',
+    'List the releases that the caller deployed directly to a repository while this stage was open',
   right: 'deploy:somewhere',
   readOnly: true,
   input: z.strictObject({ id: Id }),

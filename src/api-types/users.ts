@@ -107,7 +107,7 @@ export const finishSignIn = endpoint({
 export const signOut = endpoint({
   method: 'POST',
   path: '/sign-out',
-  summary: 'Revoke a personal token by its value, even if it is suspended',
+  summary: 'Revoke the personal token sent in the request, even if it is suspended',
   right: 'anyone',
   audit: { action: 'revoke' },
   body: z.strictObject({ token: z.string().check(z.regex(PERSONAL_TOKEN)) }),

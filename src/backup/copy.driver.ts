@@ -142,7 +142,7 @@ export class BackupCopy {
     }
     throw backupFailure(
       `partition ${partition} keeps moving between nodes while it is read`,
-      'See aether cluster status, and run this again. Data that was already copied is kept.',
+      'See aether cluster status, and run the backup again. Data that was already copied is kept.',
     )
   }
 

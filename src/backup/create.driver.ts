@@ -102,7 +102,7 @@ async function write(
   if (previous !== undefined && previous.origin !== origin) {
     throw backupFailure(
       `${directory.path} holds the backups of another server`,
-      `Specify another directory, or restore this server first: aether backup restore ${shellWord(directory.path)}`,
+      `Specify another directory. Or, if this server replaces that one, restore this server first: aether backup restore ${shellWord(directory.path)}`,
     )
   }
   const found = await BackupKey.read(keyFile)
@@ -154,7 +154,7 @@ async function newestBackup(directory: BackupDirectory): Promise<Backup | undefi
     if (backup.error.problem !== 'archived') continue
     throw backupFailure(
       `${backup.error.file} in ${directory.path} is archived, so the server that created these backups cannot be identified`,
-      'Restore it with aws s3api restore-object, or use a new directory. Remove the lifecycle rule that archives backup files.',
+      'Either restore that file with aws s3api restore-object, or use a new directory. In both cases, remove the lifecycle rule that archives backup files.',
     )
   }
   return undefined

@@ -170,7 +170,7 @@ export class HostedSlice {
       throw new AetherError(
         'slice-refused',
         `${file} requests isolation '${isolation}', but ${this.name} runs inside the node`,
-        'Its manifest needs Slice-Isolation: inline.',
+        'Set Slice-Isolation: inline in the manifest of that jar.',
       )
     }
     return jar.value

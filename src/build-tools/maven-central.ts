@@ -159,12 +159,12 @@ function interpolate(text: string, properties: ReadonlyMap<string, string | unde
 
 /** Gradle's address is only suggested: its init scripts, which may replace it, are programs. */
 async function withoutMaven(env: Variables): Promise<Failure> {
-  const message = 'cannot find a Maven installation to read the URL of Maven Central from'
+  const message = 'cannot determine the URL of Maven Central: no Maven installation was found'
   const gradle = installationOf(GRADLE, env)
   const url = gradle && (await gradleUrl(join(gradle, 'lib')))
   if (url) return refused(message, `To use the URL of Gradle's mavenCentral(): ${ADD} ${url}`)
   const script = 'println(repositories.mavenCentral().url)'
-  return refused(message, `${NEXT}. In a Gradle build script, ${script} prints the default URL.`)
+  return refused(message, `${NEXT}. To find the default URL, run ${script} in a Gradle build script.`)
 }
 
 /** The constant `MAVEN_CENTRAL_URL` of Gradle's API, which a class file has as text. */

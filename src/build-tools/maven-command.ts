@@ -64,7 +64,7 @@ export async function readMavenCommand(
   if (settingsNamedIn(usualFlags).some((file) => !replaceable.includes(file))) {
     const message =
       'MAVEN_ARGS in a mavenrc file specifies a settings file, which this command cannot override'
-    return err(refused(message, 'Set that variable in your shell instead.'))
+    return err(refused(message, 'Set MAVEN_ARGS in your shell instead of in the mavenrc file.'))
   }
   const pomFile = pomFileOf([...usualFlags, ...args], cwd)
   const top = dirname(pomFile)
@@ -129,8 +129,8 @@ export function checkScript(
   const option = options.find((each) => valuesOf(args, each).length > 0)
   if (option === undefined) return undefined
   return refused(
-    `the script passes ${option.short} to Maven, and this command would replace those settings`,
-    'Move that option into the variable MAVEN_ARGS, or run Maven without the script.',
+    `the script passes ${option.short} to Maven, but this command would override that settings file`,
+    `Move ${option.short} from the script into the variable MAVEN_ARGS, or run Maven without the script.`,
   )
 }
 

@@ -25,7 +25,7 @@ export function readSigningKey(pem: string): Result<SigningKey, KeyRefusal> {
     const publicKey = lineOf(createPublicKey(key).export({ type: 'spki', format: 'pem' }))
     return ok({ publicKey, sign: (bytes) => sign(null, bytes, key) })
   } catch {
-    return noKey('it is not the PEM file of a private key without a passphrase')
+    return noKey('it must be a private key in PEM format, without a passphrase')
   }
 }
 

@@ -90,7 +90,7 @@ export class SettingsRegistry {
     const theirs = this.#merged(isStable ? settings : (other?.settings ?? PLAIN), declared)
     if (other !== undefined && !areSameSettings(theirs, this.#merged(use.settings, declared))) {
       const [wanted, used] = [use, other].map((it) => describeSettings(it.settings))
-      const next = 'use [caches] in the blueprint to configure it for all slices'
+      const next = 'use [caches] in the blueprint to configure the cache for all slices'
       return `${use.slice} opens the cache '${cache}' with ${wanted}, but ${other.slice} uses it with ${used}; ${next}`
     }
     const onTrial = this.#isNew(cache) ? { ...use.settings, ...declared } : settings

@@ -104,7 +104,7 @@ export class UndoLog {
   #reserve(sizeBytes: number): void {
     if (this.#sizeBytes + sizeBytes <= BYTES_MAX) return
     const most = `${BYTES_MAX / 1_024 ** 2} MB`
-    throw new LimitError(`OOM one request may overwrite, delete or evict ${most} at most`)
+    throw new LimitError(`OOM one request may overwrite, delete or evict at most ${most}`)
   }
 
   #copy(cache: Undoable, key: Span, entry: Entry): void {

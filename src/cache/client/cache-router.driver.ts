@@ -115,7 +115,7 @@ export class CacheRouter {
         if (performance.now() < endMs) continue
         throw contextError(
           'no-instance',
-          `cache '${this.#name}': its nodes disagree on its settings`,
+          `cache '${this.#name}': the nodes have different settings for this cache`,
         )
       }
     }

@@ -173,7 +173,7 @@ export class SliceCache<Value> implements Cache<Value> {
   }
 }
 
-const NO_CACHING = 'there are no caches: the blueprint needs requires = ["caching"]'
+const NO_CACHING = 'caching is not enabled: add requires = ["caching"] to the blueprint'
 
 type Listener = (key: string) => void
 

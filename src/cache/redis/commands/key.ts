@@ -173,7 +173,7 @@ function rename(client: Client): boolean {
   const entry = cache.engine.peek(client.arg(1))
   if (entry === 0) client.reply.error(NO_KEY)
   else if (cache.rename(client.arg(1), entry, client.arg(2))) return true
-  else client.reply.error(`ERR the cache '${cache.name}' has no room for such a key`)
+  else client.reply.error(`ERR the cache '${cache.name}' has no room for the new key name`)
   return false
 }
 

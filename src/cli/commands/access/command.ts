@@ -37,7 +37,7 @@ function defineToken(program: Command, run: Run): void {
     .option('--expires <time>', 'token lifetime, such as 12h or 90d')
     .option(
       '--keep-password <user>',
-      'migrate a CI account: keep this user name and its existing password (read from stdin) working as a token; requires --expires',
+      'migrate a CI account: accept this user name and its existing password (read from stdin) as a token; requires --expires',
     )
     .option(...personal)
     .action((name: string, flags: TokenFlags) =>
