@@ -63,7 +63,7 @@ export async function revoke(
 
 const ANONYMOUS_ACCESS = {
   all: 'Requests on loopback may read, deploy and delete without a token.',
-  read: 'Changes need a token. Anyone may read, because of the setting anonymous_read.',
+  read: 'Changes need a token. Anyone may read, because anonymous_read is enabled.',
   none: 'Every request needs a token, unless a grant to anonymous allows it.',
 }
 
@@ -88,11 +88,11 @@ export async function list(who: string | undefined, { server }: Session): Outcom
 /** The grants to a name are not all of its rights. */
 function otherRightsOf(who = ''): readonly string[] {
   if (who.startsWith('token:'))
-    return ['A token also has the permissions of its role: aether token list']
+    return ['A token also has the permissions of its role. To see the role: aether token list']
   if (who.startsWith('trust:'))
-    return ['A trust rule also has the permissions of its role: aether trust list']
+    return ['Jobs that match a trust rule also get the rule's role. To see the role: aether trust list']
   if (who.startsWith('user:'))
-    return ['A user also has the permissions of their groups: aether user list']
+    return ['A user also has the permissions of their groups. To see the groups: aether user list']
   return []
 }
 

@@ -36,7 +36,7 @@ export async function trustAdd(name: string, flags: TrustFlags, session: Session
   if (!added.ok) return added
   const text =
     `Jobs that match ${name} have the role ${describeRole(role)}.\n` +
-    `Have them request a token for the audience ${audience}, and send it as the password.`
+    `Each job must request an OIDC token for the audience ${audience}, and send that token as the password.`
   return ok({ data: added.value, text })
 }
 

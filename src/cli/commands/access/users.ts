@@ -43,18 +43,18 @@ const NO_USERS = 'There are no users. To add a local user: aether user add <name
 function notesOn(user: User): string[] {
   const { name, suspendedBecause, warning, linkExpiresMs } = user
   if (user.disabledMs !== undefined) {
-    return [`${name} is disabled: aether user enable ${shellWord(name)}`]
+    return [`${name} is disabled. To enable the account: aether user enable ${shellWord(name)}`]
   }
   if (user.lockedUntilMs !== undefined) {
     return [
-      `${name} is locked after too many wrong passwords: aether user unlock ${shellWord(name)}`,
+      `${name} is locked after too many wrong passwords. To unlock the account: aether user unlock ${shellWord(name)}`,
     ]
   }
   if (linkExpiresMs !== undefined) {
     const link =
       linkExpiresMs > Date.now()
         ? `is valid until ${showDay(linkExpiresMs, '')}.`
-        : `has expired: aether user reset ${shellWord(name)}`
+        : `has expired. To create a new link: aether user reset ${shellWord(name)}`
     return [`${name} has no password yet, and their link ${link}`]
   }
   if (suspendedBecause !== undefined) return [`${name} is suspended: ${suspendedBecause}.`]

@@ -56,7 +56,7 @@ export async function create(given: string, flags: CreateFlags, session: Session
     if (countUnreadable(created.backup) === 0) return ok({ data, text: lines.join('\n') })
     const failure = refused(
       'the backup was created, but is missing files that are damaged on the server:',
-      'Deploy the same files again or delete them, and take another backup.',
+      'Either redeploy the damaged files or delete them from the server. Then take another backup.',
     )
     return err({ ...failure, lines: [...unreadableLines(created.backup), ...lines], data })
   })

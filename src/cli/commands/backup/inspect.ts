@@ -72,7 +72,7 @@ export function verify(
       const next =
         damage.length > 0
           ? `Replace the damaged files from a copy. Alternatively, delete them and run aether backup create ${shellWord(directory.path)}, which downloads them again if the server still has them.`
-          : 'Deploy the same files again or delete them, and take another backup.'
+          : 'Either redeploy the damaged files or delete them from the server. Then take another backup.'
       const failure = refused(
         `not all backups in ${directory.path} are intact`,
         archiveAdvice(damage) ?? next,

@@ -67,13 +67,13 @@ export async function restore(
       const failure = refused(
         `the restore is incomplete, because files of the backup ${id} cannot be read:`,
         archiveAdvice(damage) ??
-          'Replace them from a copy and run this again, or add --skip-damaged to restore everything else.',
+          'Either replace these files with intact copies and run this again, or add --skip-damaged to restore everything else.',
       )
       return err({ ...failure, lines: damageLines(damage), data })
     }
     const lines = [`Restored ${id} (${showBytes(sizeBytes)}) into ${session.server.url}.`]
     for (const { from, to } of end.renamedTokens) {
-      lines.push(plain(`This server's own token ${from} stays valid under the name ${to}.`))
+      lines.push(plain(`This server's existing token ${from} was renamed to ${to}, and stays valid.`))
     }
     const access = await restoredAccess(control, session.server)
     lines.push(...access.lines)

@@ -104,7 +104,7 @@ function printNotes(notes: readonly string[], { json, environment }: Session): v
 function classPathText({ classPaths = {} }: Applied): readonly string[] {
   return Object.entries(classPaths).flatMap(([slice, artifacts]) => [
     '',
-    plain(`The class path of ${slice}, after its own jar:`),
+    plain(`The class path of ${slice} contains its own jar, followed by:`),
     ...artifacts.map((artifact) => plain(`  ${artifact}`)),
   ])
 }

@@ -184,7 +184,7 @@ function defineSecret(program: Command, run: Run): void {
 
 function defineInfra(program: Command, run: Run): void {
   const admin = () => import('../infra/infra.ts')
-  const infra = program.command('infra').description('manage services that blueprints can require')
+  const infra = program.command('infra').description('manage the services that blueprints can depend on')
   infra
     .command('list')
     .description('list services with version and state')

@@ -49,7 +49,7 @@ export async function share(target: string, upstream: string, { server }: Sessio
     ? target
     : `all artifacts of ${target}, even those deployed here`
   const lines = [
-    `${upstream} may now supply versions of ${what}. Maven caches failed lookups: run it with -U.`,
+    `${upstream} may now supply versions of ${what}. Run Maven with -U, because it caches failed lookups.`,
     `To undo it: aether claim unshare ${shellWord(target)} --with ${shellWord(upstream)}`,
   ]
   return ok({ data: shared.value, text: lines.map(plain).join('\n') })
@@ -70,15 +70,15 @@ export async function remove(target: string, { server }: Session): Outcome {
   const { claimedGroup, privateGroup } = removed.value
   const lines = [`Removed the claim on ${target}. The next deploy can recreate it.`]
   if (!target.includes(':')) {
-    lines.push(`Its artifacts keep their own claims: aether claim list ${shellWord(target)}`)
+    lines.push(`The artifacts in this group keep their own claims. To list them: aether claim list ${shellWord(target)}`)
   }
   if (claimedGroup !== undefined) {
     lines.push(
-      `The claim on its group still applies: aether claim remove ${shellWord(claimedGroup)}`,
+      `The claim on the group ${claimedGroup} still applies. To remove that claim too: aether claim remove ${shellWord(claimedGroup)}`,
     )
   }
   if (privateGroup !== undefined) {
-    lines.push(`It is not requested from upstreams while ${privateGroup} is in private_groups.`)
+    lines.push(`${target} is not requested from upstreams while ${privateGroup} is in private_groups.`)
   }
   return ok({ data: removed.value, text: lines.map(plain).join('\n') })
 }

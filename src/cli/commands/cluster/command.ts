@@ -89,13 +89,13 @@ export function defineCluster(
     )
   withoutServer(cluster.command('recover'))
     .description(
-      'recover from the permanent loss of most nodes by making this stopped node the only member',
+      'make this stopped node the only member, to recover after most nodes are permanently lost',
     )
     .option('--config <file>', 'node settings file (default: aether.toml)')
     .option('--data <directory>', 'node data directory')
     .option(
       '--others-are-off',
-      'confirm that the other nodes are off, and recover; without this flag, only reports possible data loss',
+      'confirm that the other nodes are off; without this flag, the command only reports possible data loss',
     )
     .action((flags: RecoverFlags) =>
       run(async (session) => (await import('./recover.ts')).clusterRecover(flags, session)),
@@ -129,7 +129,7 @@ function defineJoining(
     .action(() => run(async (session) => (await import('./join.ts')).clusterInvite(session)))
   const join = withoutServer(cluster.command('join <invitation>'))
     .description(
-      'check ports and clocks, and write the keys and settings of a new or replaced node',
+      'set up a new or replacement node: check ports and clocks, then write its keys and settings',
     )
     .option(
       '--advertise <host[:port]>',

@@ -18,7 +18,7 @@ export async function clusterForm({ without, ...flags }: FormFlags, session: Ses
     const node = adoptUnit({ flags, env, cwd })
     const self = await formWithout(without as NodeId[], node.flags, node.env)
     const absent = without.join(' and ')
-    const text = `${self} and the other founding nodes no longer wait for ${absent}, which can start later with an empty data directory.`
+    const text = `${self} and the other founding nodes no longer wait for ${absent}. You can start ${absent} later with an empty data directory.`
     return ok({ data: { self, without }, text })
   } catch (error) {
     return err(localFailure(error))

@@ -33,7 +33,7 @@ export function clusterInit(flags: SetUpFlags, session: Session): Outcome {
       'Keep a copy of the keys on another machine.',
       '',
       `${done.hasData ? 'Stop the node if it is running, and start it' : 'Start the node'} as usual: ${startOf(done, session)}`,
-      'Then, for each additional node: aether cluster invite',
+      'Then create an invitation for each additional node: aether cluster invite',
     ]
     return { data: done, text: lines.join('\n') }
   })
@@ -58,7 +58,7 @@ export function clusterJoin(invitation: string, flags: SetUpFlags, session: Sess
       servicePorts: (config) => peerPortsOf(config, BUNDLED_SLICES),
     })
     const { id, address, inviter, copiedSettings, missingSettings } = done
-    const missing = `${inviter} also has these settings, which are not copied: ${missingSettings.join(', ')}.`
+    const missing = `${inviter} also has these settings, which are not copied to this node: ${missingSettings.join(', ')}.`
     const lines = [
       `This node is ${id} at ${address}. Connections to and from ${inviter} work, and the two clocks agree.`,
       ...(done.isReplacement
@@ -70,7 +70,7 @@ export function clusterJoin(invitation: string, flags: SetUpFlags, session: Sess
         : []),
       ...(missingSettings.length > 0 ? [plain(missing)] : []),
       '',
-      `Start it as usual to join the cluster: ${startOf(done, session)}`,
+      `Start this node as usual to join the cluster: ${startOf(done, session)}`,
     ]
     return { data: done, text: lines.join('\n') }
   })

@@ -41,7 +41,7 @@ function describe(plan: RecoveryPlan): string[] {
   const lost =
     lostPartitions === 0
       ? `${self} has a copy of all ${partitions} partitions.`
-      : `${self} has no complete copy of ${lostPartitions} of ${partitions} partitions. They return 503 until you run: aether cluster accept-loss`
+      : `${lostPartitions} of ${partitions} partitions have no complete copy on ${self}. Requests for them return 503 until you run: aether cluster accept-loss`
   const chunks = `${self} is missing ${missingChunks} chunks of large files, so those files cannot be read.`
   return [
     `${self} becomes the only member of the cluster ${cluster}.`,

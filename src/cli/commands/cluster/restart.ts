@@ -309,4 +309,4 @@ const POLL_MS = 250
 const NEXT = 'See what is missing: aether cluster status. Then run this again.'
 
 const BACK_NEXT = (node: string) =>
-  `See its log for the cause. Once ${node} is up in aether cluster status, run this again.`
+  `See the log of ${node} for the cause. Once ${node} is up in aether cluster status, run this again.`

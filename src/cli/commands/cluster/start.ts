@@ -142,7 +142,7 @@ function welcome(
     'From another terminal:',
     `    ${aether} cluster status --server ${quotedUrl}`,
     `    ${aether} deploy my-app.jar --server ${quotedUrl}`,
-    `    curl ${quotedUrl}/        what to paste into pom.xml, settings.xml and build.gradle`,
+    `    curl ${quotedUrl}/        shows what to paste into pom.xml, settings.xml and build.gradle`,
     '',
     'Every node has all artifacts: deploy to any of them, resolve from any other.',
     'Ctrl-C stops all nodes; the same command starts them again with their data.',
@@ -158,7 +158,7 @@ async function refusePorts({ nodes, plan }: Trial): Promise<Failure | undefined>
     const all = `${ports.sort((a, b) => a - b).join(', ')}`
     return refused(
       `the port ${port} ${reason}; ${plan.nodes} nodes need the ports ${all}`,
-      'If this cluster is already running: aether cluster status. Otherwise stop the other program, or start another cluster with --port and --data.',
+      'Check whether this cluster is already running: aether cluster status. If not, either stop the program that uses the port, or start another cluster with --port and --data.',
     )
   }
   return undefined

@@ -77,8 +77,8 @@ function adviseOnAbsent({ members, waiting, hasQuorum }: ClusterStatus): string[
   if (last === undefined) return []
   return [
     '',
-    `Start ${absent.join(' and ')} again; in Kubernetes, restore the number of replicas.`,
-    `To shrink the cluster, drain a node while it runs: aether cluster drain ${shellWord(last)}`,
+    `Start ${absent.join(' and ')} again. In Kubernetes, scale the StatefulSet back up.`,
+    `To shrink the cluster, start ${last} first, then drain it: aether cluster drain ${shellWord(last)}`,
     ...(hasQuorum
       ? [`Remove the node only if its disk is lost: aether cluster remove ${shellWord(last)}`]
       : []),
@@ -92,7 +92,7 @@ function adviseOnConflicts({ members, hasQuorum }: ClusterStatus): string[] {
     '',
     "Conflicting data is not merged: each node keeps its own copy. To extract a node's data, run this on its machine: aether salvage",
     hasQuorum
-      ? `Then: aether cluster remove ${shellWord(member.id)}, and let it join with an empty data directory`
+      ? `Then remove ${member.id}, so that it can rejoin with an empty data directory: aether cluster remove ${shellWord(member.id)}`
       : 'If no group of nodes has a quorum, stop all nodes, and run this on the node that you want to keep: aether cluster recover',
   ]
 }
@@ -103,8 +103,8 @@ function adviseOnWaiting({ id, address }: WaitingNode, { members }: ClusterStatu
   }
   return [
     '',
-    `${id} at ${address} is trying to join, but its disk differs from the disk of the existing member ${id}.`,
-    `Only if the disk of that member is lost: aether cluster remove ${shellWord(id)}`,
+    `${id} at ${address} is trying to join, but the cluster already has a member ${id} with a different disk.`,
+    `Run this only if the disk of the existing member is lost: aether cluster remove ${shellWord(id)}`,
   ]
 }
 
@@ -117,7 +117,7 @@ function stateOf({ state, vitals, isDraining, isDiskStalled }: Member): string {
 function describeSlowDisk({ id, state, isDiskStalled, vitals }: Member): string[] {
   const waitMs = vitals?.diskWaitMs ?? 0
   if (state !== 'up' || isDiskStalled || waitMs < SLOW_SYNC_MS) return []
-  return [`disk: SLOW on ${id}, a sync has taken ${(waitMs / 1_000).toFixed(1)} s`]
+  return [`disk: SLOW on ${id}, an fsync has taken ${(waitMs / 1_000).toFixed(1)} s`]
 }
 
 function diskOf({ vitals }: Member): string {
@@ -138,7 +138,7 @@ function uptimeOf({ state, isConnected, vitals }: Member): string {
   return roughDuration(Date.now() - vitals.startedMs)
 }
 
-const RECOVER = 'Only if too many nodes are permanently lost: aether cluster recover'
+const RECOVER = 'As a last resort, if too many nodes are permanently lost: aether cluster recover'
 
 function quorumOf({ self, members, hasQuorum }: ClusterStatus): string {
   if (members.length === 0) return `${self} does not know the members yet`
@@ -151,7 +151,7 @@ function quorumOf({ self, members, hasQuorum }: ClusterStatus): string {
   }
   const missing = voters.filter(mayBeOff).map(({ id }) => id)
   const next = missing.length === 0 ? '' : ` Start ${missing.join(' or ')}. ${RECOVER}`
-  return `NO QUORUM: ${reached}, so the cluster cannot agree on changes.${next}`
+  return `NO QUORUM: ${reached} reachable, so the cluster cannot agree on changes.${next}`
 }
 
 function partitionsOf({ partitions, members, hasQuorum }: ClusterStatus): string {

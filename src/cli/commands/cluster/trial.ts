@@ -139,7 +139,7 @@ function refuseStray({ id, config }: TrialNode): Failure | undefined {
   if (named === undefined || existsSync(named) || !existsSync(own)) return undefined
   return refused(
     `the data directory of ${id}, ${named}, does not exist, but ${own} does`,
-    `If that directory holds the node's data, set this in ${config}: ${dataLine(own)}. If not, move it away.`,
+    `If ${own} holds the node's data, set this in ${config}: ${dataLine(own)}. If not, move that directory elsewhere.`,
   )
 }
 

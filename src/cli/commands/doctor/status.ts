@@ -27,10 +27,10 @@ export async function status({ server }: Session): Outcome {
       ? 'a valid token is required to see the server status'
       : `its state is unknown: ${node.error.message}`
   const rights = describeRights(me.value)
-  const login = `nothing. Sign in: aether login --server ${shellWord(url)}`
+  const login = `have no permissions. Sign in: aether login --server ${shellWord(url)}`
   const lines = [
     `Server: ${url} (${state})`,
-    `You are ${me.value.name}, and may ${rights.length === 0 ? `do ${login}` : 'do the following:'}`,
+    `You are ${me.value.name}, and ${rights.length === 0 ? login : 'may do the following:'}`,
     ...shortList(rights, 'aether whoami'),
     ...(findings === undefined ? [NOT_CHECKED] : attentionLines(findings)),
   ]

@@ -93,7 +93,7 @@ export async function filesRetireKey(
   const lockedOut = retired.value.instances.join(', ')
   const next =
     lockedOut &&
-    ` ${lockedOut} may still use it. To update: aether blueprint apply <file of ${name}>`
+    ` ${lockedOut} may still use the old key. To give them the new key: aether blueprint apply <file of ${name}>`
   return ok({ data: retired.value, text: plain(`The old key of ${name} no longer works.${next}`) })
 }
 

@@ -69,7 +69,7 @@ export async function importSource(
   if (source.warning !== undefined) report.warn(source.warning)
   if (typeof opened.value === 'string') {
     const uncompared = findAgain ? ', and the servers are not compared' : ''
-    report.warn(`${opened.value} The files are recorded as deployed today${uncompared}.`)
+    report.warn(`${opened.value} The files get today's date as their deploy date${uncompared}.`)
   }
   const stored = typeof opened.value === 'string' ? undefined : opened.value
   const copies = new Copies({
@@ -102,7 +102,7 @@ export async function importSource(
 }
 
 function elsewhere(named: string, others: readonly string[]): string {
-  return `Files go to ${others.join(', ')} instead of ${named}, based on their source repository name or origin, or because ${named} does not accept them.`
+  return `Files go to ${others.join(', ')} instead of ${named}, either to match where they came from, or because ${named} does not accept them.`
 }
 
 function oldDatesIn(repository: string): string {
@@ -111,7 +111,7 @@ function oldDatesIn(repository: string): string {
 }
 
 const NO_PROXY =
-  'The server has no proxy repository, so these cached files are imported as deployed. ' +
+  'The server has no proxy repository, so these cached files are imported as hosted artifacts. ' +
   'They will hide all upstream versions of the same artifacts. To prevent that, run ' +
   'aether repo add central, and repeat the import with --as-cached.'
 

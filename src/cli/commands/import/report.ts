@@ -212,7 +212,7 @@ function comparisonOf(compared: Compared | undefined): readonly string[] {
 function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags): readonly string[] {
   const byUpstream = Map.groupBy(hidden.artifacts, ({ repository }) => repository)
   const lines = [...byUpstream].flatMap(([name, artifacts]) => [
-    `Warning: ${name} has these artifacts too. Importing them as deployed hides their other upstream versions:`,
+    `Warning: ${name} has these artifacts too. Importing them as hosted artifacts hides their other upstream versions:`,
     ...some(artifacts.map(({ artifact }) => artifact)),
   ])
   if (asCached && lines.length > 0)
@@ -223,7 +223,7 @@ function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags):
       ? `Warning: ${repositories.join(' and ')} could not be queried.`
       : 'Upstreams were not checked for these groups.'
     lines.push(
-      `${doubt} Any upstream artifacts imported into these groups hide their other upstream versions:`,
+      `${doubt} If an imported artifact in these groups also exists upstream, its other upstream versions are hidden:`,
       ...some(groups),
     )
   }
@@ -236,7 +236,7 @@ function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags):
 }
 
 const ASKS_UPSTREAMS =
-  'This queries the upstreams for every artifact, so put your own groups into private_groups first.'
+  '--as-cached sends every artifact name to the upstreams, so first add your own groups to the private_groups setting.'
 
 const ACCEPT =
   'To skip files, copy their lines from this report into a file, and add --accept-leftovers <file>'

@@ -53,7 +53,7 @@ export async function install(nameOrJar: string, session: Session): Outcome {
   const { name, version, newer } = answer.value
   const text =
     newer === undefined
-      ? `${name} ${version} is installed. Blueprints can require it.`
+      ? `${name} ${version} is installed. Blueprints can list it in "requires".`
       : `${name} ${newer} is installed, but ${version} is still running. To upgrade: aether infra upgrade ${shellWord(name)}`
   return ok({ data: answer.value, text })
 }

@@ -45,7 +45,7 @@ export async function changeVersion(
       return err(
         refused(
           message,
-          `The upgrade continues. To follow it: aether infra list, aether logs ${shellWord(name)}`,
+          `The upgrade continues. To follow it: aether infra list, or aether logs ${shellWord(name)}`,
         ),
       )
     }
@@ -66,7 +66,7 @@ export async function findChange(
   if (failure?.version !== to) return ok(found)
   const { node, reason } = failure
   const log = isInside ? `the log of ${node}` : `aether logs ${shellWord(name)}`
-  const next = `${node} runs ${from} again. For details, see ${log}. After fixing the problem: aether infra upgrade ${shellWord(name)}`
+  const next = `${node} was rolled back to ${from}. For details, see ${log}. After fixing the problem: aether infra upgrade ${shellWord(name)}`
   return err(refused(`${name} ${to} does not start on ${node}: ${reason}`, next))
 }
 

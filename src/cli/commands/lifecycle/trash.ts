@@ -110,7 +110,7 @@ export async function restore(
   lines.push(...skipped.map(({ name, reason }) => `  ${name}: ${reason}`))
   if (hasEarlier && target !== undefined)
     lines.push(
-      `Only its latest deletion was undone. To see earlier deletions: aether trash list ${shellWord(target)}`,
+      `Only the latest deletion of ${target} was undone. To see earlier deletions: aether trash list ${shellWord(target)}`,
     )
   const text = lines.map(plain).join('\n')
   return ok({ data: restored.value, text, exitCode: skippedItems > 0 ? 1 : 0 })

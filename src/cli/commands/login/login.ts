@@ -158,6 +158,6 @@ async function wantsSettings(flags: LoginFlags, environment: CliEnvironment): Pr
   if (flags.writeSettings !== undefined) return flags.writeSettings
   if (flags.mirrorOf || flags.replaceMirror || flags.replacePassword) return true
   const files = buildFilesOf(environment.env).join(' and ')
-  const question = `Put a token for your builds into ${files}, as "${flags.id}"?`
+  const question = `Put a token for your builds into ${files}, under the repository ID "${flags.id}"?`
   return askYesNo(question, environment)
 }

@@ -35,13 +35,13 @@ const TEXTS = {
     question:
       'Restrict deploys here too? Say no if you only disabled deploys on the old server for the migration.',
     set: 'Deploys are restricted.',
-    waiting: 'Deploys are not restricted. To restrict them, confirm in the next run.',
+    waiting: 'Deploys are not restricted. To restrict them, run the command again and confirm.',
   },
   cleanup: {
     heading: 'These changes are applied after the files are copied, and only if you confirm:',
     question: 'Set these cleanup rules?',
     set: 'The cleanup rules are set.',
-    waiting: 'The cleanup rules are not set. Confirm them in the next run.',
+    waiting: 'The cleanup rules are not set. To set them, run the command again and confirm.',
   },
 } as const satisfies Record<Confirmable, object>
 

@@ -158,7 +158,7 @@ class Migration implements Disposable {
     const cleanup = await steps.confirm('cleanup')
     if (!cleanup.ok) return cleanup
     const text = [
-      `${this.#path} contains the configuration, with the differences listed at the top.`,
+      `${this.#path} contains the configuration. Differences from the source server are listed at the top.`,
       'Run the command again right before you switch builds over: it copies only what is new.',
     ]
     return ok({
@@ -246,7 +246,7 @@ class Migration implements Disposable {
       ...steps.users.lines,
       ...steps.waitingLines(),
       '',
-      'What differs, and what to do:',
+      'Differences from the source server, and what to do:',
       ...remarks.value.flatMap(bulleted),
       '',
       ...this.#loadLines(survey, requests),
@@ -270,7 +270,7 @@ class Migration implements Disposable {
     if (!ofLeftovers.ok) return ofLeftovers
     const uncopied = [...translation.names]
       .filter(([, here]) => !steps.wanted.repositories.has(here))
-      .map(([name]) => `${name} is skipped, because it is not in the file.`)
+      .map(([name]) => `${name} is skipped, because it is not in ${this.#path}.`)
     return ok([
       ...translation.remarks,
       ...uncopied,

@@ -138,7 +138,7 @@ class Replay {
     }
     const reach = PREFIXES_FILE.test(path) ? 'safe' : await reads.reach(repository, path)
     if (reach === 'hosted') return
-    let why = 'no repository has it. Upstreams were not queried, since its name may be internal.'
+    let why = 'not found in any repository here. Upstreams were not queried, to avoid revealing an artifact name that may be internal.'
     if (reach === 'safe') {
       // A checksum is found and judged like its file, without a download.
       const { kind } = parseLayout(path)
@@ -195,7 +195,7 @@ class Replay {
 }
 
 const UNKNOWN_FORMAT =
-  'Skipping repositories of other formats requires the repository list from Nexus. To sign in to Nexus, add --user <name>.'
+  'To skip repositories that are neither Maven nor raw, add --user <name>, so that the replay can read the repository list from Nexus.'
 
 const OF_LOGINS =
   "Authenticated reads were replayed with your token. To check a user's permissions: aether access check"

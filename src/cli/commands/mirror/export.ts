@@ -73,7 +73,7 @@ export async function list(session: Session): Outcome {
   if (!known.ok) return known
   const sites = known.value
   if (sites.length === 0) {
-    const text = 'No build was recorded yet: aether mirror record <site> -- mvn verify'
+    const text = 'No build was recorded yet. To record one: aether mirror record <site> -- mvn verify'
     return ok({ data: { sites }, text })
   }
   const rows = sites.map(({ name, files, sent }) => [name, String(files), String(sent)])
@@ -193,7 +193,7 @@ async function knownSite(name: string, session: Session): Promise<Result<string,
   const names = sites.value.map((site) => site.name)
   if (names.includes(name)) return ok(name)
   const known = names.length === 0 ? '' : `; available sites: ${names.join(', ')}`
-  const next = `Record a build for it: aether mirror record ${shellWord(name)} -- mvn verify`
+  const next = `To create the site, record a build: aether mirror record ${shellWord(name)} -- mvn verify`
   return err(refused(`there is no site ${name}${known}`, next))
 }
 
@@ -215,7 +215,7 @@ function reportOf(
   const trust =
     signer === undefined
       ? []
-      : [`Before the first import: aether mirror trust ${shellWord(signer)}`]
+      : [`Before the first import, trust the signing key at the site: aether mirror trust ${shellWord(signer)}`]
   // The star is left to the shell.
   const quotedZips = `${shellWord(join(output, '.'))}/*.zip`
   const unsigned = [
@@ -234,7 +234,7 @@ function reportOf(
 function withParts(failure: Failure, parts: readonly Written[]): Failure {
   if (parts.length === 0) return failure
   const written = parts.map(({ path }) => `  ${path} is complete.`)
-  const next = failure.next ?? 'Run the command again for the rest.'
+  const next = failure.next ?? 'Run the command again to export the remaining files.'
   return { ...failure, lines: [...written, ...(failure.lines ?? [])], next }
 }
 
