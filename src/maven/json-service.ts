@@ -75,8 +75,8 @@ export class JsonService {
     const { sizeBytes, sha256, bytes } = resolved.value
     if (sizeBytes > CONTENT_BYTES_MAX) {
       const detail =
-        `${artifact} is too large for a call (${sizeBytes} bytes): ` +
-        `read it from /repository/${repository}/.`
+        `${artifact} is too large for a service call (${sizeBytes} bytes): ` +
+        `download it from /repository/${repository}/.`
       return err(refusal('too-large', detail))
     }
     const pieces: Uint8Array[] = []

@@ -27,7 +27,7 @@ const PARTITIONS_MAX = 1_000
 /** From this part of the quota on there are warnings, while there is still time to act. */
 const QUOTA_WARNING = 0.8
 
-const QUOTA_REMEDY = 'delete messages, or raise quota in [services.messaging] of the blueprint'
+const QUOTA_REMEDY = 'delete messages, or raise quota in the [services.messaging] section of the blueprint'
 
 /** Topics that are opened at a time. Most have one partition. */
 const OPENING_MAX = 16
@@ -115,7 +115,7 @@ export class Namespace implements TopicOwner {
     if (!(used >= QUOTA_WARNING)) return undefined
     // In steps of 5 %, each of which is logged at once.
     const share = `${Math.floor(used * 20) * 5} % of its quota of ${showBytes(quota)}`
-    const state = `The messages of '${this.blueprint}' use ${share}`
+    const state = `The blueprint '${this.blueprint}' uses ${share} for messages`
     return `${state}. New messages are rejected once the quota is full: ${QUOTA_REMEDY}.`
   }
 
@@ -141,7 +141,7 @@ export class Namespace implements TopicOwner {
   admit(sizeBytes: number, quotaFactor: number): Outcome<void> {
     const { quota } = this.settings
     if (this.#usedBytes + sizeBytes > quota * quotaFactor) {
-      const full = `The messages of '${this.blueprint}' fill its quota of ${showBytes(quota)}`
+      const full = `The blueprint '${this.blueprint}' has reached its messaging quota of ${showBytes(quota)}`
       const detail = `${full}: ${QUOTA_REMEDY}.`
       this.#stores.warnings.warn({ reason: detail }, 'messages are rejected')
       return refuse('quota-exceeded', detail)
@@ -268,7 +268,7 @@ export class Namespace implements TopicOwner {
   async #expireOffsets(): Promise<void> {
     const { offsetRetention = OFFSET_RETENTION_DEFAULT_MS } = this.settings
     for (const group of await this.offsetExpiry.expire(offsetRetention)) {
-      const message = 'offsets of a group without members have expired (offset_retention)'
+      const message = 'the offsets of an empty consumer group have expired (offset_retention)'
       this.#stores.logger.info({ blueprint: this.blueprint, group }, message)
       this.#stores.auditPurge(`offsets ${this.blueprint}/${group}`, 'by offset_retention')
     }

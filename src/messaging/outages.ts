@@ -26,8 +26,8 @@ export class Outages {
     const [first] = this.#outages
     if (first === undefined) return undefined
     const [blueprint, { reason }] = first
-    const others = this.#outages.size > 1 ? ` and of ${this.#outages.size - 1} more` : ''
-    return `the messages of ${blueprint}${others} are delayed: ${reason}`.slice(
+    const others = this.#outages.size > 1 ? ` and ${this.#outages.size - 1} more` : ''
+    return `messages are delayed for ${blueprint}${others}: ${reason}`.slice(
       0,
       PROBLEM_LENGTH_MAX,
     )
@@ -46,7 +46,7 @@ export class Outages {
       const seconds = Math.round((nowMs - sinceMs) / 1_000)
       this.#log.info(
         { blueprint, seconds },
-        "a blueprint's messages are no longer delayed on this node",
+        'messaging delays for the blueprint have ended on this node',
       )
     }
     this.#outages = outages

@@ -123,10 +123,10 @@ function noop(): void {}
 
 const UNREACHED = refuse(
   'unavailable',
-  'The node that has the topics cannot be reached: try again, or see aether cluster status.',
+  'The node that hosts the topics cannot be reached: try again, or see aether cluster status.',
 )
 
 const LOST = refuse(
   'outcome-unknown',
-  'The connection to the node that has the messages was lost before the node responded.',
+  'The connection was lost before the node that hosts the messages responded.',
 )

@@ -70,7 +70,7 @@ export class SiteStore {
       return known.ok ? ok(undefined) : known
     const detail =
       `The site '${site}' has ${known.value.wanted.length} files, ` +
-      `and the limit is ${SITE_FILES_MAX}. Record under another site name.`
+      `and the limit is ${SITE_FILES_MAX}. Use another site name to record more builds.`
     return err(refusal('policy', detail))
   }
 

@@ -48,4 +48,4 @@ export class GradleMetadata implements PomSource {
 }
 
 const CONSEQUENCE =
-  'its tests may have run with different dependencies than Maven resolves from the POMs. Put the build\'s gradle.lockfile into the jar, and set classpath = "gradle.lockfile"'
+  'its tests may have run with dependencies that differ from those Maven resolves. To use the tested versions, put the build\'s gradle.lockfile into the jar, and set classpath = "gradle.lockfile"'

@@ -146,7 +146,7 @@ export class DownloadPolicy {
     if (target === undefined) return undefined
     return {
       target,
-      reason: `it came from an upstream, and ${target} is one of the private_groups`,
+      reason: `it came from an upstream, and ${target} is listed in private_groups`,
     }
   }
 

@@ -73,8 +73,8 @@ export class MinimumAge {
     const from = new Date(sinceMs + minAgeMs(proxy)).toISOString().slice(0, 16).replace('T', ' ')
     const rule = `'${proxy.name}' serves only versions that are at least ${proxy.minAge} old`
     const name = versionName(artifactDirectory, baseVersion)
-    const next = `For an urgent fix: aether repo set ${shellWord(proxy.name)} --min-age-exempt ${shellWord(name)}`
-    const detail = `Too new: ${rule}. ${name} is served from ${from} UTC. ${next}`
+    const next = `To allow this version now: aether repo set ${shellWord(proxy.name)} --min-age-exempt ${shellWord(name)}`
+    const detail = `Too new: ${rule}. ${name} becomes available at ${from} UTC. ${next}`
     return { kind: 'blocked', detail, summary: `too new, served from ${from} UTC` }
   }
 

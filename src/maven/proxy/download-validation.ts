@@ -87,7 +87,7 @@ export function formatError(path: string, start: Uint8Array, end: Uint8Array): s
     return 'the received file is not a complete JSON file'
   }
   if (SIGNATURE.test(path) && !ending.includes('-----END ')) {
-    return 'the received file is not a complete signature'
+    return 'the received file is not a complete PGP signature file'
   }
   // Plugins of protoc are called `.exe` on all systems, and some are scripts.
   if (BINARY.test(path) && !text.startsWith('#!')) return 'it sent text instead of a binary file'

@@ -71,7 +71,7 @@ export class Ownership {
   ): Promise<Result<Verdict, Refusal>> {
     const group = coveringGroup(this.#parts.privateGroups, layout.artifactDirectory)
     if (group !== undefined) {
-      const reason = `${group} is one of the private_groups`
+      const reason = `${group} is listed in private_groups`
       return ok(verdictOf(proxies, [], { reason, remedy: DEPLOY_IT }))
     }
     const spared: Spared[] = []
@@ -211,11 +211,11 @@ export class Ownership {
 /** The usual names of plugin groups, whose prefixes Maven requests before any of their files. */
 const PLUGIN_GROUP = /\/(?:plugins?|maven|mojo)$/
 
-const DEPLOY_IT = 'If you need this version, deploy it too.'
+const DEPLOY_IT = 'If you need this version, deploy it to this server.'
 
 const OWN_VERSION = {
   reason: 'this version is deployed here',
-  remedy: 'If you need this file, deploy it too.',
+  remedy: 'If you need this file, deploy it to this server.',
 }
 
 function claimedVerdict(
@@ -231,7 +231,7 @@ function claimedVerdict(
   const spared = proxies
     .filter((proxy) => !allowed.includes(proxy))
     .map((proxy) => {
-      const remedy = `${DEPLOY_IT} Or, if it is a third-party library: ${shareCommand(name, proxy.name)}`
+      const remedy = `${DEPLOY_IT} Or, if it is a third-party library, let the upstream serve it: ${shareCommand(name, proxy.name)}`
       return { proxy, reason, remedy }
     })
   return { asked: proxies.filter((it) => allowed.includes(it)), isSourceKnown: false, spared }

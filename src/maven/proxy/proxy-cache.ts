@@ -310,7 +310,7 @@ function sparedRefusal(
   const nor = others.map((it) => ` (nor is '${it.proxy.name}')`).join('')
   const choose =
     others.some((it) => it.remedy !== remedy) && remedy !== ''
-      ? ' Share the claim only with the upstream that publishes this library.'
+      ? ' If you allow an upstream to serve this library, choose only the one that publishes it.'
       : ''
   const why = `'${proxy.name}' is not queried${nor} because ${reason}.${choose} ${remedy}`.trim()
   const refused =

@@ -187,7 +187,7 @@ export class RepositoryRegistry {
       ([group, each]) => each.type === 'group' && group !== PUBLIC && each.members.includes(name),
     )
     if (user !== undefined) {
-      const detail = `'${name}' is a member of the group '${user[0]}': remove it there first.`
+      const detail = `'${name}' is a member of the group '${user[0]}': remove it from the group first.`
       return err(refusal('read-only', detail))
     }
     const revision = read.value.get(name)?.revision
@@ -243,7 +243,7 @@ export class RepositoryRegistry {
     const found = repositories.find(name)
     if (!found.ok && !repositories.caches.has(name)) return found.error
     if (repositories.isDeclared(name)) {
-      const where = `'${name}' is declared in the settings of the nodes (aether.toml): ${what} it there.`
+      const where = `'${name}' is declared in aether.toml: ${what} it in that file on the nodes.`
       return refusal('read-only', where)
     }
     if (what === 'change' || !repositories.isBuiltIn(name)) return undefined
@@ -384,7 +384,7 @@ function faultOfChange(now: Given, next: GivenRepository, changes: Given): strin
   const isSame = originOf(next.url) === originOf(String(now['url']))
   return isSame
     ? undefined
-    : 'The stored password belongs to a different server: provide the password again.'
+    : 'The new URL points to a different server, so the stored password cannot be reused: provide the password again.'
 }
 
 function originOf(url: string): string | undefined {

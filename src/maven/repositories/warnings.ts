@@ -34,7 +34,7 @@ const NO_SNAPSHOTS =
 const NO_MIN_AGE = 'min-age-exempt has no effect without min-age.'
 
 const NO_ADVISORIES =
-  'The refuse setting has no effect until advisories are loaded: aether advisories update'
+  'The "refuse" setting has no effect until advisories are loaded: aether advisories update'
 
 const NO_RULES =
   'cleanup-include and cleanup-exclude have no effect without a rule such as keep-versions.'

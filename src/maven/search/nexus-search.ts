@@ -53,7 +53,7 @@ export async function findComponents(
   const candidates = query.isMaven ? await candidatesOf(parts, scope, query) : ok([])
   if (!candidates.ok) return candidates
   if (query.sort === 'version' && candidates.value.length > SORTED_ARTIFACTS_MAX) {
-    const detail = `sort=version supports at most ${SORTED_ARTIFACTS_MAX} artifacts. Add group and name.`
+    const detail = `sort=version supports at most ${SORTED_ARTIFACTS_MAX} artifacts. Narrow the search with the group and name parameters.`
     return err(refusal('invalid', detail))
   }
   const sign = query.isDescending ? -1 : 1

@@ -57,7 +57,7 @@ async function warningFor(
   }
   return ok(
     `Publishing adds new artifacts to ${ids.groupId}, and builds will no longer get any upstream versions of those artifacts. ` +
-      'If this is a patched third-party library (and only then), run after publishing: ' +
+      'To keep the upstream versions (only for a patched third-party library), run after publishing: ' +
       `${shareCommand(ids.groupId, visible[0]?.name)}`,
   )
 }

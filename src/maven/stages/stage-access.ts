@@ -19,8 +19,8 @@ export function notNamed({ name }: Principal, { id, openedBy }: StageRecord): Re
   return {
     kind: 'forbidden',
     detail:
-      `Stage ${id} is restricted to its creator '${openedBy}', anyone added with --with, ` +
-      `and administrators. To give '${name}' access, open a stage with --with.`,
+      `Stage ${id} is restricted to its creator '${openedBy}', anyone named in --with, ` +
+      `and administrators. To give '${name}' access, open a new stage and include that name in --with.`,
     summary: `stage ${id} is not shared with '${name}' (use --with when opening a stage)`,
   }
 }

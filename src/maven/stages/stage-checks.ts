@@ -48,7 +48,7 @@ type Verdict = { readonly faults: readonly StageFault[]; readonly warnings: read
 
 export type CheckedStage = Verdict & { readonly modules: readonly PlannedModule[] }
 
-export const EMPTY: StageFault = { kind: 'empty', detail: 'Nothing was deployed to it.' }
+export const EMPTY: StageFault = { kind: 'empty', detail: 'Nothing was deployed to the stage.' }
 
 export async function checkStage(
   parts: CheckParts,
@@ -144,7 +144,7 @@ function faultsOf(plan: ModulePlan, destination: string): readonly StageFault[] 
   const { version, presence, refusals, clashes } = plan
   const name = moduleName(plan)
   const remove = `aether delete ${shellWord(name)} --modules --repository ${shellWord(destination)}`
-  const exists = `'${destination}' has ${name} already. Release a new version. If nobody uses this one, an administrator can delete it: ${remove}`
+  const exists = `'${destination}' already has ${name}. Release a new version. If nobody uses the existing version, an administrator can delete it: ${remove}`
   const isTaken = version !== undefined && presence !== 'absent'
   return [
     ...faultsIn(

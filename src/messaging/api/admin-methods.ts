@@ -142,12 +142,12 @@ async function find(
   if (name === undefined) {
     return err({
       kind: 'invalid',
-      detail: `'${named.name}' is not a valid name such as orders or shop/orders.`,
+      detail: `'${named.name}' is not a valid name. Use a name such as orders or shop/orders.`,
     })
   }
   const known = service.blueprints()
   if (given !== undefined && !known.includes(given)) {
-    const detail = `No blueprint '${given}' requires messaging; blueprints that do: ${known.join(', ')}.`
+    const detail = `The blueprint '${given}' does not exist or does not use messaging. Blueprints that use messaging: ${known.join(', ')}.`
     return err({ kind: 'not-found', detail })
   }
   const blueprints = given === undefined ? known : [given]

@@ -56,7 +56,7 @@ export async function runOperation(
   if (run === undefined) {
     const detail = operations
       ? `Unknown operation '${verb}'; valid operations: ${Object.keys(operations).join(', ')}.`
-      : 'The path must be /v1/queues/<name>/<operation>, or the same below /v1/topics or /v1/streams.'
+      : 'The path must be /v1/queues/<name>/<operation>. For a topic or stream, replace /v1/queues with /v1/topics or /v1/streams.'
     return err({ kind: 'unknown-operation', detail })
   }
   if (below !== undefined && !CONSUMER_NAME.test(consumer)) {

@@ -23,5 +23,5 @@ export function describeUnsupported(key: number): string {
   if ([24, 25, 26, 27, 28, 65, 66].includes(key)) return NO_TRANSACTIONS
   if ([69, 88, 89].includes(key)) return NO_NEW_GROUP_PROTOCOL
   if ([76, 77, 78, 79, 90, 91, 92].includes(key)) return NO_SHARE_GROUPS
-  return `Aether does not support Kafka's request ${key}`
+  return `Aether does not support the Kafka request with API key ${key}`
 }

@@ -266,7 +266,7 @@ export class Log implements Partition {
     if (!stored.ok) {
       this.#stores.logger.warn(
         { log: this.#name, ...stored.error },
-        'could not store the newest messages of a log as a segment',
+        'could not write the newest messages to a log segment',
       )
       return stored
     }
@@ -337,10 +337,10 @@ export class Log implements Partition {
 
 type Claimed = { readonly key: FencedKey; readonly state: LogState }
 
-const STALE = refuse('stale-producer-epoch', 'The producer has written with a later epoch.')
+const STALE = refuse('stale-producer-epoch', 'The producer epoch is outdated.')
 const OUT_OF_ORDER = refuse(
   'out-of-order-sequence',
   'The batch is out of sequence for this producer.',
 )
-const OVERLOADED = refuse('overloaded', 'Messages arrive faster than they are stored: slow down.')
+const OVERLOADED = refuse('overloaded', 'Messages are arriving faster than they can be stored: slow down.')
 const DELETED_MEANWHILE = refuse('unavailable', 'The records were deleted in the meantime.')

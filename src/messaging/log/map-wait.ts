@@ -50,9 +50,9 @@ export class MapWait implements Waiting {
     this.reason = reason
     const nowMs = this.#timers.nowMs()
     if (nowMs - (this.#unreadableSinceMs ?? nowMs) > UNREACHABLE_MS) {
-      this.#term.close(`the map cannot be reached: ${reason}`)
+      this.#term.close(`the cluster's data store cannot be reached: ${reason}`)
     } else if (nowMs - this.sinceMs > WAIT_MS_MAX) {
-      this.#term.close(`the map is not accepting writes: ${reason}`)
+      this.#term.close(`the cluster's data store is not accepting writes: ${reason}`)
     } else {
       const pauseMs = backOffMs(BACK_OFF, ++this.#failures)
       await new Promise<void>((resolve) => this.#timers.after(pauseMs, resolve))

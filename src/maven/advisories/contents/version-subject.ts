@@ -82,7 +82,7 @@ export async function descriptionsOf(
   if (module === 'damaged') gaps.push({ text: 'its module metadata is damaged or too large' })
   const isMarked = pom !== undefined && hasGradleMarker(pom)
   if (module === 'absent' && isMarked)
-    gaps.push({ text: 'its module metadata for Gradle is not here' })
+    gaps.push({ text: 'its Gradle module metadata is not on this server' })
   const gradle = typeof module === 'string' ? undefined : module
   const sboms: { name: string; listed: readonly Gav[] }[] = []
   const candidates = [...newestBuild(files), ...others].map((file) => inventories.archiveOf(file))

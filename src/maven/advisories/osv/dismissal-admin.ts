@@ -130,7 +130,7 @@ async function undismiss(
   )
   if (taken.length === 0) {
     const detail =
-      `${advisory} is not dismissed for exactly ${artifact}. List the dismissals: ` +
+      `No dismissal of ${advisory} matches ${artifact} exactly. List the dismissals: ` +
       'aether advisories dismissals'
     return err(refusal('not-found', detail))
   }

@@ -49,7 +49,7 @@ export class Matcher {
     const detail =
       `None of the ${this.status.records} advisories has the ID ${name}. ` +
       `The newest is dated ${day}; to get newer advisories: aether advisories update. ` +
-      'OSV does not include unreviewed CVEs, so search for those by library.'
+      'OSV does not include unreviewed CVEs, so search for the affected library instead.'
     return err(refusal('not-found', detail))
   }
 

@@ -118,7 +118,7 @@ export class SetUpdate {
     const changed = await this.change((before) => {
       if (before !== undefined && !given.force && records < before.records * SHRINK_SHARE_MAX) {
         const detail =
-          `It has only ${showCount(records, 'advisory', 'advisories')}, ` +
+          `The file has only ${showCount(records, 'advisory', 'advisories')}, ` +
           `and the current set has ${before.records}. To load it anyway, add --force.`
         return err(refusal('policy', detail))
       }
@@ -166,7 +166,7 @@ export class SetUpdate {
         return err(refusal('invalid', `It is truncated: ${put.error.reason}.`))
       case 'digest-mismatch':
       case 'size-mismatch':
-        return err(refusal('invalid', 'It was damaged in transit.'))
+        return err(refusal('invalid', 'The file was damaged in transit.'))
       case 'outcome-unknown':
         return err(storeRefusal({ kind: 'unavailable', reason: put.error.reason }))
       default:
@@ -180,7 +180,7 @@ type Change = { readonly before: SetRecord | undefined; readonly after: SetRecor
 const BUSY = refusal('unavailable', 'Another advisory update is in progress. Try again.')
 
 function withoutRecords({ unreadable }: BuiltIndex): Refusal {
-  const others = unreadable === 0 ? '' : `, and ${showCount(unreadable, 'file')} of another format`
+  const others = unreadable === 0 ? '' : ` (skipped ${showCount(unreadable, 'file')} of another format)`
   return refusal('invalid', `It has no advisory for Maven${others}.`)
 }
 

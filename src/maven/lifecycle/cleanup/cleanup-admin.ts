@@ -20,7 +20,7 @@ export function cleanupMethod(
       return err(
         refusal(
           'invalid',
-          'Settings can only be passed to a dry run. To save them, use aether repo set.',
+          'Cleanup settings can only be overridden in a dry run. To change them permanently, use aether repo set.',
         ),
       )
     }

@@ -54,8 +54,8 @@ export class BlockStore {
     if (!target.ok) return target
     if (this.#parts.blocks.all.length >= BLOCKS_MAX) {
       const detail =
-        `The limit of ${BLOCKS_MAX} blocks has been reached. Merge some into ranges, ` +
-        'or remove some.'
+        `The limit of ${BLOCKS_MAX} blocks has been reached. Remove some blocks, ` +
+        'or merge them into version ranges.'
       return err(refusal('policy', detail))
     }
     const block = { ...given, target: target.value.text }
@@ -72,7 +72,7 @@ export class BlockStore {
     if (!all.ok) return all
     const block = all.value.find((each) => each.target === target.value.text)
     if (block === undefined) {
-      const detail = `There is no block on exactly ${text}. List the blocks: aether block list`
+      const detail = `No block matches ${text} exactly. List the blocks: aether block list`
       return err(refusal('not-found', detail))
     }
     const written = await this.#write({ kind: 'delete', key: keyOf(block.target) })

@@ -45,7 +45,7 @@ export class ClaimDerivation {
       intervalMs: INTERVAL_MS,
       run: (signal) => this.run(signal),
       failure:
-        'claims for earlier deploys could not be listed yet, but are still enforced; will retry',
+        'the claim list could not be updated with previously deployed artifacts, but their claims are still enforced; will retry',
     })
   }
 

@@ -13,7 +13,7 @@ const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/
 
 const USAGE =
   'Aether-Deployed must be a time such as 2019-03-01T12:00:00Z. The optional Aether-Last-Download must be ' +
-  'a time or "never", and Aether-Deployed-By a percent-encoded name. Both require Aether-Deployed.'
+  'a time or "never", and Aether-Deployed-By must be a percent-encoded name. Both require Aether-Deployed.'
 
 /**
  * The history that an upload announces; undefined for an ordinary deploy. Only administrators may

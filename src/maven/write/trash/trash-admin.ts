@@ -144,7 +144,7 @@ async function purge(
 ) {
   const isNamed = (input.target ?? input.deletion) !== undefined
   if (isNamed === (input.all === true)) {
-    return err(refusal('invalid', 'Specify either what to purge, or --all to empty the trash.'))
+    return err(refusal('invalid', 'Specify what to purge, or pass --all to empty the trash.'))
   }
   const matches = filterOf(parts, input, principal, 'delete')
   if (!matches.ok) return matches
