@@ -90,7 +90,7 @@ function otherRightsOf(who = ''): readonly string[] {
   if (who.startsWith('token:'))
     return ['A token also has the permissions of its role. To see the role: aether token list']
   if (who.startsWith('trust:'))
-    return ['Jobs that match a trust rule also get the rule's role. To see the role: aether trust list']
+    return ['Jobs that match this trust rule also get its role. To see the role: aether trust list']
   if (who.startsWith('user:'))
     return ['A user also has the permissions of their groups. To see the groups: aether user list']
   return []
