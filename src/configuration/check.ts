@@ -93,7 +93,7 @@ export class PlanCheck {
 
   #unchangeable(name: string): string | undefined {
     if (this.#state.declared.has(name)) {
-      return "it has different settings in the nodes' aether.toml, and can only be changed there"
+      return "it is defined with different settings in the nodes' aether.toml, and can only be changed there"
     }
     const [before, after] = [this.#state.repositories.get(name), this.#after.get(name)]
     if (before === undefined || before.type === after?.type) return undefined

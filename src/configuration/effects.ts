@@ -70,8 +70,8 @@ export class RepositoryEffects {
       each.name === PUBLIC ? { ...each, members: [...(each.members ?? []), name] } : each,
     )
     return [
-      `It joins public ${place}, so builds get its files from public${through.join('')}.`,
-      'To keep the repository out of public, list the members that you want in [repositories.public].',
+      `It is added to the public group ${place}, so builds get its files from public${through.join('')}.`,
+      'To keep the repository out of the public group, list only the members that you want in [repositories.public].',
       ...this.#unread(PUBLIC, withIt),
     ]
   }
@@ -100,7 +100,7 @@ export class RepositoryEffects {
       ),
       ...lowered('storageBytesMax').map(
         (limit) =>
-          `The least recently used cached files beyond ${showBytes(limit)} are permanently deleted.`,
+          `If the cache exceeds ${showBytes(limit)}, the least recently used files are permanently deleted.`,
       ),
     ]
   }

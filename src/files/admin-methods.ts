@@ -164,14 +164,14 @@ function namesOf(published: readonly PublicName[], { blueprint, bucket }: OwnedB
 function unknown(blueprint: string, known: Iterable<string>) {
   return err({
     kind: 'not-found',
-    detail: `No blueprint '${blueprint}' requires files; blueprints that do: ${[...known].join(', ')}.`,
+    detail: `No blueprint named '${blueprint}' uses the files service; blueprints that do: ${[...known].join(', ')}.`,
     next: 'Add requires = ["files"] to the blueprint, and apply it.',
   })
 }
 
 function stillRequired(blueprint: string) {
-  const next = `To delete it with its data: aether blueprint delete ${shellWord(blueprint)} --data`
-  return err({ kind: 'conflict', detail: `${blueprint} still requires files.`, next })
+  const next = `To delete the blueprint and its data: aether blueprint delete ${shellWord(blueprint)} --data`
+  return err({ kind: 'conflict', detail: `${blueprint} still requires the files service.`, next })
 }
 
 function unavailable({ detail }: Refusal) {

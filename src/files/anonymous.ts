@@ -32,7 +32,7 @@ const PUBLIC_HEADERS = {
 const NOT_PUBLIC = refuse(
   'AccessDenied',
   'Unsigned requests can only read objects with the ACL public-read, and no such object ' +
-    'has this name. Upload it with that ACL, or sign the request.',
+    'has this name. Upload the object with that ACL, or sign the request.',
 )
 
 /** The bucket that has the public name in the request. */
@@ -45,7 +45,7 @@ export async function publicBucket(
   if (found.value && directory.served().includes(found.value.blueprint)) return ok(found.value)
   return refuse(
     'AccessDenied',
-    `Requests must be signed, since no bucket has the public name '${name}'. To serve its ` +
+    `Requests must be signed, since no bucket has the public name '${name}'. To allow unsigned reads of ` +
       'public-read objects, an administrator must publish the bucket: aether files publish ' +
       `BLUEPRINT ${shellWord(name)}`,
   )
@@ -80,7 +80,7 @@ export async function preflight(
 ): Promise<Outcome<Reply>> {
   const { bucket, headers } = request
   if (!headers.has('origin') || !headers.has('access-control-request-method')) {
-    return refuse('BadRequest', 'A preflight needs Origin and Access-Control-Request-Method.')
+    return refuse('BadRequest', 'A CORS preflight request needs the headers Origin and Access-Control-Request-Method.')
   }
   const named = blueprint === undefined ? await directory.publicNames.find(bucket) : ok(undefined)
   if (!named.ok) return named

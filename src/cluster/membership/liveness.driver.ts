@@ -183,4 +183,4 @@ const DISK_STALLED =
   'a member is down: its disk has stalled, so other nodes are taking over its partitions'
 const WITHDRAWN = 'this node is withdrawing from the cluster until its disk recovers'
 const SUSPECTED =
-  'this node has no contact with a member; the member is marked down if a majority of the voters also lose contact'
+  'this node has no contact with a member; that member will be marked down only if a majority of the voters cannot reach it'

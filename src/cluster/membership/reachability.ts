@@ -10,7 +10,7 @@ const MISTRUSTED_MAX = 64
 const ADDRESSES_MAX = 4
 
 const DUPLICATE =
-  'another process with the same id and a copy of this data directory is in the cluster: this process is rejected while the other is responding'
+  'another process with the same id and a copy of this data directory is in the cluster: this process cannot join as long as that process responds'
 
 const CLEAR =
   'rejected a node that does not support encryption, because all members use encrypted connections: upgrade that node'

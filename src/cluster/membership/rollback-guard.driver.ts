@@ -154,4 +154,4 @@ export class RollbackGuard {
 }
 
 const CONFLICT =
-  'the history of a member conflicts with the history of this node, so the two nodes exchange no data; see aether cluster status'
+  'this node and another member have conflicting data histories, so they exchange no data; see aether cluster status'

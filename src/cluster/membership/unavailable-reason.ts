@@ -39,7 +39,7 @@ export function unavailableReason(view: MemberView): string | undefined {
 
 /** Why an empty founder waits for these of all `founders`, with the command if the rest is enough. */
 export function explainFormation(awaited: readonly NodeId[], founders: number): string {
-  const waits = `is waiting for ${listed(awaited)}: this node has an empty data directory, and forms a new cluster only after all founding nodes confirm that none exists`
+  const waits = `is waiting for ${listed(awaited)}: this node has an empty data directory, and forms a new cluster only after all founding nodes confirm that no cluster exists yet`
   if (founders - awaited.length < quorum(founders)) return waits
   const quotedFlags = awaited.map((id) => `--without ${shellWord(id)}`).join(' ')
   return `${waits}. If this node had data before, stop the node and mount its disk. Only if this cluster has never run, continue with \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
@@ -74,13 +74,13 @@ function explainStranding(
   { node, epoch }: Latest,
   absent: readonly NodeId[],
 ): string {
-  const known = `${node}, which this node does not know, is at membership epoch ${epoch}, but this node is at epoch ${committed.epoch}`
-  const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}; then empty this node's data directory and join with an invitation. If you configure the cluster manually, set \`join = true\` in [cluster], start, and run \`aether cluster add ${shellWord(self)}\` on ${node}`
+  const known = `this node has missed membership changes. ${node}, which this node does not know, is at membership epoch ${epoch}, but this node is at epoch ${committed.epoch}`
+  const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}; then empty this node's data directory and join with an invitation. To join without an invitation, set \`join = true\` in [cluster], start this node, and run \`aether cluster add ${shellWord(self)}\` on ${node}`
   return `${known}: if ${listed(absent, 'or')} does not come back with its original disk, ${way}`
 }
 
 function explainDuplicate(self: NodeId): string {
-  return `two processes claim to be ${self}, and this process is rejected while the other is responding: stop the clone. To add the clone as a new node, give it an empty data directory, a different id and \`join = true\``
+  return `two processes claim to be ${self}, and this process cannot join as long as the other process responds: stop the clone. To add the clone as a new node, give it an empty data directory, a different id and \`join = true\``
 }
 
 function explainCauses(nodes: readonly NodeId[], view: MemberView): string[] {
@@ -121,12 +121,12 @@ const REFUSALS: Readonly<Record<RefusalReason, string>> = {
   removed: 'says that this node was removed',
   'foreign-cluster': 'belongs to a cluster with a different name',
   'foreign-roster': 'is forming a cluster with different [cluster.peers]',
-  duplicate: 'is connected to another process with the id and the data of this node',
+  duplicate: 'is connected to another process that has the same id and data as this node',
 }
 
 const CONFLICTS: Readonly<Record<HistoryConflict, string>> = {
   'rolled-back': 'has a disk that was rolled back',
-  diverged: 'has a history that has diverged from that of this node',
+  diverged: 'and this node have data histories that have diverged',
 }
 
 const WITHDRAWN =

@@ -4,9 +4,9 @@ import type { Report } from '../report.ts'
 import type { ClockStatus } from './cluster-clock.ts'
 
 const JUMPED =
-  'the clock has jumped, or this machine was off: to avoid deleting data too early, age-based deletions ignore the jump for a waiting period; check the date on this machine'
+  'the clock has jumped, or this machine was off: check the date on this machine. Age-based deletions temporarily ignore the jump, so that no data is deleted too early'
 const DIFFERS =
-  'the clock of this node differs from the cluster time (the time on a majority of the voters); age-based deletions use the cluster time; check time synchronization on all machines'
+  'the clock of this node differs from the cluster time (the time on a majority of the voters): check time synchronization on all machines. Age-based deletions use the cluster time'
 const TRUSTED = 'the clock of this node is trusted again'
 
 /** Logs when this node's clock becomes doubtful, and when that ends. */

@@ -83,7 +83,7 @@ export class LocalCheck {
     await this.#checkRecords(signal)
     progress.state = 'chunks'
     if (!(await this.#waitUntil(() => maintenance.isIndexed, signal))) {
-      return this.#addProblem('the references of older chunks are still being recorded')
+      return this.#addProblem('chunks cannot be checked yet, because older chunks are still being indexed')
     }
     await this.#checkObjects(led, signal)
     await this.#checkChunks(signal)
@@ -142,7 +142,7 @@ export class LocalCheck {
         signal.throwIfAborted()
         try {
           if (await maintenance.scrubber.scrub(partition, { signal, afterChunk })) return
-          this.#addProblem('the references of some chunks could not be checked')
+          this.#addProblem('some chunk references could not be checked')
         } catch (cause) {
           this.#addProblem(cause)
         }

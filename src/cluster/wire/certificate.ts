@@ -23,7 +23,7 @@ const FAULTS: Readonly<Record<string, string>> = {
 }
 
 const UNTRUSTED_CERTIFICATE =
-  'its certificate is not signed by an authority in cluster.tls_authority of this node'
+  'its certificate is not signed by an authority that this node trusts (see cluster.tls_authority)'
 
 /** OpenSSL's codes for a chain without a trusted authority. */
 const UNTRUSTED = /^(?:UNABLE_TO_|SELF_SIGNED_|DEPTH_ZERO_SELF_SIGNED_|CERT_UNTRUSTED)/

@@ -58,7 +58,7 @@ export function BackupsPage() {
             {schedules.length === 0 && (
               <Card title="No backups are scheduled">
                 <p>
-                  Add this to the <code>aether.toml</code> of a node, and restart it:
+                  Add this to the <code>aether.toml</code> of a node, and restart that node:
                 </p>
                 <CodeBlock text={SCHEDULE_EXAMPLE} label="the schedule" />
               </Card>
@@ -108,8 +108,7 @@ function ScheduleCard({ schedule, onStarted }: ScheduleProps) {
       onSubmit={start}
     >
       <p>
-        Builds keep working during the backup. The new backup counts towards the{' '}
-        {showCount(keep, 'backup')} to keep, so it may replace the oldest.
+        Builds keep working during the backup. The schedule keeps only {showCount(keep, 'backup')}, so the new backup may replace the oldest.
       </p>
     </DialogButton>
   )

@@ -64,8 +64,7 @@ export function TrashPage() {
         onSubmit={() => purge(isFiltered ? filter : { all: true })}
       >
         <p>
-          The items that you have permission to delete are deleted permanently. This cannot be
-          undone.
+          The items are deleted permanently. This cannot be undone. Items that you do not have permission to delete are skipped.
         </p>
       </DialogButton>
     </>

@@ -53,7 +53,7 @@ export function Affected({ target, isOthersOnly = false }: Props) {
               columns={RUNNING_COLUMNS}
               rows={pages[0].running}
               keyOf={(it) => JSON.stringify(it)}
-              empty={<Empty title="No running application was found that uses it" />}
+              empty={<Empty title="No running application was found that uses this library" />}
               isStacked
             />
           </Card>
@@ -64,7 +64,7 @@ export function Affected({ target, isOthersOnly = false }: Props) {
               rows={pages.flatMap(({ hosted }) => hosted).filter(isShown)}
               keyOf={(it) => JSON.stringify({ ...it, versions: it.versions[0] })}
               rowsMax={Infinity}
-              empty={<Empty title="No hosted version was found that contains or depends on it" />}
+              empty={<Empty title="No hosted version was found that contains or depends on this library" />}
               isStacked
             />
           </Card>

@@ -135,7 +135,7 @@ function Preview({ planned }: { readonly planned: Infer<typeof deleteArtifacts.o
       <WarningList warnings={planned.warnings} />
       {remainingParent && (
         <Notice>
-          Its parent is not deleted. To delete the whole release, open{' '}
+          The parent POM is not deleted. To delete the whole release, open{' '}
           <Link href={coordinatesHref(remainingParent, repository)}>{remainingParent}</Link>.
         </Notice>
       )}

@@ -33,7 +33,7 @@ export function OwnTokens() {
   return (
     <Page title="My tokens">
       <Card>
-        <Empty title={`You are signed in with a token of ${name.replace(/^user:/, '')}`}>
+        <Empty title={`You are signed in with a token, as ${name.replace(/^user:/, '')}`}>
           Sign in as a user to manage personal tokens.{' '}
           {may('administer') ? (
             <Link href="/access/tokens">Create a token for builds.</Link>
@@ -178,7 +178,7 @@ function NewToken({ onCreated }: { readonly onCreated: (token: Created) => void 
         label="Only for these Maven groups"
         name="groupIds"
         placeholder="com.acme.shop"
-        hint="Leave empty for all. If you list groups, the token cannot read artifacts in other groups either."
+        hint="Leave empty for all. If you list groups, the token has no access to other groups, not even to download dependencies."
       />
       <Field
         label="Days until it expires"

@@ -42,7 +42,7 @@ async function wantsPublic(call: Call): Promise<Outcome<boolean>> {
   const document = await readXml(call, ROOT)
   if (!document.ok) return document
   if (headers.has('x-amz-acl') === (document.value !== undefined)) {
-    return refuse('InvalidRequest', `Send either x-amz-acl or an <${ROOT}>.`)
+    return refuse('InvalidRequest', `Send either the x-amz-acl header or an <${ROOT}> body.`)
   }
   if (document.value === undefined) return isPublicByHeader(headers)
   return isPublicByPolicy(document.value, call.store.partition.blueprint)

@@ -200,7 +200,7 @@ const UNSIGNED_FORM = refuse(
 
 export const MUST_BE_SIGNED = refuse(
   'AccessDenied',
-  'This request must be signed. aether files key shows the keys.',
+  'This request must be signed. To see the keys, run aether files key.',
 )
 
 function claimOfHeader({ headers }: Request, nowMs: number): Outcome<Claim> {
@@ -213,7 +213,7 @@ function claimOfHeader({ headers }: Request, nowMs: number): Outcome<Claim> {
     (name) => fields.get(name),
   )
   if (!credential || !signedHeaders || !signature) {
-    const detail = 'Authorization needs Credential, SignedHeaders and Signature.'
+    const detail = 'The Authorization header needs Credential, SignedHeaders and Signature.'
     return refuse('AuthorizationHeaderMalformed', detail)
   }
   const time = headers.get('x-amz-date') ?? formatTime(Date.parse(headers.get('date') ?? ''))
@@ -238,7 +238,7 @@ function claimOfQuery({ query, headers }: Request, nowMs: number): Outcome<Claim
   const isValid = /^-?\d+$/.test(expires) && Number(expires) <= EXPIRES_SECONDS_MAX
   if (!credential || !signedHeaders || !signature || !isValid || Number.isNaN(signedMs)) {
     const names = SIGNATURE_PARAMETERS.join(', ')
-    const detail = `A presigned URL needs ${names}, and lasts a week at most.`
+    const detail = `A presigned URL needs ${names}, and must expire within a week.`
     return refuse('AuthorizationQueryParametersError', detail)
   }
   if (signedMs - nowMs > SKEW_MS_MAX) return refuse('AccessDenied', 'Request is not valid yet')

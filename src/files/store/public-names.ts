@@ -56,7 +56,7 @@ export class PublicNames {
     if (holder.value !== undefined) {
       const other = holder.value
       if (other.blueprint === blueprint && other.bucket === bucket) return ok(undefined)
-      const detail = `${name} is the public name of the bucket ${other.bucket} of ${other.blueprint}.`
+      const detail = `The public name ${name} is already used by the bucket ${other.bucket} (blueprint ${other.blueprint}).`
       return refuse('BucketAlreadyExists', detail)
     }
     const record: NameRecord = { blueprint, bucket, bucketId: found.value.id }

@@ -92,8 +92,8 @@ export class Quota {
     return refuse(
       'QuotaExceeded',
       `The buckets of ${this.#partition.blueprint} use ${taken} of ${limit}, so another ` +
-        `${size} would exceed the quota. Delete objects, or raise quota in [services.files] of ` +
-        'the blueprint.',
+        `${size} would exceed the quota. Delete objects, or raise the quota setting in ` +
+        "the blueprint's [services.files] table.",
     )
   }
 }

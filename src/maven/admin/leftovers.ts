@@ -77,7 +77,7 @@ function faultOf(
 ): (Refusal & { readonly next: string }) | undefined {
   if (before?.type === 'hosted') {
     const detail = `'${name}' has artifacts, such as ${file.path}: delete them first.`
-    const next = `For each group or directory: aether delete <path> --repository ${shellWord(name)}`
+    const next = `Run this for each Maven group or directory: aether delete <path> --repository ${shellWord(name)}`
     return { kind: 'read-only', detail, next }
   }
   if (before !== undefined) return undefined
@@ -154,6 +154,6 @@ async function rightWarnings(
         `The ${description} ${holds}. To revoke it: ${revokeCommand}`,
     )
   const hidden = rights.value.length - shown.length
-  const others = `The same goes for ${hidden} more. See aether access list, aether token list and aether trust list.`
+  const others = `Not shown: ${showCount(hidden, 'more permission')}. See aether access list, aether token list and aether trust list.`
   return ok(hidden > 0 ? [...shown, others] : shown)
 }

@@ -130,9 +130,9 @@ function untrusted(signers: readonly string[], trusted: readonly string[]): Admi
   const detail = `The part is ${by}; this server trusts ${trusted.join(', ') || 'no key yet'}.`
   const remedy =
     signer === undefined
-      ? 'Export it again on the connected server: ' +
+      ? 'Export the bundle again on the connected server: ' +
         'aether mirror export --for <site> --again -o <directory>'
-      : 'If aether mirror key prints this key on the connected server, trust it: ' +
+      : 'Run aether mirror key on the connected server. If it prints the key that signed this part, trust that key here: ' +
         `aether mirror trust ${shellWord(signer)}`
   const next = `${remedy} (or import this part anyway with --allow-untrusted)`
   return { status: 403, title: 'Not signed by a trusted key', kind: 'untrusted', detail, next }

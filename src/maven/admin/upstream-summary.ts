@@ -114,8 +114,8 @@ function adviceOn(
   const set = `aether repo set ${shellWord(name)}`
   if (state === 'offline') {
     return (
-      `It is set offline. To bring it back online: ${set} --no-offline, ` +
-      'or --all for all repositories.'
+      `This proxy is set offline. To bring it back online: ${set} --no-offline, ` +
+      'or use --all instead of the name for all repositories.'
     )
   }
   const isRecent = newest !== undefined && nowMs - newest.timeMs < RECENT_MS
@@ -124,7 +124,7 @@ function adviceOn(
   if (found !== undefined) return found.remedy(set)
   return state === 'ok'
     ? undefined
-    : `It is retried automatically. To retry now: aether repo reset ${shellWord(name)}. ` +
+    : `The upstream is retried automatically. To retry now: aether repo reset ${shellWord(name)}. ` +
         `To serve only cached files: ${set} --offline`
 }
 
@@ -135,7 +135,7 @@ const REMEDIES: readonly Remedy[] = [
   {
     reason: /certificate/i,
     remedy: (set) =>
-      'Specify the certificate authority that signed its certificate: ' +
+      "Specify the certificate authority that signed the upstream's certificate: " +
       `${set} --certificate-authority <file>`,
   },
   {
@@ -146,17 +146,17 @@ const REMEDIES: readonly Remedy[] = [
   {
     reason: /answers 40[13]|\(403\)|password/,
     remedy: (set) =>
-      `Check its user and password: ${set} --username <name> --password. If "aether repo test" gets the same status, the upstream may use it for missing files. In that case only, run: ${set} --not-found-statuses <401 or 403>`,
+      `Check the upstream's user and password: ${set} --username <name> --password. If "aether repo test" gets the same status, the upstream may be returning that status instead of 404 for missing files. In that case only, run: ${set} --not-found-statuses <401 or 403>`,
   },
   {
     reason: /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|EHOSTUNREACH|ENETUNREACH/,
     remedy: (set) =>
-      'Check its address, or configure an HTTP proxy to reach it: ' +
+      'Check the upstream address, or configure an HTTP proxy to reach it: ' +
       `${set} --url <address> or --http-proxy <address>`,
   },
   {
     reason: /time(?:d ?)?out/i,
-    remedy: (set) => `If it is just slow, increase the timeout: ${set} --timeout-seconds 30`,
+    remedy: (set) => `If the upstream is just slow, increase the timeout: ${set} --timeout-seconds 30`,
   },
 ]
 

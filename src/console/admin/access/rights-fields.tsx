@@ -29,7 +29,7 @@ export function GrantFields({ withGroups = false }: { readonly withGroups?: bool
         name="groupId"
         label="Maven group or artifact"
         placeholder="com.acme"
-        hint="A group (includes subgroups) or an artifact such as com.acme:parent. Leave empty for all."
+        hint="A Maven group (includes subgroups) or an artifact such as com.acme:parent. Leave empty for all."
       />
     </div>
   )

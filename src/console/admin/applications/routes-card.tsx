@@ -35,8 +35,7 @@ export function RoutesCard() {
 
 export const NO_ROUTE = (
   <Empty title="No routes">
-    To send requests to a slice, require <code>http-routing</code> and add a <code>[routing]</code>{' '}
-    table to the blueprint.
+    To send requests to a slice, add <code>requires = ["http-routing"]</code> and a <code>[routing]</code> table to the blueprint.
   </Empty>
 )
 

@@ -34,7 +34,7 @@ export function FirstSteps({ facts, onChange }: StepsProps) {
     },
     {
       title: 'Connect a build',
-      purpose: 'Point Maven, Gradle or sbt at this server, and run it once.',
+      purpose: 'Point Maven, Gradle or sbt at this server, and run one build.',
       isDone: use.hasDownloads || upstreams.value.remotes.some(({ stored }) => stored.files > 0),
       action: <BuildSettingsButton />,
     },

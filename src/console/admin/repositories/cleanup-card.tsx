@@ -58,7 +58,7 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
             onSubmit={() => save({ report, changes })}
           >
             <p>
-              The rules run once a day, starting within ten minutes. They would currently remove{' '}
+              The rules run once a day. The first run starts within ten minutes and would currently remove{' '}
               {amountOf(report)}.
             </p>
           </DialogButton>
@@ -86,7 +86,7 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
     <>
       <Card title="Cleanup">
         <p class="faint">
-          If any rules are set, versions that no rule keeps are moved to the trash. Cleanup always
+          Rules select the versions to keep. Once a rule is set, all other versions are moved to the trash. Cleanup always
           keeps the newest version and newest final release of each artifact, versions that
           applications run, and dependencies of kept versions.
         </p>

@@ -18,7 +18,7 @@ export function UpstreamCard({ upstream }: { readonly upstream: UpstreamSummary 
           <strong>
             {state === 'blocked'
               ? 'The upstream keeps failing'
-              : 'The upstream has requested a back-off'}
+              : 'The upstream has asked Aether to pause requests'}
             {on && ` on ${on.join(', ')}`}.
           </strong>{' '}
           {waitMs !== undefined && `Requests resume in ${showDuration(waitMs)}. `}

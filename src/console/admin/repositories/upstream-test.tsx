@@ -22,7 +22,7 @@ export function UpstreamTestCard({ name, onReset }: Props) {
   })
   const reset = useAction(async () => {
     await callRepository<typeof resetUpstream>('reset-upstream', { name })
-    toast(`Reset the circuit breaker and the negative cache of ${name}.`)
+    toast(`Cleared earlier failures and “not found” responses for ${name}.`)
     onReset()
   })
   useEffect(() => {
@@ -49,8 +49,7 @@ export function UpstreamTestCard({ name, onReset }: Props) {
         </Notice>
       )}
       <p class="faint small">
-        A test sends one request from this node. A reset makes all nodes resume paused requests and
-        retry missing files.
+        A test sends one request from this node. A reset makes all nodes forget earlier failures and “not found” responses, so they query the upstream again.
       </p>
     </Card>
   )

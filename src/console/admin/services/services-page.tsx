@@ -31,7 +31,7 @@ export function ServicesPage() {
   return (
     <Page
       title="Services"
-      description="Services that applications can require. A service runs on every node while a blueprint requires it."
+      description="Services that applications can use. A service runs on every node as long as a blueprint lists it under “requires”."
     >
       <Loaded from={listed}>
         {({ services, installable = [] }) => (

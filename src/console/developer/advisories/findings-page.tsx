@@ -122,8 +122,7 @@ function Dismissals() {
           )
         }
       >
-        The finding is reported again immediately, and repositories that reject versions with such
-        advisories block the download.
+        The finding is reported again immediately. Repositories that are set to reject such vulnerabilities will block the download.
       </ConfirmButton>
     ),
   }

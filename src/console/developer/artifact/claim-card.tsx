@@ -37,7 +37,7 @@ export function ClaimCard({ name }: { readonly name: string }) {
     >
       <p>
         Anyone who can publish under this name on the upstream can then supply versions to your
-        builds. Maven caches failed lookups, so run it with <code>-U</code>.
+        builds. Maven caches failed lookups, so run Maven with <code>-U</code>.
       </p>
       <Select
         name="upstream"

@@ -94,7 +94,7 @@ function BuildDependents(input: {
               keyOf={(it) => [it.repository, it.groupId, it.artifactId, it.scope].join(':')}
               rowsMax={Infinity}
               empty={
-                <Empty title="No POM was found that uses it as a parent, BOM or test dependency" />
+                <Empty title="No POM was found that uses this artifact as a parent, BOM or test dependency" />
               }
             />
           </Card>

@@ -97,7 +97,7 @@ function RefreshButton({ artifact }: { readonly artifact: string }) {
     <DialogButton text="Refresh" title={`Refresh ${artifact}?`} submit="Refresh" onSubmit={refresh}>
       <p>
         The next build checks the upstreams for new versions and missing files. Run Maven with{' '}
-        <code>-U</code>. To fetch a stored file again, delete its copy.
+        <code>-U</code>. To download an already cached file again, delete the cached copy.
       </p>
     </DialogButton>
   )

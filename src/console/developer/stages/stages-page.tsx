@@ -23,7 +23,7 @@ export function StagesPage() {
   return (
     <Page
       title="Stages"
-      description="Releases waiting to be published atomically, and stages that were closed in the last day."
+      description="A stage holds a release until all its files are published at once. Closed stages stay listed for a day."
     >
       <Loaded from={listed}>
         {({ stages }) => (

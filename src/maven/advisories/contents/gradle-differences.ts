@@ -76,6 +76,6 @@ function differenceOf(request: ModuleRequest, chosen: readonly Gav[]): string | 
   if (version === '' || chosen.some((it) => it.version === version)) return undefined
   const mayDiffer = isStrict || (isIndexable(request) && compareVersions(version, ours.version) > 0)
   return mayDiffer
-    ? `Gradle may have chosen ${name}, where Maven's rules give ${ours.version}`
+    ? `Gradle may have chosen ${name}, whereas Maven would choose ${ours.version}`
     : undefined
 }
