@@ -68,7 +68,7 @@ function remarksOnDeploys(
   const locals = [...reachable].filter(isLocal)
   if (locals.length === 1 && locals[0] === destination) return []
   return [
-    `${virtual} forwards deploys to ${destination}. Here a group accepts deploys only if it has exactly one hosted member. Before the switch, change the deploy URL of builds to /artifactory/${destination}, which works on both servers.`,
+    `${virtual} forwards deploys to ${destination}. In Aether, a group accepts deploys only if it has exactly one hosted member. Before you switch servers, change the deploy URL in your builds to /artifactory/${destination}, which works on both servers.`,
   ]
 }
 

@@ -20,7 +20,7 @@ import {
 } from './translation.ts'
 
 const NOT_READ =
-  'Only repositories visible to this account are migrated. Their permissions, cleanup rules, filters and upstream passwords are not migrated: add grants and settings to the file.'
+  'Only repositories visible to this account are migrated. Their permissions, cleanup rules, filters and upstream passwords are not migrated: add grants and settings to the configuration file.'
 
 export type Product = 'Nexus' | 'Artifactory' | 'Reposilite'
 
@@ -97,6 +97,6 @@ async function whyNoCatalog(server: OtherServer, isRefused: boolean): Promise<Fa
       `Found a supported server at a subpath: aether migrate ${shellWord(url)}`,
     )
   }
-  const next = `Include its context path, such as /nexus or /artifactory. For the files of any other server: aether import ${shellWord(server.url)}`
+  const next = `Include the context path in the URL, such as /nexus or /artifactory. To copy files from any other kind of server: aether import ${shellWord(server.url)}`
   return refused(message, next)
 }

@@ -57,9 +57,9 @@ function remarksOnRemoteMirrors(serverUrl: string, mirrors: Mirrors): string[] {
   return [
     [
       ...(mirrors.size > 0 ? named : ["Listing Reposilite's mirrors requires a management token."]),
-      'Add a proxy for each: aether repo add <name> --url <its address>',
-      'Files that Reposilite cached from a mirror are imported as deployed, and hide the other upstream versions.',
-      `Put your own groups into private_groups, and then: aether import ${shellWord(serverUrl)} --as-cached`,
+      'Add a proxy for each mirror: aether repo add <name> --url <its address>',
+      'Files that Reposilite cached from a mirror are imported as if you had deployed them, so they hide the other upstream versions.',
+      `To import them as cached files instead, add your own groupIds to the private_groups setting, then run: aether import ${shellWord(serverUrl)} --as-cached`,
     ].join('\n'),
   ]
 }

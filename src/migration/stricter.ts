@@ -40,7 +40,7 @@ export function fittedToContent(translation: Translation, inventory: Inventory):
     if (example === undefined) continue
     repositories.set(here, { ...entry, versions: 'any' })
     remarks.push(
-      `${there} accepts all versions here, since it contains ${other} files, such as ${example}.\nTo restore its version policy after the copy: aether repo set ${shellWord(here)} --versions ${shellWord(entry.versions)}`,
+      `${there} accepts all versions here (releases and snapshots), since it contains ${other} files, such as ${example}.\nTo restore its version policy after the copy: aether repo set ${shellWord(here)} --versions ${shellWord(entry.versions)}`,
     )
   }
   return { ...translation, repositories, remarks }
@@ -81,10 +81,10 @@ export async function remarksOnClaims(
 }
 
 const HIDING =
-  'These artifacts are both hosted and available through a proxy, as with a patched library. In Aether, hosting an artifact hides its other upstream versions. After the copy, run the command for each third-party library:'
+  'These artifacts are both hosted and available through a proxy, as with a patched library. In Aether, hosting an artifact hides its other upstream versions. After the copy, run the command below for each third-party library to make those versions available:'
 
 const CLAIMED =
-  'These names exist only in hosted repositories, so they are never requested from upstreams. For a name that is not yours: aether claim share <name> --with <proxy repository>'
+  'These names exist only in hosted repositories, so they are never requested from upstreams. If a name belongs to a third party, let a proxy serve it too: aether claim share <name> --with <proxy repository>'
 
 function groupAt(directory: string): string {
   return artifactAt(directory).replace(/:.*/, '')
@@ -136,7 +136,7 @@ export async function remarksOnUpstreams(
     const why = await (isKnown ? askServer(here, path) : askHere(entry, `${path}.sha1`))
     if (why === undefined) return []
     const failing = endpoints.filter(({ stores }) => stores.some((it) => it.here === here))
-    return `The upstream of ${here} fails (${why}). Aether does not skip a failing upstream: ${failing.map((it) => it.here).join(', ')} would return 503 for new libraries.\nIf it is gone, serve only its cached files: aether repo set ${shellWord(here)} --offline`
+    return `The upstream of ${here} fails (${why}). Aether does not skip a failing upstream: ${failing.map((it) => it.here).join(', ')} would return 503 for new libraries.\nIf the upstream is permanently gone, serve only the cached files: aether repo set ${shellWord(here)} --offline`
   })
   return (await Promise.all(remarks)).flat()
 }

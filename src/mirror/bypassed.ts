@@ -27,7 +27,7 @@ export async function recordBypassed(
   }
   return [...lacking].map(
     ([id, files]) =>
-      `${files} files from the repository '${id}' are not recorded. If it is a directory in the ` +
+      `${files} files from the repository '${id}' are not recorded. If that repository is a directory in the ` +
       'project, copy it with the project. If it is a server, add a proxy with aether repo add.',
   )
 }

@@ -22,7 +22,7 @@ export function artifactsOf(slice: HostedSlice): Artifacts {
       const resolved = await methods[method](query)
       if (resolved.ok || !resolved.error.detail.endsWith(`has no method ${method}`)) return resolved
       return err({
-        detail: `${slice.name} is too old for this request: aether infra upgrade ${shellWord(slice.name)}`,
+        detail: `${slice.name} is too old for this request. Upgrade it: aether infra upgrade ${shellWord(slice.name)}`,
       })
     },
     async advisoryWarnings(query) {

@@ -50,7 +50,7 @@ export async function formWithout(
 
 function checkFounders(peering: Peering | undefined, absent: readonly NodeId[]): Peering {
   if (peering?.autoJoin) {
-    const next = 'Start the missing node, or remove it from the peers of all nodes.'
+    const next = 'Start the missing node, or remove it from [cluster.peers] on every node.'
     throw new AetherError(
       'settings-refused',
       'no founding node can be left out when auto_join is set',

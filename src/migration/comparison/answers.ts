@@ -187,7 +187,7 @@ export class AnswerComparison {
         return { why: `it is missing ${someNames(difference.versions)}`, next }
       }
       case 'adds': {
-        const next = `If builds must not choose such a version: aether block ${shellWord(withVersion(difference.versions.at(-1)))} --reason <why>`
+        const next = `To keep builds from using an extra version, block it: aether block ${shellWord(withVersion(difference.versions.at(-1)))} --reason <why>`
         return { why: `it also lists ${someNames(difference.versions)}`, next }
       }
       case 'release':

@@ -84,7 +84,7 @@ export class Targets {
       return { missing: `${repository} is a group here`, next: OF_MEMBERS }
     return {
       missing: `the server has no repository ${repository}`,
-      next: `Add it with aether repo add ${shellWord(ownName)} --type hosted, or with --url <its address> if it is a copy of another server.`,
+      next: `Add it with aether repo add ${shellWord(ownName)} --type hosted. For a proxy of another server, use --url <its address> instead of --type.`,
     }
   }
 

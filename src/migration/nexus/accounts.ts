@@ -183,7 +183,7 @@ const ROLES_ARE_GROUPS =
 const MORE_USERS = `Nexus lists only ${LISTED_USERS_MAX} directory users. Roles assigned directly to other users are not migrated. To add them: aether grant user:<name>`
 
 const DEFAULT_ROLE =
-  'Nexus gives a default role to all signed-in users, but does not report which role. Grant the same permissions to "authenticated", which stands for all signed-in users.'
+  'Nexus gives a default role to all signed-in users, but does not report which role. Look up that role in Nexus, and grant its permissions to "authenticated", which stands for all signed-in users.'
 
 /** `changepassword` can sign in too. */
 function isActive({ status }: { readonly status: string }): boolean {

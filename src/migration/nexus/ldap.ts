@@ -8,7 +8,7 @@ export function remarksOnLdap([server, ...others]: readonly NexusLdapServer[]): 
   const section = stringify({ sign_in: { ldap: settingsOf(server) } }).trim()
   const differences = [
     isBound(server) &&
-      'Nexus does not reveal the password of bind_dn: write it into the file specified by bind_password_file.',
+      'Nexus does not reveal the LDAP bind password. Write that password into the file specified by bind_password_file.',
     isBound(server) &&
       authScheme?.toLowerCase() !== 'simple' &&
       `Aether sends the password with an LDAP simple bind instead of ${authScheme}.`,

@@ -18,7 +18,7 @@ const SANDBOXED =
   'Aether serves its HTML pages in a sandbox, so they cannot use browser storage or submit forms.'
 
 const IVY_DIRECTORIES =
-  "a grant on a group such as com.acme also covers Ivy's directory /com.acme/. In Nexus, a content selector for /com/acme/ does not cover that directory."
+  "in Aether, a grant on a groupId such as com.acme also covers Ivy's directory /com.acme/. In Nexus, a content selector for /com/acme/ does not cover that directory."
 
 /** `names` has the repositories that come along. */
 export function entryOfRepository(
@@ -73,7 +73,7 @@ export function withheldByPolicy(repositories: readonly NexusRepository[]): WhyW
     if (layout.kind !== 'artifact') return undefined
     const refusing = layout.baseVersion.endsWith('SNAPSHOT') ? 'RELEASE' : 'SNAPSHOT'
     if (policies.get(repository) !== refusing) return undefined
-    return 'Nexus does not serve it. To copy it, set the version policy there to Mixed'
+    return 'Nexus does not serve it. To copy it, set the version policy in Nexus to Mixed'
   }
 }
 
@@ -139,20 +139,20 @@ function routingOf(
       const effect = isClosed
         ? 'The proxy is set offline'
         : `The upstream is queried only for ${directories.join(', ')}`
-      remark(`${difference}${effect}. Add any other groups that you need to the allow setting.`)
+      remark(`${difference}${effect}. Add any other groupIds that you need to the allow setting.`)
     }
     return isClosed ? { offline: true } : { allow: directories }
   }
   if (isAll) return { offline: true }
   if (fit === 'unknown') {
     remark(
-      `${difference}The proxy is set offline. List the groups to block in the deny setting, then remove the offline setting.`,
+      `${difference}The proxy is set offline. List the groupIds to block in the deny setting, then remove the offline setting.`,
     )
     return { deny: directories, offline: true }
   }
   if (fit === 'open-ended') {
     remark(
-      `${difference}The upstream is still queried for groups whose names merely begin like a blocked group. Add those groups to the deny setting.`,
+      `${difference}The upstream is still queried for groupIds that only start with a blocked name (such as com.acmecorp for com.acme). Add those groupIds to the deny setting.`,
     )
   }
   return { deny: directories }

@@ -7,7 +7,7 @@ export type GuardRefusal = {
   readonly detail: string
 }
 
-const ADD_NAME = "Add the name to the setting 'hosts'."
+const ADD_NAME = "Add this host name to the setting 'hosts'."
 const ADD_ORIGIN = "If you own that site, add its host name to the setting 'hosts'."
 
 const SAFE_METHODS = new Set(['GET', 'HEAD', 'OPTIONS'])

@@ -24,7 +24,7 @@ export function faultOfTrustRule(rule: TrustRule): string | undefined {
 }
 
 const NOT_BOUND =
-  'A token with the role release must specify the blueprint that it may update: ' +
+  'A token with the release role must specify the blueprint that it may update: ' +
   '"blueprint":"shop". Other roles cannot specify a blueprint.'
 
 const ADMIN_IS_GLOBAL =

@@ -15,15 +15,15 @@ export function addRefusal(id: NodeId, refusal: AddRefusal): ApiRefusal {
   switch (refusal.kind) {
     case 'not-waiting': {
       const waiting = refusal.waiting.join(', ') || 'none'
-      const next = `Start ${id} with join = true, and send this request to a member listed in its peers.`
+      const next = `Start ${id} with join = true. Then send this request to one of the nodes that ${id} lists in [cluster.peers].`
       return conflict(
         refusal.kind,
-        `${id} has not sent a join request to this node; waiting: ${waiting}.`,
+        `${id} has not sent a join request to this node. Nodes that are waiting: ${waiting}.`,
         next,
       )
     }
     case 'already-member': {
-      const next = `If it has lost its disk, run aether cluster remove ${shellWord(id)}, then add it again.`
+      const next = `If ${id} has lost its disk, run aether cluster remove ${shellWord(id)}, then add it again.`
       return conflict(refusal.kind, `${id} is a member already.`, next)
     }
     default:
@@ -46,7 +46,7 @@ export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
     }
     case 'would-lose-quorum': {
       const reachable = refusal.reachable.join(', ') || 'none'
-      const detail = `Without ${id}, the reachable voters would not form a quorum: ${reachable}.`
+      const detail = `Without ${id}, the reachable voters would not form a quorum. Remaining reachable voters: ${reachable}.`
       const next = 'Start the voters that are down, or add a node, and try again.'
       return conflict(refusal.kind, detail, next)
     }
@@ -62,7 +62,7 @@ export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
       const detail = `Without ${id}, ${refusal.partitions} partitions would have too few good copies to stay available or be rebuilt.`
       const next =
         'Start the members that are down and let them catch up, or move the data first: ' +
-        `aether cluster drain ${shellWord(id)}. If their disks are permanently lost: ` +
+        `aether cluster drain ${shellWord(id)}. If the members that are down have permanently lost their disks: ` +
         `aether cluster remove ${shellWord(id)} --force.`
       return conflict(refusal.kind, detail, next)
     }
@@ -90,7 +90,7 @@ export function moveRefusal(refusal: MoveRefusal): ApiRefusal {
   if (refusal.kind !== 'older-members') return changeRefusal(refusal)
   const detail =
     'Partitions cannot move until the upgrade is complete, which requires all members to be up and running this release.'
-  const next = 'Start the members that are down, and upgrade all: aether cluster rolling-restart.'
+  const next = 'Start the members that are down, then upgrade all members: aether cluster rolling-restart.'
   return conflict(refusal.kind, detail, next)
 }
 
@@ -120,7 +120,7 @@ export function restartRefusal(
     }
     case 'other-restart': {
       const { kind, node } = refusal
-      const next = `If it does not come back: start it, or aether cluster remove ${shellWord(node)}.`
+      const next = `If ${node} does not come back, either start it manually or remove it: aether cluster remove ${shellWord(node)}.`
       return conflict(kind, `${node} was asked to restart and is not back yet.`, next)
     }
     default:

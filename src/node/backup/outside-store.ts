@@ -30,6 +30,6 @@ export async function requireOutsideStore(
     `${store.url} is stored in this cluster's own files service (the access key belongs to ` +
       `the blueprint ${blueprint}), and would be lost with the cluster`,
     'Set AWS_ENDPOINT_URL_S3, ' +
-      'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to a store outside the cluster.',
+      'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to point to S3 storage outside the cluster.',
   )
 }

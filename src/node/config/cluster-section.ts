@@ -121,7 +121,7 @@ export function readClusterConfig(
   if (section.peers === undefined && (advertise === undefined || autoJoin)) {
     return err(
       'cluster.peers is missing: list the nodes there, ' +
-        'or remove [cluster] and run aether cluster init or join',
+        'or remove [cluster] and run aether cluster init or aether cluster join',
     )
   }
   const id = section.id as NodeId
@@ -177,21 +177,21 @@ function problemOf(settings: PeerSettings): string | undefined {
   if (autoJoin && !peers.has(id)) {
     return (
       `cluster.peers has no entry for this node, ${id}; with auto_join, ` +
-      'every node must list all nodes as peers'
+      'every node must list all nodes there, including itself'
     )
   }
   if (!join && !peers.has(id)) {
     return (
-      `cluster.peers has no entry for this node, ${id} = "host:port"; ` +
-      'to join an existing cluster, set join = true'
+      `cluster.peers has no entry for this node: add ${id} = "host:port". ` +
+      'Or, to join an existing cluster, set join = true'
     )
   }
   if (join && [...peers.keys()].every((peer) => peer === id)) {
-    return 'cluster.peers lists no other node: join = true requires at least one cluster member'
+    return 'cluster.peers lists no other node: with join = true, it must list at least one existing cluster member'
   }
   if (!join && !autoJoin && !needsEnrollment && peers.size > FOUNDERS_MAX) {
     return (
-      `cluster.peers has ${peers.size} nodes; at most ${FOUNDERS_MAX} can form a cluster, ` +
+      `cluster.peers has ${peers.size} nodes; at most ${FOUNDERS_MAX} can form a new cluster, ` +
       'and the rest must join later'
     )
   }

@@ -40,7 +40,7 @@ export function adoptUnit(given: LocalNode): LocalNode {
   const hasOwnSettings = given.flags.config || given.env['AETHER_CONFIG'] || existsSync(path)
   if (path !== config && (hasOwnSettings || isOtherData)) return given
   if (isOtherData) {
-    const message = `${UNIT_FILE} runs this node on ${unitData}, not on ${data}`
+    const message = `${UNIT_FILE} runs this node with the data directory ${unitData}, not ${data}`
     const next = 'Omit --data, or change AETHER_DATA with: systemctl edit aether'
     throw new AetherError('settings-refused', message, next)
   }

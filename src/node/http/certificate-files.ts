@@ -147,4 +147,4 @@ const PEM_BYTES_MAX = 64 * 1_024
 
 const NO_KEY = 'its private key was not found in the file or next to it'
 const BAD_KEY =
-  'its private key cannot be read. Remove a passphrase with: openssl pkey -in <file> -out <new file>'
+  'its private key cannot be read. If the key has a passphrase, remove it with: openssl pkey -in <file> -out <new file>'

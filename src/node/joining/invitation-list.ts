@@ -49,8 +49,8 @@ export function redeem(
   const member = members.find((it) => it.id === wanted || it.address === address)
   if (member !== undefined) {
     return err({
-      message: `the cluster has a member ${member.id} at ${member.address}`,
-      next: `Choose another --id or --advertise. Only if that member has lost its disk: aether cluster remove ${shellWord(member.id)}`,
+      message: `the cluster already has a member ${member.id} at ${member.address}`,
+      next: `Choose another --id or --advertise. Or, only if ${member.id} has lost its disk, remove it first: aether cluster remove ${shellWord(member.id)}`,
     })
   }
   // A machine that joins again before its first start takes the place that it had.

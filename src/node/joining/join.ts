@@ -66,8 +66,8 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   if (holdsData(config)) {
     throw refusal(
       `${config.data} holds the data of a node, but joining requires an empty data directory`,
-      'Stop that node, and move the directory away. To turn a node with data into a cluster, ' +
-        `run aether cluster init on it instead. ${STILL_GOOD}`,
+      `To join, stop the node and move ${config.data} elsewhere. To create a new cluster from this data, ` +
+        `run aether cluster init instead. ${STILL_GOOD}`,
     )
   }
   const { advertise = config.cluster?.address } = options
@@ -137,7 +137,7 @@ async function connect({ address, secret }: Invitation): Promise<TLSSocket> {
 async function receive<T>(conversation: Conversation, schema: z.ZodType<T>): Promise<T> {
   const message = await conversation.receive(schema)
   if (message !== undefined) return message
-  const next = 'Check that it is running the same Aether version, and try again.'
+  const next = 'Check that the member runs the same Aether version as this machine, and try again.'
   throw refusal('the member closed the connection', next)
 }
 
@@ -154,8 +154,8 @@ function checkOffer(offer: Offer, file: SettingsFile, { version, warn }: JoinOpt
   const ownKey = config.encryptionKeys && fingerprintOf(config.encryptionKeys.current)
   if (ownKey !== undefined && ownKey !== offer.encryptionKeyId && !hasReplaceableKey) {
     throw refusal(
-      `the settings of this node have an encryption key that ${offer.self} does not have`,
-      `Remove the key: the node receives the cluster's keys when it joins. ${STILL_GOOD}`,
+      `this node is configured with an encryption key that ${offer.self} does not have`,
+      `Remove the key from this node's configuration: the node receives the cluster's keys when it joins. ${STILL_GOOD}`,
     )
   }
   if (offer.version !== version)
@@ -260,7 +260,7 @@ async function checkMembers({ members, self }: Offer, own: readonly Address[]): 
   if (failures.flat().length === 0) return
   throw refusal(
     `this machine cannot reach ${failures.flat().join(' and ')}`,
-    `Every node needs to reach every other. ${STILL_GOOD}`,
+    `All nodes must be able to reach each other. ${STILL_GOOD}`,
   )
 }
 

@@ -136,11 +136,11 @@ export class SettingsFile {
     const variables = PLACE_KEYS.map((key) => `AETHER_CLUSTER_${key.toUpperCase()}`)
     const variable = variables.find((name) => this.#node.env[name])
     if (variable !== undefined) {
-      const message = `${variable} would override what this command writes`
+      const message = `${variable} would override the settings that this command writes`
       throw new AetherError(
         'settings-refused',
         message,
-        "Unset that variable, both here and in the node's environment.",
+        "Unset that variable, both in this shell and in the node's environment.",
       )
     }
     for (const [name, value] of Object.entries(this.#flags)) {
@@ -148,7 +148,7 @@ export class SettingsFile {
       if (value === undefined || written === undefined) continue
       if (value === (name === 'data' ? resolve(`${written}`) : written)) continue
       const message = `${this.path} has ${name} = ${JSON.stringify(written)}`
-      throw new AetherError('settings-refused', message, `Change it there, or omit --${name}.`)
+      throw new AetherError('settings-refused', message, `Change ${name} in that file, or omit --${name}.`)
     }
     if (this.path.startsWith(data + sep)) {
       throw new AetherError(

@@ -55,7 +55,7 @@ export function consensusMeter(registry: Registry): ConsensusMeter {
 export function syncMeter(registry: Registry): (durationMs: number) => void {
   const syncs = new Histogram({
     name: 'aether_disk_sync_duration_seconds',
-    help: 'Duration of completed disk syncs in the data directory.',
+    help: 'Duration of completed fsync calls in the data directory.',
     buckets: [0.000_3, 0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30],
     registers: [registry],
   })
@@ -78,8 +78,8 @@ export function showCluster(registry: Registry, cluster: ShownCluster): void {
   new Gauge({
     name: 'aether_cluster_has_quorum',
     help:
-      '0 when this node reaches too few voters to accept writes or confirm that an item does ' +
-      'not exist.',
+      '0 when this node has no quorum, so it cannot accept writes or confirm that an item ' +
+      'does not exist.',
     registers,
     collect() {
       this.set(cluster.status().hasQuorum ? 1 : 0)
@@ -132,7 +132,7 @@ function showPartitions(registry: Registry, { status, partitions }: ShownCluster
   })
   new Gauge({
     name: 'aether_partitions_underreplicated',
-    help: 'Partitions of the cluster with a replica on a member that is down; absent while there is no quorum, because the number is then unknown.',
+    help: 'Partitions, cluster-wide, that have a replica on a down member. Absent (unknown) without a quorum.',
     registers,
     collect() {
       const { hasQuorum, partitions } = status()
@@ -142,7 +142,7 @@ function showPartitions(registry: Registry, { status, partitions }: ShownCluster
   })
   new Gauge({
     name: 'aether_partitions_moving',
-    help: 'Partitions of the cluster whose move to other nodes is planned or under way.',
+    help: 'Partitions, cluster-wide, that are moving or waiting to move to other nodes.',
     registers,
     collect() {
       this.set(status().partitions?.moves?.partitions ?? 0)
@@ -202,7 +202,7 @@ function showMemberFaults(registry: Registry, status: () => ClusterStatus): void
   }
   show(
     'aether_cluster_member_disk_stalled',
-    '1 when the member has reported that its disk does not complete syncs in time.',
+    '1 when the member has reported that fsync calls on its disk take too long.',
     ({ isDiskStalled }) => isDiskStalled === true,
   )
   show(

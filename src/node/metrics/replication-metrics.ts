@@ -7,7 +7,7 @@ export function showReplication(registry: Registry, health: () => ReplicationHea
   const registers = [registry]
   new Gauge({
     name: 'aether_replicas_lagging',
-    help: 'Partitions that this node leads and whose replica on the given member persistently lags behind.',
+    help: 'Partitions led by this node that have a persistently lagging replica, by lagging member.',
     labelNames: ['member'],
     registers,
     collect() {
@@ -91,7 +91,7 @@ export function showCopies(registry: Registry, status: () => ClusterStatus): voi
       now: () => (status().copies.chunksAgeMs ?? 0) / 1_000,
     },
   )
-  gauge('aether_chunks_counted', '0 while chunk copies are not being counted during an upgrade.', {
+  gauge('aether_chunks_counted', 'Whether chunk copies are being counted: 0 while an upgrade suspends counting.', {
     registers,
     now: () => Number(status().copies.isCounted),
   })

@@ -113,7 +113,7 @@ function suspended(reason: string): Problem {
     status: 401,
     title: 'Suspended - run aether login',
     kind: 'suspended',
-    detail: `This token is suspended: ${reason}. It works again after aether login.`,
+    detail: `This token is suspended: ${reason}. To reactivate it, run aether login.`,
     next: 'Sign in again: aether login',
   }
 }

@@ -30,7 +30,7 @@ export function withUnknownPathAdvice(
   if (named !== undefined && problem.status === 404) {
     const { name, running, bundled } = named
     const detail = `${name} ${running} has no method ${path.slice(prefixOf(name).length)}.`
-    const next = `${bundled} is bundled with the nodes. To run it: aether infra upgrade ${shellWord(name)}`
+    const next = `Version ${bundled} is bundled with the nodes. To upgrade to it: aether infra upgrade ${shellWord(name)}`
     return { problem: { ...problem, detail, next } }
   }
   const isOfService = path.startsWith(`${API_ROOT}/services/`)

@@ -21,7 +21,7 @@ function inviteRefusal(refusal: InviteRefusal): ApiRefusal {
       return conflict(
         refusal.kind,
         'This node was started without [cluster] in its settings.',
-        'Run aether cluster init --advertise <its name> on its machine, ' +
+        'Run aether cluster init --advertise <host> on the machine that runs this node, ' +
           'if you have not already. Then stop the node and start it again.',
       )
     case 'own-certificates':
@@ -29,7 +29,7 @@ function inviteRefusal(refusal: InviteRefusal): ApiRefusal {
         refusal.kind,
         'The nodes of this cluster use their own certificates, ' +
           'which an invitation cannot provide.',
-        'Start the new node with a certificate, the secret and join = true. Then: aether cluster add <node>.',
+        'Start the new node with its own certificate, the cluster secret and join = true. Then: aether cluster add <node>.',
       )
     case 'older-members':
       return conflict(

@@ -26,7 +26,7 @@ export function nodeRoutes({ version, members, isReady, requestStop }: NodeRoute
       if (query.node !== undefined && query.node !== self) {
         const detail = `The request reached ${self}, not ${query.node}. Nothing was stopped.`
         return err(
-          conflict('other-node', detail, `Pass that node's own URL with --server. ${AT_HOME}`),
+          conflict('other-node', detail, `Pass the URL of ${query.node} with --server. ${AT_HOME}`),
         )
       }
       if (query.node === undefined && isOneOfSeveral && !isDirect(exchange.request, address)) {

@@ -47,7 +47,7 @@ function withoutSecrets<T extends Webhook>({ url, secret: _secret, ...rest }: T)
 function refusalOf(refusal: WebhookRefusal): ApiRefusal {
   switch (refusal.kind) {
     case 'exists': {
-      const next = `Choose another name, or remove it first: aether webhook remove ${shellWord(refusal.name)}`
+      const next = `Choose another name, or remove the existing webhook first: aether webhook remove ${shellWord(refusal.name)}`
       return conflict(refusal.kind, `The webhook '${refusal.name}' exists already.`, next)
     }
     case 'too-many':

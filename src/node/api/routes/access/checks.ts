@@ -47,7 +47,7 @@ export async function checkRepositories(
     const members = await membersOf(parts, name)
     if (!members.ok) return members.error
     if (members.value.includes(name)) continue
-    const detail = `'${name}' is a group, so access depends on the permissions on its members.`
+    const detail = `'${name}' is a group, so permissions are set on its member repositories.`
     return badRequest(`${detail} Specify a member: ${members.value.join(', ')}.`)
   }
   return undefined
@@ -75,7 +75,7 @@ export function openAccessWarning({ anonymous }: AccessControl): string | undefi
   if (anonymous !== 'all') return undefined
   return (
     'anyone who can reach this node can still read, deploy and delete without a token, ' +
-    'even through a proxy that adds no forwarding headers: aether access require-tokens'
+    'even through a proxy that adds no forwarding headers. To prevent this: aether access require-tokens'
   )
 }
 

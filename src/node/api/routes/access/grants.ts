@@ -108,7 +108,7 @@ const SEE_GRANTS = 'See the grants: aether access list'
 const TOO_MANY = conflict(
   'too-many-grants',
   `The limit of ${GRANTS_MAX} grants has been reached.`,
-  'To need fewer grants, give permissions to groups instead of users, and use a common parent groupId.',
+  'Combine grants: use one user group instead of several users, and one parent groupId instead of several groupIds.',
 )
 
 /** The released versions of the repository before grants on one artifact. */
@@ -118,7 +118,7 @@ function whyNotInEffect({ platform }: AccessRouteParts, grant: Grant): string | 
   const version = platform.state.records.services.get(ARTIFACT_REPO)?.record.current.version ?? ''
   if (!isForArtifact(grant) || !WITHOUT_ARTIFACT_GRANTS.test(version)) return undefined
   const remedy = `aether infra upgrade ${ARTIFACT_REPO}`
-  return `${ARTIFACT_REPO} ${version} ignores grants on a single artifact: ${remedy}`
+  return `${ARTIFACT_REPO} ${version} ignores grants on a single artifact. Upgrade the service: ${remedy}`
 }
 
 function describeGrant(grant: Grant): string {

@@ -87,7 +87,7 @@ async function requireFreeName(
   return conflict(
     'name-has-grants',
     `There are grants to ${subject}, which may be meant for a user of an identity provider.`,
-    `Choose another name, or revoke those grants, add the user, and then recreate the grants. To list them: aether access list ${shellWord(subject)}`,
+    `Choose another name. Or, to use this name, revoke those grants, add the user, and then recreate the grants. To list the grants: aether access list ${shellWord(subject)}`,
   )
 }
 

@@ -88,4 +88,4 @@ async function whyUseless(
   )
 }
 
-const NOT_PERSONAL = badRequest('Only an administrator can create tokens with the role release.')
+const NOT_PERSONAL = badRequest('Only an administrator can create tokens with the release role.')

@@ -68,9 +68,9 @@ export async function rightsOf({ access, platform }: AccessRouteParts, subject: 
   }
 }
 
-const WHILE_REQUIRED = "A blueprint's grants apply only while its `requires` lists the repository."
+const WHILE_REQUIRED = "A blueprint's grants apply only while the repository is listed in the blueprint's `requires` setting."
 const ONLY_ON_LOOPBACK =
-  'Requests through a proxy that adds no forwarding headers count as loopback. ' +
+  'Requests through a proxy that adds no forwarding headers count as local (loopback) requests. ' +
   'To require tokens: aether access require-tokens'
 
 async function rightsOfUser(access: AccessControl, name: string): Explained {

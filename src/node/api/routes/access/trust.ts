@@ -74,6 +74,6 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
 const SEE_RULES = 'See the rules: aether trust list'
 
 const NOT_OF_ISSUER = badRequest(
-  'Only the OIDC token that a CI job gets from its issuer can be exchanged, ' +
-    'and this is not such a token. An exchanged token cannot be exchanged again.',
+  'This token cannot be exchanged. Send the OIDC token that the CI job gets from its issuer. ' +
+    'An exchanged token cannot be exchanged again.',
 )
