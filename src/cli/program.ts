@@ -245,7 +245,7 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     )
     .option(
       '--accept-leftovers <file>',
-      'a list of files, one per line, that may fail to import without failing the command',
+      'ignore import failures for the files in this list (one per line)',
     )
     .action((from: string, flags: { dryRun?: boolean; asCached?: boolean }) =>
       run(async (session) =>

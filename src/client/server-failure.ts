@@ -126,7 +126,7 @@ function advice(
   }
   if (statusCode === 413)
     return 'The file exceeds the size limit of the server or its reverse proxy.'
-  if (statusCode === 421) return "Add the host name to the server's hosts setting."
+  if (statusCode === 421) return "Add the host name to the server's `hosts` setting."
   if (statusCode === 507) {
     // The refusal of a quota names its own remedy.
     return /\bquota\b/.test(said) ? undefined : 'Free up disk space on the server.'

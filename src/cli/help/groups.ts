@@ -31,7 +31,7 @@ export const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> 
     webhook: 'notify other systems of deploys and deletes',
   },
   'Protect builds': {
-    advisories: 'load vulnerabilities, and list or dismiss findings',
+    advisories: 'load vulnerability data, and list or dismiss findings',
     affected: 'find artifacts affected by a library or CVE',
     sbom: 'print the SBOM of a version',
     block: 'block a version or file for all builds',

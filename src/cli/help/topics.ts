@@ -24,7 +24,7 @@ aether stage run sets for its build:
 
 aether stage test sets for its build:
 
-  AETHER_STAGE_TEST_URL  URL that serves the stage on top of the public group
+  AETHER_STAGE_TEST_URL  URL that serves both the stage and the public group
 `
 
 const EXIT_CODES = `  0   success

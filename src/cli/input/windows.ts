@@ -18,7 +18,7 @@ const OF_A_NODE: ReadonlySet<string> = new Set([
 export class NeedsLinux extends Error {
   readonly failure: Failure = refused(
     'a node does not run on Windows',
-    'Run this command in WSL (wsl --install) or in a container. The other commands reach that node with --server <url>.',
+    'Run this command in WSL (wsl --install) or in a container. You can run the other commands from Windows with --server <url>.',
   )
 }
 

@@ -286,7 +286,7 @@ export class ChunkMaintenance {
       }),
       job(
         'object-store-count',
-        'the content in an object store could not be counted',
+        'could not measure how much content is in the object store',
         async (signal) => {
           if (this.backfill.state !== 'unknown') await this.missingStore?.advance(signal)
         },

@@ -59,7 +59,7 @@ export class DeletionPause {
       try {
         const released = await this.#releaseDeferred(signal)
         if (!released.ok)
-          return err({ reason: `the map rejected the write: ${released.error.kind}` })
+          return err({ reason: `the metadata store rejected the write: ${released.error.kind}` })
         isDone = released.value
         return undefined
       } finally {

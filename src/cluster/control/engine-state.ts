@@ -70,7 +70,7 @@ function checkEntries({ entries, history }: ControlStateSnapshot): void {
   for (const { key, value, revision } of changes.values()) {
     const expected = value === undefined ? undefined : revision
     if (found.get(key)?.revision === expected) continue
-    throw writesLost(`a key does not match revision ${revision}`)
+    throw writesLost(`the change made in revision ${revision} is missing from the stored data`)
   }
 }
 

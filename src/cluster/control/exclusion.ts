@@ -7,7 +7,7 @@ import type { NodeId } from '../../base/ids.ts'
 import { shellWord } from '../../base/shell-word.ts'
 
 const SALVAGE =
-  'Later writes may exist only on this disk. To read them, run `aether salvage <new directory>`.'
+  'Writes made since the restore may exist only on this disk. To read them, run `aether salvage <new directory>`.'
 
 /** The disk lacks promises that other nodes remember. */
 export function rolledBack(self: NodeId): AetherError {
@@ -55,10 +55,10 @@ export function replacement(self: NodeId): string {
 /** The commands for a node that is no longer a member. */
 function readdition(self: NodeId): string {
   return [
-    'On this machine, stop any remaining processes with `aether stop --data <directory>`, empty the data directory,',
-    'run the command that `aether cluster invite` prints on another node, and start the node.',
-    'If you configure the cluster manually, set `join = true` in [cluster] and start; then on another node run',
+    'On this machine, stop any remaining processes with `aether stop --data <directory>` and empty the data directory.',
+    'Then run `aether cluster invite` on another node, run the printed command on this machine, and start this node.',
+    'Or, instead of using an invitation, set `join = true` in [cluster] and start this node; then on another node run',
     `\`aether cluster add ${shellWord(self)}\`. The other nodes copy the data to the added node.`,
-    'With `auto_join` it is enough to empty the data directory and start.',
+    'If `auto_join` is set, you only need to empty the data directory and start this node.',
   ].join('\n')
 }

@@ -75,7 +75,7 @@ function keyMissing(keyId: string, own: readonly string[]): AetherError {
   const remedy =
     own.length === 0
       ? 'Set encryption_key_file to the key file, or set AETHER_ENCRYPTION_KEY.'
-      : "Set encryption_key_file to that key's file, or previous_encryption_key_file if you are rotating the key."
+      : "Set encryption_key_file to the file with the cluster's key. If you are rotating keys, set previous_encryption_key_file to that file instead."
   return new AetherError(
     'settings-refused',
     `the secrets of this cluster are encrypted with the key ${keyId}, but this node has ${has}`,

@@ -246,8 +246,8 @@ async function settleIdentity(
   const peers = members.map(({ id, address }) => `${id} = "${address}"`)
   throw new AetherError(
     'data-directory-foreign',
-    `this node started forming a cluster with different peers than [cluster.peers] now lists: ${peers.join(', ')}`,
-    'List these peers in [cluster.peers], and do not set join. If that cluster was never formed, remove the directory `consensus` from the data directory of each of its nodes instead.',
+    `this node started forming a cluster with different peers, and its configuration has changed since. The original nodes were: ${peers.join(', ')}`,
+    'List the original nodes in [cluster.peers], and do not set join = true. Or, if that cluster was never formed, start over: on each node, remove the directory `consensus` from the data directory.',
   )
 }
 
@@ -256,7 +256,7 @@ function wasClustered(): AetherError {
   return new AetherError(
     'data-directory-foreign',
     'this node is the last member of a cluster, but its configuration has no [cluster] section',
-    'Restore its previous [cluster] section; `peers` only needs to list the node itself.',
+    'Restore the previous [cluster] section. In [cluster.peers], you only need to list this node.',
   )
 }
 
@@ -322,6 +322,6 @@ function wasAlone(): AetherError {
   return new AetherError(
     'data-directory-foreign',
     'the data directory holds the control state of a single node, which cannot become part of another cluster',
-    'To grow that node into a cluster, list only the node itself in [cluster.peers], with id = "node-1" and without join; then add the other nodes. Or specify an empty data directory with --data.',
+    'To grow this node into a cluster, set id = "node-1" and join = false in [cluster], and list only the node itself in [cluster.peers]. Then start it and add the other nodes. To join another cluster instead, specify an empty data directory with --data.',
   )
 }

@@ -46,6 +46,6 @@ export function duplicateHost(id: NodeId, health: readonly MemberHealth[]): stri
 const REMEMBERED_MS = 15_000
 
 const REFUSED =
-  'two processes claim to be the same member: the clone at this host is rejected while the original is responding; stop the clone'
+  'two processes claim to be the same member: the clone (see the host field) is rejected as long as the original is responding; stop the clone'
 const DUPLICATED =
-  'a clone at this host claims to be this node and was rejected; stop the clone before this node stops, or the clone will replace this node'
+  'a clone (see the host field) claims to be this node and was rejected; stop the clone before this node stops, or the clone will replace this node'

@@ -57,7 +57,7 @@ export async function fetchList(site: string, path: string, session: Session): O
     const artifacts = wanted.value.length - leftOut.length
     const lines = [
       ...(leftOut.length === 0 ? [] : [`Skipped (part of the project): ${leftOut.join(', ')}`]),
-      `${artifacts} artifacts, ${files} files including related files. ${nextOf(site)}`,
+      `Recorded ${artifacts} artifacts (${files} files, including related files). ${nextOf(site)}`,
     ]
     return ok({ data: { site, artifacts, files, leftOut }, text: lines.map(plain).join('\n') })
   })

@@ -84,7 +84,7 @@ export async function importParts(
   for (const name of new Set(parts.flatMap((part) => part.online))) {
     const remedy = `aether repo set ${shellWord(name)} --offline`
     lines.push(
-      `${name} still queries its upstream. If the upstream cannot be reached from here: ${remedy}`,
+      `${name} still queries its upstream. If this server cannot reach the upstream, set the proxy offline: ${remedy}`,
     )
   }
   lines.push(`Builds resolve through ${await publicUrlOf(session.server)}/repository/public`)
@@ -217,5 +217,5 @@ async function stillMissing({ server }: Session): Promise<string | undefined> {
   const read = await callRepository(server, listMissing, {})
   const count = read.ok ? read.value.sites.reduce((sum, { missing }) => sum + missing.length, 0) : 0
   if (count === 0) return undefined
-  return `${count} files of other parts are still missing: aether mirror missing`
+  return `${count} files are still missing because their bundle parts have not been imported yet: aether mirror missing`
 }

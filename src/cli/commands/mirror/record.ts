@@ -72,7 +72,7 @@ async function recordIn(
 }
 
 const NOTHING_ASKED =
-  'The build sent no requests to this server. Maven before 3.9 is only recorded when run directly, not from a script.'
+  'The build sent no requests to this server. With Maven before 3.9, run mvn directly: a build started by a script cannot be recorded.'
 
 /** Plugins that nearly every project runs some time, and that `mvn verify` does not. */
 const USUAL_PLUGINS = ['clean', 'install', 'deploy']

@@ -140,5 +140,5 @@ const POLL_MS = 250
 const HAS_STOPPED = 'has stopped, along with all its instances'
 const AS_ITS_USER = "Specify a node's data directory, and run this as the user who runs that node."
 const BY_DIRECTORY =
-  'On its machine, aether stop --data <directory> stops a node and any instances that it left running.'
+  'To stop a node and any instances that it left running, run aether stop --data <directory> on its machine.'
 const OLDER_RELEASE = 'Nodes on 0.2.0 or earlier do not support aether stop: use kill -INT.'

@@ -217,7 +217,7 @@ function textOfAdded(
       ...(deployed === undefined ? [] : textOfDeployed(name, deployed).map(plain)),
     ].join('\n')
   }
-  return `Added ${name}. Deploy to ${builds}/${name}; builds find it in ${builds}/public too.\n${JOINS_PUBLIC_NOTE}`
+  return `Added ${name}. Deploy to ${builds}/${name}; builds can also download its artifacts from ${builds}/public.\n${JOINS_PUBLIC_NOTE}`
 }
 
 function textOfCache(name: string, url: string): string {
@@ -226,7 +226,7 @@ function textOfCache(name: string, url: string): string {
     `${CACHE_WRITERS_NOTE}:`,
     `  aether token create cache-ci --role deploy --repository ${shellWord(name)}`,
     `  aether grant authenticated read --repository ${shellWord(name)}`,
-    'On loopback, requests without a token may write too, until you run: aether access require-tokens',
+    'A server that listens on loopback also accepts writes without a token, until you run: aether access require-tokens',
   ]
   return [`Added the build cache ${name}.`, ...snippets, rights.join('\n')].join('\n\n')
 }

@@ -56,7 +56,7 @@ export async function settingsOf(
       return err(
         badUsage(
           `no ${isToken ? 'token' : 'password'} was entered`,
-          'Type it, or pipe it to stdin: < file',
+          'Type it at the prompt, or pipe it to stdin.',
         ),
       )
     settings['password'] = value

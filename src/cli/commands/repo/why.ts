@@ -65,7 +65,7 @@ function textOf({ artifact, through, found, asked, spared }: ArtifactSource): re
     const others =
       asked.length === 0
         ? 'no upstream is queried for it'
-        : `builds get it from ${asked.join(' or ')} if it is there`
+        : `builds will try to get it from ${asked.join(' or ')}`
     return [`${artifact} is not in ${through}; ${others}.`, ...lines]
   }
   const { repository, publisher, timeMs, url } = found

@@ -13,7 +13,7 @@ export async function warnOfReplacement(name: string, session: Session): Promise
   if (!(await isHandWritten(status.value, session))) return
   const slices = status.value.slices.map((slice) => slice.name).join(', ')
   const lines = [
-    `warning: ${name} was applied from a blueprint file. This replaces all its settings, routes and slices (${slices}).`,
+    `warning: ${name} was applied from a blueprint file. This command replaces all its settings, routes and slices (${slices}).`,
     `  To run the jar as a separate application, use --name. To roll back: aether blueprint rollback ${shellWord(name)}`,
   ]
   session.environment.stderr.write(`${lines.map(plain).join('\n')}\n`)

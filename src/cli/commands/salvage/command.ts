@@ -10,7 +10,7 @@ export function defineSalvage(
 ): void {
   withoutServer(program.command('salvage <new-directory>'))
     .description(
-      'copy the readable data of a stopped node, and list what is lost; for a standalone node, or a node whose data conflicts with its cluster',
+      'copy the readable data of a stopped node, and list what is lost; use on a standalone node, or on a node whose data conflicts with its cluster',
     )
     .option('--data <directory>', 'damaged data directory; it is not modified')
     .option('--config <file>', 'node settings file (default: aether.toml)')

@@ -56,18 +56,18 @@ export function describeLosses(losses: Losses, linesMax: number): string {
 }
 
 const UNREADABLE =
-  'These parts are unreadable, so more data may be lost than is listed. Deletions and revocations recorded in them may be undone:'
+  'These parts are unreadable, so more data may be lost than is listed. Any deletions and revocations that these parts recorded may be undone:'
 
 const CONTROL: Readonly<Record<Salvage['control'], readonly string[]>> = {
   intact: [],
   diverged: [
-    'The history of this node conflicts with other members, so the copy is a separate cluster. Import its files into your cluster with: aether import <URL of a repository of the copy>',
+    'The history of this node conflicts with other members, so the copy is a separate cluster. To bring its files into your cluster, start a node on the copy and import each repository: aether import <URL of a repository of the copy>',
   ],
   earlier: [
-    'LOST: recent changes to tokens, grants, repositories and blueprints. Check them: revoked tokens may be valid again. If your token is missing, start with --new-admin-token.',
+    'LOST: recent changes to tokens, grants, repositories and blueprints. Check them: revoked tokens may be valid again. If your token was lost, start the node with --new-admin-token.',
   ],
   lost: [
-    'LOST: all tokens, grants, blueprints, secrets and the settings of repositories that are not in aether.toml. The first start prints a new token; add the repositories again to reach their files.',
+    'LOST: all tokens, grants, blueprints, secrets and the settings of repositories that are not in aether.toml. The node prints a new token when it first starts. Add the lost repositories again to access their files.',
   ],
 }
 

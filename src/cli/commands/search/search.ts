@@ -51,7 +51,7 @@ export async function search(
   ])
   const lines = [
     hits.length === 0
-      ? 'Nothing was found. Upstreams are not searched, only what is stored here.'
+      ? 'Nothing was found. Upstreams are not searched; results include only artifacts stored on this server.'
       : plainTable(['artifact', 'repositories', 'updated (UTC)', ''], rows),
   ]
   if (hasMore) lines.push('There are more results: add a word, or raise --limit.')

@@ -52,7 +52,7 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   if (!takesToken.ok) return takesToken
   const mirror = centralMirror(settings, plan)
   if (mirror !== undefined && mirror.id !== id) {
-    const next = `If it needs the token, change its ID to ${id}.`
+    const next = `If the mirror needs the token, change its ID to ${id}.`
     warn(
       { environment },
       `${describe(mirror)} points to this server, but Maven will not send it your token. ${next}`,

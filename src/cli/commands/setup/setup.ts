@@ -73,7 +73,7 @@ function checkFlags(tool: BuildTool, flags: SetupFlags): Failure | undefined {
   if (flags.replaceMirror && !flags.write) return badUsage('--replace-mirror needs --write')
   if (flags.replacePassword && !flags.write) return badUsage('--replace-password needs --write')
   if (flags.parallel && tool !== 'maven') {
-    const next = 'Omit it: Gradle and sbt already download in parallel.'
+    const next = 'Omit --parallel: Gradle and sbt already download in parallel.'
     return badUsage('--parallel applies only to Maven', next)
   }
   if (flags.mirrorOf && tool === 'sbt') {

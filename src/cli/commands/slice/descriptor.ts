@@ -75,7 +75,7 @@ async function adminTables(
     const thrown = /^\w*Error\b.*/m.exec(stderr)?.[0] ?? (stderr.trim() || message)
     const reason = killed ? `importing the module takes more than ${IMPORT_MS / 1_000} s` : thrown
     const next =
-      'The build imports the module. Move code that needs a node or the network into start().'
+      'The build imports the module, which runs its top-level code. Move code that needs a node or the network into start().'
     return err(
       refused(`the admin methods of ${project.artifactId} cannot be read: ${reason}`, next),
     )

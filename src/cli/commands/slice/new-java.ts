@@ -47,7 +47,7 @@ async function installLibrary(env: Variables): Promise<string> {
     }
     return `${library} is in ${repository}; other machines get it from the node.`
   } catch (cause) {
-    return `The build needs a running node for ${library}: ${errorMessage(cause)}`
+    return `The build needs a running node to download ${library}, which could not be installed locally: ${errorMessage(cause)}`
   }
 }
 

@@ -15,7 +15,7 @@ export function defineStage(program: Command, run: Run): void {
   withCheckOptions(
     withOpenOptions(
       stage.command('run <command...>'),
-      'the repository that the build deploys to, or else releases',
+      'the repository that the build deploys to, or "releases" if unknown',
     ),
   )
     .description(
@@ -65,7 +65,7 @@ function withOpenOptions(command: Command, destination: string): Command {
     .addOption(repositoryOption(`where the stage is published (default: ${destination})`))
     .option(
       '--with <name>',
-      'a token, user:<name> or trust:<rule> that may also deploy to, publish and drop the stage; repeatable',
+      'share the stage with a token, user:<name> or trust:<rule>, allowing deploy, publish and drop; repeatable',
       (name: string, before: readonly string[] = []) => [...before, name],
     )
 }
@@ -76,7 +76,7 @@ function withCheckOptions(command: Command): Command {
     .addOption(
       new Option(
         '--fail-on <severity>',
-        'reject the stage on an undismissed finding of this severity or higher',
+        'reject the stage if it has an advisory finding of this severity or higher; dismissed findings are ignored',
       ).choices(REFUSABLE),
     )
     .option(

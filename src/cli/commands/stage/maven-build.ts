@@ -43,7 +43,7 @@ export const SERVER_ID = 'aether-stage'
 /** Maven's resolver was once called Aether too. Maven 4 takes a user agent only from a server. */
 const USER_AGENT_PROPERTY = 'aether.connector.userAgent'
 
-const RUN_MAVEN_ITSELF = `Run Maven without the script, or write \${env.AETHER_TOKEN} for the token in its settings.`
+const RUN_MAVEN_ITSELF = `Run Maven without the script, or replace the token in settings.xml with \${env.AETHER_TOKEN}.`
 
 /** The redirect's properties for each directory in which the project's own Maven may run. */
 type Redirects = ReadonlyMap<string, readonly string[]>

@@ -24,7 +24,7 @@ export type MavenPlan = {
 const NOT_HELD = 'which bypasses the stage'
 
 const UNKNOWN_DESTINATION =
-  'The POMs do not show where this build deploys, so only its uploads to this server are staged. To stage it anyway, add --repository.'
+  'The POMs do not show where this build deploys, so only its uploads to this server are staged. To redirect the build to the stage, add --repository.'
 
 export function planMaven(
   target: StageTarget,
@@ -47,12 +47,12 @@ export function planMaven(
   const other = names.find((name) => name !== target.repository)
   if (other !== undefined && target.isExplicit) {
     warnings.add(
-      `The project deploys to '${other}'. --repository stages it for '${target.repository}'.`,
+      `The project deploys to '${other}', but --repository overrides that: the stage will be published to '${target.repository}'.`,
     )
   }
   if (names.length === 0 && hosts.length > 0 && !target.isExplicit) {
     warnings.add(
-      `The project deploys to a repository on ${hosts[0]}, but is staged for '${DEFAULT_DESTINATION}'. To choose the destination, add --repository.`,
+      `The project deploys to a repository on ${hosts[0]}, but is staged for '${DEFAULT_DESTINATION}' on this server. To choose another repository, add --repository.`,
     )
   }
   const redirectUrl =

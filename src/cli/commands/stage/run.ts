@@ -123,7 +123,7 @@ async function finish(stage: Stage, flags: RunFlags, session: Session): Outcome 
 
 const NOTHING_DEPLOYED = refused(
   'The build succeeded, but deployed nothing to its stage: it has no release to deploy, or it bypassed the stage',
-  'Use a goal such as deploy or publish, and a version that is not a SNAPSHOT. Other tools have to use the variable AETHER_TOKEN or AETHER_STAGE_URL.',
+  'Use a goal such as deploy or publish, and a version that is not a SNAPSHOT. Tools other than Maven and Gradle must use the environment variable AETHER_TOKEN or AETHER_STAGE_URL.',
 )
 
 function bypassed(stage: ShownStage, artifacts: readonly string[], checks: StageChecks): Failure {

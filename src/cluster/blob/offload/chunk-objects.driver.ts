@@ -90,7 +90,7 @@ export class ChunkObjects {
     throw new AetherError(
       'object-store-failed',
       `this cluster keeps its content in ${recorded}, not in ${this.url}`,
-      'Correct the s3 setting in [storage]. To switch to another store, first keep the old store configured and set move_back = true, which moves the content back to the nodes.',
+      'Correct the s3 setting in [storage]. To switch stores, first set move_back = true with the old store still configured. Change s3 after all content has moved back to the nodes.',
     )
   }
 

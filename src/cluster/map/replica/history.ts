@@ -50,7 +50,7 @@ export function recoverHistory(
   if (retained.length !== Math.min(last.seq, count)) {
     throw damaged(
       partition,
-      `its log has an unexpected number of records (${retained.length}) up to write ${format(last)}`,
+      `its log should have ${Math.min(last.seq, count)} records, but has ${retained.length} (last write: ${format(last)})`,
     )
   }
   return retained
