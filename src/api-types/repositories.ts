@@ -153,7 +153,7 @@ export const testUpstream = adminSpec({
 
 export const resetUpstream = adminSpec({
   name: 'reset-upstream',
-  description: 'Reset the circuit breaker and the negative cache of a proxy on all nodes',
+  description: "Clear a proxy's recorded upstream failures and cached 404s on all nodes",
   right: 'administer',
   audit: { action: 'reset', subject: 'repository {name}' },
   input: z.strictObject({ name: RepositoryName }),

@@ -80,7 +80,7 @@ test('adds, changes and removes an upstream', async () => {
   await see(page, `it answers 401: "${MARKUP}"`)
   await checkPage(page, 'repository-test')
   await press(page, 'Reset')
-  await see(page, 'Reset the circuit breaker')
+  await see(page, 'Cleared earlier failures')
 
   expect(await admin.status(`vendor/${found}`)).toBe(200)
   await submit(page, 'Edit settings', {

@@ -82,7 +82,7 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
     await helm('upgrade', 'replicas=1', '--no-hooks')
     await expect
       .poll(() => status(), PATIENCE)
-      .toMatch(/NO QUORUM.*Start aether-1 and aether-2 again; in Kubernetes, restore the number/s)
+      .toMatch(/NO QUORUM.*Start aether-1 and aether-2 again\. In Kubernetes, scale the StatefulSet back up/s)
     await helm('upgrade', 'replicas=3')
     await untilFull(3)
 
@@ -113,7 +113,7 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
     await expect
       .poll(() => status(), PATIENCE)
       .toContain(
-        'Start aether-3 and aether-4 again; in Kubernetes, restore the number of replicas.',
+        'Start aether-3 and aether-4 again. In Kubernetes, scale the StatefulSet back up.',
       )
     await helm('upgrade', 'replicas=5')
     await untilFull(5)

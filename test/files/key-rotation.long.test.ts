@@ -67,5 +67,5 @@ test('both keys work until the old one is retired, which waits for the instances
   await site.served()
   expect(site.credentials).toEqual(fresh)
   await site.succeed('files rotate-key shop')
-  expect(await site.succeed('files retire-key shop --force')).toContain('may still use it')
+  expect(await site.succeed('files retire-key shop --force')).toContain('may still use the old key')
 })

@@ -271,7 +271,7 @@ test('keeps a blueprint within its quota, and still lets it overwrite and delete
   const [first, second] = [await files.bucket('one', 'small'), await files.bucket('two', 'small')]
   const put = (bucket, size) => small.putObject({ Bucket: bucket, Key, Body: Buffer.alloc(size) })
   await put(first, 70_000)
-  await expect(put(second, 40_000)).rejects.toThrow(/use 69 KB of 98 KB.*raise quota/)
+  await expect(put(second, 40_000)).rejects.toThrow(/use 69 KB of 98 KB.*raise the quota setting/)
   const copy = small.copyObject({ Bucket: second, Key, CopySource: `${first}/${Key}` })
   expect(await outcomeOf(copy)).toBe('403 QuotaExceeded')
   await put(first, 80_000)

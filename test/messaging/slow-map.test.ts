@@ -45,7 +45,7 @@ test('writes wait for a busy map, the topics stay open, and the service says so'
   }
   expect(await problemAfter(9_000)).toBeUndefined()
   expect(await problemAfter(60_000)).toBe(
-    'the messages of shop are delayed: the map is slow: too many writes',
+    "messages are delayed for shop: the cluster's data store is slow: too many writes",
   )
   world.intercept = pass
   expect(got(await settled(appended))).toBe(0)
@@ -63,7 +63,7 @@ test('topics are closed when the map cannot even be read, and the service says w
   expect(world.timers.nowMs()).toBeLessThan(15_000)
   const maintaining = world.timers.every(1_000, () => brokers.maintain())
   await world.timers.advance(30_000)
-  expect(brokers.outages.problem).toContain('the map cannot be reached: alone')
+  expect(brokers.outages.problem).toContain("the cluster's data store cannot be reached: alone")
   world.intercept = world.interceptRead = pass
   await settled(brokers.get('shop'))
   maintaining.cancel()

@@ -31,12 +31,12 @@ test('the log and the list warn before the quota is full, and when it refuses', 
     return (await call(broker, '/list')).warning
   }
   expect([await appendAndList(7_000), world.logged]).toEqual([undefined, []])
-  expect(await appendAndList(1_000)).toContain("'shop' use 80 % of its quota of 9.8 KB")
+  expect(await appendAndList(1_000)).toContain("'shop' uses 80 % of its quota of 9.8 KB")
   await appendAndList(3_000)
   await appendAndList(3_000)
   expect(world.logged).toEqual([
     expect.stringMatching(/^a quota is nearly full.*80 %.*raise quota/),
-    expect.stringMatching(/^messages are rejected.*fill its quota/),
+    expect.stringMatching(/^messages are rejected.*has reached its messaging quota/),
   ])
 })
 

@@ -92,7 +92,7 @@ test('a rollback to a blocked version warns, and runs it', async () => {
   await node.apply('risky', '[slices]')
   await node.ok('block add com.acme:store:2 --reason', 'leaks passwords')
   const { stdout, stderr } = await node.ok('blueprint rollback risky')
-  expect(stderr).toMatch(/note: store runs a blocked version again.*leaks passwords/)
+  expect(stderr).toMatch(/note: store is being rolled back to a blocked version.*leaks passwords/)
   expect(stdout).toContain('is healthy')
 })
 

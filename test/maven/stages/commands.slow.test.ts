@@ -141,7 +141,7 @@ test('publishing names all faults at once, and the stage can be mended', async (
     `Nothing was published, since stage ${id} has 7 errors`,
     'CVE-1',
     `com.acme.f:cut:1 is not complete in 'stage ${id}'`,
-    "'releases' has com.acme.f:taken:1 already",
+    "'releases' already has com.acme.f:taken:1",
     `com.acme.f:parent:1, parent of com.acme.f:child:1, is neither in 'stage ${id}' nor in 'releases'`,
     'com.acme.f:core:1, dependency of com.acme.f:web:1, is neither',
     'org.x:y:2-SNAPSHOT, dependency of com.acme.f:web:1, is a SNAPSHOT',
@@ -169,7 +169,7 @@ test('publishing names all faults at once, and the stage can be mended', async (
 
 test('an empty stage is not published, and a dropped one is gone', async () => {
   const { id, url } = await staged({})
-  expect((await stage('ci', 'publish', id)).stderr).toContain('Nothing was deployed to it.')
+  expect((await stage('ci', 'publish', id)).stderr).toContain('Nothing was deployed to the stage.')
   await deploy('ci', url, { 'com.acme.gone:a:1': {} })
   for (const _ of [1, 2])
     expect((await stage('ci', 'drop', id)).stdout).toBe(`Dropped stage ${id}.\n`)

@@ -62,7 +62,7 @@ test('a blueprint that requires artifact-repo has the rights that it was granted
     'com.acme.reports',
   ]
   await succeed('grant', ...grant)
-  expect(await deploy()).toMatch(/^forbidden: .*require artifact-repo/)
+  expect(await deploy()).toMatch(/^forbidden: .*"artifact-repo" in its "requires" list/)
 
   write('"artifact-repo"')
   const role = ['--role', 'release', '--blueprint', 'shop', '--json']

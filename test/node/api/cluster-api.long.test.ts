@@ -74,7 +74,7 @@ test('a node that does not ask to join is not added, nor is a member', async () 
   expect(problemOf(await add('n2'))).toMatchObject({
     status: 409,
     kind: 'not-waiting',
-    detail: 'n2 has not sent a join request to this node; waiting: none.',
+    detail: 'n2 has not sent a join request to this node. Nodes that are waiting: none.',
     next: expect.stringContaining('join = true'),
   })
   expect(problemOf(await add('node-1'))).toMatchObject({

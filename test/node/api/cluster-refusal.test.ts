@@ -34,13 +34,13 @@ test.each<[RemoveRefusal, number, RegExp, RegExp | undefined]>([
   [
     { kind: 'would-lose-quorum', reachable: [n2] },
     409,
-    /not form a quorum: n2\./,
+    /not form a quorum\. Remaining reachable voters: n2\./,
     /Start the voters/,
   ],
   [
     { kind: 'would-lose-quorum', reachable: [] },
     409,
-    /not form a quorum: none\./,
+    /not form a quorum\. Remaining reachable voters: none\./,
     /Start the voters/,
   ],
   [UNAVAILABLE, 503, /too few voters answer/, /aether cluster status/],

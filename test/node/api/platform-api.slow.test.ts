@@ -94,7 +94,7 @@ test('one that is too large for its record is refused with what to do', async ()
     {
       line: 3,
       detail: expect.stringMatching(
-        /^its 60 slices take \d+ KB.*split it into several blueprints$/,
+        /^its 60 slice definitions take \d+ KB.*split it into several blueprints$/,
       ),
     },
   ])

@@ -35,7 +35,7 @@ test.each([{ address: 'a:8090' }, { address: 'b:8090', id: 'node-1' }])(
   'the place of a member is not given away: %o',
   (request) => {
     const { error } = redeem(invited('x'), 'x', request, MEMBERS)
-    expect(error.message).toBe('the cluster has a member node-1 at a:8090')
+    expect(error.message).toBe('the cluster already has a member node-1 at a:8090')
   },
 )
 

@@ -157,12 +157,12 @@ test('an owner that cannot reach the map says so in the status, until it serves 
   for (const id of NODES.filter((it) => it !== owner)) await site.arena.node(id).kill()
   const appending = append()
   await until(async () =>
-    (await status()).includes(`on ${owner}: the messages of shop are delayed: `),
+    (await status()).includes(`on ${owner}: messages are delayed for shop: `),
   )
   await site.restore()
   await appending
   await until(async () => (await append()).status === 200)
-  await until(async () => !(await status()).includes('the messages of shop'))
+  await until(async () => !(await status()).includes('messages are delayed for shop'))
 })
 
 test('a slice answers requests with the variables that the platform sets', async () => {

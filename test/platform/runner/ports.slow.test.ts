@@ -33,7 +33,7 @@ function judged(seconds, listening, spec = {}, cpuMsPerSecond = 0) {
 
 test('another port is named at once, and is final when the program has long been idle', () => {
   expect(judged(1, [8080, 20_002])).toMatchObject({
-    reason: 'it listens on port 8080 and not on its port 20001',
+    reason: 'it listens on port 8080 instead of its assigned port 20001',
     advice: expect.stringContaining('{port}'),
     isHopeless: false,
   })

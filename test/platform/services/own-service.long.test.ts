@@ -122,7 +122,7 @@ test('a service gives credentials to a blueprint, and deletes its data', {
 
   await succeed('blueprint', 'delete', 'shop', '--data')
   await expect.poll(() => existsSync(file('queues/shop')), { timeout: 30_000 }).toBe(false)
-  expect((await apply('shop', '')).stderr).toContain('queue has not deleted its data')
+  expect((await apply('shop', '')).stderr).toContain('its data has not been removed from queue')
 
   // Nothing requires the service any more, and it runs until it has done that.
   writeFileSync(file('may-purge'), '')

@@ -21,7 +21,7 @@ export async function repoTest(name: string, { server }: Session): Outcome {
 export async function repoReset(name: string, { server }: Session): Outcome {
   const reset = await callRepository(server, resetUpstream, { name })
   if (!reset.ok) return reset
-  const text = `Reset the circuit breaker and the negative cache of ${name}. Maven also caches failed lookups: run it with -U.`
+  const text = `Cleared the recorded upstream failures and cached 404s of ${name}. Maven also caches failed lookups: run it with -U.`
   return ok({ data: reset.value, text })
 }
 

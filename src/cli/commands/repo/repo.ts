@@ -58,7 +58,7 @@ export function defineRepo(
     .action((name: string) => run(async (session) => (await upstream()).repoTest(name, session)))
   repo
     .command('reset <name>')
-    .description('reset the circuit breaker and the negative cache of a proxy on all nodes')
+    .description("clear a proxy's recorded upstream failures and cached 404s on all nodes")
     .action((name: string) => run(async (session) => (await upstream()).repoReset(name, session)))
   repo
     .command('remove <name>')

@@ -106,8 +106,8 @@ n1      voter    up         10.0.0.1:8090  yes        0             500    1024 
 n2      voter    not ready  10.0.0.2:8090  yes        12            524    1024   7      8.1 of 100 GB  1 s     0.4.0
 node-3  learner  down       -              no         ?             0      0      0      ?              -       ?
 
-Start node-3 again; in Kubernetes, restore the number of replicas.
-To shrink the cluster, drain a node while it runs: aether cluster drain node-3
+Start node-3 again. In Kubernetes, scale the StatefulSet back up.
+To shrink the cluster, start node-3 first, then drain it: aether cluster drain node-3
 Remove the node only if its disk is lost: aether cluster remove node-3
 `,
   })
@@ -118,7 +118,7 @@ test('status does not offer to add a node that has the id of a member', async ()
   const { run } = await answering(200, { ...STATUS, waiting: [{ id: 'node-3', address: 'a:1' }] })
   const { stdout } = await run(['status'])
   expect(stdout).toContain(
-    'node-3 at a:1 is trying to join, but its disk differs from the disk of the existing member node-3',
+    'node-3 at a:1 is trying to join, but the cluster already has a member node-3 with a different disk',
   )
   expect(stdout).not.toMatch(/cluster add|Start node-3/)
 })
@@ -140,7 +140,7 @@ test('status says what to do about nodes that wait and voters that are missing',
   const { exitCode, stdout } = await run(['status'])
   expect(exitCode).toBe(0)
   expect(stdout).toContain(
-    'NO QUORUM: 1 of 2 voters, so the cluster cannot agree on changes. Start n2. Only if',
+    'NO QUORUM: 1 of 2 voters reachable, so the cluster cannot agree on changes. Start n2. As a last resort, if',
   )
   expect(stdout).toContain('n4 at 10.0.0.4:8090 is waiting to be added: aether cluster add n4\n')
 })
@@ -164,7 +164,7 @@ test('status names a disk that is slow, one that has stalled, and a clone', asyn
     return (await run(['status'])).stdout
   }
   expect(await statusWith({ vitals: vitals({ diskWaitMs: 2_500 }) })).toContain(
-    'disk: SLOW on n1, a sync has taken 2.5 s',
+    'disk: SLOW on n1, an fsync has taken 2.5 s',
   )
   expect(await statusWith({ isDiskStalled: true })).toContain('the disk of n1 has stalled')
   expect(await statusWith({ duplicateAt: '10.0.0.9' })).toContain('stop the clone at 10.0.0.9')

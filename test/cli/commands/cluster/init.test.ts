@@ -48,7 +48,7 @@ test('a second init changes nothing', async () => {
   const { path, init } = await machine()
   await init()
   const before = readFileSync(path, 'utf8')
-  expect((await init()).stderr).toContain('has [cluster] already, for the node node-1')
+  expect((await init()).stderr).toContain('the node node-1 already belongs to a cluster')
   expect(readFileSync(path, 'utf8')).toBe(before)
 })
 

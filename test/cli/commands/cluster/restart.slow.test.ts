@@ -134,7 +134,7 @@ test('the version of each node is printed, and a forgotten host is named', async
   }
   const { stdout, stderr } = await cluster.run()
   expect(stdout).toContain('n1 runs 0.10.0\nn2 runs 0.9.0\nn3 runs 0.10.0\n')
-  expect(stderr).toContain('n2 at n2.test:8090 still runs 0.9.0: install 0.10.0 there')
+  expect(stderr).toContain('n2 at n2.test:8090 still runs 0.9.0: install 0.10.0 on that node')
 })
 
 const LACKING = { missingChunks: 4, hasAllChunks: false }
@@ -287,7 +287,7 @@ test('a node that does not come back ends it, and says who was restarted', async
   const { exitCode, stderr } = await cluster.run('--timeout', '1')
   expect(exitCode).toBe(1)
   expect(stderr).toMatch(
-    /^aether: n2 did not come back: n2 has not restarted yet \(after 1 s\); already restarted: n1\n {2}See its log for the cause\./,
+    /^aether: n2 did not come back: n2 has not restarted yet \(after 1 s\); already restarted: n1\n {2}See the log of n2 for the cause\./,
   )
   expect(cluster.asked).toEqual(['n1 n1-0', 'n2 n2-0'])
 })

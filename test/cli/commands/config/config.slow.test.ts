@@ -160,7 +160,7 @@ test('shows that a repository joins public and leaves it, and who cannot read it
   const unread = 'not staging: aether grant anonymous read --repository staging'
   for (const command of ['plan', 'apply']) {
     const { stdout } = await config(command, STAGING)
-    expect(stdout).toContain('It joins public before the proxies')
+    expect(stdout).toContain('It is added to the public group before the proxies')
     expect(stdout).toContain(unread)
   }
   await run('grant anonymous read --repository staging')
