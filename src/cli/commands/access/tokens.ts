@@ -91,7 +91,7 @@ async function passwordKeep(
   const kept = await callApi(session.server, keepPassword, { body: body.value })
   if (!kept.ok) return kept
   const until = showDay(kept.value.expiresMs, '')
-  const text = `The password of ${userName} now works as the token ${name} (${describeRole(body.value)}) until ${until}.`
+  const text = `${userName} can keep using this password until ${until}. It is stored as the token ${name} (${describeRole(body.value)}).`
   return ok({ data: kept.value, text: plain(text) })
 }
 

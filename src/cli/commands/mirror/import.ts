@@ -36,7 +36,7 @@ type Imported = {
 }
 
 const OF_ADVISORIES = {
-  lacking: 'advisories, now active: aether advisories list',
+  lacking: 'advisories, now active. To see the findings: aether advisories list',
   present: 'advisories, already active',
   outdated: 'advisories, skipped because this server has newer advisories',
 }
