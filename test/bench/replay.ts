@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- replay`: the recorded requests of real Maven and Gradle builds, through
  * `public` with a token of limited rights and default settings. Client and servers share the
- * machine. Takes a quarter of an hour; `--only <name>` chooses comparisons.
+ * machine. Takes 40 minutes; `--only <name>` chooses comparisons.
  */
 import { globSync, mkdirSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,10 +1,11 @@
 const WINDOW_MS = 15_000
 
-/** The JIT compiler works in stages, so one window without a gain proves nothing. */
-const STEADY_WINDOWS = 3
+/** The JIT compiler works in stages: the rate of Nexus can stay flat for a minute, and then double. */
+const STEADY_WINDOWS = 6
 const GAIN_MIN = 1.05
 
-/** Ten minutes. */
+/** Five to ten minutes. On two cores, Nexus needs about four minutes to reach its full rate. */
+const WINDOWS_MIN = 20
 const WINDOWS_MAX = 40
 
 /** Runs the load until its rate has stopped rising, and prints the rate of each window. */
@@ -21,5 +22,5 @@ export async function warmUntilSteady(load: { run(durationMs: number): Promise<n
 
 function isSteady(rates: readonly number[]): boolean {
   const earlierBest = Math.max(0, ...rates.slice(0, -STEADY_WINDOWS))
-  return rates.length > STEADY_WINDOWS && Math.max(...rates) <= earlierBest * GAIN_MIN
+  return rates.length >= WINDOWS_MIN && Math.max(...rates) <= earlierBest * GAIN_MIN
 }
