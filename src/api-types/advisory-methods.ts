@@ -154,7 +154,8 @@ const Components = z.array(Name).check(z.minLength(1), z.maxLength(EXEMPTIONS_AT
 
 export const exemptVersions = adminSpec({
   name: 'exempt',
-  description: 'Temporarily allow downloads of versions that have advisories; the advisories are still reported',
+  description:
+    'Temporarily allow downloads of versions that have advisories; the advisories are still reported',
   right: 'administer',
   audit: { action: 'exempt' },
   input: z.strictObject({

@@ -44,7 +44,8 @@ export function concernsRepository(
 export const listAudit = endpoint({
   method: 'GET',
   path: '/audit',
-  summary: 'List audit log entries, newest first. For the next page, set `after` to the `next` value from the response',
+  summary:
+    'List audit log entries, newest first. For the next page, set `after` to the `next` value from the response',
   right: 'administer',
   query: z.object({
     count: Text,

@@ -290,7 +290,8 @@ export const rollBackBlueprint = endpoint({
   right: 'release',
   audit: { action: 'rollback' },
   body: z.strictObject({ revision: z.optional(z.int().check(z.gte(1))) }),
-  usage: 'The request body must specify "revision". To roll back to the previous revision, send {}.',
+  usage:
+    'The request body must specify "revision". To roll back to the previous revision, send {}.',
   status: 202,
   response: z.extend(Revision, {
     /** Warnings, such as changed secrets and blocked versions. */

@@ -76,7 +76,8 @@ export type SentInventory = Infer<typeof SentInventory>
 
 export const checkJar = adminSpec({
   name: 'check-jar',
-  description: 'List advisories for a jar that is not stored on the server. The request body is a JSON inventory of what the jar contains',
+  description:
+    'List advisories for a jar that is not stored on the server. The request body is a JSON inventory of what the jar contains',
   right: 'read:somewhere',
   readOnly: true,
   streams: 'request',

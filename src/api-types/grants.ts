@@ -109,7 +109,8 @@ export const checkAccess = endpoint({
 export const requireTokens = endpoint({
   method: 'PUT',
   path: '/access/tokens-required',
-  summary: 'Require a token even for requests from localhost; applies to all nodes without a restart',
+  summary:
+    'Require a token even for requests from localhost; applies to all nodes without a restart',
   right: 'administer',
   audit: { action: 'set', subject: 'tokens required on loopback: {isRequired}' },
   body: z.strictObject({ isRequired: z.boolean() }),

@@ -118,7 +118,8 @@ export const getMigrationRecord = adminSpec({
 
 export const updateMigrationRecord = adminSpec({
   name: 'update-migration-record',
-  description: 'Record what `aether migrate` copied from another server. To remove an entry, set it to null',
+  description:
+    'Record what `aether migrate` copied from another server. To remove an entry, set it to null',
   right: 'administer',
   input: z.strictObject({
     source: MigrationSource,

@@ -78,7 +78,8 @@ export const listTrash = adminSpec({
 
 export const restoreFromTrash = adminSpec({
   name: 'restore',
-  description: 'Restore from the trash: either the most recently deleted copy of `target`, or everything that one deletion removed',
+  description:
+    'Restore from the trash: either the most recently deleted copy of `target`, or everything that one deletion removed',
   right: 'delete:somewhere',
   audit: { action: 'restore' },
   input: z.strictObject(TrashFilter),
@@ -137,7 +138,8 @@ const Block = z.object({
 
 export const addBlock = adminSpec({
   name: 'block',
-  description: 'Block all builds from downloading specific versions, or a file with a specific checksum',
+  description:
+    'Block all builds from downloading specific versions, or a file with a specific checksum',
   right: 'administer',
   audit: { action: 'block', subject: '{target} ({reason})' },
   input: z.strictObject({

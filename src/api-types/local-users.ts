@@ -61,7 +61,8 @@ export const changeUser = endpoint({
 export const resetUser = endpoint({
   method: 'POST',
   path: '/users/{name}/reset',
-  summary: "Revoke a local user's password and tokens, and create a one-time code for setting a new password",
+  summary:
+    "Revoke a local user's password and tokens, and create a one-time code for setting a new password",
   right: 'administer',
   audit: { action: 'reset' },
   response: Invitation,

@@ -27,7 +27,8 @@ export const listSites = adminSpec({
 
 export const startRecording = adminSpec({
   name: 'start-recording',
-  description: 'Start recording for an air-gapped site. Returns a read token; downloads made with that token are recorded',
+  description:
+    'Start recording for an air-gapped site. Returns a read token; downloads made with that token are recorded',
   right: 'deploy',
   audit: { action: 'record', subject: 'site {site}' },
   input: z.strictObject({ site: z.string().check(z.regex(SITE_NAME)) }),
@@ -50,7 +51,8 @@ export const endRecording = adminSpec({
 
 export const nextPart = adminSpec({
   name: 'next-part',
-  description: 'Get the next bundle part for a site. The response is one line of JSON, followed by the file contents',
+  description:
+    'Get the next bundle part for a site. The response is one line of JSON, followed by the file contents',
   right: 'administer',
   streams: 'response',
   /** With `advisories`, the last part has those of this server, if the site lacks them. */
@@ -132,7 +134,8 @@ const MissingFile = z.object({ repository: z.string(), path: z.string(), sha256:
 
 export const listMissing = adminSpec({
   name: 'list-missing',
-  description: 'List the files that are missing because their bundle part has not been imported yet',
+  description:
+    'List the files that are missing because their bundle part has not been imported yet',
   right: 'read',
   readOnly: true,
   input: Nothing,

@@ -125,7 +125,8 @@ export const removeRepository = adminSpec({
 
 export const evictCopies = adminSpec({
   name: 'evict-copies',
-  description: 'Permanently delete cached files: either those left by a removed proxy, or those fetched from one upstream',
+  description:
+    'Permanently delete cached files: either those left by a removed proxy, or those fetched from one upstream',
   right: 'administer',
   audit: { action: 'evict' },
   input: z.strictObject({ name: RepositoryName, from: z.optional(z.string()) }),
@@ -173,7 +174,8 @@ export const setOffline = adminSpec({
 
 export const listPublicProxies = adminSpec({
   name: 'public-proxies',
-  description: "List the upstream servers that the caller's builds can reach through the public repository",
+  description:
+    "List the upstream servers that the caller's builds can reach through the public repository",
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({}),

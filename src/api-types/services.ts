@@ -37,7 +37,8 @@ export type Service = Infer<typeof Service>
 export const listServices = endpoint({
   method: 'GET',
   path: '/services',
-  summary: "List the services that blueprints can name in `requires`, and this node's bundled services that are not installed yet",
+  summary:
+    "List the services that blueprints can name in `requires`, and this node's bundled services that are not installed yet",
   right: 'administer',
   response: z.object({ services: z.array(Service), installable: z.optional(z.array(z.string())) }),
 })

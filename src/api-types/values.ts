@@ -53,7 +53,8 @@ export const sliceMapValue = valueEndpoints(
 export const listSliceMap = endpoint({
   method: 'GET',
   path: '/maps/{map}',
-  summary: "List the entries in a map, one page at a time. The map belongs to the calling instance's blueprint",
+  summary:
+    "List the entries in a map, one page at a time. The map belongs to the calling instance's blueprint",
   right: 'instance',
   query: z.object({
     prefix: z.optional(z.string()),

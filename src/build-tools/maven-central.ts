@@ -164,7 +164,10 @@ async function withoutMaven(env: Variables): Promise<Failure> {
   const url = gradle && (await gradleUrl(join(gradle, 'lib')))
   if (url) return refused(message, `To use the URL of Gradle's mavenCentral(): ${ADD} ${url}`)
   const script = 'println(repositories.mavenCentral().url)'
-  return refused(message, `${NEXT}. To find the default URL, run ${script} in a Gradle build script.`)
+  return refused(
+    message,
+    `${NEXT}. To find the default URL, run ${script} in a Gradle build script.`,
+  )
 }
 
 /** The constant `MAVEN_CENTRAL_URL` of Gradle's API, which a class file has as text. */

@@ -142,7 +142,10 @@ export class ConfigurationFile implements Configuration {
     const reason = z.safeParse(addBlock.input.shape.reason, entry)
     if (!target.ok) this.#fault(path, target.error.detail)
     else if (!reason.success) {
-      this.#fault(path, 'must be a reason of 1 to 300 characters, for example "org.lib:lib:1.0" = "CVE-2024-1"')
+      this.#fault(
+        path,
+        'must be a reason of 1 to 300 characters, for example "org.lib:lib:1.0" = "CVE-2024-1"',
+      )
     } else {
       this.#note('blocks', target.value.text, path)
       this.blocks.set(target.value.text, blockReason(reason.data))

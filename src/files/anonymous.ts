@@ -80,7 +80,10 @@ export async function preflight(
 ): Promise<Outcome<Reply>> {
   const { bucket, headers } = request
   if (!headers.has('origin') || !headers.has('access-control-request-method')) {
-    return refuse('BadRequest', 'A CORS preflight request needs the headers Origin and Access-Control-Request-Method.')
+    return refuse(
+      'BadRequest',
+      'A CORS preflight request needs the headers Origin and Access-Control-Request-Method.',
+    )
   }
   const named = blueprint === undefined ? await directory.publicNames.find(bucket) : ok(undefined)
   if (!named.ok) return named

@@ -113,7 +113,10 @@ export class Brokers {
     for (const blueprint of settings.keys()) {
       if (!this.#brokers.has(blueprint)) this.#noteUnopened(blueprint, undefined)
       const [wait] = this.#namespaces.get(blueprint)?.namespace.waits ?? []
-      const waiting = wait && { sinceMs: wait.sinceMs, reason: `the cluster's data store is slow: ${wait.reason}` }
+      const waiting = wait && {
+        sinceMs: wait.sinceMs,
+        reason: `the cluster's data store is slow: ${wait.reason}`,
+      }
       const hindrance = this.#unopened.get(blueprint) ?? waiting
       if (hindrance !== undefined) hindrances.set(blueprint, hindrance)
     }

@@ -27,7 +27,8 @@ const PARTITIONS_MAX = 1_000
 /** From this part of the quota on there are warnings, while there is still time to act. */
 const QUOTA_WARNING = 0.8
 
-const QUOTA_REMEDY = 'delete messages, or raise quota in the [services.messaging] section of the blueprint'
+const QUOTA_REMEDY =
+  'delete messages, or raise quota in the [services.messaging] section of the blueprint'
 
 /** Topics that are opened at a time. Most have one partition. */
 const OPENING_MAX = 16

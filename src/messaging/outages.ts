@@ -27,10 +27,7 @@ export class Outages {
     if (first === undefined) return undefined
     const [blueprint, { reason }] = first
     const others = this.#outages.size > 1 ? ` and ${this.#outages.size - 1} more` : ''
-    return `messages are delayed for ${blueprint}${others}: ${reason}`.slice(
-      0,
-      PROBLEM_LENGTH_MAX,
-    )
+    return `messages are delayed for ${blueprint}${others}: ${reason}`.slice(0, PROBLEM_LENGTH_MAX)
   }
 
   /** Takes all that are hindered now. Logs when an outage begins and when it ends. */

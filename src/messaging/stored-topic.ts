@@ -168,7 +168,8 @@ export class StoredTopic implements LogOwner {
     const { blueprint, settings } = this.#owner
     if ((this.record.config['retention.bytes'] ?? settings.retentionBytes) !== undefined) return
     const what = 'the oldest messages are deleted, since a partition keeps 1 GB by default'
-    const next = 'to keep more, set retention.bytes on the topic, or retention_bytes in the blueprint'
+    const next =
+      'to keep more, set retention.bytes on the topic, or retention_bytes in the blueprint'
     const fields = { blueprint, topic: this.record.name }
     this.#stores.warnings.warn(fields, `${what}: ${next}`, HOURLY_MS)
   }

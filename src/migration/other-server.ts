@@ -5,7 +5,8 @@ import { badUsage, type Failure, refused } from '../client/failure.ts'
 import { loginFor } from '../client/netrc.ts'
 import { type Answer, RemoteServer, type RequestOptions } from './import/remote-server.ts'
 
-export const SIGN_IN = 'Sign in as an administrator of the source server: use --user <name>, or put the credentials in ~/.netrc.'
+export const SIGN_IN =
+  'Sign in as an administrator of the source server: use --user <name>, or put the credentials in ~/.netrc.'
 
 /** The server that is left. It is only read. */
 export class OtherServer {
@@ -46,7 +47,9 @@ export class OtherServer {
     const question = `Password for ${user} at ${url.host}: `
     const password = await askSecret(question)
     if (password === '') {
-      return err(badUsage('no password was entered', 'Type the password, or pipe it to stdin: < file'))
+      return err(
+        badUsage('no password was entered', 'Type the password, or pipe it to stdin: < file'),
+      )
     }
     const login = Buffer.from(`${user}:${password}`).toString('base64')
     return ok(new OtherServer(root, `Basic ${login}`, environment))

@@ -11,7 +11,8 @@ export function reasonNotReady(
   bringUp: Pick<BringUp, 'isOutdated'>,
 ): string | undefined {
   if (http.isDraining) return 'the node is stopping'
-  if (cluster.disk.isStalled) return 'the disk of this node has stalled: fsync calls are not completing'
+  if (cluster.disk.isStalled)
+    return 'the disk of this node has stalled: fsync calls are not completing'
   const reason = cluster.unavailableReason() ?? cluster.catchUpReason() ?? slices.notReadyReason()
   if (reason !== undefined) return reason
   return bringUp.isOutdated

@@ -5,7 +5,9 @@ export function describeGroups(groups: readonly string[]): string {
 /** Administrators often work on the server itself, at an address that nobody else can open. */
 export function remarksOnAddress(serverUrl: string): readonly string[] {
   return isLoopbackUrl(serverUrl)
-    ? [`For people on other machines, replace ${serverUrl} with the address that they use to reach this server.`]
+    ? [
+        `For people on other machines, replace ${serverUrl} with the address that they use to reach this server.`,
+      ]
     : []
 }
 

@@ -82,7 +82,9 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
     await helm('upgrade', 'replicas=1', '--no-hooks')
     await expect
       .poll(() => status(), PATIENCE)
-      .toMatch(/NO QUORUM.*Start aether-1 and aether-2 again\. In Kubernetes, scale the StatefulSet back up/s)
+      .toMatch(
+        /NO QUORUM.*Start aether-1 and aether-2 again\. In Kubernetes, scale the StatefulSet back up/s,
+      )
     await helm('upgrade', 'replicas=3')
     await untilFull(3)
 
@@ -112,9 +114,7 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
     await helm('upgrade', 'replicas=3')
     await expect
       .poll(() => status(), PATIENCE)
-      .toContain(
-        'Start aether-3 and aether-4 again. In Kubernetes, scale the StatefulSet back up.',
-      )
+      .toContain('Start aether-3 and aether-4 again. In Kubernetes, scale the StatefulSet back up.')
     await helm('upgrade', 'replicas=5')
     await untilFull(5)
     await builds.checkAll()

@@ -204,7 +204,9 @@ test('the quota refuses appends until something is deleted', async () => {
   const [one, other] = [await logOf(broker, 'one'), await logOf(broker, 'other')]
   const batch = batchOf(['x'.repeat(1_000)])
   for (const log of [one, other]) got(await log.append(batch))
-  expect((await other.append(batch)).error.detail).toMatch(/'shop' has reached its messaging quota of 2.4 KB/)
+  expect((await other.append(batch)).error.detail).toMatch(
+    /'shop' has reached its messaging quota of 2.4 KB/,
+  )
   got(await broker.deleteTopic('one'))
   expect(got(await other.append(batch))).toBe(1)
 })

@@ -123,7 +123,9 @@ async function surviveWith(change: () => Promise<void> = async () => {}): Promis
 
 test('a survivor of a power cut serves status, metrics and releases, and then rejoins', async () => {
   await surviveWith()
-  expect(await statusAt('n3')).toMatch(/NO QUORUM.*Start n1 or n2. As a last resort, if.*cluster recover/)
+  expect(await statusAt('n3')).toMatch(
+    /NO QUORUM.*Start n1 or n2. As a last resort, if.*cluster recover/,
+  )
   expect((await ask('n3', '/metrics')).body).toContain('\naether_cluster_has_quorum 0\n')
   for (const [name, body] of Object.entries(FILES)) {
     expect(await ask('n3', `${APP}/1/${name}`)).toMatchObject({ status: 200, body })

@@ -140,7 +140,8 @@ export class Consensus {
     if (snapshot !== undefined) this.#rabia.step({ kind: 'restore', snapshot: parse(snapshot) })
     let records = 0
     const replay = (record: LogRecord): void => {
-      if (snapshot === undefined) throw logMissing('the snapshot that the log is based on is missing')
+      if (snapshot === undefined)
+        throw logMissing('the snapshot that the log is based on is missing')
       records++
       for (const effect of this.#rabia.step({ kind: 'replay', record })) {
         if (effect.kind === 'stalled') this.#stalled = effect.reason

@@ -83,7 +83,9 @@ export class LocalCheck {
     await this.#checkRecords(signal)
     progress.state = 'chunks'
     if (!(await this.#waitUntil(() => maintenance.isIndexed, signal))) {
-      return this.#addProblem('chunks cannot be checked yet, because older chunks are still being indexed')
+      return this.#addProblem(
+        'chunks cannot be checked yet, because older chunks are still being indexed',
+      )
     }
     await this.#checkObjects(led, signal)
     await this.#checkChunks(signal)

@@ -108,7 +108,8 @@ function ScheduleCard({ schedule, onStarted }: ScheduleProps) {
       onSubmit={start}
     >
       <p>
-        Builds keep working during the backup. The schedule keeps only {showCount(keep, 'backup')}, so the new backup may replace the oldest.
+        Builds keep working during the backup. The schedule keeps only {showCount(keep, 'backup')},
+        so the new backup may replace the oldest.
       </p>
     </DialogButton>
   )

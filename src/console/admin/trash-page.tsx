@@ -64,7 +64,8 @@ export function TrashPage() {
         onSubmit={() => purge(isFiltered ? filter : { all: true })}
       >
         <p>
-          The items are deleted permanently. This cannot be undone. Items that you do not have permission to delete are skipped.
+          The items are deleted permanently. This cannot be undone. Items that you do not have
+          permission to delete are skipped.
         </p>
       </DialogButton>
     </>

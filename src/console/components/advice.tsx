@@ -64,8 +64,9 @@ export function RequireSignInButton({ onDone }: Pick<AdviceProps, 'onDone'>) {
       onSubmit={submit}
     >
       <p>
-        From now on, builds and scripts need a token, even on the server's own machine. Permissions granted to anonymous users still apply. Afterwards, copy the build settings again, because they will then
-        include credentials.
+        From now on, builds and scripts need a token, even on the server's own machine. Permissions
+        granted to anonymous users still apply. Afterwards, copy the build settings again, because
+        they will then include credentials.
       </p>
     </DialogButton>
   )

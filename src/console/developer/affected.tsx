@@ -64,7 +64,9 @@ export function Affected({ target, isOthersOnly = false }: Props) {
               rows={pages.flatMap(({ hosted }) => hosted).filter(isShown)}
               keyOf={(it) => JSON.stringify({ ...it, versions: it.versions[0] })}
               rowsMax={Infinity}
-              empty={<Empty title="No hosted version was found that contains or depends on this library" />}
+              empty={
+                <Empty title="No hosted version was found that contains or depends on this library" />
+              }
               isStacked
             />
           </Card>

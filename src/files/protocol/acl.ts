@@ -49,7 +49,9 @@ export function isPublicByPolicy(document: XmlElement, owner: string): Outcome<b
 export function requirePrivateBucket(isPublic: Outcome<boolean>): Outcome {
   if (!isPublic.ok) return isPublic
   if (!isPublic.value) return ok(undefined)
-  return notImplemented('public listings of a bucket. Set the ACL public-read on individual objects instead')
+  return notImplemented(
+    'public listings of a bucket. Set the ACL public-read on individual objects instead',
+  )
 }
 
 export function aclFields(owner: XmlFields, isPublic: boolean): XmlFields {

@@ -166,7 +166,10 @@ function checksumOf(
   const sent = ALGORITHMS.filter((each) => headers.has(checksumHeader(each)))
   const [algorithm, other] = new Set([required, trailed, ...sent].filter((it) => it !== undefined))
   if (other !== undefined) {
-    return refuse('InvalidRequest', `Send only one checksum. The request has both ${algorithm} and ${other}.`)
+    return refuse(
+      'InvalidRequest',
+      `Send only one checksum. The request has both ${algorithm} and ${other}.`,
+    )
   }
   const checksum = algorithm && headers.get(checksumHeader(algorithm))
   return ok({ algorithm, checksum, hasTrailer: trailed !== undefined })

@@ -156,7 +156,8 @@ const REMEDIES: readonly Remedy[] = [
   },
   {
     reason: /time(?:d ?)?out/i,
-    remedy: (set) => `If the upstream is just slow, increase the timeout: ${set} --timeout-seconds 30`,
+    remedy: (set) =>
+      `If the upstream is just slow, increase the timeout: ${set} --timeout-seconds 30`,
   },
 ]
 

@@ -76,7 +76,9 @@ export async function resolveTree(
     ranges = found
   }
   const names = [...ranges.keys()].map((key) => key.split(':', 2).join(':')).join(', ')
-  return err(`the version ranges of ${names} depend on each other: declare exact versions for these artifacts`)
+  return err(
+    `the version ranges of ${names} depend on each other: declare exact versions for these artifacts`,
+  )
 }
 
 /** Keyed by the key of the conflict. */

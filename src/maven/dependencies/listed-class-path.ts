@@ -43,7 +43,10 @@ export async function listedClassPath(
   const jars = new Map(files.flat().map((file) => [formatCoordinates(file), file]))
   return ok({
     jars: [...jars.values()].map((file) => ({ file, neededBy: [list.name] })),
-    warnings: [...warnings, ...differences.map((it) => `${list.name} ${it}: is the list out of date?`)],
+    warnings: [
+      ...warnings,
+      ...differences.map((it) => `${list.name} ${it}: is the list out of date?`),
+    ],
   })
 }
 

@@ -85,7 +85,10 @@ async function redirect(
   if (first === undefined) {
     return page.value.next === undefined
       ? refusal('not-found', 'There is no such file.')
-      : refusal('invalid', 'Too many artifacts match. Narrow the search with the group and name parameters.')
+      : refusal(
+          'invalid',
+          'Too many artifacts match. Narrow the search with the group and name parameters.',
+        )
   }
   // Equal bytes are one file, and so are the builds of a SNAPSHOT, of which the newest is first.
   const nameOf = ({ layout: { directory, coordinates } }: VersionFile) =>

@@ -61,7 +61,8 @@ const OLDER_NODES = refusal(
 const RUNS_UNSUPPORTED = {
   status: 501,
   title: 'Not supported yet',
-  detail: 'All nodes and the artifact-repo service must run version 0.6.0 or later. See aether cluster status.',
+  detail:
+    'All nodes and the artifact-repo service must run version 0.6.0 or later. See aether cluster status.',
 }
 
 const CONTENDED = err(

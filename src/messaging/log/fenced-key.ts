@@ -142,7 +142,10 @@ export async function deleteEntries(
     const operations = sortKeys.slice(at, at + OPERATIONS_MAX).map(deletion)
     const written = await stores.space.write(key, operations, { requestId: stores.newRequestId() })
     if (!written.ok)
-      return refuse('unavailable', `The cluster's data store rejected the write: ${written.error.kind}.`)
+      return refuse(
+        'unavailable',
+        `The cluster's data store rejected the write: ${written.error.kind}.`,
+      )
   }
   return ok(undefined)
 }

@@ -342,5 +342,8 @@ const OUT_OF_ORDER = refuse(
   'out-of-order-sequence',
   'The batch is out of sequence for this producer.',
 )
-const OVERLOADED = refuse('overloaded', 'Messages are arriving faster than they can be stored: slow down.')
+const OVERLOADED = refuse(
+  'overloaded',
+  'Messages are arriving faster than they can be stored: slow down.',
+)
 const DELETED_MEANWHILE = refuse('unavailable', 'The records were deleted in the meantime.')

@@ -37,7 +37,8 @@ const NO_TIMESTAMP = -1
 
 const TIMESTAMP_OUT_OF_RANGE: BatchRefusal = {
   kind: 'timestamp',
-  message: "a timestamp is outside the range allowed by the topic's message.timestamp.before.max.ms or after.max.ms",
+  message:
+    "a timestamp is outside the range allowed by the topic's message.timestamp.before.max.ms or after.max.ms",
 }
 
 /**

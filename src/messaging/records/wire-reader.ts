@@ -69,7 +69,9 @@ export class WireReader {
   /** Gives where the skipped bytes begin. */
   skip(size: number): number {
     if (size < 0 || size > this.remaining) {
-      throw new MalformedError(`the declared length ${size} is invalid (${this.remaining} bytes are left)`)
+      throw new MalformedError(
+        `the declared length ${size} is invalid (${this.remaining} bytes are left)`,
+      )
     }
     this.position += size
     return this.position - size

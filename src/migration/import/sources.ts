@@ -75,7 +75,8 @@ async function directoryAt(from: string, directory: string): Promise<Result<Sour
   const cache = await gradleCacheIn(tree, directory.split(sep))
   if (cache) return ok({ kind: GRADLE, isSingle: true, findings: () => filesOfCache(tree, cache) })
   if (await isIvyCache(tree)) {
-    const next = 'Run the build through the server instead, so that Aether downloads and caches the dependencies.'
+    const next =
+      'Run the build through the server instead, so that Aether downloads and caches the dependencies.'
     return err(refused(`${from} is Ivy's cache, which does not have Maven's layout`, next))
   }
   return ok(await repositoriesIn(tree, directory))

@@ -143,5 +143,10 @@ export async function readNexus(server: OtherServer): Promise<Result<Nexus, Fail
   const [name, ...field] = nexus.error.issues[0]?.path ?? []
   const what = `${NEXUS_PATHS[name as keyof Nexus]} ${field.join('.')}`.trim()
   const next = `Its files can still be copied: aether import ${shellWord(server.url)}`
-  return err(refused(`${server.url} returned an unexpected response for ${what}; migration needs Nexus 3.26 or later`, next))
+  return err(
+    refused(
+      `${server.url} returned an unexpected response for ${what}; migration needs Nexus 3.26 or later`,
+      next,
+    ),
+  )
 }

@@ -90,7 +90,8 @@ export function moveRefusal(refusal: MoveRefusal): ApiRefusal {
   if (refusal.kind !== 'older-members') return changeRefusal(refusal)
   const detail =
     'Partitions cannot move until the upgrade is complete, which requires all members to be up and running this release.'
-  const next = 'Start the members that are down, then upgrade all members: aether cluster rolling-restart.'
+  const next =
+    'Start the members that are down, then upgrade all members: aether cluster rolling-restart.'
   return conflict(refusal.kind, detail, next)
 }
 

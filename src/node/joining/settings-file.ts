@@ -148,7 +148,11 @@ export class SettingsFile {
       if (value === undefined || written === undefined) continue
       if (value === (name === 'data' ? resolve(`${written}`) : written)) continue
       const message = `${this.path} has ${name} = ${JSON.stringify(written)}`
-      throw new AetherError('settings-refused', message, `Change ${name} in that file, or omit --${name}.`)
+      throw new AetherError(
+        'settings-refused',
+        message,
+        `Change ${name} in that file, or omit --${name}.`,
+      )
     }
     if (this.path.startsWith(data + sep)) {
       throw new AetherError(

@@ -91,10 +91,14 @@ export function showCopies(registry: Registry, status: () => ClusterStatus): voi
       now: () => (status().copies.chunksAgeMs ?? 0) / 1_000,
     },
   )
-  gauge('aether_chunks_counted', 'Whether chunk copies are being counted: 0 while an upgrade suspends counting.', {
-    registers,
-    now: () => Number(status().copies.isCounted),
-  })
+  gauge(
+    'aether_chunks_counted',
+    'Whether chunk copies are being counted: 0 while an upgrade suspends counting.',
+    {
+      registers,
+      now: () => Number(status().copies.isCounted),
+    },
+  )
   gauge(
     'aether_blobs_unreferenced_bytes',
     'Size of old, unreferenced files whose space cannot be reclaimed.',

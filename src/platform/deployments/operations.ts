@@ -50,7 +50,8 @@ export function withScale(record: BlueprintRecord, sliceName: string, instances:
   if (!selected.ok) return selected
   if (selected.value.some(({ autoscaling }) => autoscaling !== undefined)) {
     const detail = `the autoscaler sets the instance count of ${sliceName}`
-    const next = 'Change min and max in the "instances" setting of the slice, and run: aether blueprint apply <file>'
+    const next =
+      'Change min and max in the "instances" setting of the slice, and run: aether blueprint apply <file>'
     return err({ kind: 'conflict', detail, next })
   }
   if (instances > 1 && selected.value.some(({ isSingleton }) => isSingleton)) {

@@ -34,7 +34,11 @@ export class PortDiagnosis {
     const closed = { isHealthy: false, isSilent: true } as const
     if (listening.includes(expected)) {
       const reason = `its port ${expected} is not reachable on 127.0.0.1`
-      return { ...closed, reason, advice: 'make it listen on the address in the HOST environment variable' }
+      return {
+        ...closed,
+        reason,
+        advice: 'make it listen on the address in the HOST environment variable',
+      }
     }
     const others = listening.filter((it) => it !== port && !Object.values(named).includes(it))
     const hasAgent = hasJavaAgent(this.#spec)

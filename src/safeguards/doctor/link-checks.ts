@@ -22,7 +22,10 @@ export function checkLinkEncryption(facts: Facts): Finding[] {
   return withLinks(facts, (links) => {
     const findings = clearLinks(links).map(({ summary, next }) => warning(summary, next))
     const kinds = new Set(links.map(({ service }) => service ?? 'the nodes'))
-    return orGood(findings, `the cluster connections used by ${[...kinds].join(', ')} are encrypted`)
+    return orGood(
+      findings,
+      `the cluster connections used by ${[...kinds].join(', ')} are encrypted`,
+    )
   })
 }
 

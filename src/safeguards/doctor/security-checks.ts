@@ -29,7 +29,8 @@ export function checkTls(facts: Facts): Finding[] {
     }
     if (facts.url.startsWith('https:')) return good(`TLS terminates at the proxy ${facts.url}`)
     if (isLocalOnly) return good('no TLS, but only local connections are accepted')
-    const orProxy = 'If a reverse proxy already provides TLS, run the check through that proxy instead: aether doctor --server https://<proxy>'
+    const orProxy =
+      'If a reverse proxy already provides TLS, run the check through that proxy instead: aether doctor --server https://<proxy>'
     return problem('no TLS, so tokens are sent unencrypted', `${next}. ${orProxy}`)
   })
 }

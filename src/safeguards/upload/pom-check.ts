@@ -47,7 +47,8 @@ function checkMaven4({ bytes }: NewPom): PomWarning | undefined {
   const children = ['modelVersion', 'parent']
   const project = parseXml(bytes, { root: 'project', bytesMax: POM_BYTES_MAX, children })
   if (!project.ok) return undefined
-  const next = 'Deploy it with mvn deploy, or use --pom to specify the consumer POM that Maven 4 writes to target/.'
+  const next =
+    'Deploy it with mvn deploy, or use --pom to specify the consumer POM that Maven 4 writes to target/.'
   const [parent] = childrenOf(project.value, 'parent')
   if (parent && ['groupId', 'artifactId', 'version'].some((name) => !textOf(parent, name))) {
     return {

@@ -156,9 +156,7 @@ test('an owner that cannot reach the map says so in the status, until it serves 
   expect((await append()).status).toBe(200)
   for (const id of NODES.filter((it) => it !== owner)) await site.arena.node(id).kill()
   const appending = append()
-  await until(async () =>
-    (await status()).includes(`on ${owner}: messages are delayed for shop: `),
-  )
+  await until(async () => (await status()).includes(`on ${owner}: messages are delayed for shop: `))
   await site.restore()
   await appending
   await until(async () => (await append()).status === 200)

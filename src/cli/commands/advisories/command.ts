@@ -46,7 +46,9 @@ function defineFindings(advisories: Command, run: Run): void {
   advisories
     .command('list')
     .addOption(repositoryOption())
-    .description('list findings and fixes for running applications and hosted artifacts, most severe first')
+    .description(
+      'list findings and fixes for running applications and hosted artifacts, most severe first',
+    )
     .option('--running', 'only in running applications')
     .option('--limit <number>', 'maximum number of results (default: 100)', numberFlag(1, 10_000))
     .action((flags: ListFlags) => run(async (session) => (await findings()).list(flags, session)))

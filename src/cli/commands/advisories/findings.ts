@@ -62,7 +62,9 @@ export async function list(flags: ListFlags, session: Session): Outcome {
     ...doubts.map(plain),
     describeSet(advisories, Date.now()),
     ...(worst
-      ? [`See how the artifacts are affected: aether affected ${shellWord(commonName(worst.advisory))}`]
+      ? [
+          `See how the artifacts are affected: aether affected ${shellWord(commonName(worst.advisory))}`,
+        ]
       : []),
   ]
   return ok({ data: listed.value, text: lines.join('\n') })

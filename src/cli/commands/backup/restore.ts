@@ -73,7 +73,9 @@ export async function restore(
     }
     const lines = [`Restored ${id} (${showBytes(sizeBytes)}) into ${session.server.url}.`]
     for (const { from, to } of end.renamedTokens) {
-      lines.push(plain(`This server's existing token ${from} was renamed to ${to}, and stays valid.`))
+      lines.push(
+        plain(`This server's existing token ${from} was renamed to ${to}, and stays valid.`),
+      )
     }
     const access = await restoredAccess(control, session.server)
     lines.push(...access.lines)

@@ -184,7 +184,9 @@ function defineSecret(program: Command, run: Run): void {
 
 function defineInfra(program: Command, run: Run): void {
   const admin = () => import('../infra/infra.ts')
-  const infra = program.command('infra').description('manage the services that blueprints can depend on')
+  const infra = program
+    .command('infra')
+    .description('manage the services that blueprints can depend on')
   infra
     .command('list')
     .description('list services with version and state')

@@ -70,7 +70,9 @@ export async function remove(target: string, { server }: Session): Outcome {
   const { claimedGroup, privateGroup } = removed.value
   const lines = [`Removed the claim on ${target}. The next deploy can recreate it.`]
   if (!target.includes(':')) {
-    lines.push(`The artifacts in this group keep their own claims. To list them: aether claim list ${shellWord(target)}`)
+    lines.push(
+      `The artifacts in this group keep their own claims. To list them: aether claim list ${shellWord(target)}`,
+    )
   }
   if (claimedGroup !== undefined) {
     lines.push(
@@ -78,7 +80,9 @@ export async function remove(target: string, { server }: Session): Outcome {
     )
   }
   if (privateGroup !== undefined) {
-    lines.push(`${target} is not requested from upstreams while ${privateGroup} is in private_groups.`)
+    lines.push(
+      `${target} is not requested from upstreams while ${privateGroup} is in private_groups.`,
+    )
   }
   return ok({ data: removed.value, text: lines.map(plain).join('\n') })
 }

@@ -17,7 +17,10 @@ export function warnOfOutdated(
   const outdated = members.filter(({ vitals }) => vitals !== undefined && vitals.version !== newest)
   for (const { id, address, vitals } of outdated) {
     const runs = `${id} at ${address} still runs ${vitals?.version ?? '0.3.0 or older'}`
-    warn(session, `${runs}: install ${newest} on that node, then run: aether cluster rolling-restart`)
+    warn(
+      session,
+      `${runs}: install ${newest} on that node, then run: aether cluster rolling-restart`,
+    )
   }
   if (outdated.length === 0) return {}
   return { outdated: outdated.map(({ id, vitals }) => ({ node: id, version: vitals?.version })) }

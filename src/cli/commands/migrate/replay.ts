@@ -138,7 +138,8 @@ class Replay {
     }
     const reach = PREFIXES_FILE.test(path) ? 'safe' : await reads.reach(repository, path)
     if (reach === 'hosted') return
-    let why = 'not found in any repository here. Upstreams were not queried, to avoid revealing an artifact name that may be internal.'
+    let why =
+      'not found in any repository here. Upstreams were not queried, to avoid revealing an artifact name that may be internal.'
     if (reach === 'safe') {
       // A checksum is found and judged like its file, without a download.
       const { kind } = parseLayout(path)

@@ -40,7 +40,9 @@ export function defineMirror(
     )
   mirror
     .command('missing')
-    .description('list the files that are missing because their bundle part has not been imported yet')
+    .description(
+      'list the files that are missing because their bundle part has not been imported yet',
+    )
     .action(() => run(async (session) => (await import('./import.ts')).missing(session)))
   mirror
     .command('status')
@@ -55,7 +57,9 @@ function defineKeys(
 ): void {
   mirror
     .command('key [file]')
-    .description('print the public key of the server, or of the given key file (created if missing)')
+    .description(
+      'print the public key of the server, or of the given key file (created if missing)',
+    )
     .action((file: string | undefined) =>
       run(async (session) =>
         file === undefined

@@ -73,7 +73,8 @@ export async function list(session: Session): Outcome {
   if (!known.ok) return known
   const sites = known.value
   if (sites.length === 0) {
-    const text = 'No build was recorded yet. To record one: aether mirror record <site> -- mvn verify'
+    const text =
+      'No build was recorded yet. To record one: aether mirror record <site> -- mvn verify'
     return ok({ data: { sites }, text })
   }
   const rows = sites.map(({ name, files, sent }) => [name, String(files), String(sent)])
@@ -215,7 +216,9 @@ function reportOf(
   const trust =
     signer === undefined
       ? []
-      : [`Before the first import, trust the signing key at the site: aether mirror trust ${shellWord(signer)}`]
+      : [
+          `Before the first import, trust the signing key at the site: aether mirror trust ${shellWord(signer)}`,
+        ]
   // The star is left to the shell.
   const quotedZips = `${shellWord(join(output, '.'))}/*.zip`
   const unsigned = [

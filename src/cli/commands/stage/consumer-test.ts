@@ -48,9 +48,14 @@ export async function testStage(
   const probe = await server.read(`${stageView(url, repository)}/${PROBE_PATH}`)
   if (!probe.ok) return probe
   if (probe.value === undefined) {
-    const message = plain(`there is no open stage ${id}, or it cannot be combined with the repository '${repository}'`)
+    const message = plain(
+      `there is no open stage ${id}, or it cannot be combined with the repository '${repository}'`,
+    )
     return err(
-      refused(message, 'This command requires server version 0.6.0 or later. To check the stage: aether stage list --all'),
+      refused(
+        message,
+        'This command requires server version 0.6.0 or later. To check the stage: aether stage list --all',
+      ),
     )
   }
   return inPrivateDirectory('aether-stage-', async (directory) => {

@@ -9,7 +9,8 @@ import type { Outcome, Session } from '../../session/session.ts'
 
 const NONE = 'No node has an object store. To use one, set s3 = "s3://bucket/prefix" in [storage].'
 
-const UNCHECKED = 'Either the store is slow or unresponsive, or those nodes run an older Aether version.'
+const UNCHECKED =
+  'Either the store is slow or unresponsive, or those nodes run an older Aether version.'
 
 const COUNTING = 'The nodes are still calculating sizes.'
 
@@ -36,7 +37,8 @@ export async function status({ server }: Session): Outcome {
 
 /** Claims that a move is complete only when every node has said so, and can read the store. */
 function summaryOf({ nodes, silent }: StorageStatus): string {
-  if (silent.length > 0) return plain(`The sizes do not include ${silent.join(', ')}, which did not respond.`)
+  if (silent.length > 0)
+    return plain(`The sizes do not include ${silent.join(', ')}, which did not respond.`)
   const all = nodes.flatMap(({ storage }) => storage ?? [])
   const settings = new Set(all.map(({ url, isMovingBack }) => `${url} ${isMovingBack}`))
   if (all.length < nodes.length || settings.size > 1)

@@ -132,7 +132,9 @@ export class OffloadedReads {
       report('warn', LOST, { store: objects.url, sha256: name.blob, chunk: name.chunk })
       return index.setOffloaded(name, false)
     }
-    throw new Error(`${objects.url} contains no objects from this cluster; check the s3 setting in [storage]`)
+    throw new Error(
+      `${objects.url} contains no objects from this cluster; check the s3 setting in [storage]`,
+    )
   }
 
   async #noteOutcome(blob: Digest, chunk: Digest, download: Promise<Download>): Promise<Download> {

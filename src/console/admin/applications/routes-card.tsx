@@ -35,7 +35,8 @@ export function RoutesCard() {
 
 export const NO_ROUTE = (
   <Empty title="No routes">
-    To send requests to a slice, add <code>requires = ["http-routing"]</code> and a <code>[routing]</code> table to the blueprint.
+    To send requests to a slice, add <code>requires = ["http-routing"]</code> and a{' '}
+    <code>[routing]</code> table to the blueprint.
   </Empty>
 )
 

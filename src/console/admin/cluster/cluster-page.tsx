@@ -81,8 +81,8 @@ function Trouble({ status }: { readonly status: ClusterStatus }) {
   if (partitions?.stranded !== undefined) {
     return (
       <Notice tone="bad">
-        <strong>{showCount(partitions.stranded, 'partition')} without a majority of copies.</strong> To
-        continue with the remaining copies: <code>aether cluster accept-loss</code>
+        <strong>{showCount(partitions.stranded, 'partition')} without a majority of copies.</strong>{' '}
+        To continue with the remaining copies: <code>aether cluster accept-loss</code>
       </Notice>
     )
   }

@@ -58,8 +58,8 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
             onSubmit={() => save({ report, changes })}
           >
             <p>
-              The rules run once a day. The first run starts within ten minutes and would currently remove{' '}
-              {amountOf(report)}.
+              The rules run once a day. The first run starts within ten minutes and would currently
+              remove {amountOf(report)}.
             </p>
           </DialogButton>
         )
@@ -86,9 +86,9 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
     <>
       <Card title="Cleanup">
         <p class="faint">
-          Rules select the versions to keep. Once a rule is set, all other versions are moved to the trash. Cleanup always
-          keeps the newest version and newest final release of each artifact, versions that
-          applications run, and dependencies of kept versions.
+          Rules select the versions to keep. Once a rule is set, all other versions are moved to the
+          trash. Cleanup always keeps the newest version and newest final release of each artifact,
+          versions that applications run, and dependencies of kept versions.
         </p>
         <div onInput={() => setOutcome(undefined)}>
           <Form submit="Preview" onSubmit={preview}>

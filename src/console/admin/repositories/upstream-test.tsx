@@ -49,7 +49,8 @@ export function UpstreamTestCard({ name, onReset }: Props) {
         </Notice>
       )}
       <p class="faint small">
-        A test sends one request from this node. A reset makes all nodes forget earlier failures and “not found” responses, so they query the upstream again.
+        A test sends one request from this node. A reset makes all nodes forget earlier failures and
+        “not found” responses, so they query the upstream again.
       </p>
     </Card>
   )

@@ -122,7 +122,8 @@ function Dismissals() {
           )
         }
       >
-        The finding is reported again immediately. Repositories that are set to reject such vulnerabilities will block the download.
+        The finding is reported again immediately. Repositories that are set to reject such
+        vulnerabilities will block the download.
       </ConfirmButton>
     ),
   }

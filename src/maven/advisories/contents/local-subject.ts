@@ -49,7 +49,9 @@ export async function localSubjectOf(
     gaps.push({ text: `${name} contains no POM that declares its dependencies` })
   }
   if (format < CONTENTS_FORMAT) {
-    gaps.push({ text: `${name} was read by an older version of the aether command, which skips some entries in the archive` })
+    gaps.push({
+      text: `${name} was read by an older version of the aether command, which skips some entries in the archive`,
+    })
   }
   return { ...described, own, inventories: [inventory], gaps }
 }

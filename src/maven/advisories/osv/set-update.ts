@@ -180,7 +180,8 @@ type Change = { readonly before: SetRecord | undefined; readonly after: SetRecor
 const BUSY = refusal('unavailable', 'Another advisory update is in progress. Try again.')
 
 function withoutRecords({ unreadable }: BuiltIndex): Refusal {
-  const others = unreadable === 0 ? '' : ` (skipped ${showCount(unreadable, 'file')} of another format)`
+  const others =
+    unreadable === 0 ? '' : ` (skipped ${showCount(unreadable, 'file')} of another format)`
   return refusal('invalid', `It has no advisory for Maven${others}.`)
 }
 

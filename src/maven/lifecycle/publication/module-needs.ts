@@ -61,7 +61,9 @@ export async function needsOfRelease(
       const sibling = byDirectory.get(artifactDirectory)?.find(({ version }) => matches(version))
       const name = versionName(artifactDirectory, need.version)
       if (fault === undefined && need.isTransitive && CI_FRIENDLY.test(need.version))
-        unresolved.push(`${nameOf(user)} needs ${name}, but no POM defines the property in that version.`)
+        unresolved.push(
+          `${nameOf(user)} needs ${name}, but no POM defines the property in that version.`,
+        )
       if (sibling !== undefined) {
         if (need.isTransitive) needed.add(nameOf(sibling))
       } else if (concernsUsers({ need, user }) && !outside.get(name)?.need.isTransitive) {

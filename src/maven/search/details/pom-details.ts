@@ -34,7 +34,11 @@ export async function describePom(
   if (!found.ok) return found
   const pom = found.value
   if (pom === undefined) {
-    return ok({ licenses: [], dependencies: [], problem: 'This version has no POM on this server.' })
+    return ok({
+      licenses: [],
+      dependencies: [],
+      problem: 'This version has no POM on this server.',
+    })
   }
   const dependencies: Dependency[] = []
   const left = pom.dependencies.slice(0, DEPENDENCIES_MAX)

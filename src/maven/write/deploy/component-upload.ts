@@ -81,7 +81,9 @@ export class ComponentUpload {
   async file(name: string, body: AsyncIterable<Uint8Array>): Promise<Result<void, Refusal>> {
     if (!FILE.test(name)) return invalid(`Unknown file field '${name}'. ${FIELDS}`)
     if (this.#files.has(name))
-      return invalid(`Two files use the field '${name}'. Use a separate field for each file (maven2.asset1, maven2.asset2, ...).`)
+      return invalid(
+        `Two files use the field '${name}'. Use a separate field for each file (maven2.asset1, maven2.asset2, ...).`,
+      )
     const allowed = this.#checkVersion()
     if (!allowed.ok) return allowed
     const content = await this.#parts.deployer.receiveBody(body)

@@ -124,7 +124,10 @@ export function whyOpenToStrangers({ issuer, claims }: TrustRule): string | unde
 /** For a stored rule that would be refused as a new one. */
 export function warningOn(rule: TrustRule): string | undefined {
   const reason = whyOpenToStrangers(rule)
-  return reason && `the rule ${rule.name} trusts ${reason}. To do so, remove the rule, and add it again with that claim`
+  return (
+    reason &&
+    `the rule ${rule.name} trusts ${reason}. To do so, remove the rule, and add it again with that claim`
+  )
 }
 
 /** The claims of other issuers are not known, so any counts that is not known to be generic. */

@@ -250,7 +250,7 @@ test("reads Gradle's metadata, and says where Gradle may have chosen otherwise",
   })
   expect((await built(moduleOf(platform), ['g:lib:1', 'g:top:1'])).doubts).toEqual([
     'Gradle enforces the platform g:bom:1, and may have chosen other versions',
-    "Gradle may have chosen g:lib:2, whereas Maven would choose 1",
+    'Gradle may have chosen g:lib:2, whereas Maven would choose 1',
     'Gradle also uses g:extra:1, which no POM declares',
   ])
 })

@@ -128,7 +128,9 @@ describe('of an upstream', () => {
     expect(listed(await get(METADATA))).toEqual(['1.0.0', '1.0.1', '2.0.0'])
     expect(asked()).not.toContain(path('1.0.0', 'pom'))
     expect([await get(path('2.0.0')), await get(path('2.0.1'))]).toEqual(['jar', 'blocked'])
-    expect(await why(path('2.0.1'))).toMatch(/7d old.*org.lib:lib:2.0.1 becomes available at 2024-01-03/)
+    expect(await why(path('2.0.1'))).toMatch(
+      /7d old.*org.lib:lib:2.0.1 becomes available at 2024-01-03/,
+    )
     pass(1.5 * DAY_MINUTES)
     expect(await get(path('2.0.1'))).toBe('jar')
     expect(listed(await get(METADATA))).toEqual(['1.0.0', '1.0.1', '2.0.0', '2.0.1'])

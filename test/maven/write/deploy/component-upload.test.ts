@@ -219,7 +219,11 @@ describe('a form', () => {
       [['maven2.tag', 'x']],
       /Unknown field 'maven2\.tag'\. Valid fields are maven2\.gr/,
     ],
-    ['a field of no file', [...PROJECT, ...JAR, SOURCES[1]!], /but no file in the field maven2\.asset2/],
+    [
+      'a field of no file',
+      [...PROJECT, ...JAR, SOURCES[1]!],
+      /but no file in the field maven2\.asset2/,
+    ],
     ['one file twice', [...PROJECT, ...JAR, JAR[0]!], /Two files use the field 'maven2\.asset1'/],
     [
       'two files for one path',

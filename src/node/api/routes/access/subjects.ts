@@ -68,7 +68,8 @@ export async function rightsOf({ access, platform }: AccessRouteParts, subject: 
   }
 }
 
-const WHILE_REQUIRED = "A blueprint's grants apply only while the repository is listed in the blueprint's `requires` setting."
+const WHILE_REQUIRED =
+  "A blueprint's grants apply only while the repository is listed in the blueprint's `requires` setting."
 const ONLY_ON_LOOPBACK =
   'Requests through a proxy that adds no forwarding headers count as local (loopback) requests. ' +
   'To require tokens: aether access require-tokens'
