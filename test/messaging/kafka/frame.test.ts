@@ -99,7 +99,7 @@ test.each([
   [26, 'transactions'],
   [69, 'group.protocol=classic'],
   [76, 'share groups'],
-  [30, 'request 30'],
+  [30, 'API key 30'],
 ])('names what the request %i belongs to', (key, name) => {
   const frame = new WireWriter().int16(key).int16(0).int32(1).whole()
   expect(decodeRequest(frame).error).toContain(name)

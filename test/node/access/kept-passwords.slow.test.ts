@@ -25,7 +25,7 @@ test('a kept password works with its user name only, within its role, until it i
   const kept = await keep('Jenkins', '\uFEFFpäss: word\r\n', '--role read --expires 90d')
   expect(kept).toMatchObject({
     exitCode: 0,
-    stdout: expect.stringContaining('password of Jenkins'),
+    stdout: expect.stringContaining('Jenkins can keep using this password'),
   })
   const together = Array.from({ length: 12 }, () => status('Jenkins:päss: word'))
   expect(new Set(await Promise.all(together))).toEqual(new Set([200]))

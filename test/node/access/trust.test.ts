@@ -91,7 +91,7 @@ test('a job exchanges its token for one of an hour, which ends with its rule', a
   expect(await build.deploy('com.acme.long:app:1.0')).toBe(201)
   expect(await build.ok('whoami')).toContain('trust:long')
   for (const other of [build, admin]) {
-    expect((await other.run('token exchange')).stderr).toContain('Only the OIDC token')
+    expect((await other.run('token exchange')).stderr).toContain('Send the OIDC token')
   }
   await admin.ok('trust remove long')
   expect(await build.status('/repository/')).toBe(401)

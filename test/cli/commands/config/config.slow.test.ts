@@ -157,7 +157,7 @@ test('shows that a repository joins public and leaves it, and who cannot read it
     await run(`grant anonymous read --repository ${name}`)
   const keptOut = `${STAGING}[repositories.public]\ntype = "group"\nmembers = ["releases", "snapshots"]`
   expect((await config('plan', keptOut)).stdout).not.toContain('public')
-  const unread = 'not staging: aether grant anonymous read --repository staging'
+  const unread = 'not staging. To allow that: aether grant anonymous read --repository staging'
   for (const command of ['plan', 'apply']) {
     const { stdout } = await config(command, STAGING)
     expect(stdout).toContain('It is added to the public group before the proxies')
