@@ -134,14 +134,20 @@ test('promotes a version and deletes it, for those who may', async () => {
   await admin.ok('repo add staging --type hosted')
   await deploy(admin, TOOL, { '.pom': pomOf(TOOL), '.jar': 'tool' })
   await admin.ok(`promote ${TOOL} --from releases --to staging`)
-  const page = await open(admin, '/artifacts/org.staged/tool/1.0')
+  const page = await open(admin, '/artifacts/org.staged/tool/1.0', [404])
   await press(page, 'Delete')
   await page.getByLabel('From the repository').selectOption('releases')
   await checkPage(page, 'delete-version')
+  // The promote dialog opens before the page has reloaded the version, so its first preview gets 404.
+  const opened = Promise.withResolvers<void>()
+  await page.route('**/artifact-repo/version', (route) =>
+    opened.promise.then(() => route.continue()),
+  )
   await press(page.getByRole('dialog'), 'Delete')
   await see(page, `${TOOL} of releases is in the trash`)
 
   await press(page, 'Promote')
+  opened.resolve()
   await page.getByRole('list', { name: 'What is promoted' }).getByText(TOOL).waitFor()
   await checkPage(page, 'promote-version')
   await press(page.getByRole('dialog'), 'Promote')
