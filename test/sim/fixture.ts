@@ -19,6 +19,9 @@ export const SEEDS = seeds(rounds(1, 4))
 /** Clients that keep a slot under way nearly all the time. */
 const BUSY = { clients: 6, thinkUs: [20 * MILLISECOND, 200 * MILLISECOND] } as const
 
+/** Keeps healthy nodes busy although many clients wait for a node that does not respond. */
+export const MANY_CLIENTS = { clients: 2 * BUSY.clients }
+
 /** Runs `play` on some seeds, with clients at work and all checkers; what fails names its seed. */
 export function onSeeds(options: StageOptions, play: (stage: Stage, random: Random) => void): void {
   for (const seed of SEEDS) {

@@ -4,7 +4,7 @@ import type { NodeId } from '../../src/base/ids.ts'
 import { type Coin, commonCoin } from '../../src/cluster/rabia/coin.ts'
 import { type Ballot, voterSet } from '../../src/cluster/rabia/index.ts'
 import { Slot, type SlotEffect } from '../../src/cluster/rabia/slot.ts'
-import { appliedBy, n1, n2, n3, onSeeds } from './fixture.ts'
+import { appliedBy, MANY_CLIENTS, n1, n2, n3, onSeeds } from './fixture.ts'
 import { encodeCommand } from './register.ts'
 import { MILLISECOND, SECOND } from './world.ts'
 
@@ -162,7 +162,7 @@ test('20: one disk with syncs of a second slows nobody down; two of three slow t
 })
 
 test('21: a node whose disk is full promises nothing until there is space, then catches up', () => {
-  onSeeds({ nodes: 3 }, (play) => {
+  onSeeds({ nodes: 3, workload: MANY_CLIENTS }, (play) => {
     let refusals = 0
     let promises = 0
     let full: NodeId | undefined

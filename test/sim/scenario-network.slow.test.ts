@@ -8,6 +8,7 @@ import {
   bounce,
   cut,
   everyLink,
+  MANY_CLIENTS,
   n1,
   n2,
   n3,
@@ -41,7 +42,7 @@ for (const [minority, majority] of [
   ],
 ] as const)
   test(`9: cut off from ${majority.length} others, ${minority.length} of ${minority.length + majority.length} answer nothing, and the others go on`, () => {
-    onSeeds({ nodes: minority.length + majority.length }, (play) => {
+    onSeeds({ nodes: minority.length + majority.length, workload: MANY_CLIENTS }, (play) => {
       play.run(1)
       cut(play, minority, majority)
       cut(play, majority, minority)
