@@ -42,7 +42,7 @@ export function explainFormation(awaited: readonly NodeId[], founders: number): 
   const waits = `is waiting for ${listed(awaited)}: this node has an empty data directory, and forms a new cluster only after all founding nodes confirm that no cluster exists yet`
   if (founders - awaited.length < quorum(founders)) return waits
   const quotedFlags = awaited.map((id) => `--without ${shellWord(id)}`).join(' ')
-  return `${waits}. If this node had data before, stop the node and mount its disk. Only if this cluster has never run, continue with \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
+  return `${waits}. If this node had data before, stop the node and mount its disk. If this cluster has never run, and only then, you can stop waiting: run \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
 }
 
 export type MemberView = Pick<Observations, 'self' | 'connected'> & {

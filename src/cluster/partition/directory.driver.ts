@@ -282,7 +282,7 @@ export class PartitionDirectory {
     if (this.#led === before) return
     const tableVersion = this.#table?.version
     const many = this.#led > before ? 'more' : 'fewer'
-    report('info', `this node was made primary of ${many} partitions`, {
+    report('info', `this node is now the primary for ${many} partitions than before`, {
       leads: this.#led,
       before,
       tableVersion,
