@@ -5,6 +5,9 @@ import { queue, stream, topic } from '../../lib/slice/messaging.js'
 
 const SOON = { timeout: 20_000, interval: 10 }
 
+/** A message that is sent to a consumer while it stops is redelivered after this time. */
+const ackTimeout = '5s'
+
 export function messagingConformance(): void {
   const consumers = []
   const running = async (starting) => {
@@ -118,7 +121,8 @@ export function messagingConformance(): void {
     const news = topic(fresh())
     await news.publish('before')
     const [live, mail] = [[], []]
-    const subscribe = () => news.subscribe((it) => mail.push(it), { name: 'mail', prefetch: 1 })
+    const subscribe = () =>
+      news.subscribe((it) => mail.push(it), { name: 'mail', prefetch: 1, ackTimeout })
     await running(news.subscribe((it) => live.push(it), { prefetch: 1 }))
     const first = await subscribe()
     await news.publish('a')
@@ -177,12 +181,12 @@ export function messagingConformance(): void {
       seen.push(at)
       if (at === 2 && attempt < 3) throw new Error('not yet')
     }
-    const first = await events.consume('g', handler, { backoff: 1 })
+    const first = await events.consume('g', handler, { backoff: 1, ackTimeout })
     await expect.poll(() => seen, SOON).toEqual([0, 1, 2, 2, 2, 3])
     await first.stop()
     seen.length = 0
     await events.append(4)
-    const second = await events.consume('g', handler)
+    const second = await events.consume('g', handler, { ackTimeout })
     await expect.poll(() => seen, SOON).toEqual([4])
     await second.stop()
     await events.seek('g', 3)
