@@ -141,7 +141,7 @@ export class BackupCopy {
       }
     }
     throw backupFailure(
-      `partition ${partition} keeps moving between nodes while it is read`,
+      `partition ${partition} kept moving between nodes while the backup was reading it`,
       'See aether cluster status, and run the backup again. Data that was already copied is kept.',
     )
   }

@@ -102,7 +102,7 @@ async function write(
   if (previous !== undefined && previous.origin !== origin) {
     throw backupFailure(
       `${directory.path} holds the backups of another server`,
-      `Specify another directory. Or, if this server replaces that one, restore this server first: aether backup restore ${shellWord(directory.path)}`,
+      `Specify another directory. Or, if this server replaces that server, restore the backup first: aether backup restore ${shellWord(directory.path)}`,
     )
   }
   const found = await BackupKey.read(keyFile)

@@ -71,7 +71,7 @@ export class DirectoryLock {
       : (await this.#storage.modifiedMs(this.#file)) !== undefined
     if (isHeld) return
     throw backupFailure(
-      'this backup has stalled, and another backup has taken over its directory',
+      'this backup stalled, and another backup has taken over the backup directory',
       'Try again when the other backup has finished.',
     )
   }

@@ -103,7 +103,7 @@ export function signersOf(
     if (key === undefined) continue
     const signature = fromBase64(sig)
     if (!signature || !verify(null, signedBytes(data), createPublicKey(pemOf(key)), signature)) {
-      return malformed(`its signature does not match: ${keyid}`)
+      return malformed(`its signature is not valid for the key ${keyid}`)
     }
     signers.push(key)
   }

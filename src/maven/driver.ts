@@ -46,7 +46,7 @@ let running: Features | undefined
 
 /** Methods are declared once and look up their parts for each call, since a service can restart. */
 function active(): Features {
-  assert(running !== undefined, 'artifact-repo is called outside of its ACTIVE state')
+  assert(running !== undefined, 'artifact-repo was called while it was not ACTIVE')
   return running
 }
 

@@ -101,7 +101,7 @@ type Awaitable<T> = T | Promise<T>
 /** The repository from which builds resolve. */
 const PUBLIC = 'public'
 
-const METHODS = 'there is no such method; artifact-repo has deploy, resolve, versions, exists'
+const METHODS = 'there is no such method; artifact-repo supports deploy, resolve, versions, exists'
 
 async function* once(base64: string): AsyncGenerator<Uint8Array> {
   yield Uint8Array.fromBase64(base64)

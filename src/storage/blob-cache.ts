@@ -58,7 +58,7 @@ export class BlobCache {
    */
   pin(digest: Digest): () => void {
     const entry = this.#entries.get(digest)
-    assert(entry !== undefined, 'only cached entries can be pinned')
+    assert(entry !== undefined, 'cannot pin a blob that is not in the cache')
     const charge = entry.bytes.length + ENTRY_BYTES
     if (entry.pinCount++ === 0) this.#pinnedBytes += charge
     return () => {
@@ -124,7 +124,7 @@ export class BlobCache {
 
   #evict(): void {
     const victim = this.#victim()
-    assert(victim !== undefined, 'memory that is neither reserved nor pinned belongs to an entry')
+    assert(victim !== undefined, 'the blob cache needs to free memory, but has no entry to evict')
     const [digest, { bytes }] = victim
     this.#entries.delete(digest)
     this.#usedBytes -= bytes.length + ENTRY_BYTES

@@ -177,7 +177,10 @@ class ChunkFiles implements ChunkStore, ChunkHome {
   }
 
   sweep(referenced: AsyncIterable<Digest>, mayRemove: MayRemove = always): Promise<number> {
-    assert(!this.#isClosed && this.#sweeping === undefined, 'one sweep, while the store is open')
+    assert(
+      !this.#isClosed && this.#sweeping === undefined,
+      'cannot sweep unused chunks: the store is closed, or a sweep is already running',
+    )
     this.#inUse = new DigestFilter()
     for (const digest of this.#pins.keys()) this.#inUse.add(digest)
     // Orphans from now on are left to the next sweep.
@@ -190,7 +193,7 @@ class ChunkFiles implements ChunkStore, ChunkHome {
   }
 
   async close(): Promise<void> {
-    assert(!this.#isClosed, 'the chunk store is closed once')
+    assert(!this.#isClosed, 'the chunk store is already closed')
     this.#isClosed = true
     await this.#sweeping?.catch(() => {})
     await Promise.all([...this.#stages].map((stage) => stage.ended))
@@ -233,7 +236,7 @@ class ChunkFiles implements ChunkStore, ChunkHome {
   ): Promise<void> {
     const fill = async (path: string) => {
       const count = await this.#handles.use(path, (file) => file.read(into, position))
-      assert(count === into.length, 'a staged chunk is read within its size')
+      assert(count === into.length, 'a read went past the end of a staged chunk')
     }
     try {
       await fill(temporaryPath)
@@ -255,7 +258,7 @@ class ChunkFiles implements ChunkStore, ChunkHome {
 
   async release(digest: Digest, outcome: StageOutcome): Promise<void> {
     const pin = this.#pins.get(digest)
-    assert(pin !== undefined, 'a released chunk was adopted')
+    assert(pin !== undefined, 'cannot release a chunk that is not pinned')
     if (outcome !== 'dropped') pin.isKept = true
     // A dropped chunk's unlink is not synced, so power loss may bring it back.
     if (outcome !== 'kept') this.#mayHaveOrphans = true

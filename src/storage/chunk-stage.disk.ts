@@ -57,7 +57,7 @@ export class FileStage implements ChunkStage {
   }
 
   async append(bytes: Uint8Array): Promise<Result<void, NoSpace>> {
-    assert(!this.#isEnded, 'nothing follows the end of an upload')
+    assert(!this.#isEnded, 'cannot append to an upload that has finished')
     return this.#refusable(async () => {
       if (!(await this.#home.space.admit(bytes.length, 'chunks'))) return err({ kind: 'no-space' })
       this.#current ??= await this.#createChunk()
@@ -70,7 +70,7 @@ export class FileStage implements ChunkStage {
 
   async seal(digest: Digest): Promise<Result<void, NoSpace>> {
     const chunk = this.#current
-    assert(chunk !== undefined, 'a sealed chunk has bytes')
+    assert(chunk !== undefined, 'cannot seal an empty chunk')
     const flushed = await this.#flushing
     if (!flushed.ok) return flushed
     this.#current = undefined
@@ -90,7 +90,10 @@ export class FileStage implements ChunkStage {
 
   async read(digest: Digest, into: Uint8Array, position: number): Promise<void> {
     const chunk = this.#sealed.find((sealed) => sealed.digest === digest)
-    assert(chunk !== undefined && !this.#isEnded, 'a staged chunk is read once it is sealed')
+    assert(
+      chunk !== undefined && !this.#isEnded,
+      'cannot read a staged chunk before it is sealed or after its upload has finished',
+    )
     await this.#home.readStaged(chunk.path, digest, into, position)
   }
 

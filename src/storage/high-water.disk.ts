@@ -36,7 +36,7 @@ class HighWaterFile implements HighWater {
   }
 
   async save(marks: Marks): Promise<Result<void, NoSpace>> {
-    assert(!this.#isSaving, 'one save of the marks at a time')
+    assert(!this.#isSaving, 'the high-water marks are already being saved')
     this.#isSaving = true
     this.#failStop.check()
     try {

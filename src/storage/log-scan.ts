@@ -288,7 +288,7 @@ export class DamagedPlace {
 
 function inTheMiddle(at: Damage): AetherError {
   const { segment, offset } = at
-  return damaged(`segment ${segment} is damaged at byte ${offset}, before intact frames`, at)
+  return damaged(`segment ${segment} is damaged at byte ${offset}, and intact data follows`, at)
 }
 
 function damaged(what: string, at?: Damage): AetherError {

@@ -106,7 +106,7 @@ export class LogWriter {
   }
 
   #open(): readonly LogEffect[] {
-    assert(this.#flight === undefined, 'a log is opened once, before anything is appended')
+    assert(this.#flight === undefined, 'cannot open the log while a disk operation is in progress')
     const frame = this.#frameFlight([], this.#last)
     this.#last = []
     // The name of the segment before may not be durable either, and a gap is damage.
@@ -154,7 +154,7 @@ export class LogWriter {
 
   #ran(): readonly LogEffect[] {
     const flight = this.#flight
-    assert(flight !== undefined, 'an unknown disk action ended')
+    assert(flight !== undefined, 'a disk operation finished that the log writer had not started')
     this.#flight = undefined
     if (flight.next !== undefined) {
       if (flight.next.segment !== this.#place.segment) this.#endsSegment = false
@@ -171,7 +171,7 @@ export class LogWriter {
 
   #failed(cause: 'no-space' | 'broken'): readonly LogEffect[] {
     const flight = this.#flight
-    assert(flight !== undefined, 'an unknown disk action failed')
+    assert(flight !== undefined, 'a disk operation failed that the log writer had not started')
     this.#flight = undefined
     if (cause === 'broken') {
       this.#stopped = true
@@ -191,7 +191,7 @@ export class LogWriter {
       if (bytes > FRAME_PAYLOAD_BYTES_MAX) break
       count++
     }
-    assert(count > 0 || this.#queue.length === 0, 'an append is larger than a frame may be')
+    assert(count > 0 || this.#queue.length === 0, 'a log append exceeds the maximum frame size')
     return this.#queue.splice(0, count)
   }
 

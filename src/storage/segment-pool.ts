@@ -27,7 +27,7 @@ export class SegmentPool {
   }
 
   give(buffer: Uint8Array): void {
-    assert(buffer.length === this.#sizeBytes, 'only whole buffers are pooled')
+    assert(buffer.length === this.#sizeBytes, 'a buffer of the wrong size was returned to the pool')
     if ((this.#idle.length + 1) * this.#sizeBytes <= IDLE_BYTES_MAX) this.#idle.push(buffer)
   }
 }

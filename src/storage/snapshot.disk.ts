@@ -48,7 +48,7 @@ export class SnapshotFile {
    * final. One call at a time; the bytes must not change until it resolves.
    */
   async save(content: Uint8Array): Promise<Result<void, NoSpace>> {
-    assert(!this.#isSaving, 'one save of a snapshot at a time')
+    assert(!this.#isSaving, 'a snapshot is already being saved')
     const { disk, path, failStop, admit } = this.#options
     this.#isSaving = true
     try {

@@ -52,7 +52,7 @@ export class RepositoryAdmin {
   }
 
   #opened(): AdminParts {
-    assert(this.#parts !== undefined, 'artifact-repo is called outside of its ACTIVE state')
+    assert(this.#parts !== undefined, 'artifact-repo was called while it was not ACTIVE')
     return this.#parts
   }
 }

@@ -54,7 +54,7 @@ export function fileBatchMethod(parts: () => FileBatchParts): AdminMethod {
   return defineAdminMethod(importFiles, async (_, call) => {
     if (batches >= BATCHES_MAX) {
       return err(
-        refusal('unavailable', `${BATCHES_MAX} batches are already in progress. Try again.`),
+        refusal('unavailable', `${BATCHES_MAX} batch imports are already in progress. Try again.`),
       )
     }
     batches += 1

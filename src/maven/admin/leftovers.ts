@@ -103,7 +103,7 @@ function faultOf(
 function fileWarnings({ name, before, after }: RepositoryChange, file: SampleFile): string[] {
   if (file.kind === 'deployed') {
     return [
-      'It contains files deployed to an earlier repository with this name, ' +
+      'This repository contains files deployed to an earlier repository with this name, ' +
         `such as ${file.path}. To delete them: ` +
         `aether delete <path> --repository ${shellWord(name)}`,
     ]

@@ -114,8 +114,8 @@ function adviceOn(
   const set = `aether repo set ${shellWord(name)}`
   if (state === 'offline') {
     return (
-      `This proxy is set offline. To bring it back online: ${set} --no-offline, ` +
-      'or use --all instead of the name for all repositories.'
+      `This proxy is set offline. To bring it back online: ${set} --no-offline. ` +
+      'To bring all proxies online, use --all instead of the name.'
     )
   }
   const isRecent = newest !== undefined && nowMs - newest.timeMs < RECENT_MS

@@ -186,7 +186,7 @@ export class SiteStore {
     const names = await this.names()
     const known =
       names.ok && names.value.length > 0 ? `Known sites: ${names.value.join(', ')}. ` : ''
-    const detail = `There is no site '${site}'. ${known}Record a build for it: aether mirror record ${shellWord(site)} -- mvn verify`
+    const detail = `There is no site '${site}'. ${known}To create the site, record a build: aether mirror record ${shellWord(site)} -- mvn verify`
     return err(refusal('not-found', detail))
   }
 }

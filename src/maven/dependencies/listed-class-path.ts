@@ -57,7 +57,8 @@ function entriesOf(
   notice: (line: string) => void,
 ): Result<readonly Wanted[], Unresolvable> {
   const text = decodeUserText(bytes)
-  if (text.trim() === '') return refuse(`${name} is empty: the build has not written it`)
+  if (text.trim() === '')
+    return refuse(`${name} is empty: the build wrote no dependencies to this file`)
   const parsed = parseArtifactList(text, { isRuntimeOnly: true, notice })
   if (!parsed.ok) return refuse(`${name}, ${parsed.error.detail}`)
   const entries = parsed.value.filter(

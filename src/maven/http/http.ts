@@ -157,7 +157,7 @@ export class MavenHttp {
     if (via !== undefined && hasPassed(via, serverId)) {
       return refusal(
         'looped',
-        'The request came from this server itself, so the proxies form a loop.',
+        'The proxies form a loop: this request has already passed through this server.',
       )
     }
     if (path === '') return redirectToListing(exchange, name)

@@ -45,7 +45,7 @@ export function parseChecksumFile(
   ) {
     return err({
       kind: 'not-a-checksum',
-      detail: `A .${algorithm} file must hold one ${algorithm.toUpperCase()} digest of ${digits} hexadecimal digits.`,
+      detail: `A .${algorithm} file must contain one ${algorithm.toUpperCase()} digest of ${digits} hexadecimal digits.`,
     })
   }
   return ok(digest.padStart(digits, '0'))

@@ -46,7 +46,7 @@ export function parseCoordinates(text: string): Result<Coordinates, CoordinatesR
   for (const name of ['groupId', 'artifactId'] as const) {
     if (!IDENTIFIER.test(coordinates[name])) {
       return refuse(
-        `The ${name} "${coordinates[name]}" must be letters, digits, ".", "_" and "-" (Maven's rule).`,
+        `The ${name} "${coordinates[name]}" may contain only letters, digits, ".", "_" and "-" (Maven's rule).`,
       )
     }
   }
@@ -56,8 +56,7 @@ export function parseCoordinates(text: string): Result<Coordinates, CoordinatesR
   }
   if (version === '' || [version, classifier, extension].some((part) => part.includes('/'))) {
     return refuse(
-      `The version "${version}" must not be empty, and the version, ` +
-        'classifier and extension must not contain a slash.',
+      `"${text}" has an empty version, or a slash in its version, classifier or extension.`,
     )
   }
   // Everything else is left to the path rules, so that every stored file can be named.

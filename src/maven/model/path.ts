@@ -183,7 +183,10 @@ function resolve(rawPath: string): Result<Resolved, PathRefusal> {
       if (segments.length < 2) return refuse('outside', 'The path points outside the repository.')
       segments.pop()
     } else if (isDots(segment) && sent[index] !== segment) {
-      return refuse('dot-segment', `The path contains the encoded segment "${segment}".`)
+      return refuse(
+        'dot-segment',
+        `The path contains a percent-encoded "${segment}" segment, which is not allowed.`,
+      )
     } else if (segment !== '' && segment !== '.') segments.push(segment)
   }
   const last = sent.at(-1) ?? ''
@@ -232,14 +235,13 @@ function checkCharacters(path: string): PathRefusal | undefined {
   if (forbidden !== undefined) {
     return {
       kind: 'forbidden-character',
-      detail: `The path contains ${forbidden} which is not allowed; neither are \\ ; ? # : < > | * and ".`,
+      detail: `The path contains '${forbidden}'. The characters \\ ; ? # : < > | * and " are not allowed.`,
     }
   }
   if (/%[0-9A-Fa-f]{2}/.test(path)) {
     return {
       kind: 'double-encoded',
-      detail:
-        'The path still contains a percent-encoded character once decoded; encode it only once.',
+      detail: 'The path appears to be percent-encoded twice. Encode it only once.',
     }
   }
   if (path !== path.normalize('NFC')) {

@@ -12,7 +12,7 @@ export function parseXml(
   { root, bytesMax, children, elementsMax = ELEMENTS_MAX }: XmlOptions,
 ): Result<XmlElement, XmlRefusal> {
   if (bytes.length > bytesMax) {
-    return refuse('too-large', `The document has ${bytes.length} bytes; ${bytesMax} are allowed.`)
+    return refuse('too-large', `The document has ${bytes.length} bytes; the limit is ${bytesMax}.`)
   }
   const source = decodeXml(bytes)
   if (source === undefined) return malformed('declares UTF-16 but uses another encoding')

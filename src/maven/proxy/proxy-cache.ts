@@ -310,7 +310,7 @@ function sparedRefusal(
   const nor = others.map((it) => ` (nor is '${it.proxy.name}')`).join('')
   const choose =
     others.some((it) => it.remedy !== remedy) && remedy !== ''
-      ? ' If you allow an upstream to serve this library, choose only the one that publishes it.'
+      ? ' If you allow an upstream to serve this library, choose only the upstream that publishes the library.'
       : ''
   const why = `'${proxy.name}' is not queried${nor} because ${reason}.${choose} ${remedy}`.trim()
   const refused =

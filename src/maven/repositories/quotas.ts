@@ -190,7 +190,7 @@ function overQuota(
   usedBytes: number,
   bytes: number,
 ): Refusal {
-  const state = `'${name}' holds ${showBytes(usedBytes)} of its quota of ${showBytes(quota)}`
+  const state = `'${name}' uses ${showBytes(usedBytes)} of its quota of ${showBytes(quota)}`
   const next =
     'Delete versions (aether delete) or stages (aether stage list), or raise the quota: ' +
     `aether repo set ${shellWord(name)} --quota <size>`

@@ -243,7 +243,7 @@ export class RepositoryRegistry {
     const found = repositories.find(name)
     if (!found.ok && !repositories.caches.has(name)) return found.error
     if (repositories.isDeclared(name)) {
-      const where = `'${name}' is declared in aether.toml: ${what} it in that file on the nodes.`
+      const where = `'${name}' is declared in aether.toml: to ${what} it, edit that file on the nodes.`
       return refusal('read-only', where)
     }
     if (what === 'change' || !repositories.isBuiltIn(name)) return undefined

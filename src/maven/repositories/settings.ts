@@ -56,7 +56,7 @@ const RepositoryName = z
   .check(
     z.regex(
       /^[a-z0-9][a-z0-9_-]{0,62}$/,
-      'a name must have at most 63 lowercase letters, digits, - and _, ' +
+      'a name must be 1 to 63 characters (lowercase letters, digits, - and _), ' +
         'and must not begin with - or _',
     ),
   )
@@ -188,7 +188,7 @@ function refuseGroup(
     return `the group ${name} has the member ${cache}, which is a build cache and has no artifacts`
   }
   const back = members.find((member) => memberNamesOf(member, all).has(name))
-  return back && `the group ${name} has the member ${back}, which leads back to ${name}`
+  return back && `the group ${name} has the member ${back}, which creates a cycle back to ${name}`
 }
 
 function refuseCredentials(

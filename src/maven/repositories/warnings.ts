@@ -48,7 +48,7 @@ function warnOfMinutes(setting: string, text: string | undefined): string | unde
   const [, digits] = /^(\d+(?:\.\d+)?)\s*m$/i.exec(text?.trim() ?? '') ?? []
   if (digits === undefined) return undefined
   const days = Math.round(Number(digits) * 30)
-  return `${setting} ${text} means minutes. For months write ${days}d; for minutes write ${digits}min.`
+  return `${setting} ${text} is read as minutes. For months write ${days}d; for minutes write ${digits}min.`
 }
 
 /** Hardly a POM is smaller. */
@@ -57,5 +57,5 @@ const LIKELY_BYTES_MIN = 1_024
 /** A sentence for a size whose unit was probably forgotten. */
 function warnOfBytes(setting: string, bytes: number | undefined): string | undefined {
   if (!bytes || bytes >= LIKELY_BYTES_MIN) return undefined
-  return `${setting} ${bytes} means bytes. For gigabytes write ${bytes}GB.`
+  return `${setting} ${bytes} is read as bytes. For gigabytes write ${bytes}GB.`
 }

@@ -27,7 +27,7 @@ function staleSignatures(files: Files): readonly string[] {
     const isStale = countOf(signature) < countOf(file) && lastUploadMs(signature) <= file.timeMs
     return isStale
       ? `${path}.asc is left over from an earlier run, and does not match the current file. ` +
-          'Deploy it again.'
+          'Deploy the signature again.'
       : []
   })
 }

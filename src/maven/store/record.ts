@@ -207,7 +207,7 @@ export function encodeRecord(record: FileRecord): Uint8Array {
 /** The record of bytes that `encodeRecord` made; the store has verified them already. */
 export function decodeRecord(bytes: Uint8Array): FileRecord {
   const { format, ...record } = JSON.parse(text(bytes)) as FileRecord & { readonly format: number }
-  assert(format === FORMAT, `a file record has format ${format}; this version reads ${FORMAT}`)
+  assert(format === FORMAT, `a file record has format ${format}; expected format ${FORMAT}`)
   return record
 }
 
@@ -217,6 +217,6 @@ export function encodeEarlySums(earlySums: EarlySums): Uint8Array {
 
 export function decodeEarlySums(bytes: Uint8Array): EarlySums {
   const { format, sums } = JSON.parse(text(bytes)) as { format: number; sums: EarlySums }
-  assert(format === FORMAT, `early checksums have format ${format}; this version reads ${FORMAT}`)
+  assert(format === FORMAT, `a checksum record has format ${format}; expected format ${FORMAT}`)
   return sums
 }

@@ -72,7 +72,7 @@ export class Journal {
     const list = utf8(JSON.stringify(modules))
     const count = Math.ceil(list.length / PART_BYTES)
     if (count > PARTS_MAX) {
-      return err(refusal('too-large', `${modules.length} modules are too many for one release.`))
+      return err(refusal('too-large', `The release has too many modules (${modules.length}).`))
     }
     const parts = partKeysOf(publication.id)
       .slice(0, count)

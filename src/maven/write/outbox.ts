@@ -123,7 +123,7 @@ export class Outbox {
     if (this.#fences.length > 0) this.#job.wake(FENCE_MS)
     if (isDeleted && this.#undecided.size === 0) return undefined
     this.#job.wake(RETRY_MS)
-    return err({ reason: 'the disk is full, or too few nodes respond' })
+    return err({ reason: 'the disk is full, or too few nodes are responding' })
   }
 
   #publish(key: OutboxKey, events: readonly StampedEvent[]): void {

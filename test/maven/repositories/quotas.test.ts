@@ -15,7 +15,7 @@ test('refuses an upload before its body, and says what to do', async () => {
     actor: deployerNamed('ci'),
   })
   expect(begun.error.kind).toBe('quota')
-  expect(begun.error.detail).toMatch(/^'r' holds 1000 B of its quota of 1000 B.*--quota/)
+  expect(begun.error.detail).toMatch(/^'r' uses 1000 B of its quota of 1000 B.*--quota/)
   expect(await put(jar(1), 'a'.repeat(1_000))).toBe('unchanged')
 })
 

@@ -38,7 +38,7 @@ test.each([
     'consumers will not resolve to 1',
     [JAR, pom({ properties: { revision: '0-SNAPSHOT' } }, REVISION)],
   ],
-  ['no POM defines the property', [JAR, pom({ dependencies: [`com.acme:b:${REVISION}`] })]],
+  ['a property that no POM defines', [JAR, pom({ dependencies: [`com.acme:b:${REVISION}`] })]],
   ['a-1.jar.asc is left over', [...SIGNED, file('.jar', 'second')]],
 ])('"%s" is a fault', async (text, uploads) => {
   expect((await check(uploads)).faults).toEqual([expect.stringContaining(text)])

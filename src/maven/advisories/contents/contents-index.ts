@@ -121,7 +121,7 @@ export class ContentsIndex {
       name: 'contents-index',
       intervalMs: CHECK_INTERVAL_MS,
       run: () => orRefusal(this.#addOutdated()),
-      failure: 'the contents index cannot be compared with the stored artifacts',
+      failure: 'the index of artifact contents could not be checked for outdated entries',
     })
   }
 

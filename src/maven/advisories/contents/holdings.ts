@@ -117,6 +117,6 @@ function joined(holdings: readonly Holding[]): readonly Holding[] {
 export function matchOf({ holding, version: own }: Holder): Match {
   const { groupId, artifactId, version, ways } = holding
   const best = merged(ways.map((way) => withVersion({ groupId, artifactId, version, ...way }, own)))
-  assert(best !== undefined, 'a holding must have a dependency path')
+  assert(best !== undefined, 'an indexed library has no dependency path')
   return { ...best, groupId: groupId || undefined }
 }

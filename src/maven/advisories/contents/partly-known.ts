@@ -28,7 +28,7 @@ export async function partlyKnownVersions(
       for (const [version, entry] of entries.slice(0, limit - found.length)) {
         const analysis = await index.analysis(key, version, entry)
         const doubts = analysis ? describeDoubts(visibleTo(principal, analysis)) : []
-        const [doubt = 'it is being read again'] = doubts
+        const [doubt = 'it is being scanned again'] = doubts
         const artifact = formatGav({ ...idsOf(key.artifactDirectory), version })
         found.push({
           artifact,

@@ -79,7 +79,7 @@ const PUBLICATIONS_MAX = 50_000
 
 const UNWRITTEN_COUNTS = refusal(
   'unavailable',
-  'The latest download counts could not be written, so versions in use would seem unused. Nothing was cleaned up. See aether cluster status.',
+  'Nothing was cleaned up: the latest download counts could not be written, so versions in use could be mistaken for unused versions. See aether cluster status.',
 )
 
 /** Applies a repository's rules to single versions, whatever other versions need. */

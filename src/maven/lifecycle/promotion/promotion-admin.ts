@@ -121,7 +121,7 @@ async function run(
 
 function warningsOn({ version, unknownModules = [] }: Build, from: string): readonly string[] {
   return unknownModules.map(({ artifactDirectory, modules }) => {
-    const which = `Not all modules of ${versionName(artifactDirectory, version)} were found in '${from}'`
+    const which = `These modules of ${versionName(artifactDirectory, version)} were not found in '${from}'`
     return `${which}: ${modules.join(', ')}. If a module has a different name, group or version, promote it separately by its coordinates.`
   })
 }

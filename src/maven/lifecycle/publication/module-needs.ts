@@ -62,7 +62,7 @@ export async function needsOfRelease(
       const name = versionName(artifactDirectory, need.version)
       if (fault === undefined && need.isTransitive && CI_FRIENDLY.test(need.version))
         unresolved.push(
-          `${nameOf(user)} needs ${name}, but no POM defines the property in that version.`,
+          `${nameOf(user)} needs ${name}, but that version uses a property that no POM defines.`,
         )
       if (sibling !== undefined) {
         if (need.isTransitive) needed.add(nameOf(sibling))

@@ -45,7 +45,7 @@ export class ClaimDerivation {
       intervalMs: INTERVAL_MS,
       run: (signal) => this.run(signal),
       failure:
-        'the claim list could not be updated with previously deployed artifacts, but their claims are still enforced; will retry',
+        'previously deployed artifacts could not be added to the claim list, but they are still never fetched from an upstream; will retry',
     })
   }
 

@@ -19,7 +19,9 @@ export function announcedSums(headers: Headers): Result<AnnouncedSums, Refusal> 
       return invalid(`${header} does not contain a valid ${algorithm.toUpperCase()}.`)
     }
     if ((sums[algorithm] ?? sum) !== sum) {
-      return invalid(`The headers have two different checksums (${algorithm.toUpperCase()}).`)
+      return invalid(
+        `The request headers specify two different ${algorithm.toUpperCase()} checksums.`,
+      )
     }
     sums[algorithm] = sum
   }

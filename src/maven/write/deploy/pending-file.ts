@@ -122,7 +122,8 @@ export class PendingFile {
       // one wins.
       const { before } = this.#received
       const isFound = before !== undefined && isSameVersion(version, before.version)
-      if (!isFound) return err(existsRefusal(this.request, 'the two uploads ran concurrently'))
+      if (!isFound)
+        return err(existsRefusal(this.request, 'a concurrent upload stored that file first'))
     }
     const allowed = await checkReplacement(this.#parts, this.request, record)
     const isSame = record.sums.sha256 === digest && !isQuarantined(record)

@@ -121,7 +121,10 @@ async function storeBlob(
     return ok({ sizeBytes, sums: { sha256: digest, sha1 }, source, reference })
   }
   const { error } = put
-  assert(error.kind !== 'digest-mismatch', 'the blob store was given no digest')
+  assert(
+    error.kind !== 'digest-mismatch',
+    'the blob store reported a digest mismatch, but no digest was specified',
+  )
   switch (error.kind) {
     case 'size-mismatch':
       return err(sizeMismatch(error.actual))

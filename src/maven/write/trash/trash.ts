@@ -248,7 +248,12 @@ export class Trash {
   #repositoryOf({ repository }: TrashItem): Result<Member, Refusal> {
     const found = this.#parts.repositories.find(repository)
     if (found.ok && found.value.type !== 'group') return ok(found.value)
-    return err(refusal('not-found', `The repository '${repository}' was removed: add it again.`))
+    return err(
+      refusal(
+        'not-found',
+        `The repository '${repository}' was removed. Add it again before you restore its files.`,
+      ),
+    )
   }
 
   /** A file that was deployed again with the same bytes stays; other bytes refuse the item. */

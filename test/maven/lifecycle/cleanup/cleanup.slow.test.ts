@@ -171,7 +171,7 @@ test('understands weeks and years, and warns that m is minutes', async () => {
   expect(await cleanUp({ keepAge: '1y' })).toEqual([])
   const { warnings } = unwrap(await runCleanup({ keepAge: '6m' }, { isDryRun: true }))
   expect(warnings).toEqual([
-    'keep-age 6m means minutes. For months write 180d; for minutes write 6min.',
+    'keep-age 6m is read as minutes. For months write 180d; for minutes write 6min.',
   ])
   expect(await cleanUp({ keepAge: '4w' })).toEqual(['1'])
 })

@@ -41,7 +41,7 @@ test('names a module that it cannot tell from the artifacts of other builds', as
   const staged = { 'g:crm-parent:2': modulesOf('bom'), 'g.a:bom:2': {}, 'g.b:bom:2': {} }
   const { names, warnings } = await promoted(staged)
   expect(names).toEqual(['g:crm-parent:2'])
-  expect(warnings).toEqual([expect.stringContaining("were found in 'staging': bom.")])
+  expect(warnings).toEqual([expect.stringContaining("were not found in 'staging': bom.")])
 })
 
 const STAGED = {
