@@ -218,7 +218,7 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     .option('--classifier <classifier>', 'classifier of an attached file, such as sources')
     .option(
       '--packaging <packaging>',
-      'packaging of the generated POM; required to generate a POM with --classifier',
+      'packaging of the generated POM; with --classifier, a POM is generated only if this is set',
     )
     .option('--pom <file>', 'use this POM')
     .action((jars: string[], flags: DeployFlags) =>

@@ -103,7 +103,7 @@ export class PlanCheck {
   #unremovable(name: string): string | undefined {
     if (this.#file.pathOf('repositories', name) !== undefined) return undefined
     if (this.#state.filled.has(name)) {
-      return `the repository ${name} has artifacts: add the repository to the file, or delete its artifacts first`
+      return `the repository ${name} has artifacts, so it cannot be removed: add the repository to the file, or delete its artifacts first`
     }
     // The groups of the file are checked for their members, and `public` forgets a member.
     const [group] =
@@ -111,7 +111,10 @@ export class PlanCheck {
         ([each, { members }]) =>
           each !== 'public' && !this.#file.repositories.has(each) && members?.includes(name),
       ) ?? []
-    return group && `the repository ${name} is a member of ${group}: add ${name} to the file`
+    return (
+      group &&
+      `the repository ${name} is a member of ${group}, so it cannot be removed: add ${name} to the file`
+    )
   }
 
   /** `isKnown`: the server has the entry already, perhaps for a repository that is long gone. */

@@ -42,7 +42,7 @@ export class RepositoryEffects {
     if (action === 'remove') {
       const isMember = this.#plan.state.repositories.get(PUBLIC)?.members?.includes(name)
       return isMember
-        ? ['It is removed from the public group, so builds no longer get its files there.']
+        ? ['It is removed from the public group, so builds no longer get its files from public.']
         : []
     }
     const entry = this.#plan.file.repositories.get(name)

@@ -86,7 +86,7 @@ export class ConfigurationFile implements Configuration {
     if (this.#paths.size === 0 && this.faults.length === 0) {
       this.faults.push({
         path: [],
-        message: 'the file declares nothing; start with aether config export',
+        message: 'the file contains no configuration; generate it with aether config export',
       })
     }
   }

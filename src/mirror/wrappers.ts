@@ -80,7 +80,7 @@ async function recordGradle(
   for (const place of places) {
     if (!(await has(server, place.name, place.path))) continue
     const setting = `distributionUrl=${INSIDE}/${place.name}/${place.path}`
-    return `The Gradle distribution for gradlew is recorded. In the air-gapped network, ${GRADLE} needs ${setting}`
+    return `The Gradle distribution for gradlew is recorded. In the air-gapped network, set this in ${GRADLE}: ${setting}`
   }
   const add = `aether repo add gradle --url ${shellWord(plain.slice(0, plain.lastIndexOf('/')))}`
   return `The Gradle distribution for gradlew is not recorded: no repository has ${plain}. Add a proxy, then record again: ${add}`

@@ -65,7 +65,7 @@ test('each command uses the global options, or warns of them', async () => {
       !asksServer(command) && `--server has no effect on aether ${name}`,
       !asksServer(command) && `--token has no effect on aether ${name}`,
       repositoriesOf(command) === 'one' &&
-        `aether ${name} takes one --repository; only the last is used`,
+        `aether ${name} accepts --repository only once; the last value is used`,
     ]
     const lines = expected.filter(Boolean).map((text) => `aether: warning: ${text}\n`)
     expect(await warningsOf(command, given)).toBe(lines.join(''))
@@ -76,7 +76,7 @@ test('an option that is given twice is collected, or gets a warning', async () =
   const named = (name) => COMMANDS.find((command) => pathOf(command) === name)
   const twice = (flag, first = 'a', second = 'b') => [flag, first, flag, second]
   expect(await warningsOf(named('webhook add'), twice('--event', 'deploy', 'delete'))).toContain(
-    'takes one --event; only the last is used',
+    'accepts --event only once; the last value is used',
   )
   expect(await warningsOf(named('deploy'), twice('--classifier'))).toContain('one --classifier')
   expect(await warningsOf(named('deploy'), twice('--classifier', 'a', 'a'))).toBe('')

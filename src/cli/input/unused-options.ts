@@ -20,7 +20,8 @@ export function warnOfUnusedOptions(program: Command, warn: (text: string) => vo
     }
     if (isLocal && server !== undefined) warn(`--server has no effect on ${fullName}`)
     if (isLocal && token !== undefined) warn(`--token has no effect on ${fullName}`)
-    for (const flag of repeated) warn(`${fullName} takes one ${flag}; only the last is used`)
+    for (const flag of repeated)
+      warn(`${fullName} accepts ${flag} only once; the last value is used`)
   })
 }
 

@@ -17,7 +17,7 @@ const OF_A_NODE: ReadonlySet<string> = new Set([
 
 export class NeedsLinux extends Error {
   readonly failure: Failure = refused(
-    'a node does not run on Windows',
+    'this command is not supported on Windows, because Aether nodes cannot run there',
     'Run this command in WSL (wsl --install) or in a container. You can run the other commands from Windows with --server <url>.',
   )
 }

@@ -82,7 +82,8 @@ async function passwordKeep(
   const password = await askLine(question, session.environment, { isSecret: true })
   // Checked apart, since `checkUsage` shows a wrong value.
   if (!PasswordRequest.shape.password.safeParse(password).success) {
-    const next = 'Type it or pipe it to stdin. Aether tokens work without --keep-password.'
+    const next =
+      'Type the password, or pipe it to stdin. An Aether token does not need --keep-password.'
     return err(badUsage('the password is empty, too long, or already an Aether token', next))
   }
   const fields = { name, ...scopedRoleOf(flags, session), lifetimeMs, userName, password }

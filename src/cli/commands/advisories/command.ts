@@ -72,7 +72,8 @@ function defineFindings(advisories: Command, run: Run): void {
     )
     .option(
       '--strict',
-      'also exit with 1 on a probable finding, or if anything could not be checked',
+      'also exit with 1 on a probable finding (matched by file name only), ' +
+        'or if anything could not be checked',
     )
     .option(
       '--as <g:a:v>',
@@ -126,7 +127,8 @@ function defineExemptions(advisories: Command, run: Run): void {
   advisories
     .command('exempt [g:a:v...]')
     .description(
-      'temporarily serve versions that a proxy would reject; findings are still reported',
+      'temporarily allow versions that a proxy would reject because of an advisory; ' +
+        'findings are still reported',
     )
     .option(
       '--in-use <proxy>',

@@ -127,15 +127,18 @@ async function ask(target: string, { as }: CheckFlags, session: Session) {
     if (!checked.ok || checked.value.probable !== undefined) return checked
     // A node of 0.4.0 weighs no gaps.
     if (as !== undefined && checked.value.advisories)
-      warn(session, 'this server is too old for --as')
+      warn(session, 'this server is too old to support --as')
     return inventory.value.isAborted
       ? ok({ ...checked.value, worstGap: 'aborted' as const })
       : checked
   }
-  if (as !== undefined) return err(badUsage('--as is only for a local file'))
+  if (as !== undefined) return err(badUsage('--as can only be used when checking a local file'))
   if (!version || rest.length > 0) {
     return err(
-      badUsage(`"${target}" is neither a file nor a version`, 'Specify group:artifact:version.'),
+      badUsage(
+        `"${target}" is neither an existing file nor an artifact version`,
+        'Specify group:artifact:version.',
+      ),
     )
   }
   const input = { artifact: `${groupId}:${artifactId}`, version, repository }

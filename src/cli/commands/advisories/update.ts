@@ -34,7 +34,9 @@ export async function update(
 ): Outcome {
   const isFile = source !== undefined && !/^[a-z][a-z0-9+.-]+:\/\//i.test(source)
   if (isFile && flags.daily) {
-    return err(badUsage('only a URL can be downloaded daily', 'Specify a URL, or omit --daily.'))
+    return err(
+      badUsage('--daily cannot be used with a local file', 'Specify a URL, or omit --daily.'),
+    )
   }
   if (flags.daily === false) {
     const stopped = await callRepository(session.server, stopDailyAdvisories, {})

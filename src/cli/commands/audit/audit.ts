@@ -42,7 +42,7 @@ export async function audit(
   } while (after !== undefined && entries.length < count)
   if (entries.length > 0) return ok({ data: { entries }, text: tableOf(entries) })
   const isFiltered = Object.keys(filter).length > 0 || repository !== undefined
-  if (!isFiltered) return ok({ data: { entries }, text: 'Nothing has been changed yet.' })
+  if (!isFiltered) return ok({ data: { entries }, text: 'The audit log is empty.' })
   const hints = await unmatchedNames(server, { by: filter.by, action: filter.action, repository })
   return ok({ data: { entries }, text: ['Nothing matches.', ...hints].map(plain).join('\n') })
 }

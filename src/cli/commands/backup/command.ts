@@ -42,7 +42,10 @@ export function defineBackup(
     .command('restore <directory> [id]')
     .description('restore a backup (default: the latest) into an empty node or cluster')
     .option('--key <file>', KEY)
-    .option('--without-key', 'restore only artifacts and durable maps, if the key is lost')
+    .option(
+      '--without-key',
+      'restore without the encryption key; only artifacts and durable maps are restored',
+    )
     .option('--skip-damaged', 'continue even if backup files are damaged')
     .action((directory: string, id: string | undefined, flags: RestoreFlags) =>
       run(async (session) => (await import('./restore.ts')).restore(directory, id, flags, session)),

@@ -80,7 +80,8 @@ export function verify(
       return err({ ...failure, lines, data })
     }
     if (keyFlag !== undefined && backups.some(({ isKeyChecked }) => !isKeyChecked)) {
-      const problem = key === undefined ? 'does not exist' : 'is not the key of these backups'
+      const problem =
+        key === undefined ? 'does not exist' : 'is not the key that encrypted these backups'
       const next = `See which key they need: aether backup list ${shellWord(directory.path)}`
       return err({ ...refused(`${keyFile} ${problem}`, next), lines, data })
     }

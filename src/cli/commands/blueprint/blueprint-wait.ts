@@ -90,7 +90,7 @@ function failed({ name, failure, revision, state }: BlueprintStatus): Failure {
 }
 
 const THIN_JAR =
-  'The jar is missing a class. If the class comes from a dependency in the POM, add --classpath pom to aether run, or set classpath = "pom" for the slice in the blueprint. If Gradle built the jar, put gradle.lockfile into the jar and use the value gradle.lockfile instead of pom.'
+  'The jar is missing a class. If the class comes from a dependency in the POM, add --classpath pom to aether run, or set classpath = "pom" for the slice in the blueprint. For a Gradle build, include gradle.lockfile in the jar, and specify "gradle.lockfile" instead of "pom".'
 
 function stalled({ name, instances, waitingFor }: BlueprintStatus, revision: number): Failure {
   const troubled = instances.filter(({ state }) => state !== 'healthy')

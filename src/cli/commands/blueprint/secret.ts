@@ -33,7 +33,7 @@ export async function setSecret(name: string, { server, environment }: Session):
   const users = oldValueUsers(set.value)
   const next =
     users === ''
-      ? `Blueprints use it as env = { PASSWORD = "secret:${name}" }, and pick up a changed value the next time they are applied.`
+      ? `To use it in a blueprint: env = { PASSWORD = "secret:${name}" }. If you change the value, apply the blueprint again.`
       : `These blueprints keep using an old value until the next aether blueprint apply: ${users}.`
   return ok({ data: set.value, text: `${name} is stored. ${next}` })
 }

@@ -59,7 +59,7 @@ export async function share(target: string, upstream: string, { server }: Sessio
 export async function unshare(target: string, upstream: string, { server }: Session): Outcome {
   const done = await callRepository(server, api.unshareClaim, { target, upstream })
   if (!done.ok) return done
-  const text = `${target} is no longer shared with ${upstream}. Builds that request a cached version still get it, unless you block it.`
+  const text = `${target} is no longer shared with ${upstream}. Builds can still download versions that are already cached, unless you block those versions.`
   return ok({ data: done.value, text: plain(text) })
 }
 

@@ -48,7 +48,7 @@ export async function clusterAdd(id: string, session: Session): Outcome {
   if (invalid !== undefined) return err(invalid)
   const status = await callApi(session.server, addMember, { body: { id } })
   if (!status.ok) return status
-  const text = `${id} is a member. It receives its share of the data now, and becomes a voter if the cluster has fewer than five voters.`
+  const text = `${id} is now a member. It is receiving its share of the data, and becomes a voter if the cluster has fewer than five voters.`
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 

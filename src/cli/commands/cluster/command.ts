@@ -114,7 +114,8 @@ function defineJoining(
 ): void {
   const init = withoutServer(cluster.command('init'))
     .description(
-      "create a cluster on this machine and write its settings; keeps a single node's existing data",
+      'create a cluster on this machine and write its settings; ' +
+        'an existing standalone node keeps its data',
     )
     .option(
       '--advertise <host[:port]>',

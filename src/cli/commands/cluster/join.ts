@@ -80,7 +80,8 @@ const NEW_CLUSTER =
   'The node will create a new, empty cluster with a new secret. Nodes of the earlier cluster have to join again.'
 
 const INVITED =
-  'Run this on the new machine. It can be used once within an hour, and gives access to the cluster keys:'
+  'Run this command on the new machine. It works once, expires in an hour, ' +
+  'and gives access to the cluster keys:'
 
 async function setUp(
   { id, advertise, ...flags }: SetUpFlags,

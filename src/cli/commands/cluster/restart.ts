@@ -51,7 +51,7 @@ export async function clusterRollingRestart(flags: RollingRestartFlags, session:
   const text =
     run.lastWeakness === undefined
       ? `${nodes.length} nodes restarted; all are healthy, and every partition has all its replicas`
-      : `${nodes.length} nodes restarted; aether cluster status shows what is still missing`
+      : `${nodes.length} nodes restarted; see aether cluster status for the remaining problems`
   const services = changes.value.length === 0 ? {} : { services: changes.value }
   const outdated = warnOfOutdated(run.lastStatus ?? first.value, session)
   const versions = nodes.flatMap(({ node, version }) =>
@@ -115,7 +115,8 @@ export class RollingRestart {
     const restarted: Restarted[] = []
     const nodes = status.members.map(({ id }) => id)
     if (nodes.length === 0) return err(refused(`${weakness(status)}`, NEXT))
-    if (nodes.length === 1) this.say('there is only one node: nothing is served while it restarts')
+    if (nodes.length === 1)
+      this.say('there is only one node, so the server is unavailable during the restart')
     for (const node of nodes) {
       const done = await this.restart(node)
       if (!done.ok) return err(withDone(done.error, restarted))
@@ -306,7 +307,7 @@ const TIMEOUT_SECONDS = 300
 
 const POLL_MS = 250
 
-const NEXT = 'See what is missing: aether cluster status. Then run this again.'
+const NEXT = 'Check aether cluster status for problems, then run this command again.'
 
 const BACK_NEXT = (node: string) =>
   `See the log of ${node} for the cause. Once ${node} is up in aether cluster status, run this again.`

@@ -141,7 +141,7 @@ function uptimeOf({ state, isConnected, vitals }: Member): string {
 const RECOVER = 'As a last resort, if too many nodes are permanently lost: aether cluster recover'
 
 function quorumOf({ self, members, hasQuorum }: ClusterStatus): string {
-  if (members.length === 0) return `${self} does not know the members yet`
+  if (members.length === 0) return `${self} does not have the member list yet`
   const voters = members.filter(({ role }) => role === 'voter')
   const connected = voters.filter(({ isConnected }) => isConnected)
   const reached = `${connected.length} of ${voters.length} voters`

@@ -33,7 +33,12 @@ export type Plan = {
 /** Opens the trial in `directory` or creates it; missing parts are created again. */
 export function openTrial(directory: string, wanted: Partial<Plan>): Result<Trial, Failure> {
   if (lastPortOf({ ...DEFAULTS, ...wanted }) > PORT_MAX) {
-    return err(badUsage(`there are no ports above ${PORT_MAX}`, 'Choose a lower --port.'))
+    return err(
+      badUsage(
+        `the cluster would need ports above the maximum of ${PORT_MAX}`,
+        'Choose a lower --port.',
+      ),
+    )
   }
   try {
     const plan = existsSync(join(directory, PLAN))
@@ -82,7 +87,7 @@ function readPlan(directory: string, wanted: Partial<Plan>): Result<Plan, Failur
   if (isSame) return ok(plan)
   return err(
     badUsage(
-      `${directory} already holds a cluster of ${nodes} nodes with ports starting at ${port}, which cannot be changed`,
+      `${directory} already holds a cluster of ${nodes} nodes with ports starting at ${port}; its size and ports cannot be changed`,
       'Omit --nodes and --port to start that cluster, or choose another directory with --data.',
     ),
   )
@@ -138,7 +143,7 @@ function refuseStray({ id, config }: TrialNode): Failure | undefined {
   const own = dataOf(config)
   if (named === undefined || existsSync(named) || !existsSync(own)) return undefined
   return refused(
-    `the data directory of ${id}, ${named}, does not exist, but ${own} does`,
+    `${id} is set to use the data directory ${named}, which does not exist, but ${own} does`,
     `If ${own} holds the node's data, set this in ${config}: ${dataLine(own)}. If not, move that directory elsewhere.`,
   )
 }

@@ -80,7 +80,7 @@ export async function configApply(path: string, flags: ConfigFlags, session: Ses
   const [left] = after.value.changes
   if (left !== undefined) {
     const message = `the server still differs from ${path}: ${headingOf(left)}`
-    const next = 'Somebody else may be changing it. Run the command again.'
+    const next = 'Someone else may be changing the server configuration. Run the command again.'
     return err({ ...refused(message, next), lines, data })
   }
   const made = changes.length === 0 ? '' : `Made ${showCount(changes.length, 'change')}. `

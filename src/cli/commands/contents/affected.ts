@@ -90,7 +90,7 @@ function suspectsOf({ suspects = [], totalSuspects = 0 }: Affected): string {
     it.chain.join(' → '),
   ])
   const lines = [
-    "Classes in the library's packages whose version could not be identified:",
+    "These artifacts have classes in the library's packages, but the library version is unknown:",
     plainTable(['in', 'versions', 'repository', 'package', 'where'], rows),
   ]
   if (totalSuspects > rows.length) lines.push(`See all: --limit ${shellWord(totalSuspects)}`)

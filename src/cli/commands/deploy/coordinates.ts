@@ -53,7 +53,7 @@ export function chooseCoordinates(
     ].filter(Boolean)
     return err(
       badUsage(
-        `${fileName} does not contain its coordinates: there is no complete pom.properties in it`,
+        `cannot determine the coordinates of ${fileName}: it has no complete pom.properties`,
         `Add ${missing.join(', ')}.`,
       ),
     )

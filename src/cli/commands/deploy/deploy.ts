@@ -221,7 +221,7 @@ async function checkMainFile(
   return err(
     refused(
       missingMainFile(file, packaging, repository),
-      `Deploy the file together with its POM: aether deploy ${shellWord(basename(path))} --pom ${shellWord(file)}. If the project has no ${packaging} file, set its packaging to pom.`,
+      `Deploy the file together with its POM: aether deploy ${shellWord(basename(path))} --pom ${shellWord(file)}. If the project has no ${packaging} file, set the project's packaging to pom.`,
     ),
   )
 }

@@ -75,9 +75,9 @@ export async function filesRotateKey(name: string, { server }: Session): Outcome
   if (!rotated.ok) return rotated
   const text = [
     `${name} has a new key, and the old one still works. Next:`,
-    `  give the new key to the instances:     aether blueprint apply <file of ${name}>`,
-    `  give the new key to other clients:     aether files key ${shellWord(name)}`,
-    `  then revoke the old key:      aether files retire-key ${shellWord(name)}`,
+    '  give the new key to the instances: aether blueprint apply <blueprint file>',
+    `  give the new key to other clients: aether files key ${shellWord(name)}`,
+    `  then revoke the old key:           aether files retire-key ${shellWord(name)}`,
   ]
   return ok({ data: rotated.value, text: text.map(plain).join('\n') })
 }
@@ -93,7 +93,7 @@ export async function filesRetireKey(
   const lockedOut = retired.value.instances.join(', ')
   const next =
     lockedOut &&
-    ` ${lockedOut} may still use the old key. To give them the new key: aether blueprint apply <file of ${name}>`
+    ` ${lockedOut} may still use the old key. To give them the new key: aether blueprint apply <blueprint file>`
   return ok({ data: retired.value, text: plain(`The old key of ${name} no longer works.${next}`) })
 }
 

@@ -57,7 +57,12 @@ export async function importSource(
     )
   }
   if (asCached && proxies.length === 0) {
-    return err(refused('the server has no repository for cached files', 'aether repo add central'))
+    return err(
+      refused(
+        '--as-cached requires a proxy repository, but the server has none',
+        'aether repo add central',
+      ),
+    )
   }
   const targets = new Targets(known.value, repository, source.isSingle, flags.repositories)
   const progress = new ImportProgress(session)
@@ -68,7 +73,7 @@ export async function importSource(
   if (!opened.ok) return opened
   if (source.warning !== undefined) report.warn(source.warning)
   if (typeof opened.value === 'string') {
-    const uncompared = findAgain ? ', and the servers are not compared' : ''
+    const uncompared = findAgain ? ', and are not compared with the source server afterwards' : ''
     report.warn(`${opened.value} The files get today's date as their deploy date${uncompared}.`)
   }
   const stored = typeof opened.value === 'string' ? undefined : opened.value
@@ -102,7 +107,7 @@ export async function importSource(
 }
 
 function elsewhere(named: string, others: readonly string[]): string {
-  return `Files go to ${others.join(', ')} instead of ${named}, either to match where they came from, or because ${named} does not accept them.`
+  return `Files are imported into ${others.join(', ')} instead of ${named}, either to match their source repository, or because ${named} does not accept them.`
 }
 
 function oldDatesIn(repository: string): string {

@@ -216,7 +216,10 @@ function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags):
     ...some(artifacts.map(({ artifact }) => artifact)),
   ])
   if (asCached && lines.length > 0)
-    lines.push('Some of their files are not copies of upstream files.')
+    lines.push(
+      '--as-cached could not cache all files of these artifacts, ' +
+        'because some are not copies of upstream files.',
+    )
   const { repositories, groups } = hidden.unchecked
   if (groups.length > 0) {
     const doubt = asCached

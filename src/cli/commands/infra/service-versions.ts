@@ -41,7 +41,7 @@ export async function changeVersion(
     if (isInside || next === undefined) return ok(change)
     if (performance.now() - startMs > (next.nodes.length + 1) * NODE_TIMEOUT_MS) {
       const done = next.nodes.join(', ') || 'no node'
-      const message = `gave up waiting for ${name} ${to}, which runs on ${done} so far`
+      const message = `timed out waiting for ${name} ${to}; so far it runs on ${done}`
       return err(
         refused(
           message,

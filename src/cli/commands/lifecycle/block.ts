@@ -29,11 +29,14 @@ export async function block(
   if (target === undefined || !reason?.trim()) {
     const example = 'aether block org.lib:lib:1.0 --reason CVE-2024-1234'
     return err(
-      badUsage('a block needs a target and a --reason, which is shown to failing builds', example),
+      badUsage(
+        'specify what to block, and a --reason to show when the block fails a build',
+        example,
+      ),
     )
   }
   if (session.repository !== undefined) {
-    return err(badUsage('a block applies to every repository', 'Omit --repository.'))
+    return err(badUsage('a block cannot be limited to one repository', 'Omit --repository.'))
   }
   const added = await callAdmin(session, ARTIFACT_REPO, addBlock, { target, reason })
   if (!added.ok) return added

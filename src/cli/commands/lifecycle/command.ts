@@ -16,7 +16,7 @@ export function defineLifecycle(program: Command, run: Run): void {
     .command('block [target]')
     .addOption(repositoryOption())
     .description("block g:a, g:a:v, 'g:a:[1.0,1.5)' or a file's SHA-256 or SHA-1 for all builds")
-    .option('--reason <text>', 'reason shown to failing builds, such as a CVE')
+    .option('--reason <text>', 'reason to show when the block fails a build, such as a CVE ID')
     .action((target: string | undefined, { reason }: { reason?: string }) =>
       run(async (session) => (await blocks()).block(target, reason, session)),
     )

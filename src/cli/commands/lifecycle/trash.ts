@@ -47,7 +47,10 @@ export async function remove(target: string, flags: DeleteFlags, session: Sessio
   }
   lines.push(...(deleted.value.warnings ?? []))
   if (!flags.purge && purgedFiles > 0) {
-    lines.push(`The disk is full, so ${showCount(purgedFiles, 'file')} did not go to the trash.`)
+    lines.push(
+      `The disk is full, so ${showCount(purgedFiles, 'file')} skipped the trash ` +
+        'and cannot be restored.',
+    )
   }
   if (deletion !== undefined) {
     const quotedItems = artifacts ? `--deletion ${shellWord(deletion)}` : shellWord(target)
@@ -96,7 +99,7 @@ export async function restore(
   if ((target ?? deletion) === undefined) {
     return err(
       badUsage(
-        'specify what to restore, or a --deletion',
+        'specify what to restore: an item in the trash, or --deletion <id>',
         'List items and deletion IDs with aether trash.',
       ),
     )

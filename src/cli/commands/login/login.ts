@@ -82,7 +82,8 @@ export async function login(flags: LoginFlags, { server, environment }: Session)
   return ok({ data: { ...data, files: setUp.value.files }, text: setUp.value.text })
 }
 
-const FOR_BUILDS = 'To set up your builds: aether setup maven --write, or gradle, or sbt'
+const FOR_BUILDS =
+  'To set up your builds: aether setup maven --write (or replace maven with gradle or sbt)'
 
 /** `aether logout` */
 export async function logout({ server: { url }, environment }: Session): Outcome {

@@ -14,7 +14,7 @@ export function defineMessaging(
   const named = (usage: string, description: string) => {
     const kind = new Option(
       '--kind <kind>',
-      'whether the name is a queue, topic or stream, if it is new or ambiguous',
+      'queue, topic or stream; specify this if the name is new or ambiguous',
     )
     const command = messaging.command(usage).description(description)
     return command.addOption(kind.choices(['queue', 'topic', 'stream']))

@@ -25,7 +25,7 @@ export function defineMigrate(
     )
     .option(
       '--accept-leftovers <file>',
-      'a list of files that may fail to migrate without failing the command',
+      'ignore migration failures for the files in this list (one per line)',
     )
     .option(
       '--replay <logs...>',

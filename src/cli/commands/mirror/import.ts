@@ -79,7 +79,10 @@ export async function importParts(
     return err({ ...(first ?? refused(message)), lines: [...more, ...why, ...lines] })
   }
   if (withdrawn.length > 0)
-    lines.push(`${withdrawn.length} files were skipped because they have since been withdrawn.`)
+    lines.push(
+      `${withdrawn.length} files were skipped because they have since been withdrawn ` +
+        '(deleted or blocked) on the exporting server.',
+    )
   if (lacking !== undefined) lines.push(lacking)
   for (const name of new Set(parts.flatMap((part) => part.online))) {
     const remedy = `aether repo set ${shellWord(name)} --offline`

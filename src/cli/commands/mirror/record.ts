@@ -92,7 +92,7 @@ async function recordPlugins(
     const ran = await runBuild({ words: [...maven, '-B', '-N', ...goals], env }, session, 'ignore')
     return ran.ok && ran.value === 0
   }
-  notice(`recording the plugins for ${USUAL_PLUGINS.join(', ')} too`)
+  notice(`also recording these Maven plugins: ${USUAL_PLUGINS.join(', ')}`)
   if (await resolves(USUAL_PLUGINS)) return []
   const notes: string[] = []
   for (const name of USUAL_PLUGINS) {

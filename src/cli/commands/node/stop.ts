@@ -107,9 +107,9 @@ function outcomeIfFound(
 
 function reportOf({ data, ended, isNodeUnknown }: Stopped): Report {
   const texts = {
-    node: `the node of ${data} ${HAS_STOPPED}`,
-    instances: `no node runs on ${data}; the instances left over from an earlier run have stopped`,
-    nothing: `nothing runs on ${data}`,
+    node: `the node using ${data} ${HAS_STOPPED}`,
+    instances: `no node is using ${data}; stopped the instances left over from an earlier run`,
+    nothing: `no node or instance is using ${data}`,
   }
   const text = isNodeUnknown ? `${texts[ended]}\n${OLDER_RELEASE}` : texts[ended]
   return { data: { data, stopped: ended !== 'nothing' }, text }

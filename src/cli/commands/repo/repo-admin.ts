@@ -47,7 +47,7 @@ export async function repoAdd(
   const type = flags.type ?? impliedType(flags)
   if (type === 'cache' && !flags.size) {
     const next = `aether repo add ${shellWord(name)} --type cache --size 50GB`
-    return err(badUsage(`the size of ${name} is missing`, next))
+    return err(badUsage(`the build cache ${name} requires --size`, next))
   }
   const url = await addressOf(name, type, flags, session)
   if (!url.ok) return url
@@ -91,7 +91,7 @@ export async function repoSet(
     return cleanup({ repository: name, dryRun: true, settings: settings.value }, session)
   }
   if (Object.keys(settings.value).length === 0) {
-    return err(badUsage('there is nothing to change', 'See aether repo set --help.'))
+    return err(badUsage('no settings to change were specified', 'See aether repo set --help.'))
   }
   const exceptions = await withEarlierExceptions(name, flags, session)
   if (!exceptions.ok) return exceptions
@@ -210,7 +210,7 @@ function textOfAdded(
   if (!joinsPublic) return `Added ${name} at ${builds}/${name}. It is not in the public group.`
   if (type === 'proxy') {
     const text = `Added ${name} (${plain(url)}). Builds use it through ${builds}/public.`
-    const setup = `Update your build settings so that builds no longer contact the upstream directly: ${server}/`
+    const setup = `To stop builds from contacting the upstream directly, use the build settings shown at ${server}/`
     return [
       text,
       ...(name === 'central' ? [setup] : []),

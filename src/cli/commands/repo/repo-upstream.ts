@@ -32,7 +32,10 @@ export async function testNewUpstream(
 ): Promise<UpstreamTest | undefined> {
   const tested = await callRepository(session.server, testUpstream, { name })
   if (!tested.ok) {
-    warn(session, `${name}: Its upstream could not be tested: aether repo test ${shellWord(name)}`)
+    warn(
+      session,
+      `the upstream of ${name} could not be tested. Retry: aether repo test ${shellWord(name)}`,
+    )
     return undefined
   }
   const { result, message, advice } = tested.value

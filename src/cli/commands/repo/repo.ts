@@ -14,7 +14,7 @@ export function defineRepo(
   const add = repo
     .command('add <name>')
     .description(
-      'add a proxy repository, which fetches files on demand, a hosted repository (--type hosted), a group (--members) or a build cache (--type cache)',
+      'add a repository: a proxy that fetches files on demand, a hosted repository (--type hosted), a group (--members) or a build cache (--type cache)',
     )
     .option(
       '--type <type>',

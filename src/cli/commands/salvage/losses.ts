@@ -56,12 +56,12 @@ export function describeLosses(losses: Losses, linesMax: number): string {
 }
 
 const UNREADABLE =
-  'These parts are unreadable, so more data may be lost than is listed. Any deletions and revocations that these parts recorded may be undone:'
+  'These parts of the data directory are unreadable. More data may be lost than is listed, and deletions and revocations recorded there may be undone:'
 
 const CONTROL: Readonly<Record<Salvage['control'], readonly string[]>> = {
   intact: [],
   diverged: [
-    'The history of this node conflicts with other members, so the copy is a separate cluster. To bring its files into your cluster, start a node on the copy and import each repository: aether import <URL of a repository of the copy>',
+    'The history of this node conflicts with other members, so the copy is a separate cluster. To bring its files into your cluster, start a node on the copy and import each repository: aether import <repository URL on that node>',
   ],
   earlier: [
     'LOST: recent changes to tokens, grants, repositories and blueprints. Check them: revoked tokens may be valid again. If your token was lost, start the node with --new-admin-token.',

@@ -102,7 +102,9 @@ async function tokenFor(
   if (isGiven || mayDeploy) return ok(isGiven ? withoutStageMarker(token) : undefined)
   if (!mayRead) {
     const next = `Nothing was changed. ${isAdministrator ? WEAKER : 'Run aether login.'}`
-    return err(refused('builds need a separate token: set AETHER_TOKEN', next))
+    return err(
+      refused('no token is available for builds: set AETHER_TOKEN to a separate build token', next),
+    )
   }
   warn(session, 'no token was stored. To deploy, builds need a token in AETHER_TOKEN.')
   return ok(undefined)

@@ -64,7 +64,8 @@ export async function buildSlice(
   }
   const native = nativePackagesIn(bundled, folder)
   const warnings = native.map(
-    (name) => `${name} has native code, which is not in the jar: code that depends on it will fail`,
+    (name) =>
+      `${name} contains native code that is left out of the jar, so calls to that code will fail`,
   )
   warnings.push(...(await describeMessages('warning', bundled.warnings, { folder, color })))
   const module = bundled.outputFiles[0].contents

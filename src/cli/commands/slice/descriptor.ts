@@ -40,7 +40,13 @@ export async function descriptorOf(
   if (project.groupId !== SERVICE_GROUP) {
     if (!existsSync(path)) return ok([])
     const next = `Set in package.json: "aether": { "group": "${SERVICE_GROUP}" }`
-    return err(refused(`${shown} describes a service, but its group is ${project.groupId}`, next))
+    return err(
+      refused(
+        `${shown} describes a service, ` +
+          `but the project's group is ${project.groupId} instead of ${SERVICE_GROUP}`,
+        next,
+      ),
+    )
   }
   const written = existsSync(path) ? await readFile(path, 'utf8') : ''
   const admin = await adminTables(project, entries)

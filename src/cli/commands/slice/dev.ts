@@ -138,7 +138,8 @@ class Development {
     if (read.value.name !== this.#blueprint.name) {
       const { name } = this.#blueprint
       this.#say(
-        `${name} keeps running unchanged: restart this command to switch to another blueprint`,
+        `the blueprint name has changed: restart this command to apply it. ` +
+          `${name} keeps running unchanged`,
       )
       return
     }

@@ -45,7 +45,7 @@ async function installLibrary(env: Variables): Promise<string> {
       await mkdir(directory, { recursive: true })
       await writeFile(join(directory, name), bytes)
     }
-    return `${library} is in ${repository}; other machines get it from the node.`
+    return `${library} is installed in ${repository}; other machines download it from the server.`
   } catch (cause) {
     return `The build needs a running node to download ${library}, which could not be installed locally: ${errorMessage(cause)}`
   }

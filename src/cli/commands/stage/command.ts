@@ -65,7 +65,7 @@ function withOpenOptions(command: Command, destination: string): Command {
     .addOption(repositoryOption(`where the stage is published (default: ${destination})`))
     .option(
       '--with <name>',
-      'share the stage with a token, user:<name> or trust:<rule>, allowing deploy, publish and drop; repeatable',
+      'let a token, user:<name> or trust:<rule> deploy to, publish and drop the stage; repeatable',
       (name: string, before: readonly string[] = []) => [...before, name],
     )
 }

@@ -66,7 +66,7 @@ export async function testStage(
     const exitCode = ran.value
     const used = await usedModules(id, directory, session)
     if (used?.length === 0) warn(session, NOTHING_USED)
-    const result = exitCode === 0 ? 'succeeded' : `failed (${exitCode})`
+    const result = exitCode === 0 ? 'succeeded' : `failed (exit code ${exitCode})`
     const lines = used?.length
       ? [`The build ${result} with these modules of stage ${id}:`, ...used.map((it) => `  ${it}`)]
       : [`The build ${result}.`]

@@ -52,7 +52,7 @@ export function planMaven(
   }
   if (names.length === 0 && hosts.length > 0 && !target.isExplicit) {
     warnings.add(
-      `The project deploys to a repository on ${hosts[0]}, but is staged for '${DEFAULT_DESTINATION}' on this server. To choose another repository, add --repository.`,
+      `The project deploys to a repository on ${hosts[0]}, but the stage will be published to '${DEFAULT_DESTINATION}' on this server. To choose another repository, add --repository.`,
     )
   }
   const redirectUrl =

@@ -102,7 +102,7 @@ async function abandon(stage: Stage, ran: Result<number, Failure>, session: Sess
   const dropped = await dropOrWarn(stage, session)
   if (!ran.ok) return ran
   const exitCode = ran.value
-  const text = plain(`The build failed (${exitCode}), so stage ${id} was not published.`)
+  const text = plain(`The build failed (exit code ${exitCode}), so stage ${id} was not published.`)
   return ok({ data: { ...dropped, exitCode }, text, exitCode })
 }
 

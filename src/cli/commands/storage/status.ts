@@ -47,7 +47,7 @@ function summaryOf({ nodes, silent }: StorageStatus): string {
   const isMovingBack = all.some((it) => it.isMovingBack)
   const left = all.reduce((sum, it) => sum + (isMovingBack ? it.offloadedBytes : it.localBytes), 0)
   if (left > 0)
-    return `${showBytes(left)} have yet to move ${isMovingBack ? 'back' : 'to the store'}.`
+    return `${showBytes(left)} left to move ${isMovingBack ? 'back to disk' : 'to the store'}.`
   if (isMovingBack) {
     return 'All content is back on the disks. When aether verify finds no errors, remove [storage] from all nodes.'
   }

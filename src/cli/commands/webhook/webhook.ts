@@ -56,9 +56,10 @@ export async function test(name: string, { server }: Session): Outcome {
   const tested = await callApi(server, testWebhook, { params: { name } })
   if (!tested.ok) return tested
   const { error } = tested.value
-  if (error === undefined) return ok({ data: tested.value, text: `${name} has accepted the ping.` })
+  if (error === undefined)
+    return ok({ data: tested.value, text: `The test ping to ${name} succeeded.` })
   const next = 'The receiver must be reachable from the nodes, and respond with a 2xx status.'
-  return err(refused(`${name} has not accepted the ping: ${plain(error)}`, next))
+  return err(refused(`the test ping to ${name} failed: ${plain(error)}`, next))
 }
 
 export async function remove(name: string, { server }: Session): Outcome {

@@ -170,9 +170,9 @@ test('status names a disk that is slow, one that has stalled, and a clone', asyn
   expect(await statusWith({ duplicateAt: '10.0.0.9' })).toContain('stop the clone at 10.0.0.9')
 })
 
-test('status of a node that does not know the members yet says so', async () => {
+test('status of a node that does not have the member list yet says so', async () => {
   const { run } = await answering(200, { ...STATUS, epoch: 0, members: [], hasQuorum: false })
-  expect((await run(['status'])).stdout).toContain('\nn1 does not know the members yet\n')
+  expect((await run(['status'])).stdout).toContain('\nn1 does not have the member list yet\n')
 })
 
 test('status tells whose absence leaves partitions with fewer replicas', async () => {
@@ -256,7 +256,7 @@ test('replicas takes 3 or 5, and says when there are too few members', async () 
 test('add and remove ask for the change with the token, and show what came of it', async () => {
   const { server, run } = await answering(200, STATUS)
   const added = await run(['add', 'node-3', '--token', 'secret'])
-  expect(added.stdout).toMatch(/^node-3 is a member\. .*\n\ncluster builds as n1 sees it/)
+  expect(added.stdout).toMatch(/^node-3 is now a member\. .*\n\ncluster builds as n1 sees it/)
   const removed = await run(['remove', 'n7', '--token', 'secret'])
   expect(removed.stdout).toMatch(/^n7 was removed.*\n\ncluster builds as n1 sees it/)
   expect(server.requests.map(({ line, headers }) => [line, headers.authorization])).toEqual([

@@ -231,7 +231,7 @@ describe('a trial does not start', () => {
     mkdirSync(join(data, 'n1'))
     const ran = await start(['--data', data])
     expect(ran.exitCode).toBe(1)
-    expect(ran.stderr).toContain('former/n1, does not exist')
+    expect(ran.stderr).toContain('former/n1, which does not exist')
     expect(ran.stderr).toContain(`${join(data, 'n1.toml')}: data = "${join(data, 'n1')}"`)
   })
 

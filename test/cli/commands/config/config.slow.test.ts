@@ -119,7 +119,9 @@ test('names all faults with their lines, and changes nothing', async () => {
   expect(found).toEqual(expected.map((pattern) => expect.stringMatching(pattern)))
   expect(stderr).not.toContain('hunter2')
   expect(await exported()).toBe(empty)
-  expect((await config('apply --prune', '# nothing')).stderr).toContain('the file declares nothing')
+  expect((await config('apply --prune', '# nothing')).stderr).toContain(
+    'the file contains no configuration',
+  )
 })
 
 test('shows what a rule would take, and deletes no artifact', async () => {

@@ -113,7 +113,7 @@ describe('the plan', () => {
 
     const before = nexus.requests.length
     const { requests, answers } = JSON.parse(await migrate('--yes --json'))
-    const made = Number(/This plan took (\d+) requests/.exec(plan)[1])
+    const made = Number(/Planning the migration sent (\d+) requests/.exec(plan)[1])
     expect(Math.abs(nexus.requests.length - before - made - requests)).toBeLessThanOrEqual(2)
     expect(answers.different).toContainEqual(
       expect.objectContaining({ path: upstream, why: 'it is missing 1.0, 2.0' }),
@@ -250,7 +250,7 @@ test('import --repository takes the files of a repository of Nexus, also of a ra
   expect(await node.get('docs/a.css', 'mine')).toBe('a')
   expect(await node.get(path, 'releases')).toBe(404)
   const whole = await cli(`import ${nexus.url} --repository mine`)
-  expect(whole.stdout).toContain('Files go to releases instead of mine')
+  expect(whole.stdout).toContain('Files are imported into releases instead of mine')
 })
 
 test('a replay skips repositories of other formats, and finds the prefixes file', async () => {

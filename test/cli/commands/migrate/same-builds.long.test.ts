@@ -89,7 +89,9 @@ describe('the steps of one migration', {
     expect(plan).toContain('challenge_anonymous = true')
     await startNodesWith(/realm = ".*"/.exec(plan)[0])
 
-    const [, ...announced] = /This plan took (\d+) requests.* about (\d+) more/.exec(plan)
+    const [, ...announced] = /Planning the migration sent (\d+) requests.* about (\d+) more/.exec(
+      plan,
+    )
     const requests = Number(announced[0]) + Number(announced[1])
     const earlier = logged()
     const { exitCode, stdout, stderr } = await cli(`migrate ${nexus.url} --yes --json`)

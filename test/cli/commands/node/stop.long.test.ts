@@ -68,11 +68,14 @@ describe.concurrent('aether stop', () => {
   test('finds the node of the working directory, whatever its port', async () => {
     const { server, cwd, running } = await busyNode()
     expect(await stopIn(cwd)).toBe(
-      `the node of ${server.data} has stopped, along with all its instances\n`,
+      `the node using ${server.data} has stopped, along with all its instances\n`,
     )
     expect(await running()).toEqual([])
     const again = await aether(['stop', '--data', server.data])
-    expect(again).toMatchObject({ exitCode: 0, stdout: `nothing runs on ${server.data}\n` })
+    expect(again).toMatchObject({
+      exitCode: 0,
+      stdout: `no node or instance is using ${server.data}\n`,
+    })
   })
 
   test('ends what a node that was stopped as a service has left running', async () => {
@@ -84,9 +87,7 @@ describe.concurrent('aether stop', () => {
       stderr: expect.stringContaining('aether stop --data'),
     })
     expect(await running()).toHaveLength(3)
-    expect(await stopIn(cwd, env)).toContain(
-      'the instances left over from an earlier run have stopped',
-    )
+    expect(await stopIn(cwd, env)).toContain('stopped the instances left over from an earlier run')
     expect(await running()).toEqual([])
   })
 
@@ -96,7 +97,9 @@ describe.concurrent('aether stop', () => {
     for (const file of ['node-process.json', 'runner/processes.json']) {
       cpSync(join(server.data, file), join(copy, file))
     }
-    expect((await aether(['stop', '--data', copy])).stdout).toContain('nothing runs')
+    expect((await aether(['stop', '--data', copy])).stdout).toContain(
+      'no node or instance is using',
+    )
     expect(await running()).toHaveLength(4)
     process.kill(runner.pid, 'SIGSTOP')
     expect(await aether(['stop', '--data', server.data])).toMatchObject({ exitCode: 0 })

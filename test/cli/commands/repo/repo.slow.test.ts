@@ -295,7 +295,7 @@ test.each([
   [['add', 'central'], 'aether repo add central --url'],
   [['add', 'other', '--members', 'nowhere'], 'nowhere, which does not exist'],
   [['set', 'releases', '--deny', 'com.acme'], 'deny is only for proxy repositories'],
-  [['set', 'releases'], 'nothing to change'],
+  [['set', 'releases'], 'no settings to change'],
   [['set', 'none', '--offline'], "no repository 'none'"],
   [['set', '--all', '--deny', 'com.acme'], '--offline or --no-offline'],
 ])('%j says what is wrong', async (args, why) => {

@@ -148,7 +148,7 @@ describe('aether slice build', () => {
         'node_modules/fast-add/binding.gyp': '{}',
       }),
     })
-    expect(stderr).toMatch(/warning: fast-add has native code/)
+    expect(stderr).toMatch(/warning: fast-add contains native code/)
   })
 
   test.each([

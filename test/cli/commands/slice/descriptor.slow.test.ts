@@ -60,7 +60,7 @@ test.each([
   ],
   [
     { 'package.json': '{"name":"@acme/flags","version":"1"}' },
-    /describes a service, but its group is acme\n.*dev.aether.infra/,
+    /describes a service, but the project's group is acme instead of dev.aether.infra\n.*dev.aether.infra/,
   ],
 ])('says what is wrong with %j', async (files, message) => {
   const { exitCode, stderr } = await build(files)

@@ -71,7 +71,7 @@ test.each([
 test('replacing the repository of a project by the default destination is announced', async () => {
   const project = { xml: to('https://alias.test/repository/private') }
   expect((await plan(project)).warnings).toEqual([
-    expect.stringContaining("on alias.test, but is staged for 'releases'"),
+    expect.stringContaining("on alias.test, but the stage will be published to 'releases'"),
   ])
   expect((await plan(project, 'mvn deploy', 'payroll')).warnings).toEqual([])
 })
