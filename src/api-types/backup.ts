@@ -45,7 +45,7 @@ export const renewBackup = endpoint({
   ...STEP,
   method: 'PUT',
   path: '/backup/lease',
-  summary: 'Keep blob deletion paused for longer',
+  summary: 'Extend the pause of blob deletion',
   query: z.object({ lease: z.uuid() }),
   response: z.object({ isHeld: z.boolean() }),
 })
@@ -116,7 +116,8 @@ export const restoreReferences = endpoint({
   ...STEP,
   method: 'PUT',
   path: '/backup/restore/references',
-  summary: 'Add references to existing blobs, and get the digests of missing blobs',
+  summary:
+    'Restore references to blobs that the server already has, and get the digests of missing blobs',
   query: Restore,
   body: z.object({
     blobs: z.array(

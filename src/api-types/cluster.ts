@@ -158,7 +158,7 @@ export const removeMember = endpoint({
 export const drainMember = endpoint({
   method: 'PUT',
   path: '/cluster/members/{id}/drain',
-  summary: 'Move everything off a member, which then leaves the cluster',
+  summary: "Move a member's data and instances to other nodes, then remove it from the cluster",
   right: 'administer',
   audit: { action: 'drain', subject: 'node {id}' },
   status: 202,

@@ -59,7 +59,7 @@ export function describeCoverage(
         `for example ${incompleteArtifacts.slice(0, 3).join(', ')}` +
         (kinds.length > 0 ? ` (${kinds.join(', ')}). To list them: aether advisories gaps` : '.'),
     runningIncomplete.length > 0 &&
-      `Running and only partly analysed: ${runningIncomplete.join(', ')}.`,
+      `Running, but only partly analysed: ${runningIncomplete.join(', ')}.`,
     isLimited &&
       'Artifacts, applications and users that you have no permission to see are omitted.',
   ]

@@ -79,7 +79,7 @@ export const listTrash = adminSpec({
 export const restoreFromTrash = adminSpec({
   name: 'restore',
   description:
-    'Restore from the trash: either the most recently deleted copy of `target`, or everything that one deletion removed',
+    'Restore from the trash: either the most recently deleted copy of `target`, or everything removed by the operation with the ID `deletion`',
   right: 'delete:somewhere',
   audit: { action: 'restore' },
   input: z.strictObject(TrashFilter),

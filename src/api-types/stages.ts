@@ -74,7 +74,8 @@ export const openStage = adminSpec({
 
 export const openStageRun = adminSpec({
   name: 'open-stage-run',
-  description: 'Open a stage for a build that identifies its uploads with a marker',
+  description:
+    'Open a stage for `aether stage run`, which marks uploads so that they go into the stage',
   right: 'deploy:somewhere',
   audit: { action: 'open-stage' },
   input: z.strictObject({

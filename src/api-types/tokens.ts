@@ -93,11 +93,18 @@ export const PasswordRequest = z.strictObject({
   lifetimeMs: z
     .int()
     .check(z.minimum(1), z.maximum(PASSWORD_LIFETIME_MS_MAX, 'must be at most one year')),
-  userName: z.string().check(z.regex(/^[^:\p{C}]{1,200}$/u, 'must be a name without a colon')),
+  userName: z
+    .string()
+    .check(
+      z.regex(
+        /^[^:\p{C}]{1,200}$/u,
+        'must have 1 to 200 characters, without colons or control characters',
+      ),
+    ),
   password: z.string().check(
     z.minLength(1, 'must not be empty'),
     z.maxLength(1_024),
-    z.refine((text) => !looksLikeToken(text), 'must not be a token'),
+    z.refine((text) => !looksLikeToken(text), 'must be a password, not an Aether token'),
   ),
 })
 

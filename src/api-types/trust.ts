@@ -2,7 +2,9 @@ import * as z from 'zod/mini'
 import { endpoint, type Infer } from './endpoint.ts'
 import { ScopedRole, TokenName } from './tokens.ts'
 
-const Text = z.string().check(z.regex(/^\P{C}{1,512}$/u, 'must be a line of 1 to 512 characters'))
+const Text = z
+  .string()
+  .check(z.regex(/^\P{C}{1,512}$/u, 'must be a single line of 1 to 512 characters'))
 
 /** A public key as in RFC 7517. */
 const PublicKey = z

@@ -23,7 +23,10 @@ export class TomlFile {
     const garbled = withoutComments(text).indexOf('\ufffd')
     if (garbled >= 0) {
       const line = text.slice(0, garbled).split('\n').length
-      return err({ line, detail: 'this is neither UTF-8 nor UTF-16: save the file as UTF-8' })
+      return err({
+        line,
+        detail: 'the file encoding is neither UTF-8 nor UTF-16: save the file as UTF-8',
+      })
     }
     const file = TomlFile.#parse(text)
     // Only a file that fails to parse is repaired: valid TOML is never reinterpreted.

@@ -16,7 +16,7 @@ const Settings = z.object({
 type Settings = z.output<typeof Settings>
 
 const WITHOUT_MEMBERS =
-  'Artifactory shows the members of a virtual repository only to administrators, and its free edition shows them only if they are in artifactory.config.xml.'
+  'The members of some virtual repositories could not be read. Artifactory shows members only to administrators, and its free edition shows them only if they are in artifactory.config.xml.'
 
 /** Adds the version policies and the virtual repositories, as far as Artifactory tells them. */
 export async function withArtifactorySettings(

@@ -85,7 +85,8 @@ async function repositoriesOf(
 async function whyNoCatalog(server: OtherServer, isRefused: boolean): Promise<Failure> {
   if (isRefused && server.user)
     return refused(`${server.url} rejected the password of ${server.user}`)
-  if (isRefused) return refused(`${server.url} does not list its repositories`, SIGN_IN)
+  if (isRefused)
+    return refused(`${server.url} denied the request to list its repositories`, SIGN_IN)
   const message = `${server.url} is not Nexus 3, Artifactory or Reposilite`
   for (const path of ['nexus/service/rest/v1/status', 'artifactory/api/system/ping']) {
     const answer = await server.get(path)

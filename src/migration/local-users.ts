@@ -90,7 +90,7 @@ async function remarksOnTokens(
   return ok(
     tokens.map(
       ({ name }) =>
-        `The token ${name} keeps permissions that its user has lost on the source server. To revoke it: aether token revoke ${shellWord(name)}`,
+        `The token ${name} still has permissions that its user no longer has on the source server. To revoke it: aether token revoke ${shellWord(name)}`,
     ),
   )
 }

@@ -58,7 +58,7 @@ function remarksOnRemoteMirrors(serverUrl: string, mirrors: Mirrors): string[] {
     [
       ...(mirrors.size > 0 ? named : ["Listing Reposilite's mirrors requires a management token."]),
       'Add a proxy for each mirror: aether repo add <name> --url <its address>',
-      'Files that Reposilite cached from a mirror are imported as if you had deployed them, so they hide the other upstream versions.',
+      'Files that Reposilite cached from a mirror are imported as if you had deployed them, so builds cannot get other versions of those artifacts from upstreams.',
       `To import them as cached files instead, add your own groupIds to the private_groups setting, then run: aether import ${shellWord(serverUrl)} --as-cached`,
     ].join('\n'),
   ]

@@ -109,7 +109,7 @@ class RunPlanner {
     for (const setting of conflicts) {
       const value = JSON.stringify(theirs[setting as keyof RepositoryEntry]) ?? 'removed'
       this.#remarks.push(
-        `${name}: ${snakeCase(setting)} keeps the value set on this server. On the source server or in the configuration file, the setting is now ${value}. To change it here: aether repo set`,
+        `${name}: ${snakeCase(setting)} keeps the value set on this server, although it is now ${value} on the source server or in the configuration file. To change it here: aether repo set`,
       )
     }
     return entry

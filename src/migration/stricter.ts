@@ -84,7 +84,7 @@ const HIDING =
   'These artifacts are both hosted and available through a proxy, as with a patched library. In Aether, hosting an artifact hides its other upstream versions. After the copy, run the command below for each third-party library to make those versions available:'
 
 const CLAIMED =
-  'These names exist only in hosted repositories, so they are never requested from upstreams. If a name belongs to a third party, let a proxy serve it too: aether claim share <name> --with <proxy repository>'
+  'These groupIds and artifacts exist only in hosted repositories, so Aether never requests them from upstreams. If any of them belongs to a third party, let a proxy serve it too: aether claim share <name> --with <proxy repository>'
 
 function groupAt(directory: string): string {
   return artifactAt(directory).replace(/:.*/, '')
@@ -136,7 +136,7 @@ export async function remarksOnUpstreams(
     const why = await (isKnown ? askServer(here, path) : askHere(entry, `${path}.sha1`))
     if (why === undefined) return []
     const failing = endpoints.filter(({ stores }) => stores.some((it) => it.here === here))
-    return `The upstream of ${here} fails (${why}). Aether does not skip a failing upstream: ${failing.map((it) => it.here).join(', ')} would return 503 for new libraries.\nIf the upstream is permanently gone, serve only the cached files: aether repo set ${shellWord(here)} --offline`
+    return `Requests to the upstream of ${here} fail (${why}). Aether does not skip a failing upstream, so ${failing.map((it) => it.here).join(', ')} would return 503 for new libraries.\nIf the upstream is permanently gone, serve only the cached files: aether repo set ${shellWord(here)} --offline`
   })
   return (await Promise.all(remarks)).flat()
 }

@@ -202,7 +202,7 @@ export class BringUp {
 }
 
 const TOKEN_FILE_UNUSED =
-  'the token in admin_token_file is not valid because the cluster already has an ' +
+  'the token in admin_token_file was not registered because the cluster already has an ' +
   'administrator; create a token with `aether token create`, and put it in the file'
 const SURVIVES =
   'this node has no quorum: it serves only its status, its metrics, and the complete releases that it already knows about'

@@ -47,7 +47,7 @@ export function callsOf(
       // A service of 0.2.0 has no descriptor, and gets its admin calls on its port.
       if (descriptor === undefined || !newest?.blueprintMethods) return undefined
       // A process that an older node has started would report success for any call.
-      const detail = `${service} ${version} has no methods yet. Upgrade it: aether infra upgrade ${shellWord(service)}`
+      const detail = `${service} ${version} is too old to support method calls. Upgrade it: aether infra upgrade ${shellWord(service)}`
       return () => targetOf(async () => unsent('unknown', detail))
     },
   })

@@ -8,7 +8,7 @@ export function withDamageAdvice(fault: unknown, { data, cluster }: Config): unk
   if (!isDamage(fault)) return fault
   const salvage = [
     `  aether salvage <new directory> --data ${shellWord(data)}${cluster ? ' --config <file>' : ''}`,
-    'This salvage command copies what is readable and lists what is lost. Or restore a backup: aether backup restore',
+    'This command copies the readable data to the new directory, and lists what is lost. Alternatively, restore a backup: aether backup restore',
   ]
   const steps =
     cluster === undefined

@@ -172,7 +172,7 @@ function createClient(
 }
 
 function checkRedirect({ mayRedirect }: Remote, url: string): void {
-  if (mayRedirect?.(url) === false) throw new Error('its redirect is not allowed')
+  if (mayRedirect?.(url) === false) throw new Error('it redirects to a URL that is not allowed')
 }
 
 async function authorityOf(
@@ -247,7 +247,8 @@ async function authorizationOf(
     return ok({ authorization: `Basic ${credentials}` })
   }
   const token = password.value.trim()
-  if (!/^[\x20-\x7e]+$/.test(token)) return noAnswer('its token is not one line of ASCII')
+  if (!/^[\x20-\x7e]+$/.test(token))
+    return noAnswer('the token configured for it must be a single line of ASCII characters')
   return ok(header === undefined ? { authorization: `Bearer ${token}` } : { [header]: token })
 }
 
@@ -265,7 +266,7 @@ async function passwordOf(
     // Editors end a file with a new line, and some begin it with a byte order mark.
     return ok((await readFile(file, 'utf8')).replace(/^\uFEFF|[\r\n]+$/g, ''))
   } catch (cause) {
-    return noAnswer(`its password cannot be read: ${errorMessage(cause)}`)
+    return noAnswer(`the password configured for it cannot be read: ${errorMessage(cause)}`)
   }
 }
 

@@ -136,8 +136,10 @@ async function check(
   try {
     await checkStart(config, slices)
     const path = resolve(config.given.path)
-    const source = existsSync(path) ? `in ${path}` : `without a file (there is no ${path})`
-    const words = `the settings ${source}, and the files that they refer to, are valid`
+    const words = existsSync(path)
+      ? `the settings in ${path}, and the files that they refer to, are valid`
+      : 'the settings, and the files that they refer to, are valid ' +
+        `(no configuration file was found at ${path})`
     stdout.write(`${json ? JSON.stringify(identityOf(config)) : words}\n`)
     return 0
   } catch (cause) {
@@ -221,7 +223,7 @@ async function close(
   cause: StopCause | 'restart',
 ): Promise<number> {
   if (cause === 'restart') {
-    logger.info('restarting, as an administrator has requested; requests in flight can finish')
+    logger.info("restarting at an administrator's request; requests in flight can finish")
   } else logger.info(cause, 'stopping; requests in flight can finish')
   // Ctrl-C and `aether stop` end all instances. A service that is stopped or updated leaves them to
   // their runner, except as process 1, with which everything in its container ends.

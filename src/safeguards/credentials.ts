@@ -5,7 +5,8 @@ import { shellWord } from '../base/shell-word.ts'
 import { isLoopbackUrl } from './user-text.ts'
 
 export const CLUSTER_TOKEN_NOTE =
-  'This is a cluster token, not a personal token: it stays valid when its creator leaves.'
+  'This is a cluster token, not a personal token: ' +
+  "it stays valid even if its creator's account is removed."
 
 export const ADMIN_TOKEN_IN_BUILDS =
   "third-party code in your builds could read an administrator's token"

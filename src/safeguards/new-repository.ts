@@ -5,7 +5,7 @@ export const CACHE_WRITERS_NOTE =
   "Anyone with write access can inject code into other users' builds. Give CI write access, and everyone else read access"
 
 export const JOINS_PUBLIC_NOTE =
-  'It is a member of public, so every build that uses that group can download files from this repository.'
+  'This repository is a member of the group public, so every build that uses that group can download its files.'
 
 /** More groups than these would not be read by anybody. */
 const GROUPS_MAX = 10

@@ -77,7 +77,12 @@ describe('uploads', { tags: ['ci'] }, () => {
       {},
       'org.lib:text, which does not match its file name',
     ],
-    ['tool-all.jar', jarWith(['org.lib:text:1.9']), {}, 'builds get org.lib:text:1.9 from central'],
+    [
+      'tool-all.jar',
+      jarWith(['org.lib:text:1.9']),
+      {},
+      'builds currently get org.lib:text:1.9 from the proxy central',
+    ],
     [
       'bundle-1.jar',
       jarWith(['org.a:a:1', 'org.b:b:1']),
@@ -88,7 +93,7 @@ describe('uploads', { tags: ['ci'] }, () => {
       'orphan-1.jar',
       jarWith(['org.x:orphan:1'], LOST_PARENT),
       {},
-      'builds may fail on the POM of org.x:orphan:1',
+      'builds may be unable to use the POM of org.x:orphan:1',
     ],
     [
       'four-1.jar',
@@ -191,7 +196,7 @@ test.each([
     '/repositories',
     'Add repository',
     { Name: 'a2', Type: 'hosted' },
-    'It is a member of public',
+    'This repository is a member of the group public',
   ],
   [
     'repo add b1 --size 1GB',

@@ -55,7 +55,7 @@ export function mavenCacheSnippets({ url, id }: Cache): readonly SetupSnippet[] 
     ),
     snippet(
       '.mvn/maven-build-cache-config.xml',
-      'for Maven, so that a cache hit does not skip deploys or tests that have not passed yet',
+      'for Maven, so that a cache hit never skips a deploy, and skips only tests that have passed',
       cacheConfigLines(),
     ),
     snippet(

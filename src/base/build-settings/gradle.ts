@@ -127,7 +127,7 @@ function wrapperSettings({ baseUrl, mayRead }: BuildAccess): readonly SetupSnipp
   const address = {
     file: 'gradle/wrapper/gradle-wrapper.properties',
     purpose:
-      'with your Gradle version (first add a proxy named gradle for the directory of the current distributionUrl)',
+      'with your Gradle version (first add a proxy named gradle, whose URL is the current distributionUrl without the file name)',
     text: `distributionUrl=${baseUrl}/repository/gradle/gradle-9.3.1-bin.zip`,
     kind: 'optional',
   } as const

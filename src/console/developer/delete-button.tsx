@@ -100,7 +100,7 @@ function DeleteDialog(props: DeleteProps & { readonly onClose: () => void }) {
             onChange={setLabel}
           />
         )}
-        {repository === '' && <p>It is in {repositories.join(' and ')}: choose one.</p>}
+        {repository === '' && <p>This item is in {repositories.join(' and ')}: choose one.</p>}
         {repository !== '' && !hasNoDryRun && (
           <Loaded from={preview}>{(planned) => planned && <Preview planned={planned} />}</Loaded>
         )}

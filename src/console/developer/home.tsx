@@ -35,7 +35,7 @@ export function Home() {
       <div class="split">
         <div class="stack">
           <Recent />
-          <Card title="Use it in your builds">
+          <Card title="Use this server in your builds">
             <BuildSetup key={changeCount} />
           </Card>
         </div>

@@ -42,7 +42,7 @@ export function OwnTokens() {
           )}
         </Empty>
       </Card>
-      <Card title="Use it in your builds">
+      <Card title="Use this server in your builds">
         <BuildSetup />
       </Card>
       <Rights />

@@ -134,7 +134,10 @@ class AssetList {
     for await (const path of this.#checksums.values()) {
       const target = checksumExtension(path)?.target
       if (this.#others.has(url + target)) continue
-      yield { place: url + encodePath(path), why: `there is no ${target} beside it` }
+      yield {
+        place: url + encodePath(path),
+        why: `it is a checksum for ${target}, which is missing`,
+      }
     }
     if ('why' in this.#last) yield this.#last
   }

@@ -75,7 +75,7 @@ async function filesIn<At>(
     const target = checksumExtension(name)?.target
     if (isHousekeepingFile(name) || (target !== undefined && files.has(target))) continue
     if (target !== undefined) {
-      found.push({ place, why: `there is no ${target} beside it` })
+      found.push({ place, why: `it is a checksum for ${target}, which is missing` })
       continue
     }
     const [isMetadata, remote] = METADATA.exec(name) ?? []

@@ -127,7 +127,7 @@ export class NexusAccounts {
     const rights = this.#rights.of(roles, this.#anonymousRoles)
     if (rights.withheld.length > 0) {
       this.#remarks.push(
-        `${who} may not ${rights.withheld.join(', ')} here, because that would give more access than in Nexus: in Aether, deploy includes read, and delete includes deploy and read. To allow it anyway: aether grant`,
+        `${who} may not ${rights.withheld.join(', ')} here, because that would give more access than in Nexus. In Aether, the deploy permission includes read, and the delete permission includes deploy and read. To allow it anyway: aether grant`,
       )
     }
     if (rights.missesLater) this.#missingLater.push(who)
@@ -152,7 +152,7 @@ export class NexusAccounts {
       const effect =
         directories.length === 0 ? 'nothing' : `only ${directories.join(', ') || 'all'}`
       this.#remarks.push(
-        `The content selector ${name} cannot be converted exactly to a list of groupIds: ${expression}\nIt allows ${effect} here. Add grants for the groups or artifacts that it should cover.`,
+        `The content selector ${name} cannot be converted exactly to a list of groupIds: ${expression}\nIn Aether, it allows ${effect}. Add grants for the groupIds or artifacts that it should cover.`,
       )
     }
     const patterns = used.filter(({ pattern }) => pattern?.includes('content-selector'))
@@ -180,7 +180,7 @@ const ON_TODAYS =
 const ROLES_ARE_GROUPS =
   'The permissions of each Nexus role are granted to the user group with the same name. Once [sign_in] is configured, members of that group at the identity provider get these permissions, so first check that the group names match the intended roles.'
 
-const MORE_USERS = `Nexus lists only ${LISTED_USERS_MAX} directory users. Roles assigned directly to other users are not migrated. To add them: aether grant user:<name>`
+const MORE_USERS = `Nexus lists at most ${LISTED_USERS_MAX} LDAP users. Roles assigned directly to the remaining users are not migrated. To grant their permissions: aether grant user:<name>`
 
 const DEFAULT_ROLE =
   'Nexus gives a default role to all signed-in users, but does not report which role. Look up that role in Nexus, and grant its permissions to "authenticated", which stands for all signed-in users.'

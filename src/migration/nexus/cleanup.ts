@@ -18,7 +18,9 @@ export function cleanupRulesOf(
   // Old versions of Nexus write None for no policy.
   for (const name of policyNames.filter((each) => each !== 'None').sort()) {
     const policy = cleanupPolicies.find((each) => each.name === name)
-    const second = taken && `a repository can have only one policy, and ${taken.name} is used`
+    const second =
+      taken &&
+      `an Aether repository can have only one cleanup policy, and ${taken.name} was migrated`
     const reason =
       policy === undefined
         ? 'Nexus does not return its definition'
@@ -39,7 +41,7 @@ export function cleanupRulesOf(
 
 function whyNot(policy: NexusCleanupPolicy, versions: Versions): string | undefined {
   const { criteriaAssetRegex, criteriaReleaseType, retain, sortBy } = policy
-  if (criteriaAssetRegex) return `it has the regular expression ${criteriaAssetRegex}`
+  if (criteriaAssetRegex) return `it selects files by the regular expression ${criteriaAssetRegex}`
   const only = { RELEASES: 'release', PRERELEASES: 'snapshot' }[criteriaReleaseType ?? '']
   if (criteriaReleaseType && only !== versions) {
     return `it applies only to ${criteriaReleaseType.toLowerCase()}, and the repository has other versions too`

@@ -15,7 +15,7 @@ const REPLACEABLE =
   "Nexus does not allow replacing files. In Aether, anyone with deploy permission can replace files outside Maven's layout, such as Ivy files. To prevent that, set admin_only."
 
 const SANDBOXED =
-  'Aether serves its HTML pages in a sandbox, so they cannot use browser storage or submit forms.'
+  "Aether serves this repository's HTML pages in a sandbox, so they cannot use browser storage or submit forms."
 
 const IVY_DIRECTORIES =
   "in Aether, a grant on a groupId such as com.acme also covers Ivy's directory /com.acme/. In Nexus, a content selector for /com/acme/ does not cover that directory."
@@ -73,7 +73,10 @@ export function withheldByPolicy(repositories: readonly NexusRepository[]): WhyW
     if (layout.kind !== 'artifact') return undefined
     const refusing = layout.baseVersion.endsWith('SNAPSHOT') ? 'RELEASE' : 'SNAPSHOT'
     if (policies.get(repository) !== refusing) return undefined
-    return 'Nexus does not serve it. To copy it, set the version policy in Nexus to Mixed'
+    return (
+      'Nexus does not serve it because of the version policy. ' +
+      'To copy it, set that policy to Mixed in Nexus'
+    )
   }
 }
 
@@ -152,7 +155,7 @@ function routingOf(
   }
   if (fit === 'open-ended') {
     remark(
-      `${difference}The upstream is still queried for groupIds that only start with a blocked name (such as com.acmecorp for com.acme). Add those groupIds to the deny setting.`,
+      `${difference}Aether matches whole groupId segments, so blocking com.acme does not block com.acmecorp. Add such groupIds to the deny setting.`,
     )
   }
   return { deny: directories }

@@ -15,7 +15,7 @@ const OF_ALL_RIGHTS =
   'Anyone who may read an artifact can also list and search it, in its own repository and in any group. Only administrators manage the server.'
 
 const UNKNOWN_ACCOUNT =
-  'Nexus does not list the account used for the migration. Make sure that it may read and browse everything: files that it cannot see are neither copied nor reported as missing.'
+  'The permissions of the migration account could not be checked, because Nexus does not list that account. Make sure that the account may read and browse everything: files that it cannot see are neither copied nor reported as missing.'
 
 /** `user` is the account by which Nexus was asked. */
 export function translateNexus(
@@ -29,7 +29,7 @@ export function translateNexus(
   const others = all.filter(({ format }) => !NEXUS_FORMATS.includes(format))
   if (others.length > 0) {
     const names = others.map(({ name, format }) => `${name} (${format})`).join(', ')
-    remarks.push(`Aether supports only Maven and raw repositories. Keep these elsewhere: ${names}.`)
+    remarks.push(`Aether supports only Maven and raw repositories. Not migrated: ${names}.`)
   }
   for (const { name } of maven.filter(({ online }) => !online)) {
     remarks.push(`${name} is skipped, since it is offline. Bring it online, and migrate again.`)
@@ -44,7 +44,10 @@ export function translateNexus(
   const hidden = [...new Set([...unlistedRepositories(nexus), ...unread])]
   if (hidden.length > 0) {
     return err(
-      refused(`Nexus hides some content of ${hidden.join(', ')} from ${user ?? 'you'}`, SIGN_IN),
+      refused(
+        `Nexus does not allow ${user ?? 'you'} to see all content of ${hidden.join(', ')}`,
+        SIGN_IN,
+      ),
     )
   }
   const accounts = new NexusAccounts(nexus, rights, remarks)

@@ -45,7 +45,7 @@ export class Guard {
     if (!this.knows(host)) {
       return {
         kind: 'unknown-host',
-        detail: `This server is not known as '${nameOf(host)}'. ${ADD_NAME}`,
+        detail: `This server does not accept the host name '${nameOf(host)}'. ${ADD_NAME}`,
       }
     }
     if (origin === undefined || SAFE_METHODS.has(method ?? '')) return undefined

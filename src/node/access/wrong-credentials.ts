@@ -30,7 +30,7 @@ export function wrongCredentials(
   return {
     status: 401,
     title: reasons.length === 0 ? 'Wrong credentials' : `Wrong credentials - ${reasons.join('; ')}`,
-    detail: open === '' ? detail : `${detail} To ${open}, you can leave the credentials out.`,
+    detail: open === '' ? detail : `${detail} No credentials are needed to ${open}.`,
   }
 }
 

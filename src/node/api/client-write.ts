@@ -51,7 +51,9 @@ export function clientRequestId(idempotencyKey: string): RequestId {
 /** `etag` is the key's current one, with quotes; undefined if it has no value. */
 export function preconditionFailed(etag: string | undefined): ApiRefusal {
   const state = etag === undefined ? 'no value' : `the revision ${etag.slice(1, -1)}`
-  const detail = `The key has ${state}; nothing was written. Read the key again before retrying.`
+  const detail =
+    `Nothing was written, because the key currently has ${state}. ` +
+    'Read the key again before retrying.'
   const problem = { status: 412, title: 'Precondition failed', detail, kind: 'conflict' }
   return etag === undefined ? { problem } : { problem, headers: { ETag: etag } }
 }

@@ -34,7 +34,7 @@ export function readEncryptionKeys(
   if (current.value !== undefined) return ok({ current: current.value, previous: previous.value })
   if (previous.value === undefined) return ok(undefined)
   const setting = previousEncryptionKeyFile === undefined ? name : `${name}_file`
-  const detail = `${setting} is set without a new key. Set encryption_key_file too: encryption cannot be switched off`
+  const detail = `${setting} is set without a new key. Encryption cannot be disabled, so set encryption_key_file too`
   return err({ setting, detail })
 }
 

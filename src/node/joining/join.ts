@@ -124,7 +124,7 @@ async function connect({ address, secret }: Invitation): Promise<TLSSocket> {
   } catch (cause) {
     const member = formatAddress(address)
     if (isKeyRefused((cause as NodeJS.ErrnoException).code)) {
-      const message = `${member} does not know this invitation: it was used, is older than an hour, or was not copied exactly`
+      const message = `${member} does not recognise this invitation: it was already used, is older than an hour, or was not copied exactly`
       throw refusal(message, INVITE_AGAIN)
     }
     throw refusal(

@@ -112,7 +112,7 @@ function showPartitions(registry: Registry, { status, partitions }: ShownCluster
   const registers = [registry]
   new Gauge({
     name: 'aether_cluster_member_up',
-    help: '0 when a majority of the voters has no contact with the member, as this node sees it.',
+    help: '0 when, according to this node, a majority of the voters cannot reach the member.',
     labelNames: ['member'],
     registers,
     collect() {

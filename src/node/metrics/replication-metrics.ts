@@ -85,7 +85,7 @@ export function showCopies(registry: Registry, status: () => ClusterStatus): voi
   }
   gauge(
     'aether_chunks_count_age_seconds',
-    'Time since under-replicated chunks were last counted, or 0.',
+    'Time since under-replicated chunks were last counted; 0 if there is no count.',
     {
       registers,
       now: () => (status().copies.chunksAgeMs ?? 0) / 1_000,

@@ -38,7 +38,7 @@ export function checkClaims(facts: Facts): Finding[] {
     if (!isComplete) findings.push(notChecked('some claims were not checked', LIST))
     return orGood(
       findings,
-      'no deployed artifact hides the upstream versions of a cached library; to keep them available when you deploy a patched library, run: aether claim share',
+      'no deployed artifact hides the upstream versions of a cached library; if you deploy a patched library, keep its upstream versions available with: aether claim share',
     )
   })
 }

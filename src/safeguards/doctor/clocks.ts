@@ -16,7 +16,7 @@ export function describeClocks({ clocks, hasQuorum }: ClusterStatus): string[] {
     const how = jump.byMs > 0 ? `${jumped} forward, or the machine was off` : `${jumped} back`
     const wait = `for another ${roughDuration(jump.waitMs)}`
     return [
-      `clock: ${how}; ${wait}, age-based deletion follows the old or the new clock, whichever is earlier. Check the machine's date.`,
+      `clock: ${how}; ${wait}, age-based deletion uses the earlier of the old and new clock times. Check the machine's date.`,
     ]
   }
   const wrong = offsets

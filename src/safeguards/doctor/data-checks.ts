@@ -76,7 +76,7 @@ export function checkBackupKey(facts: Facts): Finding[] {
     const wanted = schedules.find((schedule) => schedule.node === node)?.keyId
     if (wanted === undefined)
       return notChecked(
-        `the key was not checked, because no backup in ${directory} has been read`,
+        `the backup key was not checked, because the node has not read any backup in ${directory}`,
         verify,
       )
     if (keyId === wanted) return good(`${keyFile} is the key of the newest backup`)

@@ -129,7 +129,9 @@ export function checkTokens({ tokens }: Facts): Finding[] {
     // The server keeps one administrator's token without an end. The first one may be in a log.
     const isReplaced = endless.every(({ name, role }) => role === 'admin' && name !== 'admin')
     if (endless.length === 1 && isReplaced)
-      return [good(`only ${names} never expires; one permanent admin token is required`)]
+      return [
+        good(`every token expires except ${names}, which is the required permanent admin token`),
+      ]
     const next =
       'keep one permanent admin token, and replace all the others: aether token create <new> --role <role> --expires 90d, then: aether token revoke <old>'
     return [warning(`these tokens never expire: ${names}`, next)]

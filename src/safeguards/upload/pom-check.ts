@@ -38,7 +38,7 @@ export async function pomWarning(
 ) {
   const warning = checkMaven4(pom) ?? (await checkReferences(pom, companions, readFile))
   if (warning === undefined) return undefined
-  const message = `builds may fail on the POM of ${formatGav(pom.gav)}: ${warning.reason}.`
+  const message = `builds may be unable to use the POM of ${formatGav(pom.gav)}: ${warning.reason}.`
   return { message, next: warning.next }
 }
 

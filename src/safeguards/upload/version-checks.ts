@@ -8,7 +8,7 @@ export const ARCHIVE = /\.(jar|war|ear|rar|zip|aar|nar|hpi)$/
 
 export function misspeltSnapshotWarning(version: string): string | undefined {
   if (isSnapshot(version) || !/snapshot$/i.test(version)) return undefined
-  return `${version} is a release. A snapshot's version ends in -SNAPSHOT.`
+  return `${version} is a release, not a snapshot, because it does not end in exactly -SNAPSHOT.`
 }
 
 /** Rejects a project with another version than it is uploaded as, which could not be resolved. */
@@ -42,5 +42,5 @@ export function missingPomWarning(gav: Gav): string {
 /** Warns if builds get this version from an upstream. A fat jar's name may not give it away. */
 export function shadowingWarning({ artifact, found }: ArtifactSource): string | undefined {
   if (found?.url === undefined) return undefined
-  return `builds get ${artifact} from ${found.repository}, and this upload can replace it for all builds.`
+  return `builds currently get ${artifact} from the proxy ${found.repository}. After this upload, all builds may get your file instead.`
 }

@@ -128,7 +128,7 @@ test.skipIf(isMavenMissing)(
     await keycloak.send('PUT', '/acme/users/id-alice', { enabled: false })
     await expect.poll(() => builds.status('')).toBe(401)
     expect(await admin.ok('user list')).toContain(
-      'alice is suspended: the provider says invalid_grant',
+      'alice is suspended: the provider returned invalid_grant',
     )
     await keycloak.send('PUT', '/acme/users/id-alice', { enabled: true })
     await expect.poll(() => builds.status('')).toBe(200)

@@ -74,7 +74,9 @@ test('builds go on while the provider is down, and afterwards', async () => {
 test('nobody takes over a user by changing their own name', async () => {
   await buildsOf('erin')
   provider.accounts.set('id-other', { preferred_username: 'Erin' })
-  expect((await login(new Actor(admin.url), 'id-other')).output).toContain('Another account')
+  expect((await login(new Actor(admin.url), 'id-other')).output).toContain(
+    'already linked to a different',
+  )
 })
 
 test('a local user and a user of the provider never share a name', async () => {

@@ -44,7 +44,7 @@ test('tells someone who sends a password to sign in, where people do', () => {
 test('says what can be done without credentials', () => {
   const open = refusedWith('Bearer x', ['read', 'deploy', 'delete'])
   expect(open.title).toBe('Wrong credentials - no credentials are needed to read or deploy')
-  expect(open.detail).toMatch(/To read or deploy, you can leave the credentials out\.$/)
+  expect(open.detail).toMatch(/No credentials are needed to read or deploy\.$/)
   expect(refusedWith(basic('${env.AETHER_TOKEN}'), ['read']).title).toBe(
     'Wrong credentials - the variable for the token is not set; no credentials are needed to read',
   )

@@ -26,7 +26,7 @@ test('the first token comes from the file and is never shown; a later one gets a
   const again = await startServer({ data: server.data, env: variablesFor(second) })
   expect([await statusOf(again.url, first), await statusOf(again.url, second)]).toEqual([200, 401])
   await again.stop()
-  expect(again.output.stderr).toContain('the token in admin_token_file is not valid')
+  expect(again.output.stderr).toContain('the token in admin_token_file was not registered')
 })
 
 test.each(['hunter2', `hunter2 ${'x'.repeat(32)}`])('%j is refused, and not quoted', (content) => {

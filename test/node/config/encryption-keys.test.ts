@@ -30,7 +30,7 @@ test.each([
   [{ AETHER_ENCRYPTION_KEY: '' }, 'at least 32 characters'],
   [{ AETHER_ENCRYPTION_KEY: KEY, AETHER_ENCRYPTION_KEY_FILE: 'key' }, 'not both'],
   [{ AETHER_ENCRYPTION_KEY_FILE: '/no/such/key' }, 'encryption_key_file: ENOENT'],
-  [{ AETHER_PREVIOUS_ENCRYPTION_KEY: KEY }, 'encryption cannot be switched off'],
+  [{ AETHER_PREVIOUS_ENCRYPTION_KEY: KEY }, 'Encryption cannot be disabled'],
 ])('%j is refused without showing the key', (env, words) => {
   const { detail } = readConfig({}, env).error
   expect(detail).toContain(words)

@@ -54,8 +54,8 @@ export function Grants() {
     >
       <GrantFields />
       <p class="faint small">
-        A grant that is limited to specific artifacts allows reading only those artifacts. Builds
-        then need a separate read grant for their other dependencies.
+        If you limit a grant to specific artifacts, builds need a separate read grant to download
+        their other dependencies.
       </p>
     </DialogButton>
   )

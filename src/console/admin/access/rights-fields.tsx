@@ -46,8 +46,8 @@ export function grantOf({ text, optional }: FormValues): Grant {
 
 const ROLES = [
   { value: 'read', label: 'read: resolve artifacts' },
-  { value: 'deploy', label: 'deploy: also upload them' },
-  { value: 'release', label: 'release: also update one application' },
+  { value: 'deploy', label: 'deploy: resolve and upload artifacts' },
+  { value: 'release', label: 'release: deploy, and update one application' },
   { value: 'admin', label: 'admin: everything' },
 ]
 

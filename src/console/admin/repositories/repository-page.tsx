@@ -123,7 +123,7 @@ function factsOf(repository: Repository, publicUrl: string, all: readonly Reposi
 }
 
 const CONSEQUENCES = {
-  hosted: 'Only an empty repository can be removed. Builds can no longer deploy to it.',
+  hosted: 'Builds will no longer be able to deploy to it. It can be removed only if it is empty.',
   proxy: 'Its cached files are no longer served, unless you add the repository again.',
   group: 'Builds that resolve from it will fail. Its member repositories are kept.',
   cache: 'Its entries are deleted. Builds that use it will run without this cache.',

@@ -74,7 +74,9 @@ function Findings({ running }: { readonly running: boolean }) {
                 columns={[...FINDING_COLUMNS, RUNNING, ...(running ? [] : [HOSTED])]}
                 rows={findings}
                 keyOf={keyOfFinding}
-                empty={<Empty title="No open findings in the known components" />}
+                empty={
+                  <Empty title="No open findings in the components that could be identified" />
+                }
                 isStacked
               />
             </Card>

@@ -50,7 +50,7 @@ export function ClaimCard({ name }: { readonly name: string }) {
   return (
     <Card title="Upstreams" actions={mayShare && proxies.length > 0 && shareButton}>
       <p>
-        A deploy has claimed {claim.target}.{' '}
+        A deploy has claimed {claim.target}, so by default Aether does not fetch it from upstreams.{' '}
         {shared.length > 0
           ? `It is shared with ${shared.join(', ')}.`
           : 'If this is a third-party library, an administrator can also allow downloads from an upstream.'}

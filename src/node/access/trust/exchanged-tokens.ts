@@ -77,7 +77,8 @@ function digestOfRule(rule: TrustRule): string {
   return hash('sha256', JSON.stringify(rule), 'base64url').slice(0, 22)
 }
 
-const EXCHANGE_ANOTHER = 'Have the job request a new token from its issuer, and exchange that.'
+const EXCHANGE_ANOTHER =
+  'Have the job request a new token from its issuer, and exchange the new token.'
 
 const RULE_REMOVED: Problem = {
   status: 401,

@@ -115,7 +115,7 @@ export function whyOpenToStrangers({ issuer, claims }: TrustRule): string | unde
     ? shellWord(known.example)
     : 'repository=acme/shop (GitHub) or project_path=acme/shop (GitLab)'
   return (
-    "every job of the issuer that has these claims, possibly including other people's jobs. " +
+    "every job whose token has these claims, possibly including other people's jobs. " +
     'Add a claim with the full name of your project or its owner, ' +
     `such as --claim ${quotedExample}`
   )
@@ -126,7 +126,7 @@ export function warningOn(rule: TrustRule): string | undefined {
   const reason = whyOpenToStrangers(rule)
   return (
     reason &&
-    `the rule ${rule.name} trusts ${reason}. To do so, remove the rule, and add it again with that claim`
+    `the rule ${rule.name} trusts ${reason}. To add the claim, remove the rule and create it again`
   )
 }
 

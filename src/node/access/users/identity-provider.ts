@@ -8,7 +8,7 @@ export type Membership = {
 }
 
 /** The message in the log for a `warning`. */
-export const GROUPS_MISSING = 'the groups of a user are not known'
+export const GROUPS_MISSING = "a user's groups could not be determined"
 
 /** A person as the identity provider describes them. */
 export type Account = Membership & {

@@ -53,7 +53,7 @@ const LINK_LIFETIME_MS = 7 * 86_400_000
 /** The last of them waits some seconds for its turn. */
 const WAITING_HASHES_MAX = 32
 
-const BUSY = { kind: 'unavailable', reason: 'Too many passwords are being checked' } as const
+const BUSY = { kind: 'unavailable', reason: 'Too many password checks are in progress' } as const
 
 /** The same for an unknown name, so that nobody can find out which names exist. */
 const WRONG_PASSWORD = { kind: 'rejected', reason: 'the name or the password is wrong' } as const

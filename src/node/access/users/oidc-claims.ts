@@ -57,7 +57,10 @@ function whyNoGroups(claims: Claims, groupsClaim: string): string | undefined {
     if (groupsClaim === DEFAULT_GROUPS_CLAIM) return undefined
     const remedy =
       'if this account has groups, configure the provider to include them in the ID token'
-    return `the provider has sent no claim ${groupsClaim}, only ${namesOf(claims)}; ${remedy}`
+    return (
+      `the provider did not send the claim ${groupsClaim} ` +
+      `(it sent only ${namesOf(claims)}); ${remedy}`
+    )
   }
   if (![claim].flat().some((value) => typeof value === 'object')) return undefined
   const remedy = 'set groups_claim to a claim that is a list, such as realm_access.roles'

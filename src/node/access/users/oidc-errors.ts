@@ -40,7 +40,7 @@ const DESCRIPTION_LENGTH_MAX = 300
 export function describe(cause: unknown): string {
   if (cause instanceof oidc.WWWAuthenticateChallengeError) {
     const error = cause.cause[0]?.parameters.error ?? 'invalid_client'
-    return `the provider says ${error} with HTTP status ${cause.status}`
+    return `the provider returned ${error} with HTTP status ${cause.status}`
   }
   const hasCode =
     cause instanceof oidc.ResponseBodyError || cause instanceof oidc.AuthorizationResponseError

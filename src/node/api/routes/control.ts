@@ -49,6 +49,6 @@ function valuesOf(control: ControlStore): ValueStore<{ key: string }, string, Re
 
 function keyOf({ key }: { key: string }): Result<string, ApiRefusal> {
   if (key.startsWith(USER_KEYS) && key.length > USER_KEYS.length) return ok(key)
-  const detail = 'Clients can use keys below user/, such as /api/v1/control/user/name.'
+  const detail = 'The key must start with user/, as in /api/v1/control/user/name.'
   return err({ problem: { status: 403, title: 'Reserved key', detail } })
 }

@@ -20,7 +20,7 @@ function inviteRefusal(refusal: InviteRefusal): ApiRefusal {
     case 'single-node':
       return conflict(
         refusal.kind,
-        'This node was started without [cluster] in its settings.',
+        'This node is not in a cluster: it was started without [cluster] in its settings.',
         'Run aether cluster init --advertise <host> on the machine that runs this node, ' +
           'if you have not already. Then stop the node and start it again.',
       )

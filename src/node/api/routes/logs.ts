@@ -49,7 +49,7 @@ function missingOutput(platform: Platform, owner: string, silent: readonly strin
     .filter(({ id }) => id === owner || id.startsWith(`${owner}.`))
     .filter(({ node, state }) => state === 'lost' || silent.includes(node))
     .map(({ id, node }) => {
-      const text = `its output is missing because ${node} is not responding`
+      const text = `this instance's output is missing because ${node} is not responding`
       return { instance: id, timeMs: Date.now(), stream: 'aether', text }
     })
 }

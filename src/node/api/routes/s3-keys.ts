@@ -17,7 +17,9 @@ export function s3KeyRoutes({ clientKeys, state }: Platform): Route[] {
       const { current, next } = state.records.services.get(FILES)?.record ?? {}
       const old = [current, next].find((it) => WITH_ONE_SECRET.test(it?.version ?? ''))
       if (old === undefined) return fromPlatform(await clientKeys.rotate(FILES, params.name))
-      const detail = `${FILES} ${old.version} would reject the old key immediately.`
+      const detail =
+        `${FILES} ${old.version} is too old for key rotation: ` +
+        'it would reject the old key immediately.'
       return err(conflict('policy', detail, `Upgrade it first: aether infra upgrade ${FILES}`))
     }),
 

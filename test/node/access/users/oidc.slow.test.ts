@@ -50,7 +50,7 @@ test.each(Object.keys(SETTINGS))('%s confirms a person until they have left', as
   standIn.accounts.clear()
   expect(await provider.recheck(account)).toMatchObject({
     kind: 'refused',
-    reason: expect.stringMatching(/^the provider says \w+[^\n]*\w$/),
+    reason: expect.stringMatching(/^the provider returned \w+[^\n]*\w$/),
   })
 })
 
@@ -148,7 +148,7 @@ test.each([
   ['resource_access.repo.test.roles', ['ops'], undefined],
   ['https://acme.test/teams', ['web'], undefined],
   ['realm_access', [], expect.stringContaining('is not a list of names')],
-  ['realm_access.rules', [], expect.stringContaining('no claim realm_access.rules')],
+  ['realm_access.rules', [], expect.stringContaining('not send the claim realm_access.rules')],
 ])('groups_claim = %s gives %j', async (groupsClaim, groups, warning) => {
   const { signIn } = await connect('dex', { groupsClaim })
   const signedIn = await signIn({

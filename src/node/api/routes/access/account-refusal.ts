@@ -64,7 +64,7 @@ export function refusalOfAccount(refusal: AccountRefusal): ApiRefusal {
     case 'other-account':
       return conflict(
         kind,
-        'Another account of the identity provider has used this name here before.',
+        'This user name is already linked to a different identity provider account.',
         'An administrator can free the name, which also removes its grants: ' +
           'aether user remove <name>',
       )

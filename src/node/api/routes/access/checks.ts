@@ -26,7 +26,7 @@ export async function requireUpgrade(
   feature: Feature = 'access',
 ): Promise<ApiRefusal | undefined> {
   if (await waitForFeature(() => access.isKnownByAll(feature))) return undefined
-  const reason = 'Some nodes are down, or run an Aether version that does not support this'
+  const reason = 'Some nodes are down, or run an Aether version that does not support this feature'
   return unanswered({ kind: 'unavailable', reason }, 'See their versions: aether cluster status')
 }
 
@@ -47,7 +47,7 @@ export async function checkRepositories(
     const members = await membersOf(parts, name)
     if (!members.ok) return members.error
     if (members.value.includes(name)) continue
-    const detail = `'${name}' is a group, so permissions are set on its member repositories.`
+    const detail = `'${name}' is a group of repositories. Permissions are set on its members.`
     return badRequest(`${detail} Specify a member: ${members.value.join(', ')}.`)
   }
   return undefined

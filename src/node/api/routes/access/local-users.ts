@@ -86,7 +86,8 @@ async function requireFreeName(
   if (!granted.value.some((grant) => grant.subject === subject)) return undefined
   return conflict(
     'name-has-grants',
-    `There are grants to ${subject}, which may be meant for a user of an identity provider.`,
+    `Grants for ${subject} already exist. ` +
+      'They may be meant for an identity provider user with the same name.',
     `Choose another name. Or, to use this name, revoke those grants, add the user, and then recreate the grants. To list the grants: aether access list ${shellWord(subject)}`,
   )
 }
