@@ -23,7 +23,7 @@ export function encode(value, { key, headers }, format = 'json') {
     return { value: base64(value), ...encoded, encoding: 'base64' }
   }
   const text = format === 'text' ? value : JSON.stringify(value)
-  if (typeof text !== 'string') throw refusal(`the value cannot be sent as ${format}`)
+  if (typeof text !== 'string') throw refusal(`the value cannot be encoded in the ${format} format`)
   return { value: text, key, headers }
 }
 

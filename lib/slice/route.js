@@ -59,7 +59,7 @@ function routeOf(method, givenPath, ...given) {
     maxBody !== undefined && !limits.bodyBytesMax && `'${maxBody}' is not a size such as '1MB'`,
     schemas.body !== undefined &&
       WITHOUT_BODY.includes(method) &&
-      `a ${method} request has no body`,
+      `a body schema is not allowed, because ${method} requests have no body`,
   ].find(Boolean)
   if (fault) throw new TypeError(`${method ?? 'any method'} ${path}: ${fault}`)
   /** @type {Route['answer']} */

@@ -206,7 +206,7 @@ async function agreeOnKey(socket, keys) {
     throw new WithoutKeys(`it does not use TLS: ${message}`)
   })
   const key = keys.find(({ identity }) => offered.split(' ').includes(identity))
-  if (key === undefined) throw new Error('its node has a different secret')
+  if (key === undefined) throw new Error("the peer's node has a different secret")
   return key
 }
 
@@ -236,7 +236,7 @@ async function proveToListener(socket, hello, secret, expectedBoot = '') {
   const answer = await exchange(socket, proofRequest(secret, challenge + binding))
   const [boot = '', proof] = answer.split(' ')
   if (socket.encrypted && proof !== hmac(secret, `server ${binding}`)) {
-    throw new Error('it does not know the secret')
+    throw new Error('the peer does not know the shared secret')
   }
   return boot
 }

@@ -41,7 +41,7 @@ let administration: Administration | undefined
 export const slice: Slice = {
   admin: adminMethods(() => administration),
   blueprintMethods: blueprintMethods(() => {
-    assert(loopback !== undefined, 'the node sends calls only after the start')
+    assert(loopback !== undefined, 'received a call before the caching service had started')
     return loopback
   }),
 

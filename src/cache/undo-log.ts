@@ -104,7 +104,9 @@ export class UndoLog {
   #reserve(sizeBytes: number): void {
     if (this.#sizeBytes + sizeBytes <= BYTES_MAX) return
     const most = `${BYTES_MAX / 1_024 ** 2} MB`
-    throw new LimitError(`OOM one request may overwrite, delete or evict at most ${most}`)
+    throw new LimitError(
+      `OOM the request would overwrite, delete or evict more than the limit of ${most}`,
+    )
   }
 
   #copy(cache: Undoable, key: Span, entry: Entry): void {

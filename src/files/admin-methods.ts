@@ -153,7 +153,7 @@ async function requireBucket(service: FileService, { blueprint, bucket }: OwnedB
   if (found.ok) return found
   if (found.error.kind !== 'NoSuchBucket') return unavailable(found.error)
   const detail = `${blueprint} has no bucket '${bucket}'.`
-  return err({ kind: 'not-found', detail, next: 'See its buckets: aether files list' })
+  return err({ kind: 'not-found', detail, next: 'List the buckets: aether files list' })
 }
 
 function namesOf(published: readonly PublicName[], { blueprint, bucket }: OwnedBucket): string[] {

@@ -130,7 +130,10 @@ export class FileService {
       const collected = await store.cleanUp(expiryMs)
       const cleaned = collected.ok ? await store.expiry.run(report) : collected
       if (cleaned.ok) continue
-      log.warn({ blueprint, reason: cleaned.error.detail }, 'unused data will be removed later')
+      log.warn(
+        { blueprint, reason: cleaned.error.detail },
+        'could not remove unused data; will retry',
+      )
       failure = cleaned
     }
     return failure

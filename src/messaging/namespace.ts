@@ -257,7 +257,8 @@ export class Namespace implements TopicOwner {
     this.#countUsedBytes()
     await this.#expireOffsets()
     const reason = this.quotaWarning
-    if (reason) this.#stores.warnings.warn({ reason }, 'a quota is nearly full', HOURLY_MS)
+    if (reason)
+      this.#stores.warnings.warn({ reason }, 'a messaging quota is nearly full', HOURLY_MS)
   }
 
   /** The work that may take minutes. */
@@ -312,7 +313,10 @@ export class Namespace implements TopicOwner {
 
   #allowPartitions(count: number, present: number): Outcome<void> {
     if (!Number.isInteger(count) || count <= present) {
-      return refuse('invalid-partitions', `The number of partitions must be above ${present}.`)
+      return refuse(
+        'invalid-partitions',
+        `The number of partitions must be greater than ${present}.`,
+      )
     }
     const used = this.topics().reduce((sum, { logs }) => sum + logs.length, 0)
     if (used + count - present <= PARTITIONS_MAX) return ok(undefined)

@@ -92,7 +92,7 @@ export class Peers {
 
   #request(peer: Peer, { blueprint, path }: PeerCall, headers: object, signal: AbortSignal) {
     const view = this.#view
-    assert(view !== undefined, 'peers are known from a view')
+    assert(view !== undefined, 'cannot call a peer before the cluster view is known')
     const identity = isOlder(peer)
       ? { authorization: olderAuthorization(view, peer.boot, blueprint) }
       : { [BLUEPRINT_HEADER]: blueprint }

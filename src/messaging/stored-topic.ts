@@ -167,7 +167,8 @@ export class StoredTopic implements LogOwner {
   #warnOfDefaultSize(): void {
     const { blueprint, settings } = this.#owner
     if ((this.record.config['retention.bytes'] ?? settings.retentionBytes) !== undefined) return
-    const what = 'the oldest messages are deleted, since a partition keeps 1 GB by default'
+    const what =
+      'deleting the oldest messages, because a partition has reached the default limit of 1 GB'
     const next =
       'to keep more, set retention.bytes on the topic, or retention_bytes in the blueprint'
     const fields = { blueprint, topic: this.record.name }

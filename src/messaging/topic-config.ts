@@ -98,7 +98,7 @@ function checkValue(name: string, value: string): Outcome<string> {
     const hint =
       suggestion(name, [...RULES.keys()]) ||
       `; valid settings: ${Object.keys(HONOURED).join(', ')}.`
-    return refuse('invalid-config', `A topic has no setting '${name}'${hint}`)
+    return refuse('invalid-config', `Unknown topic setting '${name}'${hint}`)
   }
   if (!rule.isValid(value)) return refuse('invalid-config', `${name} must be ${rule.expected}.`)
   // Spring only logs a refusal, and the first message then creates the topic with the defaults.

@@ -340,7 +340,7 @@ export class Platform {
 
   /** What keeps a draining node in the cluster, in words. */
   remainingOn(node: NodeId): string | undefined {
-    return this.isKnown ? remainingOn(node, this.state.records) : 'instances that are not known yet'
+    return this.isKnown ? remainingOn(node, this.state.records) : 'an unknown number of instances'
   }
 
   /** The instances that run on this node. */

@@ -31,7 +31,7 @@ export function challengeOf(
   const missing =
     needed === undefined ? '' : ` It needs permission to ${describePermission(needed)}.`
   const hint = needed === undefined ? '' : grantHint(instanceOf)
-  const detail = `The token '${name}' does not allow this.${missing}${hint}`
+  const detail = `The token '${name}' is not allowed to make this request.${missing}${hint}`
   return { problem: { status: 403, title: 'Forbidden', detail }, headers: {} }
 }
 

@@ -104,7 +104,7 @@ export async function loadSlice(jar: SliceJar, directory: string): Promise<Slice
   if (!exportsSlice(loaded)) {
     throw new AetherError(
       'slice-refused',
-      `${jar.manifest.main} exports no 'slice' with methods, start and stop`,
+      `${jar.manifest.main} must export a 'slice' object with 'methods', 'start' and 'stop'`,
       INSTALL_AGAIN,
     )
   }

@@ -159,8 +159,10 @@ function testWrites(open: () => Promise<Harness<ControlStore>>, keyBytesMax: num
   test('what exceeds a limit is a bug of the caller', async () => {
     const { store } = context
     const many = Array.from({ length: 65 }, (_, i) => put(`${i}`, ''))
-    await expect(write(store, [put('k', 'v'.repeat(65_537))])).rejects.toThrow('a value over')
-    await expect(write(store, [put('k'.repeat(keyBytesMax + 1), '')])).rejects.toThrow('a key over')
+    await expect(write(store, [put('k', 'v'.repeat(65_537))])).rejects.toThrow('the value exceeds')
+    await expect(write(store, [put('k'.repeat(keyBytesMax + 1), '')])).rejects.toThrow(
+      'the key exceeds',
+    )
     await expect(write(store, [put('half \ud800', '')])).rejects.toThrow('surrogate')
     await expect(write(store, many)).rejects.toThrow('more than 64')
     await expect(write(store, [put('k', '1'), put('k', '2')])).rejects.toThrow('twice')

@@ -166,22 +166,22 @@ function testEntries(open: () => Promise<Harness<DistributedMap>>): void {
     const large = new Uint8Array(VALUE_BYTES_MAX + 1)
     const many = Array.from({ length: OPERATIONS_MAX + 1 }, (_, i) => put(`k${i}`, ''))
     const half = 'half a pair \ud800'
-    await expect(space.get(tooLong, 'k')).rejects.toThrow('a key of more than')
-    await expect(space.get('p', tooLong)).rejects.toThrow('a key of more than')
-    expect(() => space.peek('p', tooLong)).toThrow('a key of more than')
+    await expect(space.get(tooLong, 'k')).rejects.toThrow('the key exceeds')
+    await expect(space.get('p', tooLong)).rejects.toThrow('the key exceeds')
+    expect(() => space.peek('p', tooLong)).toThrow('the key exceeds')
     await expect(space.scan('p', half)).rejects.toThrow('surrogate')
     await expect(write(space, 'p', [put(half, '')])).rejects.toThrow('surrogate')
-    await expect(write(space, 'p', [])).rejects.toThrow('without operations')
+    await expect(write(space, 'p', [])).rejects.toThrow('has no operations')
     await expect(write(space, 'p', many)).rejects.toThrow('more than 64 operations')
     await expect(write(space, 'p', [put('k', ''), put('k', '')])).rejects.toThrow('twice')
     await expect(write(space, 'p', [{ kind: 'put', sortKey: 'k', value: large }])).rejects.toThrow(
-      'a value of more than',
+      'the value exceeds',
     )
     const heavy = Array.from({ length: 17 }, (_, i) => ({
       ...put(`k${i}`, ''),
       value: new Uint8Array(VALUE_BYTES_MAX),
     }))
-    await expect(write(space, 'p', heavy)).rejects.toThrow('more than 4194304 bytes')
+    await expect(write(space, 'p', heavy)).rejects.toThrow('the write exceeds 4194304 bytes')
     expect(() => context.map.space('Not A Name')).toThrow('invalid space name')
   })
 }

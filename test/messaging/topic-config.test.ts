@@ -35,7 +35,7 @@ test('the log and the list warn before the quota is full, and when it refuses', 
   await appendAndList(3_000)
   await appendAndList(3_000)
   expect(world.logged).toEqual([
-    expect.stringMatching(/^a quota is nearly full.*80 %.*raise quota/),
+    expect.stringMatching(/^a messaging quota is nearly full.*80 %.*raise quota/),
     expect.stringMatching(/^messages are rejected.*has reached its messaging quota/),
   ])
 })

@@ -29,7 +29,7 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
       },
       {
         file: LEDGER,
-        find: "    assert(snapshot.slot >= this.#slot - 1, 'the state never goes back')\n",
+        find: "    assert(snapshot.slot >= this.#slot - 1, 'the snapshot is older than the current state')\n",
         put: "    assert(snapshot.slot >= 0, 'a slot')\n",
       },
     ],

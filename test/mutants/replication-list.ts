@@ -255,7 +255,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
       },
       {
         file: LOG,
-        find: "    assert(record.version.seq === this.last.seq + 1, 'the sequence of writes has no gaps')\n",
+        find: "    assert(record.version.seq === this.last.seq + 1, 'write sequence numbers are not consecutive')\n",
         put: '',
       },
       {

@@ -35,7 +35,7 @@ it('refuses what is no route, and says what one is', () => {
   expect(() => route.get('/a', { maxBody: '0' }, nothing)).toThrow("'0' is not a size")
   expect(() => route.get('/a', { host: 'a b' }, nothing)).toThrow("'a b' is not a host")
   expect(() => route.get('/a', { body: z.string() }, nothing)).toThrow(
-    'GET /a: a GET request has no body',
+    'GET /a: a body schema is not allowed, because GET requests have no body',
   )
 })
 

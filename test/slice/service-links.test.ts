@@ -84,7 +84,7 @@ test('every step of a change of the secret connects, in both directions', async 
     }
   }
   const { connect } = await start(viewWith(['old']), viewWith(['new']))
-  await expect(connect()).rejects.toThrow('its node has a different secret')
+  await expect(connect()).rejects.toThrow("the peer's node has a different secret")
 })
 
 test('a process without keys takes part only while the view names an older node', async () => {

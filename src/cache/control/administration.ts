@@ -58,7 +58,7 @@ export function named({ caches, silent }: CacheList, name: string): Found {
   const detail =
     others.length > 0
       ? `several blueprints have a cache '${name}'; specify one of ${names}`
-      : `there is no cache '${name}'; ${names === '' ? 'none is in use yet' : `available: ${names}`}`
+      : `there is no cache '${name}'; ${names === '' ? 'no cache is in use' : `available: ${names}`}`
   return err({ kind: 'not-found', detail })
 }
 

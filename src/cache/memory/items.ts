@@ -142,7 +142,10 @@ export class Items {
   }
 
   #begin(entry: Entry, allocate: Allocate): boolean {
-    assert(this.#words[entry + VALUE_SIZE] === 0, 'an entry with a value has no items')
+    assert(
+      this.#words[entry + VALUE_SIZE] === 0,
+      'cannot add items to an entry that holds a plain value',
+    )
     const head = allocate(NEXT + 1, 0)
     if (head === 0) return false
     this.#words[head + ROOT] = 0

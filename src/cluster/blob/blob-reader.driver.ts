@@ -92,13 +92,13 @@ export class ChunkReader implements BlobReader {
   }
 
   next(): Promise<Piece> {
-    assert(!this.#isClosed, 'nothing follows close')
+    assert(!this.#isClosed, 'cannot read from a closed blob reader')
     this.#last = this.#read()
     return this.#last
   }
 
   close(): void {
-    assert(!this.#isClosed, 'a reader is closed once')
+    assert(!this.#isClosed, 'the blob reader was closed twice')
     this.#isClosed = true
     this.#options.closed?.()
     const release = () => {

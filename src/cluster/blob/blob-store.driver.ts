@@ -388,7 +388,7 @@ async function fill(
     for (let offset = 0; offset < memory.length; ) {
       const piece = await reader.next()
       if (!piece.ok) return piece
-      assert(piece.value !== undefined, 'the chunks of a blob add up to its size')
+      assert(piece.value !== undefined, "the blob's chunks total less than its declared size")
       memory.set(piece.value, offset)
       offset += piece.value.length
     }
@@ -401,6 +401,6 @@ async function fill(
 function inside(sizeBytes: number, range: ByteRange | undefined): ByteRange {
   if (range === undefined) return { start: 0, end: sizeBytes }
   const { start, end } = range
-  assert(0 <= start && start <= end && end <= sizeBytes, 'a range lies inside its blob')
+  assert(0 <= start && start <= end && end <= sizeBytes, 'the byte range is outside the blob')
   return range
 }

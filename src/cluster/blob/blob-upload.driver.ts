@@ -153,7 +153,7 @@ export class BlobUpload {
 
   async #sealChunk(): Promise<Result<void, NoSpace | Unavailable>> {
     const stage = this.#stage
-    assert(stage !== undefined, 'a chunk has been staged')
+    assert(stage !== undefined, 'there is no staged chunk to seal')
     const digest = (this.#chunkHash ?? this.#whole.copy()).digest('hex') as Digest
     const sizeBytes = this.#chunkBytes
     this.#list.add({ digest, sizeBytes, checksums: this.#checksums })

@@ -63,7 +63,7 @@ export class DownloadMemory {
   }
 
   giveBack(segment: Uint8Array): void {
-    assert(this.#sharedCount > 0, 'a segment is given back once')
+    assert(this.#sharedCount > 0, 'a download buffer was released twice')
     const next = this.#waiting.shift()
     if (next !== undefined) {
       next(segment)

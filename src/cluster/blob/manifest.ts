@@ -43,7 +43,10 @@ const PAGES_MAX = 16
 /** 160 GiB. */
 export const BLOB_BYTES_MAX = PAGES_MAX * CHUNKS_PER_PAGE * CHUNK_BYTES
 
-assert(FIRST_HEADER_BYTES + CHUNKS_PER_PAGE * ENTRY_BYTES <= VALUE_BYTES_MAX, 'a page is a value')
+assert(
+  FIRST_HEADER_BYTES + CHUNKS_PER_PAGE * ENTRY_BYTES <= VALUE_BYTES_MAX,
+  'a full manifest page would exceed the value size limit',
+)
 
 /** The checksum of segments, by the format of the page. */
 const CHECKSUMS = { 1: crc32, 2: fastChecksum }
@@ -104,7 +107,7 @@ export function encodeReferences(references: readonly BlobReference[]): Uint8Arr
 }
 
 export function decodeReferences(bytes: Uint8Array): readonly BlobReference[] {
-  assert(kindOf(bytes) === KIND_REFERENCES, 'the references of a blob are under their key')
+  assert(kindOf(bytes) === KIND_REFERENCES, "the record does not contain a blob's references")
   const references: BlobReference[] = []
   for (let at = 2; at < bytes.length; at += REFERENCE_BYTES) {
     references.push(hex(bytes.subarray(at, at + REFERENCE_BYTES)) as BlobReference)
@@ -133,7 +136,7 @@ export function encodeGeneration(generation: Generation): Uint8Array {
 }
 
 export function decodeGeneration(bytes: Uint8Array): Generation {
-  assert(kindOf(bytes) === KIND_GENERATION, 'the generation of a blob is under its key')
+  assert(kindOf(bytes) === KIND_GENERATION, "the record does not contain a blob's generation")
   return hex(bytes.subarray(2))
 }
 
@@ -141,7 +144,7 @@ export function decodeGeneration(bytes: Uint8Array): Generation {
 export function encodeInline(blob: Blob, bytes: Uint8Array): Uint8Array {
   assert(
     bytes.length === blob.sizeBytes && bytes.length <= INLINE_BLOB_BYTES_MAX,
-    'small and whole',
+    'the inline blob is too large, or does not match its declared size',
   )
   const page = new Uint8Array(FIRST_HEADER_BYTES + bytes.length)
   writeFirstHeader(page, [1, KIND_INLINE], blob)
@@ -165,7 +168,10 @@ export class ChunkList {
       this.#pages.push({ bytes: new Uint8Array(used + ENTRY_BYTES), used })
     }
     const page = this.#pages[this.#pages.length - 1]
-    assert(page !== undefined && this.#pages.length <= PAGES_MAX, 'a blob has at most 16 pages')
+    assert(
+      page !== undefined && this.#pages.length <= PAGES_MAX,
+      'the blob manifest must have 1 to 16 pages',
+    )
     const bytes = page.used + ENTRY_BYTES > page.bytes.length ? doubled(page.bytes) : page.bytes
     const used = page.used + writeEntry(bytes, page.used, entry)
     this.#pages[this.#pages.length - 1] = { bytes, used }
@@ -189,7 +195,7 @@ export function decodeFirstPage(
   page: Uint8Array,
 ): { readonly blob: Blob; readonly inline: Uint8Array | undefined } {
   const kind = kindOf(page)
-  assert(kind === KIND_INLINE || kind === KIND_FIRST, 'the first page comes first')
+  assert(kind === KIND_INLINE || kind === KIND_FIRST, 'expected the first page of a blob manifest')
   const sizeBytes = Number(viewOf(page).getBigUint64(2))
   const blob = { digest, sha1: hex(page.subarray(10, FIRST_HEADER_BYTES)), sizeBytes }
   return { blob, inline: kind === KIND_INLINE ? page.subarray(FIRST_HEADER_BYTES) : undefined }
@@ -244,7 +250,7 @@ export function piecesOf(digest: Digest, page: Uint8Array): readonly (readonly [
 
 function kindOf(page: Uint8Array): number {
   const [format, kind] = page
-  assert(format !== undefined && kind !== undefined, 'a page has a header')
+  assert(format !== undefined && kind !== undefined, 'the blob manifest page has no header')
   if (!isReadable(page)) {
     throw new AetherError(
       'data-format-newer',

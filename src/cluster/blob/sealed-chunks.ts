@@ -39,7 +39,7 @@ export class SealedChunks implements PartialBlob {
   async read(position: number, into: Uint8Array): Promise<number> {
     if (this.#isClosed || position >= this.#sizeBytes) return 0
     const chunk = this.#chunks[Math.floor(position / CHUNK_BYTES)]
-    assert(chunk !== undefined, 'the chunks add up to the size')
+    assert(chunk !== undefined, 'the chunks total less than the declared size')
     const start = position % CHUNK_BYTES
     const part = into.subarray(0, chunk.sizeBytes - start)
     const reading = chunk.stage.read(chunk.digest, part, start)

@@ -30,9 +30,15 @@ const UTF8_BYTES_MAX = 3
 /** Asserts the limits of `ControlStore.write`; exceeding them is a bug of the caller. */
 export function assertCommand({ operations, preconditions, requestId }: ControlCommand): void {
   assertText(requestId, KEY_BYTES_MAX, 'request id')
-  assert(requestId.length > 0, 'a write without a request id')
-  assert(operations.length <= OPERATIONS_MAX, `a write of more than ${OPERATIONS_MAX} operations`)
-  assert(preconditions.length <= OPERATIONS_MAX, `more than ${OPERATIONS_MAX} preconditions`)
+  assert(requestId.length > 0, 'the write has no request id')
+  assert(
+    operations.length <= OPERATIONS_MAX,
+    `the write has more than ${OPERATIONS_MAX} operations`,
+  )
+  assert(
+    preconditions.length <= OPERATIONS_MAX,
+    `the write has more than ${OPERATIONS_MAX} preconditions`,
+  )
   for (const operation of operations) {
     assertText(operation.key, KEY_BYTES_MAX, 'key')
     if (operation.kind === 'put') assertText(operation.value, CONTROL_VALUE_BYTES_MAX, 'value')
@@ -40,14 +46,14 @@ export function assertCommand({ operations, preconditions, requestId }: ControlC
   for (const { key } of preconditions) assertText(key, KEY_BYTES_MAX, 'key')
   if (operations.length < 2) return
   const keys = new Set(operations.map(({ key }) => key))
-  assert(keys.size === operations.length, 'a write that changes a key twice')
+  assert(keys.size === operations.length, 'the write changes the same key twice')
 }
 
 function assertText(text: string, bytesMax: number, what: string): void {
-  assert(text.isWellFormed(), `a ${what} with an unpaired surrogate`)
+  assert(text.isWellFormed(), `the ${what} contains an unpaired surrogate`)
   const isShort = text.length * UTF8_BYTES_MAX <= bytesMax
   assert(
     isShort || (text.length <= bytesMax && utf8(text).length <= bytesMax),
-    `a ${what} over ${bytesMax} bytes`,
+    `the ${what} exceeds ${bytesMax} bytes`,
   )
 }

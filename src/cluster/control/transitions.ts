@@ -52,7 +52,10 @@ export class Transitions {
   add(transition: Transition): void {
     const { revision, requestId } = transition
     const isFirst = this.#revision === 0
-    assert(isFirst || revision === this.#revision + 1, 'a revision was left out')
+    assert(
+      isFirst || revision === this.#revision + 1,
+      'control state revisions are not consecutive',
+    )
     if (isFirst) this.#oldest = revision
     const sizeBytes = sizeOf(transition)
     while (this.#oldest < revision && this.#isFull(sizeBytes)) this.#dropOldest()

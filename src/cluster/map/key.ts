@@ -129,7 +129,7 @@ export function recordPrefix(partition: PartitionId): Uint8Array {
 /** The least key greater than all that begin with `prefix`. */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   const last = prefix.findLastIndex((byte) => byte !== 0xff)
-  assert(last !== -1, 'a prefix of 0xff bytes has no end')
+  assert(last !== -1, 'a key prefix of only 0xff bytes has no upper bound')
   const end = prefix.slice(0, last + 1)
   end[last] = (end[last] as number) + 1
   return end

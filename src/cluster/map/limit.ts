@@ -37,13 +37,14 @@ export function isSpaceName(name: string): boolean {
 /** The limit of `MapSpace.write` that the write exceeds, if any. */
 export function writeFault(write: Omit<MapWrite, 'space'>): string | undefined {
   const { partitionKey, operations, requestId } = write
-  if (!requestId.isWellFormed() || requestId === '') return 'a write without a valid request id'
+  if (!requestId.isWellFormed() || requestId === '') return 'the write has no valid request id'
   if (!isWithin(requestId, REQUEST_ID_BYTES_MAX))
-    return `a request id of more than ${REQUEST_ID_BYTES_MAX} bytes`
-  if (operations.length === 0) return 'a write without operations'
-  if (operations.length > OPERATIONS_MAX) return `a write of more than ${OPERATIONS_MAX} operations`
+    return `the request id exceeds ${REQUEST_ID_BYTES_MAX} bytes`
+  if (operations.length === 0) return 'the write has no operations'
+  if (operations.length > OPERATIONS_MAX)
+    return `the write has more than ${OPERATIONS_MAX} operations`
   const changed = operations.filter(({ kind }) => kind !== 'check').map(({ sortKey }) => sortKey)
-  if (new Set(changed).size < changed.length) return 'a write that changes an entry twice'
+  if (new Set(changed).size < changed.length) return 'the write changes the same entry twice'
   return keyFault(partitionKey) ?? operationFault(operations)
 }
 
@@ -53,12 +54,12 @@ function operationFault(operations: readonly MapOperation[]): string | undefined
     const fault = keyFault(operation.sortKey)
     if (fault !== undefined) return fault
     const size = operation.kind === 'put' ? operation.value.length : 0
-    if (size > VALUE_BYTES_MAX) return `a value of more than ${VALUE_BYTES_MAX} bytes`
+    if (size > VALUE_BYTES_MAX) return `the value exceeds ${VALUE_BYTES_MAX} bytes`
     valueBytes += size
   }
   const keys = operations.map(({ sortKey }) => sortKey).join('')
   if (isWithin(keys, WRITE_BYTES_MAX - valueBytes)) return undefined
-  return `a write of more than ${WRITE_BYTES_MAX} bytes`
+  return `the write exceeds ${WRITE_BYTES_MAX} bytes`
 }
 
 /**
@@ -66,8 +67,8 @@ function operationFault(operations: readonly MapOperation[]): string | undefined
  * become one.
  */
 function keyFault(key: string): string | undefined {
-  if (!key.isWellFormed()) return 'a key with an unpaired surrogate'
-  return isWithin(key, KEY_BYTES_MAX) ? undefined : `a key of more than ${KEY_BYTES_MAX} bytes`
+  if (!key.isWellFormed()) return 'the key contains an unpaired surrogate'
+  return isWithin(key, KEY_BYTES_MAX) ? undefined : `the key exceeds ${KEY_BYTES_MAX} bytes`
 }
 
 function isWithin(text: string, bytesMax: number): boolean {

@@ -99,7 +99,7 @@ export function decodeCall(bytes: Uint8Array): MapCall | undefined {
     if (isWriteBytes(bytes)) return checkedWrite(decodeWriteCall(bytes))
     const packed: unknown = packr.unpack(bytes)
     const [kind, parts] = Array.isArray(packed) && packed.length === 2 ? packed : []
-    if (!isKind(kind)) throw new MalformedError('an unknown kind of call')
+    if (!isKind(kind)) throw new MalformedError('unknown call type')
     return { kind, ...CALLS[kind].unpack(parts) } as MapCall
   })
 }
@@ -124,7 +124,7 @@ export function decodeAnswer<K extends MapCall['kind']>(
     if (made !== undefined) return made
     const packed: unknown = packr.unpack(bytes)
     const [outcome, parts] = Array.isArray(packed) && packed.length === 2 ? packed : []
-    if (!isRefusal(outcome)) throw new MalformedError('an unknown kind of response')
+    if (!isRefusal(outcome)) throw new MalformedError('unknown response type')
     return err({ kind: outcome, ...REFUSALS[outcome].unpack(parts) } as MapRefusal)
   })
 }

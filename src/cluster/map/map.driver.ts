@@ -83,7 +83,10 @@ export class ReplicatedMap implements DistributedMap {
   space(name: string, { consistency = 'strong' }: SpaceOptions = {}): MapSpace {
     assert(isSpaceName(name), `invalid space name: ${name}`)
     const made = this.#spaces.get(name) ?? new Space(name, consistency, this.#parts)
-    assert(made.consistency === consistency, `the space ${name} is not ${consistency}`)
+    assert(
+      made.consistency === consistency,
+      `the space ${name} was already opened with a consistency other than ${consistency}`,
+    )
     this.#spaces.set(name, made)
     return made
   }

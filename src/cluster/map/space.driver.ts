@@ -62,7 +62,10 @@ export class Space implements MapSpace {
     prefix: string,
     { after, limit: wanted = SCAN_LIMIT_MAX }: ScanOptions = {},
   ): Promise<Result<Page, Unavailable>> {
-    assert(Number.isInteger(wanted) && wanted > 0, 'a page holds at least one entry')
+    assert(
+      Number.isInteger(wanted) && wanted > 0,
+      'the page size must be a whole number of at least 1',
+    )
     assertKey(partitionKey)
     assertKey(prefix)
     if (after !== undefined) assertKey(after)

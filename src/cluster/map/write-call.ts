@@ -100,7 +100,7 @@ function readOperation(reader: BinaryReader): MapOperation {
     case 'check':
       if (condition !== undefined) return { kind, sortKey, condition }
   }
-  throw new MalformedError('an unknown kind of operation')
+  throw new MalformedError('unknown operation type')
 }
 
 function readCondition(reader: BinaryReader, kind: number): Condition | undefined {
@@ -112,10 +112,10 @@ function readCondition(reader: BinaryReader, kind: number): Condition | undefine
     case CONDITIONS.version:
       return readVersion(reader)
     default:
-      throw new MalformedError('an unknown kind of condition')
+      throw new MalformedError('unknown condition type')
   }
 }
 
 function assertEnd(reader: BinaryReader): void {
-  if (!reader.isAtEnd) throw new MalformedError('bytes after the end')
+  if (!reader.isAtEnd) throw new MalformedError('extra bytes after the message')
 }

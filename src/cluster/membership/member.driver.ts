@@ -360,7 +360,7 @@ export class ClusterMember implements ClusterAdmin {
     this.#links.setPeers(peersOf(this.#members, configured, contacts))
     const names = members.map(({ id, role }) => (role === 'voter' ? id : `${id} (${role})`))
     const hasOthers = !this.#isAlone && epoch > 0
-    if (hasOthers) report('info', 'the members of the cluster', { epoch, members: names })
+    if (hasOthers) report('info', 'current cluster members', { epoch, members: names })
     this.#eviction.membersChanged()
   }
 

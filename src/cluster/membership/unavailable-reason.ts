@@ -74,7 +74,7 @@ function explainStranding(
   { node, epoch }: Latest,
   absent: readonly NodeId[],
 ): string {
-  const known = `this node has missed membership changes. ${node}, which this node does not know, is at membership epoch ${epoch}, but this node is at epoch ${committed.epoch}`
+  const known = `this node has missed membership changes. It is at membership epoch ${committed.epoch}, but ${node} (unknown to this node) is at epoch ${epoch}`
   const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}; then empty this node's data directory and join with an invitation. To join without an invitation, set \`join = true\` in [cluster], start this node, and run \`aether cluster add ${shellWord(self)}\` on ${node}`
   return `${known}: if ${listed(absent, 'or')} does not come back with its original disk, ${way}`
 }

@@ -30,7 +30,10 @@ export type PlanOptions = {
 
 /** The replicas of every partition: its primary first, the others by preference. */
 export function plan(options: PlanOptions): Placement {
-  assert(options.members.length > 0 && options.factor >= 1, 'a plan needs members')
+  assert(
+    options.members.length > 0 && options.factor >= 1,
+    'placement needs at least one member and one replica',
+  )
   const draft = new Draft(options)
   draft.fill()
   draft.relieve()
@@ -86,7 +89,7 @@ class Draft {
         const elsewhere = (ids: readonly NodeId[]) =>
           ids.find((id) => this.#zonesOf([...set, id]) > this.#zonesOf(set))
         const next = elsewhere(free) ?? elsewhere(outside) ?? free[0] ?? outside[0]
-        assert(next !== undefined, 'fewer members than replicas')
+        assert(next !== undefined, 'there are fewer members than replicas to place')
         set.push(next)
         this.#count(next, 1)
       }

@@ -69,10 +69,13 @@ export const LOST = '(lost)' as NodeId
 
 /** The first table of a cluster: each partition's preferred primary leads it in epoch 1. */
 export function formTable(factor: number, placement: Placement): PartitionTable {
-  assert(placement.length === PARTITION_COUNT, 'a table without a row for each partition')
+  assert(
+    placement.length === PARTITION_COUNT,
+    'the partition table needs exactly one row per partition',
+  )
   const rows = placement.map((replicas): PartitionRow => {
     const [primary] = replicas
-    assert(primary !== undefined, 'a partition without a replica')
+    assert(primary !== undefined, 'a partition has no replicas')
     return { replicas, primary, epoch: 1 }
   })
   return { factor, version: 1, rows }

@@ -136,7 +136,7 @@ export class Agreement {
   }
 
   #step(input: SlotInput): AgreementEffect[] {
-    assert(this.#slot || input.kind === 'ballot', 'only a member acts')
+    assert(this.#slot || input.kind === 'ballot', 'a non-voter tried to take part in consensus')
     const effects: AgreementEffect[] = []
     const steps = this.#slot?.step(input) ?? []
     if (!this.#isPatient && input.kind !== 'hurry') {

@@ -48,7 +48,7 @@ export class Archive {
 
   /** The effect that makes the snapshot the durable one. */
   save(snapshot: Snapshot): Effect {
-    assert(this.isFree, 'one snapshot is saved at a time')
+    assert(this.isFree, 'another snapshot is already being saved')
     this.#saving = snapshot
     return { kind: 'save', snapshot }
   }

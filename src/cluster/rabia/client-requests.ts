@@ -37,13 +37,14 @@ export class ClientRequests {
    * of its client replaces it.
    */
   accept(request: Request): string | undefined {
-    assert(request.command.isWellFormed(), 'a command with an unpaired surrogate')
+    assert(request.command.isWellFormed(), 'the command contains an unpaired surrogate')
     const { requests, requestUnits } = this.#options.limits
     const earlier = this.#waiting.get(request.client)
     if (earlier !== undefined && earlier.seq >= request.seq) return undefined
-    if (this.#waiting.size >= requests) return `${requests} requests are waiting for consensus`
+    if (this.#waiting.size >= requests)
+      return `too many requests (${requests}) are waiting for consensus`
     if (this.#units + sizeOf(request) > requestUnits) {
-      return `the requests waiting for consensus have reached the size limit of ${requestUnits} units`
+      return `the requests waiting for consensus have reached the size limit of ${requestUnits} characters`
     }
     if (earlier !== undefined) this.#giveUp(earlier)
     this.#waiting.set(request.client, request)

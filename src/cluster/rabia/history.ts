@@ -109,7 +109,7 @@ export class History {
 
 function batchOf({ bytes }: Decision): Batch {
   const batch = decodeBatch(bytes)
-  assert(batch !== undefined, 'a kept decision can be decoded')
+  assert(batch !== undefined, 'a retained consensus decision cannot be decoded')
   return batch
 }
 

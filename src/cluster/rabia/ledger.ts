@@ -67,7 +67,7 @@ export class Ledger {
 
   /** Jumps to the state of a durable snapshot, which must not be older than the current one. */
   restore(snapshot: Snapshot): void {
-    assert(snapshot.slot >= this.#slot - 1, 'the state never goes back')
+    assert(snapshot.slot >= this.#slot - 1, 'the snapshot is older than the current state')
     const { slot, digest, sessions, machine } = decodeSnapshot(snapshot.bytes)
     this.#machine.restore(machine)
     this.sessions.restore(sessions)
@@ -83,7 +83,7 @@ export class Ledger {
    * not know.
    */
   commit(batch: Batch | undefined): readonly Settled[] {
-    assert(this.#stalled === undefined, 'nothing is applied after a command that is not known')
+    assert(this.#stalled === undefined, 'cannot apply further commands after an unknown command')
     this.#history.add(batch)
     const settled: Settled[] = []
     let account = `${this.#digest} ${this.#slot} ${batch?.id}`

@@ -76,7 +76,7 @@ function decodeParts(bytes: Uint8Array): LogRecord {
   if (reader.isAtEnd) return head
   // The log reader reuses its memory, so the bytes of a batch are copied.
   const body = decodeBatch(new Uint8Array(reader.rest()))
-  assert(body !== undefined, 'a record of the log can be decoded')
+  assert(body !== undefined, 'a consensus log record cannot be decoded')
   return head.kind === 'ballot' ? { ...head, batch: body } : { ...head, body }
 }
 

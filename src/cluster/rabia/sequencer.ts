@@ -65,13 +65,13 @@ export class Sequencer {
     const { ledger } = this.#options
     if (ledger.stalled !== undefined) return
     if (record.slot > ledger.slot) throw missing(ledger.slot, record.slot)
-    assert(record.slot === ledger.slot, 'the log holds one slot after the other')
+    assert(record.slot === ledger.slot, 'the slots in the consensus log are out of order')
     if (record.kind === 'ballot') {
       this.#agreement.replay(record.ballot, record.batch)
       return
     }
     const body = record.body ?? this.#agreement.body(record.batch)
-    assert(body?.id === record.batch, 'the log holds the body of every decision')
+    assert(body?.id === record.batch, 'a decided batch is missing from the consensus log')
     this.#apply(body)
   }
 
@@ -131,7 +131,10 @@ export class Sequencer {
       if (ledger.stalled !== undefined) break
       // The end of the slots is the end of what was applied, and nothing is applied out of order.
       if (first + i !== ledger.history.end) continue
-      assert(this.#agreement.agreesWith(batch?.id), 'a member decided otherwise')
+      assert(
+        this.#agreement.agreesWith(batch?.id),
+        'consensus violation: another member decided differently for this log slot',
+      )
       this.#commit(batch ?? undefined, 0)
     }
     return ledger.slot > before
@@ -200,7 +203,10 @@ export class Sequencer {
           host.entered()
           break
         case 'violation':
-          out.push({ ...effect, reason: 'two ballots in one round' })
+          out.push({
+            ...effect,
+            reason: 'the node sent two different ballots in one consensus round',
+          })
           break
       }
     }

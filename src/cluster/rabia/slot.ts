@@ -32,7 +32,7 @@ export class Slot {
 
   /** `state` is owned by the slot from now on. */
   constructor(context: SlotContext, state: SlotState = emptySlot()) {
-    assert(context.voterSet.members.includes(context.self), 'only members have a slot')
+    assert(context.voterSet.members.includes(context.self), 'only a voter can vote on a log slot')
     this.context = context
     this.state = state
   }
@@ -42,7 +42,10 @@ export class Slot {
     const effects: SlotEffect[] = []
     switch (input.kind) {
       case 'propose':
-        assert(this.state.own.length === 0 && !this.state.pending, 'a member proposes once')
+        assert(
+          this.state.own.length === 0 && !this.state.pending,
+          'this node has already cast a ballot for this log slot',
+        )
         this.#cast(proposal(input.batch), effects)
         break
       case 'resume':
@@ -68,7 +71,7 @@ export class Slot {
 
   #release(effects: SlotEffect[]): void {
     const ballot = this.state.pending
-    assert(ballot, 'a ballot was being persisted')
+    assert(ballot, 'there is no pending ballot to send')
     this.state.pending = undefined
     this.state.own.push(ballot)
     effects.push({ kind: 'send', ballot })
@@ -260,7 +263,7 @@ function count(ballots: readonly Ballot[]): { zeros: number; ones: number } {
 /** The decision of the votes of one phase among `n` members, if any. */
 function decisionOf(votes: readonly Ballot[], n: number): SlotDecision | undefined {
   const { zeros, ones } = count(votes)
-  assert(ones === 0 || zeros === 0, 'a phase has votes for 0 and for 1: agreement is broken')
+  assert(ones === 0 || zeros === 0, 'consensus violation: one phase has votes for both 0 and 1')
   if (ones > tolerated(n)) return { decided: soleBatch(votes) }
   return zeros > tolerated(n) ? { decided: undefined } : undefined
 }
@@ -279,7 +282,10 @@ function proposedByMajority(ballots: readonly Ballot[], needed: number): BatchId
 function soleBatch(ballots: readonly Ballot[]): BatchId | undefined {
   let sole: BatchId | undefined
   for (const { batch } of ballots) {
-    assert(!batch || !sole || batch === sole, 'two batches in one slot: agreement is broken')
+    assert(
+      !batch || !sole || batch === sole,
+      'consensus violation: the ballots for one log slot name two different batches',
+    )
     sole ??= batch
   }
   return sole

@@ -107,7 +107,7 @@ export class Transfer {
         this.#out.push({
           kind: 'violation',
           from: arrival.from,
-          reason: 'it sent a different snapshot than it had offered',
+          reason: 'the node sent a different snapshot than it had offered',
         })
         break
       case 'complete':

@@ -32,7 +32,7 @@ export type RebalanceOptions = {
 
 /** The replicas of every partition, the preferred primary first. */
 export function planRebalance(options: RebalanceOptions): Placement {
-  assert(options.members.length > 0, 'a plan needs members')
+  assert(options.members.length > 0, 'cannot plan a rebalance with no members')
   const draft = new Draft(options)
   draft.resize()
   draft.spreadOverZones()

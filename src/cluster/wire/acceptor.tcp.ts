@@ -163,7 +163,7 @@ export class Acceptor {
         guest = introduced
         this.#admit(met.value).then(
           (admission) => this.#conclude(introduced, admission),
-          () => connection.end('this node could not decide whether to admit the peer'),
+          () => connection.end('the admission check for the peer failed with an error'),
         )
       },
       onMessage: (channel, payload) => {

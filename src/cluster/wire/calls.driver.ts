@@ -66,7 +66,7 @@ export class Calls {
     const isFull =
       load.asked.size >= this.#limits.asked ||
       (load.asked.size > 0 && load.askedBytes + length > this.#limits.askedBytes)
-    if (isFull) return refused(`too many requests to ${to} are open`)
+    if (isFull) return refused(`too many requests to ${to} are pending`)
     const { network, channel, clock = systemClock } = this.#options
     if (!network.send(to, channel, frame)) {
       return refused(

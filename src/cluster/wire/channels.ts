@@ -68,7 +68,7 @@ export class Channels implements PeerNetwork {
   }
 
   listen(channel: Channel, listener: ChannelListener): void {
-    assert(!this.#listeners.has(channel), 'a channel has one listener')
+    assert(!this.#listeners.has(channel), 'the channel already has a listener')
     this.#listeners.set(channel, listener)
   }
 

@@ -39,7 +39,7 @@ export function decodeMessage(bytes: Uint8Array): Result<Message, Malformed> {
   try {
     const packed: unknown = packr.unpack(bytes)
     const [kind, parts] = Array.isArray(packed) && packed.length === 2 ? packed : []
-    if (!isKind(kind)) return err({ kind: 'malformed', reason: 'an unknown kind of message' })
+    if (!isKind(kind)) return err({ kind: 'malformed', reason: 'unknown message type' })
     return ok({ kind, ...FIELDS[kind].unpack(parts) } as Message)
   } catch (error) {
     const reason = error instanceof MalformedError ? error.message : 'invalid msgpack'

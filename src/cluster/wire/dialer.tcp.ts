@@ -217,7 +217,7 @@ export class Dialer {
       connection.open(needsMacs(this.#isEncrypted, transport) ? keys : undefined)
       this.#admit(hello).then(
         (admission) => this.#decided(connection, hello, admission),
-        () => connection.end('this node could not decide whether to admit the peer'),
+        () => connection.end('the admission check for the peer failed with an error'),
       )
     }
   }
@@ -269,7 +269,7 @@ export class Dialer {
   /** Guesses at the cause, since the other side gives unauthenticated peers no reason. */
   #hint(reason: string): string {
     if (this.#isUnanswered && reason === TIMED_OUT) {
-      return '; does the network between both nodes lose large packets (MTU)?'
+      return '; check whether the network between the nodes drops large packets (MTU)'
     }
     if (this.#isUnanswered) return '; do both nodes have the same secret?'
     const { tls } = this.#options.transport

@@ -85,7 +85,10 @@ function sourceOf(
 ): Outcome<Source> {
   const requestBytes = Number(request.headers.get('content-length'))
   if (Number.isNaN(requestBytes)) {
-    return refuse('MissingContentLength', "The header content-length must give the form's size.")
+    return refuse(
+      'MissingContentLength',
+      'The request needs a Content-Length header with the size of the form.',
+    )
   }
   const bytesMax = Math.min(sizes.bytesMax, BODY_BYTES_MAX, requestBytes)
   const unsigned = { payloadHash: UNSIGNED_PAYLOAD }

@@ -34,7 +34,10 @@ type Expected = {
   readonly hasTrailer: boolean
 }
 
-const WRONG_SIZE = refuse('IncompleteBody', 'The body does not have the announced size.')
+const WRONG_SIZE = refuse(
+  'IncompleteBody',
+  'The body size does not match the size declared in the headers.',
+)
 
 /** The body of a request: decoded, and checked against everything that its head says of it. */
 export class Payload {
@@ -91,7 +94,10 @@ export class Payload {
       for (const piece of decoded.value) {
         takenBytes += piece.length
         if (sizeBytes === undefined && takenBytes > bytesMax) {
-          this.#verdict = refuse('EntityTooLarge', `At most ${bytesMax} bytes are allowed.`)
+          this.#verdict = refuse(
+            'EntityTooLarge',
+            `The body exceeds the limit of ${bytesMax} bytes.`,
+          )
         }
         if (takenBytes > (sizeBytes ?? bytesMax)) return
         yield digester.update(piece)
@@ -141,7 +147,10 @@ function expectationOf(
   const sizeHeader = isStreaming ? 'x-amz-decoded-content-length' : 'content-length'
   const size = headers.get(sizeHeader)
   if (size === undefined ? needsSize : !/^\d+$/.test(size)) {
-    return refuse('MissingContentLength', `The header ${sizeHeader} must give the body's size.`)
+    return refuse(
+      'MissingContentLength',
+      `The request needs a valid ${sizeHeader} header with the size of the body.`,
+    )
   }
   const sizeBytes = size === undefined ? undefined : Number(size)
   if ((sizeBytes ?? 0) > bytesMax) {

@@ -48,7 +48,7 @@ function checkTags(tags: Tags, countMax: number): Outcome<Tags | undefined> {
     return key !== '' && key.length <= KEY_LENGTH_MAX && value.length <= VALUE_LENGTH_MAX
   })
   if (isValid) return ok(tags.length === 0 ? undefined : tags.toSorted(byKey))
-  const detail = `A key can have 1 to ${KEY_LENGTH_MAX} characters, a value up to ${VALUE_LENGTH_MAX}.`
+  const detail = `A tag key must have 1 to ${KEY_LENGTH_MAX} characters, and a tag value at most ${VALUE_LENGTH_MAX}.`
   return refuse('InvalidTag', detail)
 }
 

@@ -138,6 +138,6 @@ export class Buckets {
 }
 
 function notEmpty(name: string): Outcome<never> {
-  const detail = `The bucket is not empty. To delete all of it: aws s3 rb --force s3://${shellWord(name)}`
+  const detail = `The bucket is not empty. To delete it with all its objects: aws s3 rb --force s3://${shellWord(name)}`
   return refuse('BucketNotEmpty', detail)
 }

@@ -121,7 +121,7 @@ export class GroupCommit {
       all = transaction
       outcomes.push(outcome)
     }
-    assert(outcomes.length > 0, 'a single transaction fits into a write')
+    assert(outcomes.length > 0, 'the transaction is too large for one write')
     return ok({ operations: all.operations(), outcomes })
   }
 

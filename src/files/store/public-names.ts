@@ -86,6 +86,9 @@ export class PublicNames {
     const written = await this.#host.map.space(NAMES).write(NAMES, [operation], options)
     if (written.ok) return ok(undefined)
     if (written.error.kind !== 'conflict') return storeFailure(written.error)
-    return refuse('ServiceUnavailable', 'The name was changed by another request. Try again.')
+    return refuse(
+      'ServiceUnavailable',
+      'The public name was changed by another request. Try again.',
+    )
   }
 }

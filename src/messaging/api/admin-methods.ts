@@ -170,7 +170,7 @@ async function find(
   }
   const detail = `There is no ${named.kind ?? 'queue, topic or stream'} '${named.name}'.`
   const next = mayBeNew
-    ? `To create it, name it <blueprint>/${name} and add --kind queue, topic or stream.`
+    ? `To create it, use the full name <blueprint>/${name} and add --kind queue, topic or stream.`
     : 'List them with: aether messaging list'
   return err({ kind: 'not-found', detail, next })
 }

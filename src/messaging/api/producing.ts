@@ -120,7 +120,10 @@ function divide(messages: readonly SentMessage[], count: number, nowMs: number):
     const byKey = record.key === null ? turn % count : partitionOfKey(record.key, count)
     const { partition = byKey } = message
     if (partition >= count) {
-      return refuse('invalid', `There is no partition ${partition}: the last is ${count - 1}.`)
+      return refuse(
+        'invalid',
+        `There is no partition ${partition}: the highest partition is ${count - 1}.`,
+      )
     }
     const share = shares.get(partition) ?? { partition, records: [], indexes: [] }
     shares.set(partition, share)

@@ -115,5 +115,5 @@ function descriptionOf({ partitions }: Topic) {
 
 function noPartition({ name, partitions }: Topic, index: number) {
   const last = partitions.length - 1
-  return refuse('invalid', `'${name}' has no partition ${index}: the last is ${last}.`)
+  return refuse('invalid', `'${name}' has no partition ${index}: the highest partition is ${last}.`)
 }

@@ -300,7 +300,7 @@ export class Subscription implements Consumable {
     const dead: [number, Unacked][] = []
     for (const [id, message] of this.#unacked) {
       if (message.state === 'delivered' && message.dueMs <= nowMs) {
-        this.#fail(message, 'It was not acknowledged in time.')
+        this.#fail(message, 'The message was not acknowledged in time.')
       }
       if (message.state === 'dead') dead.push([id, message])
     }

@@ -92,7 +92,8 @@ class Decoder {
         return hex(reader.bytes(16))
       case 'string': {
         const length = this.#length('int16')
-        if (length > TEXT_BYTES_MAX) throw new MalformedError(`a string has ${length} bytes`)
+        if (length > TEXT_BYTES_MAX)
+          throw new MalformedError(`a string is too long (${length} bytes)`)
         return length < 0 ? null : reader.text(length)
       }
       case 'bytes':

@@ -39,7 +39,7 @@ export async function metadata(
     const created = allowAutoTopicCreation ? await broker.ensureTopic(name) : undefined
     if (created?.ok) return describe(created.value)
     if (created !== undefined) {
-      broker.warn({ topic: name, reason: created.error.detail }, 'a topic was not created')
+      broker.warn({ topic: name, reason: created.error.detail }, 'could not auto-create a topic')
     }
     const refusal = created?.error ?? (await ownershipCheck.ofTopic(name))
     return { name, errorCode: failureOf(refusal, ERROR.leaderNotAvailable).errorCode }

@@ -17,7 +17,7 @@ export const HEAD = 'head'
 /** The map's 64, less the one for the head. */
 export const OPERATIONS_MAX = 63
 
-const TAKEN_OVER = 'another process has taken over'
+const TAKEN_OVER = 'another process has taken over the topics'
 
 /**
  * A partition key of the map with one writer. Claiming it rewrites its entry `head`, and each write

@@ -96,7 +96,7 @@ function refuseHeader(bytes: Uint8Array, bytesMax: number): BatchRefusal | undef
     const message = `the batch has ${bytes.length} bytes, but max.message.bytes is ${bytesMax}`
     return { kind: 'too-large', message }
   }
-  if (bytes[FIELD_AT.magic] !== MAGIC) return invalid('only record batches of format 2 are stored')
+  if (bytes[FIELD_AT.magic] !== MAGIC) return invalid('only record batch format 2 is supported')
   if (bytes.length < BATCH_HEADER_BYTES)
     return { kind: 'corrupt', message: 'the batch is truncated' }
   const header = batchHeader(bytes)
@@ -113,7 +113,7 @@ function refuseHeader(bytes: Uint8Array, bytesMax: number): BatchRefusal | undef
   if (attributes & ~ATTRIBUTE.compression)
     return invalid('the batch has attributes that only a broker may set')
   if (attributes >= COMPRESSIONS.length) return invalid(`the compression ${attributes} is unknown`)
-  if (header.recordCount < 1) return invalid('the batch has no record')
+  if (header.recordCount < 1) return invalid('the batch has no records')
   if (view.getInt32(FIELD_AT.lastOffsetDelta) !== header.recordCount - 1) {
     return invalid("the batch's offset count does not match its record count")
   }

@@ -13,7 +13,8 @@ export function decodeLz4(bytes: Uint8Array, bytesMax: number): Uint8Array {
   const output = new Output(bytes.length, bytesMax)
   if (littleEndian(input, 4) !== LZ4_MAGIC) throw new MalformedError('not an LZ4 frame')
   const flags = input.int8()
-  if (flags & LZ4_FLAG.dictionary) throw new MalformedError('an LZ4 frame with a dictionary')
+  if (flags & LZ4_FLAG.dictionary)
+    throw new MalformedError('LZ4 frames with a dictionary are not supported')
   input.skip(flags & LZ4_FLAG.contentSize ? 10 : 2)
   for (let size = littleEndian(input, 4); size !== 0; size = littleEndian(input, 4)) {
     if (size >= LZ4_UNCOMPRESSED) output.literal(input.bytes(size - LZ4_UNCOMPRESSED))

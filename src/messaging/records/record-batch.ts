@@ -36,7 +36,7 @@ type BatchOptions = {
 export function encodeBatch(records: readonly NewRecord[], options: BatchOptions = {}): Uint8Array {
   const { compression = 'none', producer } = options
   const baseTimestampMs = records[0]?.timestampMs
-  assert(baseTimestampMs !== undefined, 'a batch needs a record')
+  assert(baseTimestampMs !== undefined, 'cannot encode a batch with no records')
   const body = new WireWriter()
   let maxTimestampMs = baseTimestampMs
   for (const [index, record] of records.entries()) {

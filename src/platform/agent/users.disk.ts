@@ -24,7 +24,7 @@ export class SliceUsers {
     const next = Math.max(UID_MIN - 1, ...this.#numbers.values()) + 1
     if (next > UID_MAX)
       throw new Error(
-        `this node has run ${next - UID_MIN} slices and has no user IDs left for more`,
+        `this node has no user IDs left: all ${next - UID_MIN} are assigned to slices`,
       )
     this.#numbers.set(owner, next)
     mkdirSync(dirname(this.#file), { recursive: true })

@@ -42,4 +42,4 @@ const NAME_LENGTH_MAX = 40
 /** Names end up in URLs, file names and environment variables. */
 export const NAME = /^[a-z0-9](?:[a-z0-9-]{0,38}[a-z0-9])?$/
 export const NAME_RULE =
-  'lowercase letters, digits and -, at most 40 characters, and start and end with a letter or digit'
+  'at most 40 lowercase letters, digits and hyphens, and must start and end with a letter or digit'

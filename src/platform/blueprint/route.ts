@@ -57,7 +57,9 @@ export function routeOf(
   if (!pattern.ok) return refuse(pattern.error)
   const [, slice = target, name, list = ''] = /^([^:]*):([^(]*)\((.*)\)$/s.exec(target) ?? []
   if (name === undefined && target.includes(':')) {
-    return refuse(`"${target}" is not a call: write "${target.split(':')[0]}:method(body)"`)
+    return refuse(
+      `"${target}" is not a valid method call: write "${target.split(':')[0]}:method(body)"`,
+    )
   }
   if (!names.includes(slice)) {
     return refuse(`there is no slice "${slice}"; available: ${names.join(', ')}`)
@@ -76,7 +78,7 @@ function faultIn(call: RoutedCall, { method, path }: Route) {
   const { parameters } = call
   const text = `${call.method}(${parameters.join(', ')})`
   const odd = [call.method, ...parameters].find((name) => !NAME.test(name))
-  if (odd !== undefined) return `"${text}" is not a call: "${odd}" is not a valid name`
+  if (odd !== undefined) return `"${text}" is not a valid method call: "${odd}" is not a valid name`
   const twice = parameters.find((name, at) => parameters.indexOf(name) !== at)
   if (twice !== undefined) return `${text} has the parameter ${twice} twice`
   if (path.endsWith('/*')) return `${text} needs an exact path, but "${path}" is a wildcard`

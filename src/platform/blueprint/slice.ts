@@ -43,7 +43,7 @@ const FilePath = z
   )
 
 const HEALTH = /^(?:([a-z][a-z0-9]*):)?(\/.*)$/s
-const HEALTH_RULE = 'must be a path such as "/health", or "admin:/health" on one of its ports'
+const HEALTH_RULE = 'must be a path such as "/health", or "admin:/health" to use a named port'
 const CLASSPATH_RULE =
   'must be "pom", or a file in the jar that lists its dependencies, such as "gradle.lockfile"'
 const Flag = z.boolean('must be true or false')

@@ -151,7 +151,7 @@ export class CallNames {
     }
     const environment = this.#environments.get(from)
     if (matches.length > 0) {
-      return `there is no slice '${name}' in the environment ${environment ?? DEFAULT_ENVIRONMENT}; to call another environment, ${choice}`
+      return `there is no slice '${name}' in the environment ${environment ?? DEFAULT_ENVIRONMENT}; to call a slice in another environment, ${choice}`
     }
     const known = [...this.#callees].map(([full, { blueprint, slice }]) => {
       const isNear =

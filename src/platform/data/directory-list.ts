@@ -36,6 +36,6 @@ export function directoryNotes(
     if (isAttached === next.includes(directory)) return []
     return isAttached
       ? `this change detaches ${subject}; its files are kept, see aether blueprint data`
-      : `this change attaches ${subject} again, with its files`
+      : `this change reattaches ${subject}, with its existing files`
   })
 }

@@ -99,8 +99,10 @@ export function overreachOf(
   current: Deployment | undefined,
 ): string | undefined {
   if (releases === undefined) return undefined
-  if (releases !== name) return `the token '${by}' may release ${releases}, not ${name}`
-  if (current === undefined) return `an administrator has to apply ${name} first`
+  if (releases !== name)
+    return `the token '${by}' can only release the blueprint ${releases}, not ${name}`
+  if (current === undefined)
+    return `${name} is a new blueprint: an administrator has to apply it first`
   if (environment !== current.environment || routeHost !== current.routeHost) {
     return `the environment or route_host of ${name} has changed: an administrator must apply this change`
   }

@@ -49,7 +49,7 @@ export function withScale(record: BlueprintRecord, sliceName: string, instances:
   const selected = select(record, sliceName)
   if (!selected.ok) return selected
   if (selected.value.some(({ autoscaling }) => autoscaling !== undefined)) {
-    const detail = `the autoscaler sets the instance count of ${sliceName}`
+    const detail = `the instance count of ${sliceName} is managed by the autoscaler`
     const next =
       'Change min and max in the "instances" setting of the slice, and run: aether blueprint apply <file>'
     return err({ kind: 'conflict', detail, next })

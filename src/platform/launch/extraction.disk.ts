@@ -117,7 +117,8 @@ const fills = new SingleFlight<void>()
 function refuseBomb(zip: ZipFile, entries: ReadonlyMap<string, Entry>): void {
   if (entries.size < zip.entryCount) throw new Error('it has two entries with the same name')
   const sizeBytes = [...entries.values()].reduce((sum, it) => sum + it.uncompressedSize, 0)
-  if (sizeBytes > EXTRACTED_BYTES_MAX) throw new Error(`it unpacks to ${sizeBytes} bytes`)
+  if (sizeBytes > EXTRACTED_BYTES_MAX)
+    throw new Error(`it is too large when unpacked (${sizeBytes} bytes)`)
 }
 
 async function extract(

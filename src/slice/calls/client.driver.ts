@@ -171,7 +171,7 @@ function refusalOf(status: number): Outcome<never> {
   if (status === 401 || status === 403) {
     return { ok: false, error: UNKNOWN_TOKEN, mayRepeat: false }
   }
-  const detail = `the node responded with ${status}; it may have to be updated`
+  const detail = `the node responded with ${status}; it may need an Aether upgrade`
   return { ok: false, error: { kind: 'no-instance', detail }, mayRepeat: false }
 }
 

@@ -92,7 +92,7 @@ export class CallLink {
       return
     }
     if (this.#waiting === CALLS_MAX || this.#options.waitingBytes() > WAITING_BYTES_MAX) {
-      answer(unsent('overloaded', 'too many calls are waiting for it'))
+      answer(unsent('overloaded', 'too many calls are waiting for the called slice'))
       return
     }
     if (name !== this.#checkedName && !isFrameName(name)) {
@@ -259,7 +259,7 @@ export function unsent(kind: CallFailure['kind'], detail: string): Outcome<never
   return { ok: false, error: { kind, detail }, mayRepeat: true }
 }
 
-const LOST = 'the connection to it was lost'
+const LOST = 'the connection to the called slice was lost'
 
 /** The outcome of a call whose deadline has passed. */
 export const LATE: Outcome<never> = {

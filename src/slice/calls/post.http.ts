@@ -33,13 +33,19 @@ export function postCall({ port, method, body, waitMs }: Posted): Promise<Outcom
       const wasSent = (cause as NodeJS.ErrnoException).code !== 'ECONNREFUSED'
       if (!wasSent) resolve(unsent('no-instance', 'it is not listening'))
       else if (signal.aborted) resolve(failed('timeout', 'the call timed out'))
-      else resolve(failed('outcome-unknown', `the connection to it was lost: ${cause.message}`))
+      else
+        resolve(
+          failed(
+            'outcome-unknown',
+            `the connection to the called slice was lost: ${cause.message}`,
+          ),
+        )
     }
     outgoing.on('error', fail)
     outgoing.on('response', (response) => {
       const { statusCode = 0 } = response
       callBody(response).then((answer) => {
-        if (answer === undefined) resolve(failed('failed', 'its result is too large'))
+        if (answer === undefined) resolve(failed('failed', 'the result is too large'))
         else if (statusCode >= 200 && statusCode < 300)
           resolve({ ok: true, value: answer, mayRepeat: false })
         else {

@@ -46,7 +46,7 @@ export function encode({ json, bytes = [] }: Outgoing): Encoded {
   const text = JSON.stringify(json)
   const textBytes = Buffer.byteLength(text)
   const sizeBytes = bytes.reduce((sum, { length }) => sum + length, textBytes)
-  assert(sizeBytes <= MESSAGE_BYTES_MAX, `a message of more than ${MESSAGE_BYTES_MAX} bytes`)
+  assert(sizeBytes <= MESSAGE_BYTES_MAX, `the message exceeds ${MESSAGE_BYTES_MAX} bytes`)
   return { text, bytes, textBytes, sizeBytes }
 }
 

@@ -132,7 +132,7 @@ test('a transaction does not go on in a cache that another node leads', async ()
   const database = databaseElsewhere()
   const client = circle.client('a')
   await client.ask('multi')
-  expect(await client.ask('select', database)).toMatch(/^-ERR another node leads/)
+  expect(await client.ask('select', database)).toMatch(/^-ERR .* is served by another node/)
   expect(await client.ask('exec')).toMatch(/^-EXECABORT/)
 })
 

@@ -75,6 +75,6 @@ test('a record takes the place of the one that the partition does not keep any m
 test('prefixEnd is the least key after all that begin with the prefix', () => {
   expect(hex(prefixEnd(Uint8Array.of(1, 2)))).toBe('0103')
   expect(hex(prefixEnd(Uint8Array.of(1, 0xff, 0xff)))).toBe('02')
-  expect(() => prefixEnd(Uint8Array.of(0xff))).toThrow('no end')
+  expect(() => prefixEnd(Uint8Array.of(0xff))).toThrow('no upper bound')
   expect(hex(keyAfter(Uint8Array.of(1, 2)))).toBe('010200')
 })

@@ -269,7 +269,7 @@ test('a partition with one replica writes nothing but entries and records', () =
 
 test('to be told of a commit that was never asked for is a bug', () => {
   expect(() => replica.step({ kind: 'persisted', token: 1 })).toThrow(
-    'becomes durable in its order',
+    'out of order, or was never requested',
   )
 })
 

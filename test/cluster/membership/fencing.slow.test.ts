@@ -160,7 +160,7 @@ test('a member that was away while all others were replaced says so, and how to 
   n2Node.transport.setPeers([{ id: n1, address: setting.address, incarnation: undefined }])
   await expect
     .poll(() => member.unavailableReason())
-    .toContain('membership epoch 9, but this node is at epoch 3')
+    .toMatch(/membership epoch 3, but \S+ \(unknown to this node\) is at epoch 9/)
   expect(member.unavailableReason()).toContain(
     "run `aether cluster remove n1` on n2; then empty this node's data",
   )

@@ -35,10 +35,10 @@ test('more requests than the limits allow are refused, by number and by size', (
   expect(intake.accept(requestOf('a', 1))).toBeUndefined()
   expect(intake.accept(requestOf('b', 1))).toBeUndefined()
   expect(intake.accept(requestOf('c', 1))).toBe(
-    'the requests waiting for consensus have reached the size limit of 10 units',
+    'the requests waiting for consensus have reached the size limit of 10 characters',
   )
   expect(intake.accept({ ...requestOf('c', 1), command: '' })).toBeUndefined()
   expect(intake.accept({ ...requestOf('d', 1), command: '' })).toBe(
-    '3 requests are waiting for consensus',
+    'too many requests (3) are waiting for consensus',
   )
 })

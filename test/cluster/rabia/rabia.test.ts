@@ -303,12 +303,12 @@ test('more requests than the queue holds are refused with the reason', () => {
   cluster.crash(c)
   for (let i = 0; i < 6; i++) cluster.request(a, `client ${i}`, 'x')
   expect(cluster.replies('client 5')).toMatchObject([
-    { outcome: { kind: 'busy', reason: '5 requests are waiting for consensus' } },
+    { outcome: { kind: 'busy', reason: 'too many requests (5) are waiting for consensus' } },
   ])
   const large = new Cluster([a, b, c], { limits: { requests: 5, requestUnits: 1_000 } })
   large.request(a, 'client', 'x'.repeat(1_001))
   expect(large.replies('client')).toMatchObject([
-    { outcome: { kind: 'busy', reason: expect.stringContaining('1000 units') } },
+    { outcome: { kind: 'busy', reason: expect.stringContaining('1000 characters') } },
   ])
 })
 

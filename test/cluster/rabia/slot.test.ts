@@ -259,12 +259,12 @@ test('ballots of rounds far ahead are not kept', () => {
 
 test('votes for both values in one phase stop the node', () => {
   const bench = new Bench([a, b, c], { own: [proposal(m), state(1, m), vote(1, m)] })
-  expect(() => bench.hear(b, vote(1))).toThrow('agreement is broken')
+  expect(() => bench.hear(b, vote(1))).toThrow('votes for both 0 and 1')
 })
 
 test('two batches in one phase stop the node', () => {
   const bench = new Bench([a, b, c], { own: [proposal(m), state(1, m)] })
-  expect(() => bench.hear(b, state(1, x))).toThrow('agreement is broken')
+  expect(() => bench.hear(b, state(1, x))).toThrow('two different batches')
 })
 
 test('the coin differs between clusters, epochs, slots and phases, and is fair (R10)', () => {

@@ -175,7 +175,7 @@ test('a decision that fails ends the connection', async () => {
   a.transport.setPeers([b.peer()])
   b.transport.setPeers([a.peer()])
   await a.sees('b unreachable')
-  expect(await b.sees('a unreachable')).toContain('could not decide')
+  expect(await b.sees('a unreachable')).toContain('admission check for the peer failed')
 })
 
 test('a node that is removed is cut off at once, both ways', async () => {

@@ -31,7 +31,7 @@ test('one artifact is two slices, and routes without a host get route_host', () 
 })
 
 test.each([
-  ['"staging"', '"Staging 2"', 3, 'environment: must have lowercase'],
+  ['"staging"', '"Staging 2"', 3, 'environment: must have at most 40 lowercase'],
   ['Staging.Example', 'https://staging.example', 4, 'route_host: must be a host name'],
   ['slices.worker', 'slices.Worker_1', 6, "is the slice's name"],
   ['slices.worker', 'slices.shop', 6, 'is also named shop'],

@@ -56,7 +56,12 @@ test.each([
 })
 
 test.each([
-  ['name = "shop"', 'name = "Shop!"', 3, /blueprint\.name: must have lowercase letters.*"Shop!"/],
+  [
+    'name = "shop"',
+    'name = "Shop!"',
+    3,
+    /blueprint\.name: must have at most 40 lowercase letters.*"Shop!"/,
+  ],
   ['requires = [', 'requires = ["a b", ', 4, /"a b" is not a valid service/],
   [
     'instances = 2',
@@ -159,8 +164,13 @@ test('a route can be for one host', () => {
 
 test.each([
   ['"place-order:placeOrder(', '"place-odrer:placeOrder(', 9, /no slice "place-odrer"/],
-  ['placeOrder(body)', 'placeOrder', 9, /not a call: write "place-order:method\(body\)"/],
-  ['placeOrder(body)', 'placeOrder(body', 9, /not a call/],
+  [
+    'placeOrder(body)',
+    'placeOrder',
+    9,
+    /not a valid method call: write "place-order:method\(body\)"/,
+  ],
+  ['placeOrder(body)', 'placeOrder(body', 9, /not a valid method call/],
   ['placeOrder(body)', 'placeOrder(body, body)', 9, /has the parameter body twice/],
   ['placeOrder(body)', 'placeOrder(the body)', 9, /"the body" is not a valid name/],
   ['placeOrder(body)', 'placeOrder(body,)', 9, /"" is not a valid name/],
@@ -187,7 +197,7 @@ test.each([
 test('a fault beside routes without quotes is told as it is', () => {
   const text = `${SHOP}/jobs => job\n"/mail" = "job:mail"\n`
   expect(read(text)).toEqual([
-    { line: 14, detail: expect.stringContaining('"job:mail" is not a call') },
+    { line: 14, detail: expect.stringContaining('"job:mail" is not a valid method call') },
   ])
 })
 

@@ -56,7 +56,9 @@ test('a token that releases a blueprint changes versions, and nothing else', () 
   expect(overreachOf(kept, ci, kept)).toBeUndefined()
   expect(overreachOf(kept, ci, stripped)).toMatch(/not used \/a\/\* with keep_prefix before/)
   expect(overreachOf(stripped, ci, kept)).toMatch(/not used \/a\/\* before/)
-  expect(overreachOf(blueprint(), ci, record.desired)).toMatch(/may release shop, not other/)
+  expect(overreachOf(blueprint(), ci, record.desired)).toMatch(
+    /can only release the blueprint shop, not other/,
+  )
   expect(overreachOf(shop(), ci, undefined)).toMatch(/administrator has to apply/)
   expect(overreachOf(blueprint(), { by: 'admin', from: '' }, undefined)).toBeUndefined()
 })

@@ -63,7 +63,7 @@ test('an operation that cannot take effect says why', () => {
   const web = slice({ autoscaling: { min: 1, max: 4 } })
   const singleton = { ...job, isSingleton: true, instances: 0 }
   const world = running(web, singleton)
-  expect(change(world, withScale, 'web', 2)).toContain('the autoscaler sets')
+  expect(change(world, withScale, 'web', 2)).toContain('is managed by the autoscaler')
   expect(change(world, withScale, 'job', 2)).toContain('is a singleton')
   expect(change(world, withRestart, 'job')).toBe('job has no instances to restart')
   expect(change(world, withRestart, 'wbe')).toBe('shop has no slice "wbe"; it has web, job')

@@ -62,7 +62,7 @@ export const CONNECTION_COMMANDS: Commands = {
         return client.reply.error(fault)
       }
       if (!client.mayWait && client.cacheOf(database) === undefined) {
-        return client.reply.error(`ERR another node leads the cache '${database}'`)
+        return client.reply.error(`ERR the cache '${database}' is served by another node`)
       }
       client.select(database)
       client.reply.ready(OK)

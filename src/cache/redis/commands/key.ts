@@ -239,7 +239,7 @@ function targetIn(client: Client, number: Span | undefined): NamedCache | undefi
   else if (!client.mayChoose(database)) client.reply.error('ERR DB index is out of range')
   else if (target === undefined) {
     client.reply.error(
-      `ERR database ${database} is on another node: read the entry and write it there`,
+      `ERR database ${database} is on another node: read the entry, then write it to that database`,
     )
   } else return target
   return undefined
@@ -330,7 +330,7 @@ function flushAll(client: Client): undefined {
   if (!isFlushOption(client)) return client.reply.error(SYNTAX)
   const caches = client.allDatabases()
   if (caches === undefined) {
-    return client.reply.error('TRYAGAIN this node does not lead all databases at the moment')
+    return client.reply.error('TRYAGAIN some databases are not served by this node at the moment')
   }
   for (const cache of caches) cache.clear()
   client.reply.ready(OK)

@@ -26,7 +26,7 @@ function lcs(client: Client): undefined {
   }
   if (a.length * b.length > PAIRS_MAX) {
     return reply.error(
-      'ERR the strings are too long: the product of their lengths is limited, for example to 11 KB by 11 KB, or 1 KB by 128 KB',
+      'ERR the strings are too long: LCS limits the product of their lengths, for example to 11 KB x 11 KB or 1 KB x 128 KB',
     )
   }
   const matches = matchesOf(a, b)

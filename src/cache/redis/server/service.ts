@@ -304,7 +304,7 @@ function refusalInTransaction(client: Client, command: Command): string | undefi
   if (client.queue === undefined || command !== COMMANDS['select']) return undefined
   const database = textIn(client.arg(1))
   if (!client.mayChoose(database) || client.cacheOf(database) !== undefined) return undefined
-  return 'ERR another node leads this database: select it before MULTI'
+  return 'ERR this database is served by another node: run SELECT before MULTI'
 }
 
 /** In RESP2 a reply is indistinguishable from a message. */

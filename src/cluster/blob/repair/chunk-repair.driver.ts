@@ -80,7 +80,7 @@ export class ChunkRepair {
 
   inventoryOf(partition: PartitionId): ChunkInventory {
     const inventory = this.#inventories[partition]
-    assert(inventory !== undefined, 'chunks fall into strong partitions')
+    assert(inventory !== undefined, 'the partition has no chunk inventory')
     return inventory
   }
 

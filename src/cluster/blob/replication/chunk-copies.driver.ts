@@ -239,7 +239,7 @@ class ChunkCopy {
     const row = this.#options.placement.rowOf(this.#chunk.digest)
     const hasShrunk = replicas.length === 2 && row?.replicas.length === 1
     if (hasShrunk && replicas.includes(row.primary)) return this.#awaitMajority(row, round)
-    const reason = `too few of ${replicas.length} nodes could store a chunk`
+    const reason = `a chunk could not be stored on enough of its ${replicas.length} replica nodes`
     return err({ kind: 'unavailable', reason })
   }
 

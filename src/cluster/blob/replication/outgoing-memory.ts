@@ -47,7 +47,10 @@ export class KeptChunk {
     const size = this.#filled[0]?.length ?? 0
     const memory = this.#filled[Math.floor(position / size)]
     const start = position % size
-    assert(memory !== undefined && start + into.length <= size, 'a segment lies in one memory')
+    assert(
+      memory !== undefined && start + into.length <= size,
+      'the segment does not lie within a single buffer',
+    )
     into.set(memory.subarray(start, start + into.length))
   }
 

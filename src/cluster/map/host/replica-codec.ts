@@ -53,7 +53,7 @@ export function decodeParcel(bytes: Uint8Array): Parcel | undefined {
 function ofWrite(bytes: Uint8Array): Parcel {
   const { partition, message } = decodeWriteMessage(bytes)
   const { entries = [] } = (message.kind === 'append' && message.write) || {}
-  if (!entries.every(isEntry)) throw new MalformedError('an invalid entry')
+  if (!entries.every(isEntry)) throw new MalformedError('invalid entry')
   return { partition: partitionNumber.unpack(partition), message }
 }
 
@@ -61,7 +61,7 @@ function ofList(packed: unknown): Parcel {
   if (!Array.isArray(packed) || packed.length !== 3)
     throw new MalformedError('expected a list of 3')
   const [number, kind, parts]: unknown[] = packed
-  if (!isKind(kind)) throw new MalformedError('an unknown kind of message')
+  if (!isKind(kind)) throw new MalformedError('unknown message type')
   const message = { kind, ...FIELDS[kind].unpack(parts) } as ReplicaMessage
   return { partition: partitionNumber.unpack(number), message }
 }

@@ -77,7 +77,7 @@ function writeAppend(writer: BinaryWriter, { committed, history, write }: Append
 }
 
 function readAppended(reader: BinaryReader, kind: number, epoch: number): Appended {
-  if (kind !== APPENDED) throw new MalformedError('an unknown kind')
+  if (kind !== APPENDED) throw new MalformedError('unknown message type')
   return { kind: 'appended', epoch, version: readVersion(reader) }
 }
 
@@ -86,13 +86,13 @@ function readAppend(reader: BinaryReader, epoch: number): Append {
   const history: Run[] = []
   for (let count = reader.uint16(); count > 0; count--) history.push(readRun(reader))
   const flag = reader.uint8()
-  if (flag > 1) throw new MalformedError('an invalid flag value')
+  if (flag > 1) throw new MalformedError('invalid flag value')
   return { kind: 'append', epoch, history, committed, write: flag ? readWrite(reader) : undefined }
 }
 
 function readRun(reader: BinaryReader): Run {
   const run = { epoch: reader.uint32(), first: reader.uint48(), last: reader.uint48() }
-  if (run.first > run.last) throw new MalformedError('a range of writes that ends before it begins')
+  if (run.first > run.last) throw new MalformedError('the write range ends before it begins')
   return run
 }
 
@@ -102,7 +102,7 @@ function readWrite(reader: BinaryReader): AppendedWrite {
   const written = decodeRecord(record)
   const { epoch, seq } = written.version
   const isNext = seq === previous.seq + 1 && epoch >= previous.epoch
-  if (!isNext) throw new MalformedError('a write out of sequence')
+  if (!isNext) throw new MalformedError('the write is out of sequence')
   const entries: { key: Uint8Array; value: Uint8Array }[] = []
   for (let count = reader.uint16(); count > 0; count--) {
     entries.push({ key: reader.sizedBytes(), value: reader.sizedBytes() })

@@ -130,7 +130,7 @@ export class Copy {
   /** The commit of `token` is durable; returns its purpose. */
   persisted(token: number): Pending {
     const item = this.#out.persisted(token)
-    assert(item !== undefined, 'what is persisted becomes durable in its order')
+    assert(item !== undefined, 'a disk commit completed out of order, or was never requested')
     if (item.kind === 'write') this.log.settle(item.version)
     if (item.kind === 'fetch' && item.change !== undefined) this.#change(item.change)
     const epoch = item.kind === 'seal' ? item.epoch : this.log.durable.epoch

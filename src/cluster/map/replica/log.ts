@@ -87,21 +87,21 @@ export class Log {
 
   /** Orders a write. */
   push(record: Retained): void {
-    assert(record.version.seq === this.last.seq + 1, 'the sequence of writes has no gaps')
+    assert(record.version.seq === this.last.seq + 1, 'write sequence numbers are not consecutive')
     this.#ordered.push(record)
   }
 
   /** The next write is durable. */
   settle(version: Version): void {
-    assert(version.seq === this.#durable.seq + 1, 'writes become durable in their order')
+    assert(version.seq === this.#durable.seq + 1, 'a write became durable out of order')
     const write = this.#ordered.shift()
-    assert(write !== undefined, 'only ordered writes become durable')
+    assert(write !== undefined, 'a write became durable before it was added to the log')
     this.#add(digestOf(write))
   }
 
   /** The writes from this one on never happen. None of them is durable. */
   cancel({ seq }: Version): void {
-    assert(seq > this.#durable.seq, 'a durable write cannot be cancelled')
+    assert(seq > this.#durable.seq, 'cannot cancel a write that is already durable')
     this.#ordered.splice(seq - this.#durable.seq - 1)
   }
 
@@ -188,7 +188,7 @@ export class Log {
     this.#durable = VERSION_NONE
     for (const [offset, write] of kept.entries()) {
       const isNext = write.version.seq === this.#first + offset
-      assert(isNext, 'the sequence of writes has no gaps')
+      assert(isNext, 'write sequence numbers are not consecutive')
       this.#add(write)
     }
   }
@@ -205,7 +205,10 @@ export class Log {
   #digest(version: Version): Digest {
     const slot = version.seq % this.#retained
     const [request, key] = [this.#requests[slot], this.#keys[slot]]
-    assert(request !== undefined && key !== undefined, 'a write that is kept has its slot')
+    assert(
+      request !== undefined && key !== undefined,
+      'a retained write is missing from the replica log',
+    )
     return { version, request, key }
   }
 

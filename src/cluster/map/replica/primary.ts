@@ -66,7 +66,7 @@ export class Primary {
     this.#log = log
     this.#followers = [...others, ...options.learners]
     this.#committed = log.last
-    assert(log.last.epoch <= epoch, 'an epoch never goes back')
+    assert(log.last.epoch <= epoch, "the new primary's epoch is older than its last write")
     this.#isServing = this.isAlone
     this.#reads = new Reads({
       readQuorum,
@@ -196,7 +196,10 @@ export class Primary {
     // rule 6.
     if (version.epoch !== this.#options.epoch) return
     if (version.seq <= (this.#acks.get(from) ?? 0)) return
-    assert(version.seq <= this.#log.durable.seq, 'a replica has only what was sent to it')
+    assert(
+      version.seq <= this.#log.durable.seq,
+      'a replica acknowledged a write that was never sent to it',
+    )
     this.#acks.set(from, version.seq)
     this.#commit()
   }

@@ -38,7 +38,7 @@ function upgraded({ key, value }: EngineEntry): readonly EngineOperation[] {
   const reader = new BinaryReader(key.subarray(1))
   const partition = reader.uint16() as PartitionId
   const version = readVersion(reader)
-  assert(value[0] === OLD_FORMAT, 'old keys have old records')
+  assert(value[0] === OLD_FORMAT, 'a record under an old-format key is not in the old format')
   const record = encodeBinary((writer) =>
     writeVersion(writer.uint8(RECORD_FORMAT), version).bytes(value.subarray(1)),
   )

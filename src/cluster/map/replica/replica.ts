@@ -233,7 +233,7 @@ export class Replica {
   #lead(placement: Placement): void {
     const { partition, self, view } = this.#options
     const { write, read } = this.#quorums(placement)
-    assert(this.#out.isDurable, 'a primary begins with everything durable')
+    assert(this.#out.isDurable, 'cannot become the primary before all writes are durable')
     this.#takeover = undefined
     this.#primary = new Primary({
       partition,

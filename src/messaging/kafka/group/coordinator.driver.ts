@@ -82,7 +82,7 @@ export class Coordinator {
         this.#running.set(groupId, { group, sizeBytes: 0 })
       }
     }
-    return err({ kind: 'unavailable', detail: 'another node is taking over' })
+    return err({ kind: 'unavailable', detail: 'another node is taking over the consumer group' })
   }
 
   #step(groupId: string, running: Running, input: GroupInput): void {

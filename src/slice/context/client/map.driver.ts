@@ -25,7 +25,10 @@ export class RemoteMap implements DistributedMap {
     assert(/^[a-z0-9-]+$/.test(name), `invalid space name: ${name}`)
     const isEventual = consistency === 'eventual'
     const space = this.#spaces.get(name) ?? new RemoteSpace(this.#connection, name, isEventual)
-    assert(space.isEventual === isEventual, `the space ${name} is not ${consistency}`)
+    assert(
+      space.isEventual === isEventual,
+      `the space ${name} was already opened with a consistency other than ${consistency}`,
+    )
     this.#spaces.set(name, space)
     return space
   }
@@ -53,7 +56,7 @@ class RemoteSpace implements MapSpace {
   /** This process holds no replica. */
   peek(...keys: readonly string[]): undefined {
     for (const key of keys) {
-      assert(Buffer.byteLength(key) <= KEY_BYTES_MAX, `a key of more than ${KEY_BYTES_MAX} bytes`)
+      assert(Buffer.byteLength(key) <= KEY_BYTES_MAX, `the key exceeds ${KEY_BYTES_MAX} bytes`)
     }
   }
 

@@ -52,7 +52,10 @@ export class ServiceClient {
 
   auditPurge(subject: string, detail: string): void {
     const log = () =>
-      this.#log.warn({ subject, detail }, 'a purge may be missing from the audit log')
+      this.#log.warn(
+        { subject, detail },
+        'could not confirm that a purge was recorded in the audit log',
+      )
     this.#connection
       .call('audit.purge', { subject, detail })
       .then(({ json }) => json.ok || log(), log)

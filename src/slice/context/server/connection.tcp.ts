@@ -208,7 +208,7 @@ export class ServiceConnection {
 }
 
 const IGNORES_WINDOW =
-  'a service sends more concurrent requests than allowed: closing its connection'
+  'a service sent more concurrent requests than allowed: closing its connection'
 
 const OLDER_NODES = unavailable(
   'services cannot store data until all nodes run this version of Aether',

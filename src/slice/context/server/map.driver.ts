@@ -15,7 +15,10 @@ export function mapHandlers(map: DistributedMap, namespace: Namespace): Handlers
 
   function spaceOf({ space, isEventual }: Request<'map.version'>): MapSpace {
     const name = namespace.space(space, isEventual)
-    assert(used.has(name) || used.size < SPACES_MAX, `more than ${SPACES_MAX} spaces`)
+    assert(
+      used.has(name) || used.size < SPACES_MAX,
+      `a service can open at most ${SPACES_MAX} map spaces`,
+    )
     const opened = map.space(name, { consistency: isEventual ? 'eventual' : 'strong' })
     used.add(name)
     return opened

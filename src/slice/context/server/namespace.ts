@@ -21,7 +21,7 @@ export class Namespace {
   space(name: string, isEventual: boolean): string {
     const service = this.#service
     const lengthMax = NAMES_LENGTH_MAX - service.length
-    assert(name.length <= lengthMax, `a space name longer than ${lengthMax} characters`)
+    assert(name.length <= lengthMax, `the space name exceeds ${lengthMax} characters`)
     return `${isEventual ? 'e' : 's'}${service.length}-${service}-${name}`
   }
 
