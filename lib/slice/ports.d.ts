@@ -73,7 +73,7 @@ export type MapOperation =
 export type Written = { readonly version: Version; readonly previous: Version }
 
 /**
- * With the request id of one of the last hundred writes of its partition, a write does nothing and
+ * With the request id of one of the last 128 writes of its partition, a write does nothing and
  * gets the first answer.
  */
 export type WriteOptions = { readonly requestId: RequestId }
