@@ -1,3 +1,4 @@
+import { showCount } from '../base/text.ts'
 import type { ClusterStatus } from './cluster.ts'
 import type { Link } from './links.ts'
 import { describeConflicts } from './member-causes.ts'
@@ -46,7 +47,8 @@ export function weakness(status: ClusterStatus): string | undefined {
   const reason = unreadiness(status, NO_TOLERANCE)
   if (reason !== undefined) return reason
   const { copies, members, partitions } = status
-  if (copies?.damagedRecords) return `${copies.damagedRecords} records are damaged`
+  if (copies?.damagedRecords)
+    return `${showCount(copies.damagedRecords, 'record is', 'records are')} damaged`
   // Without references, only a node with all partitions knows which chunks it should have.
   const holdsPart = ({ replicas }: Member) => replicas > 0 && replicas < (partitions?.total ?? 0)
   if (copies?.isCounted || !members.some(holdsPart)) return undefined
@@ -79,7 +81,7 @@ export function unreadiness(status: ClusterStatus, tolerance: Tolerance): string
   }
   const lacking = status.copies?.chunks.reduce((sum, { count }) => sum + count, 0) ?? 0
   if (lacking > 0 && !tolerance.lackingChunks) {
-    return `${lacking} chunks are under-replicated${describeCountAge(status)}`
+    return `${showCount(lacking, 'chunk is', 'chunks are')} under-replicated${describeCountAge(status)}`
   }
   const outage = status.serviceOutages?.find((each) => !tolerance.outage(each))
   return outage && describeOutage(outage)
@@ -112,9 +114,11 @@ export function memberUnreadiness(
   if (behindSlots === undefined || behindSlots > BEHIND_SLOTS_MAX) {
     return `${id} has not applied all cluster decisions yet`
   }
-  if (replicasBehind > 0) return `${id} is still catching up on ${replicasBehind} partitions`
+  if (replicasBehind > 0)
+    return `${id} is still catching up on ${showCount(replicasBehind, 'partition')}`
   if (tolerance.chunksOf(member)) return undefined
-  if (vitals.missingChunks > 0) return `${id} is missing ${vitals.missingChunks} chunks`
+  if (vitals.missingChunks > 0)
+    return `${id} is missing ${showCount(vitals.missingChunks, 'chunk')}`
   return vitals.hasAllChunks ? undefined : `${id} is checking its chunks`
 }
 

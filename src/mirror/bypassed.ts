@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { showCount } from '../base/text.ts'
 import { DirectoryTree } from '../migration/import/directory.ts'
 import { filesBelow } from '../migration/import/tree.ts'
 import { MIRROR_ID } from './build.ts'
@@ -27,7 +28,7 @@ export async function recordBypassed(
   }
   return [...lacking].map(
     ([id, files]) =>
-      `${files} files from the repository '${id}' are not recorded. If that repository is a directory in the ` +
+      `${showCount(files, 'file')} from the repository '${id}' could not be recorded. If that repository is a directory in the ` +
       'project, copy it with the project. If it is a server, add a proxy with aether repo add.',
   )
 }

@@ -71,7 +71,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds and a refusal by a
       blueprintOf('thin', name, 1).replace(' }', ', classpath = "pom" }'),
     )
     const apply = () => node.run('blueprint', 'apply', file, '--dry-run')
-    expect(await apply()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('refuses') })
+    expect(await apply()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('rejects') })
     onTestFinished(() => node.json('repo', 'set', 'central', '--refuse', 'critical'))
     await node.json('repo', 'set', 'central', '--refuse', 'malicious')
     expect(await apply()).toMatchObject({

@@ -157,7 +157,7 @@ test('a preview says what stays for others, and warns of minutes and of unknown 
   await checkPage(page, 'cleanup-needed')
   await fill(page, { 'Keep versions deployed within': '6m' })
   await press(page, 'Preview')
-  await see(page, 'keep-age 6m means minutes')
+  await see(page, 'keep-age 6m is read as minutes')
 })
 
 test('blocks a version, and shows its reason as text', async () => {

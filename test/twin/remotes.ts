@@ -47,7 +47,7 @@ export class RemotesTwin implements Remotes {
       const redirectedTo = redirects === 0 ? undefined : `${at.url}/${at.path}`
       if (answer.status === 304 || location === undefined) return ok({ ...answer, redirectedTo })
       if (mayRedirect?.(location) === false) {
-        return err({ kind: 'no-answer', reason: 'its redirect is not allowed' })
+        return err({ kind: 'no-answer', reason: 'it redirects to a URL that is not allowed' })
       }
       const isNear = location.startsWith(`${url}/`)
       const end = isNear ? url.length : location.lastIndexOf('/')

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { concurrently } from '../../base/concurrently.ts'
 import type { PartitionId } from '../../base/ids.ts'
-import { errorMessage } from '../../base/text.ts'
+import { errorMessage, showCount } from '../../base/text.ts'
 import type { ChunkMaintenance } from '../blob/chunk-maintenance.driver.ts'
 import { type ChunkPlacement, PARTITIONS } from '../blob/index.ts'
 import { describeFailure } from '../blob/offload/chunk-objects.driver.ts'
@@ -108,7 +108,9 @@ export class LocalCheck {
     progress.damagedRecords = result.damaged
     this.#damagedKeys = result.damagedKeys
     if (result.uncompared > 0) {
-      this.#addProblem(`${result.uncompared} partitions were not compared with all their replicas`)
+      this.#addProblem(
+        `${showCount(result.uncompared, 'partition was', 'partitions were')} not compared with all replicas`,
+      )
     }
   }
 

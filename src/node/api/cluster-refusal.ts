@@ -1,6 +1,7 @@
 import type { NodeId } from '../../base/ids.ts'
 import type { OutcomeUnknown, Unavailable } from '../../base/port.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { showCount } from '../../base/text.ts'
 import type {
   AddRefusal,
   DrainRefusal,
@@ -51,7 +52,7 @@ export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
       return conflict(refusal.kind, detail, next)
     }
     case 'would-lose-chunks': {
-      const detail = `${id} may have the last copy of ${refusal.chunks} chunks.`
+      const detail = `${id} may have the last copy of ${showCount(refusal.chunks, 'chunk')}.`
       const next =
         `Start ${id} if needed, ` +
         'and keep it running until aether cluster status shows more copies. ' +
@@ -59,7 +60,7 @@ export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
       return conflict(refusal.kind, detail, next)
     }
     case 'would-lose-data': {
-      const detail = `Without ${id}, ${refusal.partitions} partitions would have too few good copies to stay available or be rebuilt.`
+      const detail = `Without ${id}, ${showCount(refusal.partitions, 'partition')} would have too few good copies to stay available or be rebuilt.`
       const next =
         'Start the members that are down and let them catch up, or move the data first: ' +
         `aether cluster drain ${shellWord(id)}. If the members that are down have permanently lost their disks: ` +

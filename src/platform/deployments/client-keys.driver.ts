@@ -87,7 +87,7 @@ export class ClientKeys {
       return err({
         kind: 'conflict',
         detail: `${holders.join(', ')} may still have the old key`,
-        next: `Replace these instances first: aether blueprint apply <file of ${blueprint}>. Alternatively, repeat this command with --force, which revokes their access.`,
+        next: `Replace these instances first: aether blueprint apply <blueprint file>. Alternatively, repeat this command with --force, which revokes their access.`,
       })
     })
   }

@@ -160,7 +160,7 @@ describe('a jar that cannot be run', () => {
     [
       'exports no slice',
       async () => ({ [JAR]: await withModule(() => 'export const x = 1') }),
-      /exports no 'slice'/,
+      /must export a 'slice' object/,
     ],
     [
       'is no JavaScript',

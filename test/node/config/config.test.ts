@@ -91,11 +91,11 @@ test.each([
   ],
   [
     '[repositories.all]\ntype = "group"\nmembers = ["more"]\n[repositories.more]\ntype = "group"\nmembers = ["all"]',
-    'the group all has the member more, which leads back to all',
+    'the group all has the member more, which creates a cycle back to all',
   ],
   [
     '[repositories.Releases]\ntype = "hosted"\nversions = "any"',
-    'repositories.Releases: a name must have at most 63 lowercase letters, digits, - and _, and must not begin with - or _',
+    'repositories.Releases: a name must be 1 to 63 characters (lowercase letters, digits, - and _), and must not begin with - or _',
   ],
   ['hosts = ["https://repo.example/"]', 'hosts.0: '],
   ['hosts = ["repo.example:443"]', 'without a scheme, port or path'],

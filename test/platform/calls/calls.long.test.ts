@@ -152,5 +152,7 @@ test('artifact-repo answers calls like all others', async () => {
   expect(await call('versions', { artifact: 'com.acme:peer' })).toEqual(['1.0'])
   expect(await call('resolve', { artifact })).toMatchObject({ sizeBytes: 9, content })
   expect(await call('resolve', { artifact: 'com.acme:none:1' })).toMatch(/com\/acme\/none/)
-  expect(await call('delete', {})).toMatch(/artifact-repo has deploy, resolve, versions, exists/)
+  expect(await call('delete', {})).toMatch(
+    /artifact-repo supports deploy, resolve, versions, exists/,
+  )
 })

@@ -110,7 +110,9 @@ test('services of 0.4.0 are named as clear, encrypt after their upgrade, and fol
   await expect
     .poll(() => shown('blueprint', 'status'), SLOW)
     .toMatch(/UNKNOWN .* is not responding/)
-  expect(await shown('logs')).toContain(`${id} -- its output is missing because ${node} is not`)
+  expect(await shown('logs')).toContain(
+    `${id} -- this instance's output is missing because ${node} is not`,
+  )
   site.arena.node(node).resume()
 }, 600_000)
 

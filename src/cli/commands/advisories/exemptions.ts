@@ -72,7 +72,10 @@ async function versionsInUse(
   const { versions, totalVersions } = preview.value
   const more = totalVersions - versions.length
   if (more > 0)
-    warn(session, `${more} more versions are in use: repeat this command to exempt them`)
+    warn(
+      session,
+      `${showCount(more, 'more version is', 'more versions are')} in use: repeat this command to exempt the rest`,
+    )
   const malicious = versions.filter(({ advisory }) => advisory.severity === 'malicious')
   for (const { component } of malicious)
     warn(session, `${component} is malicious, and is not exempted`)

@@ -3,6 +3,7 @@ import { countUnreadable } from '../../../backup/index.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { showCount } from '../../../base/text.ts'
 import { badUsage, refused } from '../../../client/failure.ts'
 import { requireOutsideStore } from '../../../node/backup/outside-store.ts'
 import type { Outcome, Session } from '../../session/session.ts'
@@ -74,7 +75,7 @@ function describe(created: Created, directory: string, keyFile: string): string[
   if (removed.length > 0) lines.push(`Removed: ${removed.join(', ')}.`)
   if (archivedCount > 0) {
     lines.push(
-      `${archivedCount} files were in archive storage such as Glacier. The files that this backup needs were copied again.`,
+      `${showCount(archivedCount, 'file was', 'files were')} in archive storage such as Glacier. The files that this backup needs were copied again.`,
       'Remove the lifecycle rule that archives them: it can make any backup unrestorable, including the newest.',
     )
   }

@@ -9,6 +9,7 @@ import {
 import { weakness } from '../../../api-types/cluster-strength.ts'
 import { getUnreadable } from '../../../api-types/verify.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import type { Outcome, Session } from '../../session/session.ts'
@@ -74,7 +75,7 @@ export async function clusterReplicas(given: string, session: Session): Outcome 
   const status = await callApi(session.server, setReplicas, { body: { count } })
   if (!status.ok) return status
   const when = status.value.members.length < count ? ` once there are ${count} members` : ''
-  const text = `All data gets ${count} copies${when}.`
+  const text = `All data gets ${showCount(count, 'copy', 'copies')}${when}.`
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 

@@ -1,4 +1,5 @@
 import { err, ok } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
 import { refused } from '../../../client/failure.ts'
 import { adoptUnit } from '../../../node/config/systemd-unit.ts'
 import type { RecoveryPlan } from '../../../node/index.ts'
@@ -42,7 +43,7 @@ function describe(plan: RecoveryPlan): string[] {
     lostPartitions === 0
       ? `${self} has a copy of all ${partitions} partitions.`
       : `${lostPartitions} of ${partitions} partitions have no complete copy on ${self}. Requests for them return 503 until you run: aether cluster accept-loss`
-  const chunks = `${self} is missing ${missingChunks} chunks of large files, so those files cannot be read.`
+  const chunks = `${self} is missing ${showCount(missingChunks, 'chunk')} of large files, so those files cannot be read.`
   return [
     `${self} becomes the only member of the cluster ${cluster}.`,
     `These nodes will be rejected: ${others.map(({ id }) => id).join(', ')}. Data stored only on those nodes is lost.`,

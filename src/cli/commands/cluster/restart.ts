@@ -12,6 +12,7 @@ import {
   weakness,
 } from '../../../api-types/cluster-strength.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
 import { callApi } from '../../../client/api.ts'
 import { type Failure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
@@ -50,8 +51,8 @@ export async function clusterRollingRestart(flags: RollingRestartFlags, session:
   const nodes = restarted.value
   const text =
     run.lastWeakness === undefined
-      ? `${nodes.length} nodes restarted; all are healthy, and every partition has all its replicas`
-      : `${nodes.length} nodes restarted; see aether cluster status for the remaining problems`
+      ? `${showCount(nodes.length, 'node')} restarted; all are healthy, and every partition has all its replicas`
+      : `${showCount(nodes.length, 'node')} restarted; see aether cluster status for the remaining problems`
   const services = changes.value.length === 0 ? {} : { services: changes.value }
   const outdated = warnOfOutdated(run.lastStatus ?? first.value, session)
   const versions = nodes.flatMap(({ node, version }) =>

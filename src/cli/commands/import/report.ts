@@ -1,5 +1,6 @@
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { showCount } from '../../../base/text.ts'
 import type { Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
 import type { Compared } from '../../../migration/import/comparison.ts'
@@ -127,7 +128,7 @@ export class ImportReport implements Results {
     const message =
       this.#missingFiles > 0
         ? `${this.#missingFiles} of ${this.#files} files are missing on the server`
-        : `${different} files differ after the copy, which can happen when builds still deploy to the source server`
+        : `${showCount(different, 'file differs', 'files differ')} after the copy, which can happen when builds still deploy to the source server`
     const next = this.#missing.length === 0 ? REPEAT : `${REPEAT}\n  ${ACCEPT}`
     return err({ kind: 'refused', message, lines, next, data })
   }
@@ -159,24 +160,28 @@ export class ImportReport implements Results {
     const { kind, others = [] } = this.#source
     const rows = [...this.#counts].map(([name, { files, newFiles, bytes }]) => [
       name,
-      `${files} files`,
+      showCount(files, 'file'),
       `${newFiles} ${newText}`,
       `${megabytes(bytes)} MB`,
     ])
     const overwrite = `  To import all of them anyway: ${this.#command()} --overwrite`
     const groups = [...this.#groups].flatMap(([why, { files, next }]) => [
-      `${files} files cannot be imported: ${why}`,
+      `${showCount(files, 'file')} cannot be imported: ${why}`,
       `  ${next}`,
     ])
     return [
       `${this.#from} contains ${kind}.`,
       ...table(rows.toSorted()).map((row) => `  ${row}`),
       ...(others.length === 0 ? [] : [`Ignored (not repositories): ${others.join(', ')}`]),
-      ...[...this.#skipped].map(([why, files]) => `${files} files are skipped: ${why}`),
+      ...[...this.#skipped].map(
+        ([why, files]) => `${showCount(files, 'file is', 'files are')} skipped: ${why}`,
+      ),
       ...(LOCAL_CHANGES.some((why) => this.#skipped.has(why)) ? [overwrite] : []),
       ...(this.#acceptedFiles === 0
         ? []
-        : [`${this.#acceptedFiles} files are skipped because of --accept-leftovers.`]),
+        : [
+            `${showCount(this.#acceptedFiles, 'file is', 'files are')} skipped because of --accept-leftovers.`,
+          ]),
       ...groups,
       ...this.#warnings.map((text) => `Warning: ${text}`),
     ].map(plain)
@@ -198,9 +203,9 @@ function comparisonOf(compared: Compared | undefined): readonly string[] {
   const { files, differentFiles, different, excusedFiles, extraFiles, extra } = compared
   const but = excusedFiles === 0 ? '' : `, except ${excusedFiles} that were skipped or accepted`
   const outcome = differentFiles === 0 ? `all are present${but}.` : `${differentFiles} differ.`
-  const onlyHere = `Warning: ${extraFiles} files exist only on this server, and may have been deleted from the source:`
+  const onlyHere = `Warning: ${showCount(extraFiles, 'file exists', 'files exist')} only on this server, and may have been deleted from the source:`
   return [
-    `Compared the paths and checksums of ${files} files: ${outcome}`,
+    `Compared the paths and checksums of ${showCount(files, 'file')}: ${outcome}`,
     ...some(
       different.map(({ file, why }) => `${file}: ${why}`),
       differentFiles,

@@ -10,6 +10,7 @@ import {
 import { utf8 } from '../../../base/bytes.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { showCount } from '../../../base/text.ts'
 import {
   ADVISORIES,
   Frame,
@@ -209,7 +210,9 @@ function reportOf(
   }
   const lines = parts.map(({ path, sizeBytes, ...part }) => {
     const withdrawn = part.withdrawn === 0 ? '' : `, ${part.withdrawn} withdrawn`
-    const contents = part.advisories ? `${part.advisories} advisories` : `${part.files} files`
+    const contents = part.advisories
+      ? showCount(part.advisories, 'advisory', 'advisories')
+      : showCount(part.files, 'file')
     return `${path}  ${contents}, ${(sizeBytes / 1e6).toFixed(1)} MB${withdrawn}`
   })
   const signer = parts.at(-1)?.signer
@@ -228,7 +231,7 @@ function reportOf(
   const missing = [...gone].map((name) => `  ${name}`)
   return [
     ...lines,
-    `${files} files for ${site}. At the site, run: aether mirror import ${quotedZips}`,
+    `${showCount(files, 'file')} for ${site}. At the site, run: aether mirror import ${quotedZips}`,
     ...(parts.every(({ isSigned }) => isSigned) ? trust : unsigned),
     ...(missing.length === 0 ? [] : ['These files are missing or blocked:', ...missing]),
   ].join('\n')

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
+import { showCount } from '../../../base/text.ts'
 import { decodeUserText } from '../../../base/user-text.ts'
 import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
@@ -57,7 +58,7 @@ export async function fetchList(site: string, path: string, session: Session): O
     const artifacts = wanted.value.length - leftOut.length
     const lines = [
       ...(leftOut.length === 0 ? [] : [`Skipped (part of the project): ${leftOut.join(', ')}`]),
-      `Recorded ${artifacts} artifacts (${files} files, including related files). ${nextOf(site)}`,
+      `Recorded ${showCount(artifacts, 'artifact')} (${showCount(files, 'file')}, including related files). ${nextOf(site)}`,
     ]
     return ok({ data: { site, artifacts, files, leftOut }, text: lines.map(plain).join('\n') })
   })

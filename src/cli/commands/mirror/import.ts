@@ -63,7 +63,9 @@ export async function importParts(
   }
   const refusedFiles = parts.flatMap((part) => part.refused)
   const lines = parts.map(({ path, files, taken, advisories }) => {
-    const outcome = advisories ? OF_ADVISORIES[advisories] : `${files} files, ${taken} of them new`
+    const outcome = advisories
+      ? OF_ADVISORIES[advisories]
+      : `${showCount(files, 'file')}, ${taken} of them new`
     return `${path}  ${outcome}`
   })
   lines.unshift(...removalLines(parts.flatMap((part) => part.removed)))
@@ -75,12 +77,13 @@ export async function importParts(
     const more = failures.slice(1).map(({ message }) => message)
     const why = refusedFiles.map((file) => `  ${plain(file.name)}: ${plain(file.why)}`)
     const message =
-      first?.message ?? `${refusedFiles.length} files were rejected; all others were imported`
+      first?.message ??
+      `${showCount(refusedFiles.length, 'file was', 'files were')} rejected; all others were imported`
     return err({ ...(first ?? refused(message)), lines: [...more, ...why, ...lines] })
   }
   if (withdrawn.length > 0)
     lines.push(
-      `${withdrawn.length} files were skipped because they have since been withdrawn ` +
+      `${showCount(withdrawn.length, 'file was', 'files were')} skipped as withdrawn ` +
         '(deleted or blocked) on the exporting server.',
     )
   if (lacking !== undefined) lines.push(lacking)
@@ -136,7 +139,7 @@ async function importPart(
   if (!after.ok) return after
   if (after.value.lacking.length > 0) {
     const names = after.value.lacking.flatMap((at) => manifest.files[at] ?? []).map(nameOf)
-    const why = `${names.length} files are damaged, the first is ${names[0]}`
+    const why = `${showCount(names.length, 'file is', 'files are')} damaged, starting with ${names[0]}`
     return err(refused(`${path}: ${why}`, 'Copy the part again, and repeat the command.'))
   }
   const { withdrawn, refused: refusedFiles } = after.value
@@ -220,5 +223,5 @@ async function stillMissing({ server }: Session): Promise<string | undefined> {
   const read = await callRepository(server, listMissing, {})
   const count = read.ok ? read.value.sites.reduce((sum, { missing }) => sum + missing.length, 0) : 0
   if (count === 0) return undefined
-  return `${count} files are still missing because their bundle parts have not been imported yet: aether mirror missing`
+  return `${showCount(count, 'file is', 'files are')} still missing because some bundle parts have not been imported yet: aether mirror missing`
 }

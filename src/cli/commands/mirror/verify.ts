@@ -3,6 +3,7 @@ import { open, readFile, writeFile } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
 import { utf8 } from '../../../base/bytes.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
 import {
   centralDirectory,
   countersign,
@@ -40,7 +41,9 @@ export async function verify(
   if (!verified.ok) return verified
   const lines = verified.value.map(({ path, files, advisories, signers }) => {
     const by = signers.length === 0 ? 'not signed' : `signed by ${signers.join(' and ')}`
-    const contents = advisories ? `${advisories} advisories` : `${files} files`
+    const contents = advisories
+      ? showCount(advisories, 'advisory', 'advisories')
+      : showCount(files, 'file')
     return `${path}  ${contents}, unchanged, ${by}`
   })
   return ok({ data: { parts: verified.value }, text: lines.join('\n') })

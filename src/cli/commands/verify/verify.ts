@@ -8,6 +8,7 @@ import {
 } from '../../../api-types/verify.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok, type Result } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
 import { callApi } from '../../../client/api.ts'
 import type { Failure } from '../../../client/failure.ts'
 import { plain } from '../../../client/plain.ts'
@@ -86,8 +87,12 @@ function faultsOf(nodes: Nodes, unreadable: Unreadable): string[] {
     if (check.state !== 'done') return [`${node} was not checked: it restarted during the check.`]
     const { damagedRecords, missingChunks, problems } = check
     return [
-      ...(damagedRecords > 0 ? [`${node} has ${damagedRecords} damaged records.`] : []),
-      ...(missingChunks > 0 ? [`${node} has no intact copy of ${missingChunks} chunks.`] : []),
+      ...(damagedRecords > 0
+        ? [`${node} has ${showCount(damagedRecords, 'damaged record')}.`]
+        : []),
+      ...(missingChunks > 0
+        ? [`${node} has no intact copy of ${showCount(missingChunks, 'chunk')}.`]
+        : []),
       ...problems.map((problem) => `${node} was not checked completely: ${problem}.`),
     ]
   })

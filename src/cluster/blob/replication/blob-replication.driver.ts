@@ -1,6 +1,7 @@
 import type { NodeId } from '../../../base/ids.ts'
 import type { Corrupt, Unavailable } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
 import { type ChunkStore, SEGMENT_BYTES } from '../../../storage/index.ts'
 import { LOST } from '../../partition/index.ts'
 import type { PeerNetwork } from '../../wire/index.ts'
@@ -74,7 +75,7 @@ export class BlobReplication {
     if (unreached === 0) return err({ kind: 'corrupt', reason })
     return err({
       kind: 'unavailable',
-      reason: `${reason}, and ${unreached} nodes are not responding`,
+      reason: `${reason}, and ${showCount(unreached, 'node is', 'nodes are')} not responding`,
     })
   }
 

@@ -1,8 +1,10 @@
 /** What `apply` and `promote` say of findings. They never refuse, and never wait long. */
+
 import { staleness } from '../../../api-types/advisories-text.ts'
 import type { Contents } from '../../../api-types/contents.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
+import { showCount } from '../../../base/text.ts'
 import type { AdvisoryQuery, Principal } from '../../../slice/index.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { type Scope, scopeOf } from '../../policy/access/scope.ts'
@@ -97,7 +99,11 @@ export class FindingWarnings {
     const more = warnings.size - WARNINGS_MAX
     return [
       ...[...warnings.values()].slice(0, WARNINGS_MAX),
-      ...(more > 0 ? [`${more} more artifacts have findings or could not be fully checked.`] : []),
+      ...(more > 0
+        ? [
+            `${showCount(more, 'more artifact has', 'more artifacts have')} findings or could not be fully checked.`,
+          ]
+        : []),
       ...(first === undefined ? [] : [`See them all: aether advisories check ${shellWord(first)}`]),
       ...(stale === undefined ? [] : [`The advisories may be outdated. ${stale}`]),
     ]

@@ -132,7 +132,7 @@ function refusalOf(
   return {
     kind: 'blocked',
     detail:
-      `'${repository}' blocks ${name} because of ${shown.join(', ')}; ${fix}. ` +
+      `'${repository}' rejects ${name} because of ${shown.join(', ')}; ${fix}. ` +
       `An administrator can make an exception: ${exception} --reason <why> --until 30d`,
     summary: `${names[0]}${others}, ${fix}`,
   }

@@ -50,7 +50,7 @@ test('a single node with data grows to three, and is replaced', { tags: ['ci'] }
   const first = await invite(a)
 
   const mistyped = first.replace(/.$/, (last) => (last === '0' ? '1' : '0'))
-  expect((await b.cluster('join', mistyped)).stderr).toContain('does not know this invitation')
+  expect((await b.cluster('join', mistyped)).stderr).toContain('does not recognise this invitation')
   vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 90_000 })
   const early = await b.cluster('join', first).finally(() => vi.useRealTimers())
   expect(early.stderr).toMatch(/the clock of this machine is \d+ s ahead of the clock of node-1/)
@@ -63,7 +63,7 @@ test('a single node with data grows to three, and is replaced', { tags: ['ci'] }
   expect(joined).toMatchObject({ exitCode: 0, stderr: '' })
   expect(joined.stdout).toContain('Copied from node-1: private_groups, repositories, realm')
   expect(readFileSync(b.node.config, 'utf8')).toContain(proxy)
-  expect((await c.cluster('join', first)).stderr).toContain('it was used')
+  expect((await c.cluster('join', first)).stderr).toContain('it was already used')
   await b.start()
   appendFileSync(c.node.config, 'realm = "other"\n')
   expect(await c.cluster('join', await invite(b), '--id', 'c')).toMatchObject({

@@ -110,11 +110,11 @@ test('lists each file that cannot be taken, and takes the others', async () => {
     why,
   ])
   expect(Object.fromEntries(reasons)).toEqual({
-    'a;b.txt': expect.stringContaining('contains ;'),
+    'a;b.txt': expect.stringContaining("contains ';'"),
     broken: 'there is no such file or directory',
     endless: expect.stringContaining('links back'),
     'lib-1.0-empty.jar': 'it is empty',
-    'lib-1.0-lost.jar.md5': 'there is no lib-1.0-lost.jar beside it',
+    'lib-1.0-lost.jar.md5': 'it is a checksum for lib-1.0-lost.jar, which is missing',
     'lib-1.0.jar': expect.stringContaining(`header says ${hash('sha1', 'sound')}`),
   })
   expect(error.message).toMatch(/^6 of \d+ files are missing/)
@@ -146,7 +146,7 @@ test('finds the repositories that a server keeps side by side', async () => {
   expect(exitCode).toBe(1)
   expect(stderr).toContain('the repositories releases, snapshots, unheard')
   expect(stderr).toContain('configuration.json')
-  expect(stderr).toContain('1 files cannot be imported: the server has no repository unheard')
+  expect(stderr).toContain('1 file cannot be imported: the server has no repository unheard')
   expect(await got('com/c/lib/1.0/lib-1.0.pom')).toBe(pomOf('com.c', 'lib', '1.0'))
   expect(await got('com/c/lib/2-SNAPSHOT/lib-2-SNAPSHOT.pom')).toContain('2-SNAPSHOT')
   expect((await run('import', root, '--repository', 'releases')).exitCode).toBe(0)

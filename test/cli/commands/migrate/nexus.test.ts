@@ -43,8 +43,8 @@ test('repositories keep their names, order and policies', () => {
     snapshots: { type: 'hosted', versions: 'snapshot', keepAge: '30d', keepUsed: '90d' },
     vendor: { ...proxy, url: 'http://127.0.0.1:9/m2', deny: ['com.example', 'com.acme'] },
   })
-  expect(remarks).toMatch(/sites: Aether serves its HTML pages in a sandbox/)
-  expect(remarks).toMatch(/policy nightlies is skipped: it has the regular expression/)
+  expect(remarks).toMatch(/sites: Aether serves this repository's HTML pages in a sandbox/)
+  expect(remarks).toMatch(/policy nightlies is skipped: it selects files by the regular expression/)
   expect(remarks).toMatch(/Third.Party: Nexus allows redeploying a release/)
 })
 
@@ -66,7 +66,7 @@ test('a role gets no more than it had, and the plan names what it loses', () => 
   expect(rightsOf('group:nx-admin')).toEqual(['administer'])
   expect(rightsOf('anonymous')).toContain('read com.acme.oss in releases')
   expect(remarks).toContain('The role dropbox may not deploy everything in third-party')
-  expect(remarks).toMatch(/selector no-sources .*\nIt allows nothing here/)
+  expect(remarks).toMatch(/selector no-sources .*\nIn Aether, it allows nothing\./)
   expect(tokenCommands).toContain('aether grant token:janitors delete --repository third-party')
   const closed = translated((nexus) => Object.assign(nexus.anonymous, { enabled: false }))
   expect(closed.rightsOf('anonymous')).toEqual([])
@@ -151,9 +151,9 @@ test.each([
 
 test('notices an account that sees too little, although Nexus answers 200', () => {
   const blind = translated((nexus) => nexus.repositories.splice(0))
-  expect(blind.message).toMatch(/hides some content of .*releases.* from admin/)
+  expect(blind.message).toMatch(/does not allow admin to see all content of .*releases/)
   expect(translated(undefined, TARGET, 'janitors').message).toMatch(
-    /hides some content of .*releases/,
+    /does not allow .* to see all content of .*releases/,
   )
 })
 

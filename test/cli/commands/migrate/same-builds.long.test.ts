@@ -84,7 +84,7 @@ describe('the steps of one migration', {
     const logged = () => readFileSync(requestLog(), 'utf8').split('"Aether/').length
     plan = await succeed(`migrate ${nexus.url} --dry-run`)
     expect(plan).toContain('aether claim share org.commons:commons-x --with maven-central')
-    expect(plan).toMatch(/The upstream of vendor fails .* maven-public would return 503/)
+    expect(plan).toMatch(/Requests to the upstream of vendor fail .* maven-public would return 503/)
     expect(plan).toMatch(/once-mixed.*jar: Nexus does not serve it/)
     expect(plan).toContain('challenge_anonymous = true')
     await startNodesWith(/realm = ".*"/.exec(plan)[0])

@@ -140,7 +140,7 @@ describe.concurrent('aether stop', () => {
     expect(await aether(['stop'], { env })).toMatchObject({
       exitCode: 1,
       stderr: expect.stringMatching(
-        /the request reached n1. Nothing was stopped[\s\S]*stop --node n1/,
+        /Nothing was stopped.* The request reached n1[\s\S]*stop --node n1/,
       ),
     })
     expect((await aether(['stop', '--node', 'n2'], { env })).stderr).toContain('not n2')

@@ -104,7 +104,7 @@ describe('repositories of this cluster', () => {
     await repo('add', 'outer', '--members', 'releases, inner')
     expect((await client.get('outer/com/acme/lib/1/lib-1.pom')).status).toBe(200)
     const round = await repo('set', 'inner', '--members', 'outer')
-    expect(round).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('leads back') })
+    expect(round).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('cycle back') })
     const used = await repo('remove', 'inner')
     expect(used).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("group 'outer'") })
     for (const name of ['outer', 'inner']) expect((await repo('remove', name)).exitCode).toBe(0)

@@ -18,7 +18,7 @@ test('route test has a line for the route and one for the instances', async () =
 
 test('a token that may not do something is not told to try another repository', async () => {
   const server = await startServer((_, response) =>
-    problem(response, 403, 'Forbidden', "The token 'ci' does not allow this."),
+    problem(response, 403, 'Forbidden', "The token 'ci' is not allowed to make this request."),
   )
   const listed = await aether(['route', 'list', '--server', server.url])
   expect(listed.stderr).toMatch(/\n {2}Use a token with the required permission\.\n$/)

@@ -61,7 +61,7 @@ test('damage that a download meets shows in log, metrics and status, also after 
   expect(await node.isReadable(APP)).toBe(false)
   await expect.poll(node.status, PATIENT).toContain(`\n  ${APP}\n`)
   expect(await node.status()).toContain(
-    'strength: NOT FULL, node-1 is missing 1 chunks\nchunks: 1 chunk with NO copy, counted ',
+    'strength: NOT FULL, node-1 is missing 1 chunk\nchunks: 1 chunk with NO copy, counted ',
   )
   expect(node.warnings.join('')).toContain("a chunk on this node's disk is damaged")
   const metrics = (await node.metrics()).split('\n')

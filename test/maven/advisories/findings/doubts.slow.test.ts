@@ -102,7 +102,7 @@ test('unknown classes are a gap of all that pack or need them, and affected sing
     worstGap: 'unidentified',
   })
   const { stdout } = await node.run('affected', 'CVE-2021-44228')
-  expect(stdout.split("Classes in the library's packages")[1].match(/^com.acme:\w+/gm)).toEqual([
+  expect(stdout.split("classes in the library's packages")[1].match(/^com.acme:\w+/gm)).toEqual([
     'com.acme:logging',
     'com.acme:needs',
     'com.acme:packs',

@@ -142,7 +142,7 @@ describe('a repository that refuses', () => {
     })
     expect((await node.send('GET', fileOf('central', OLD))).status).toBe(403)
     expect((await node.run('why', OLD)).stdout).toMatch(
-      /'central' blocks .* because of CVE-2021-44228/,
+      /'central' rejects .* because of CVE-2021-44228/,
     )
     expect((await get('evil:lib:1')).statusText).toMatch(/MAL-1 \(malicious\), no fixed version/)
     expect(central.upstream.requests.filter(({ path }) => path.startsWith('evil'))).toEqual([])
@@ -170,7 +170,7 @@ describe('a repository that refuses', () => {
     onTestFinished(() => node.json('repo', 'remove', 'portal'))
     expect((await node.send('GET', fileOf('portal', OLD))).statusText).toContain('CVE-2021-44228')
     const why = async () => (await node.run('why', OLD, '--repository', 'portal')).stdout
-    await expect.poll(why).toContain("'central' blocks")
+    await expect.poll(why).toContain("'central' rejects")
   })
 
   test('has a preview of whose builds it would break', async () => {

@@ -48,7 +48,7 @@ export class Network {
       })
     }
     if (remote.mayRedirect?.(headers.location) === false) {
-      return err({ kind: 'no-answer', reason: 'its redirect is not allowed' })
+      return err({ kind: 'no-answer', reason: 'it redirects to a URL that is not allowed' })
     }
     return this.#follow(remote, path, headers.location)
   }

@@ -89,7 +89,7 @@ final class Link {
       // The calls under way learn of it below.
     } finally {
       finish();
-      String reason = "the connection to it was lost";
+      String reason = "the connection to the called slice was lost";
       waiting.forEach(
           (number, call) -> {
             boolean mayRepeat = idempotent.contains(call.name());
