@@ -35,8 +35,8 @@ export type OwnedRoute = RegisteredRoute & {
   /** Whether the version that is to run has it; an earlier one may still need it. */
   readonly isWanted: boolean
   /**
-   * A rollout or a canary is adding or removing the route. It exists only while an instance serves
-   * it, since it would otherwise take requests from a less specific route that works.
+   * A rollout, rollback or canary is adding or removing the route. It exists only while an instance
+   * serves it, since it would otherwise take requests from a less specific route that works.
    */
   readonly isProvisional: boolean
 }
@@ -64,16 +64,18 @@ function writtenRoutes(
 ): readonly OwnedRoute[] {
   const { desired } = record
   const stable = stableRevisionOf(record)
-  const revisions = [desired, stable, ...canaryOutline(record), ...outgoingInUse(record, instances)]
+  const outgoing = outgoingInUse(record, instances)
+  const revisions = [desired, stable, ...canaryOutline(record), ...outgoing]
   const known = new Set(revisions.flatMap(({ slices }) => slices.map(({ build }) => build)))
   // Nodes before 0.6.0 keep no outlines of outgoing revisions.
   const unknown = instances.filter(({ build }) => !known.has(build))
-  const stableKeys = new Set(stable.routes.map(routeKey))
+  // A rollback adds the routes that the failed revision had removed.
+  const earlierKeys = [stable, ...outgoing].map(({ routes }) => new Set(routes.map(routeKey)))
   const found = new Map<string, OwnedRoute>()
   for (const revision of new Set(revisions)) {
     for (const route of revision.routes) {
       const isWanted = revision === desired
-      const isProvisional = !isWanted || !stableKeys.has(routeKey(route))
+      const isProvisional = !isWanted || earlierKeys.some((keys) => !keys.has(routeKey(route)))
       const line = JSON.stringify(route)
       const first: OwnedRoute = found.get(line) ?? {
         ...route,

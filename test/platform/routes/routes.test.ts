@@ -179,3 +179,17 @@ test('a canary serves a route that it adds, unless that lies within a stable rou
     '/new': 'blueprint web web/v2 1',
   })
 })
+
+test('a route that a rollback restores waits for an instance that serves it', () => {
+  const [all, reports] = [
+    { path: '/*', slice: 'web' },
+    { path: '/reports/*', slice: 'back' },
+  ]
+  const [b1, b2] = ['b1', 'b2'].map((build) => slice({ name: 'back', build }))
+  const shop = { desired: version([all, reports], v1, b1), outgoing: [version([all], v2, b2)] }
+  const reportsWith = (...instances: string[]) =>
+    answers(view({ shop }, {}, instances))['/reports/*']
+  expect(reportsWith('web/v2', 'back/b2')).toBeUndefined()
+  expect(reportsWith('web/v2', 'back/b2', 'back/b1')).toBe('blueprint back back/b1 2')
+  expect(reportsWith('web/v1')).toBe('blueprint back')
+})
