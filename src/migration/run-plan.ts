@@ -94,7 +94,7 @@ class RunPlanner {
     const here = this.#input.state.repositories.get(name)
     if (brought !== undefined && here === undefined) {
       this.#remarks.push(
-        `${name} is skipped, since it was removed here. To add it again: aether repo add`,
+        `${name} is skipped because it was removed from this server. To add it again: aether repo add`,
       )
       return undefined
     }

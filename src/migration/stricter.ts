@@ -152,6 +152,6 @@ export async function remarksOnRealm(product: Product, server: Server): Promise<
   const realm = (answer.ok && answer.value.realm) || 'aether'
   if (realm === REALMS[product]) return []
   return [
-    `Ivy and sbt send a password only if the realm in their credentials matches the server's realm, which is "${realm}" here. To keep existing credentials working, put this into the aether.toml of each node:\n  realm = "${REALMS[product]}"`,
+    `Ivy and sbt send a password only if the realm in their credentials matches the server's realm, which is "${realm}" here. To keep existing credentials working, add this to aether.toml on each node:\n  realm = "${REALMS[product]}"`,
   ]
 }

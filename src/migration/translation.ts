@@ -57,7 +57,7 @@ export function chooseNames(
     names.set(name, chosen)
     if (chosen === repositoryNameFor(name)) continue
     remarks.push(
-      `${name} is renamed to ${chosen} here, since its name is taken or not valid. Change its URL in builds.`,
+      `${name} is renamed to ${chosen} in Aether, because its name is already taken or invalid. Change its URL in builds.`,
     )
   }
   return names

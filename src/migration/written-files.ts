@@ -73,7 +73,7 @@ async function writeUnlessEdited(
       const effect = copy
         ? "Your edits are applied on top of the source server's current configuration."
         : ''
-      return ok(`${path} has your edits, and was not overwritten. ${effect}`.trim())
+      return ok(`${path} was modified locally and was not overwritten. ${effect}`.trim())
     }
     await writeFile(resolve(cwd, path), stamped(body))
     if (copy) await writeFile(resolve(cwd, copy), `${ORIGINAL}\n${body}`)

@@ -93,7 +93,7 @@ function recordingsIn(
       if (revoked.ok || revoked.error.kind === 'unknown-token') return ok(site)
       return retry({
         kind: 'unavailable',
-        reason: 'The token of this recording cannot be revoked now',
+        reason: 'The token of this recording cannot be revoked right now',
       })
     },
   }

@@ -232,7 +232,7 @@ test.each([
     '/access/users',
     'Add user',
     { Name: 'g2', 'Member of': 'admnis' },
-    'nothing is granted to admnis',
+    'no permissions are granted to admnis',
   ],
   [
     'grant user:olga read',

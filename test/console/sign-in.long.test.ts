@@ -109,7 +109,7 @@ test('a local user is added, sets and changes her password, and is reset and rem
   await users.getByRole('button', { name: 'Groups of ann' }).click()
   await users.getByLabel('Member of').fill('developers, Release Managers')
   await confirm('Save')
-  await see(users, 'nothing is granted to Release Managers')
+  await see(users, 'no permissions are granted to Release Managers')
   await users.getByRole('button', { name: 'Reset user ann' }).click()
   await confirm('Reset')
   await confirm('Done')

@@ -98,7 +98,7 @@ function summaryOf({ hits, hasMore, kind }: SearchAnswer, q: string): string {
 }
 
 function NoHits({ kind }: Pick<SearchAnswer, 'kind'>) {
-  if (kind === 'checksum') return <Empty title="No file here has this checksum" />
+  if (kind === 'checksum') return <Empty title="No files match this checksum" />
   return (
     <Empty title="Nothing found">
       Try fewer words, paste a dependency from a build file, or <Link href="/browse">browse</Link>.

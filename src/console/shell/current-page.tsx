@@ -28,7 +28,7 @@ export function CurrentPage({ routes }: { readonly routes: readonly PageRoute[] 
   }
   return (
     <Page title="Not found">
-      <Empty title="There is no such page">
+      <Empty title="Page not found">
         Search above, or go to the <Link href="/">home page</Link>.
       </Empty>
     </Page>

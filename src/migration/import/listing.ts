@@ -81,7 +81,7 @@ export class ListingTree implements FileTree<At> {
       .filter((name) => !found.some((each) => each.name === name))
       .map((name) => ({
         place: name,
-        why: `${rootUrl} has no such repository visible to this account`,
+        why: `the repository does not exist on ${rootUrl}, or is not visible to this account`,
       }))
     const settings = found[0]?.details && this.remote.read(rootUrl + REPOSILITE_SETTINGS)
     const mirrors = mirrorsIn(settings ? await settings.catch(() => undefined) : undefined)

@@ -46,7 +46,7 @@ export type Taken =
   /** The server does not have it now. */
   | { readonly missing: string; readonly next?: string | undefined }
 
-const DELETED_HERE = 'they were deleted here since an earlier import'
+const DELETED_HERE = 'they were previously imported, then deleted from this server'
 const CHANGED_HERE = 'they were replaced by deploys to this server'
 
 export const LOCAL_CHANGES: readonly string[] = [DELETED_HERE, CHANGED_HERE]

@@ -86,7 +86,7 @@ export class NexusAccounts {
       if (permissions.length > 0) groups.push(group)
       if (taken.has(name) || !LocalUserName.safeParse(name).success) {
         this.#remarks.push(
-          `The user ${userId} is skipped, since the name is taken or not valid here. To add them: aether user add <name> --member-of ${shellWord(groups.join(','))}`,
+          `The user ${userId} is skipped, because the name is already taken or invalid in Aether. To add them: aether user add <name> --member-of ${shellWord(groups.join(','))}`,
         )
         return []
       }

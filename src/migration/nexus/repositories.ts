@@ -140,7 +140,7 @@ function routingOf(
     const isClosed = directories.length === 0
     if (fit !== 'exact') {
       const effect = isClosed
-        ? 'The proxy is set offline'
+        ? 'The proxy is set to offline'
         : `The upstream is queried only for ${directories.join(', ')}`
       remark(`${difference}${effect}. Add any other groupIds that you need to the allow setting.`)
     }
@@ -149,7 +149,7 @@ function routingOf(
   if (isAll) return { offline: true }
   if (fit === 'unknown') {
     remark(
-      `${difference}The proxy is set offline. List the groupIds to block in the deny setting, then remove the offline setting.`,
+      `${difference}The proxy is set to offline. List the groupIds to block in the deny setting, then remove the offline setting.`,
     )
     return { deny: directories, offline: true }
   }

@@ -32,7 +32,7 @@ export function translateNexus(
     remarks.push(`Aether supports only Maven and raw repositories. Not migrated: ${names}.`)
   }
   for (const { name } of maven.filter(({ online }) => !online)) {
-    remarks.push(`${name} is skipped, since it is offline. Bring it online, and migrate again.`)
+    remarks.push(`${name} is skipped because it is offline. Bring it online, and migrate again.`)
   }
   const online = maven.filter((repository) => repository.online)
   const taken = withoutEmptyGroups(online, ({ group }) => group?.memberNames ?? [], remarks)

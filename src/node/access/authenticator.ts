@@ -257,7 +257,7 @@ const NO_QUORUM: Problem = {
   status: 503,
   title: 'Not ready',
   detail:
-    'This node does not know this token and cannot reach the other nodes to check it; ' +
+    'This node does not recognise this token and cannot reach the other nodes to check it; ' +
     'see /health/ready for the reason.',
 }
 

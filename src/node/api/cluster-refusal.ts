@@ -114,7 +114,7 @@ export function restartRefusal(
       return conflict(refusal.kind, `${id} is down.`, `Start it: aether start --config …`)
     case 'would-not-start': {
       const { kind, reason } = refusal
-      const detail = `${id} was left running because it would not start again: ${reason}`
+      const detail = `${id} was not restarted because it would fail to start: ${reason}`
       const next =
         'Fix the problem on that machine, verify with aether start --check, and try again.'
       // Clients wait for a 409 to pass.
@@ -123,7 +123,7 @@ export function restartRefusal(
     case 'other-restart': {
       const { kind, node } = refusal
       const next = `If ${node} does not come back, either start it manually or remove it: aether cluster remove ${shellWord(node)}.`
-      return conflict(kind, `${node} was asked to restart and is not back yet.`, next)
+      return conflict(kind, `${node} is restarting and is not back online yet.`, next)
     }
     default:
       return changeRefusal(refusal)

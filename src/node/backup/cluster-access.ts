@@ -66,7 +66,7 @@ export function unwrap<T>(result: Result<T, { kind: string; reason?: string }>):
   if (result.ok) return result.value
   const { kind, reason = kind } = result.error
   if (kind === 'no-space') {
-    throw new BackupRefusal(kind, 'The disk of a node is full.', `Free some disk space. ${AGAIN}`)
+    throw new BackupRefusal(kind, "A node's disk is full.", `Free some disk space. ${AGAIN}`)
   }
   if (kind === 'invalid' || kind === 'digest-mismatch' || kind === 'too-large') {
     const next = 'Check the backup: aether backup verify <directory>'

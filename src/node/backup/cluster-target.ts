@@ -118,7 +118,7 @@ export class ClusterTarget implements RestoreTarget {
     const restore = await readRestore(this.#parts)
     if (restore === undefined) {
       const next = 'Run aether backup restore <directory>.'
-      throw new BackupRefusal('conflict', 'No restore has begun on this server.', next)
+      throw new BackupRefusal('conflict', 'No restore has been started on this server.', next)
     }
     if (restore.isFinished) {
       const message = `This server is not empty: it was restored from ${restore.backup}.`

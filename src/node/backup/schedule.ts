@@ -64,7 +64,7 @@ export function startSchedule(options: ScheduleOptions): Job {
       }
       requests.handled = made
       options.onOutcome(detail.reason)
-      log.error(detail, 'the scheduled backup has failed')
+      log.error(detail, 'the scheduled backup failed')
       throw error
     }
   }

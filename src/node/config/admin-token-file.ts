@@ -28,6 +28,6 @@ export const AdminTokenFile = z
       return refuse(errorMessage(cause))
     }
     return refuse(
-      `${path} needs a token of 32 to 512 ASCII characters without spaces: make one with \`(umask 077; openssl rand -hex 32 > ${shellWord(path)})\``,
+      `${path} must contain a token of 32 to 512 ASCII characters without spaces: generate one with \`(umask 077; openssl rand -hex 32 > ${shellWord(path)})\``,
     )
   })

@@ -224,7 +224,7 @@ function readSecret(setting: string, path: string): Result<Uint8Array, string> {
   const secret = Buffer.from(file.value.toString('latin1').trimEnd(), 'latin1')
   if (secret.length >= SECRET_BYTES_MIN) return ok(secret)
   return err(
-    `the secret in ${path} has ${secret.length} bytes and needs ${SECRET_BYTES_MIN}: make one with \`(umask 077; openssl rand -hex 32 > ${shellWord(path)})\` and copy it to every node`,
+    `the secret in ${path} is ${secret.length} bytes long, but must be at least ${SECRET_BYTES_MIN}: generate one with \`(umask 077; openssl rand -hex 32 > ${shellWord(path)})\` and copy it to every node`,
   )
 }
 

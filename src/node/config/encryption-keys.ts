@@ -68,7 +68,7 @@ function keyOf(setting: string, given: unknown): Result<Uint8Array, Refusal> {
   if (key.length >= KEY_CHARACTERS_MIN) return ok(Buffer.from(key, 'latin1'))
   const detail =
     `${setting}: the key must have at least ${KEY_CHARACTERS_MIN} characters; ` +
-    'make one with `openssl rand -hex 32`'
+    'generate one with `openssl rand -hex 32`'
   return err({ setting, detail })
 }
 

@@ -316,7 +316,7 @@ export class HttpServer {
     const nowMs = performance.now()
     if (nowMs < this.#nextWarningMs) return
     this.#nextWarningMs = nowMs + WARNING_PAUSE_MS
-    this.#parts.logger.warn('the disk is full: uploads are refused until there is space again')
+    this.#parts.logger.warn('the disk is full: uploads are rejected until space is freed')
   }
 
   #onResponseClosed(exchange: HttpExchange): void {
@@ -365,7 +365,7 @@ function tlsServer(options: ServerOptions, certificates: Certificates): Server {
 const GUARD_PROBLEMS = {
   'unknown-host': (detail: string) => ({
     status: 421,
-    title: 'Host name not in the setting hosts',
+    title: 'Host name not in the hosts setting',
     detail,
   }),
   'foreign-origin': (detail: string) => ({ status: 403, title: 'Foreign origin', detail }),

@@ -26,7 +26,7 @@ export function parseAdvertised(text: string, config: Pick<Config, 'port'>): Add
     throw new AetherError(
       'settings-refused',
       `the other nodes cannot reach this node at "${text}"`,
-      'Give --advertise a name or an IP address of this machine, such as a.example.com or 10.0.0.1:8090.',
+      'Set --advertise to a host name or IP address of this machine, such as a.example.com or 10.0.0.1:8090.',
     )
   }
   if (address.port === config.port) {

@@ -202,7 +202,7 @@ export class Invitations implements InvitationListener {
     if (!isInvited || member?.address !== address || member.isConnected) return ok(false)
     const removed = await cluster.members.remove(member.id)
     if (!removed.ok) {
-      const message = `the member ${id} cannot be replaced now (${removed.error.kind})`
+      const message = `the member ${id} cannot be replaced right now (${removed.error.kind})`
       const next =
         `To see why, run: aether cluster remove ${shellWord(member.id)}. ` +
         'The invitation is still valid.'
@@ -228,7 +228,7 @@ export class Invitations implements InvitationListener {
     if (id === undefined || partitions === undefined) return undefined
     const added = await cluster.members.add(id as NodeId)
     if (!added.ok) return 'reason' in added.error ? err(added.error) : undefined
-    this.#options.report('info', 'an invited node is a member now', { member: id })
+    this.#options.report('info', 'an invited node joined the cluster', { member: id })
     await audit.record({ by: 'aether', action: 'add', subject: `node ${id}` })
     return undefined
   }

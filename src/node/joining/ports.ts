@@ -54,7 +54,7 @@ const NO_ANSWER = 'no response, possibly because of a firewall'
 const REASONS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'the connection is refused',
   ENOTFOUND: 'the name is unknown',
-  EAI_AGAIN: 'the name cannot be looked up',
+  EAI_AGAIN: 'the DNS lookup failed',
   EHOSTUNREACH: 'there is no route',
   ENETUNREACH: 'there is no route',
 }

@@ -231,7 +231,7 @@ function showPeers(registry: Registry, status: () => ClusterStatus): void {
   })
   new Gauge({
     name: 'aether_cluster_peer_connected',
-    help: 'Whether this node reaches the peer.',
+    help: 'Whether this node can reach the peer.',
     labelNames: ['peer'],
     registers: [registry],
     collect() {

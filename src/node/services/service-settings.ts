@@ -73,7 +73,7 @@ export function checkSettings(
     if (onlyWith === undefined || isGiven(values[onlyWith]) || !isGiven(values[portSetting]))
       continue
     const key = snakeCase(portSetting)
-    const sentence = `${key} needs ${snakeCase(onlyWith)}, in the same section`
+    const sentence = `${key} needs ${snakeCase(onlyWith)} in the same section`
     return refuse(given.locate(sentence, [...path, key], []))
   }
   return ok(values)

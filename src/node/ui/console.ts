@@ -172,13 +172,13 @@ const READ_ONLY: Problem = {
 const NO_ASSET: Problem = {
   status: 404,
   title: 'Not found',
-  detail: 'This version of the console has no such file. Reload the page.',
+  detail: 'This file does not exist in this version of the console. Reload the page.',
 }
 
 const NO_MANUAL_PAGE: Problem = {
   status: 404,
   title: 'Not found',
-  detail: 'The manual has no such page. Its table of contents is at /console/manual/.',
+  detail: 'This page does not exist in the manual. The table of contents is at /console/manual/.',
 }
 
 const NOT_BUILT: Problem = {

@@ -41,4 +41,4 @@ export function greeting(given: Greeting): string {
 
 const OPEN_TO_THIS_MACHINE = 'Anyone on this machine may deploy and delete without a token.'
 
-const ADMIN_TOKEN = "The administrator's token, shown this once; the node keeps only its digest:"
+const ADMIN_TOKEN = "The administrator's token, shown only once; the node stores only its digest:"

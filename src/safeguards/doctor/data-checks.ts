@@ -79,9 +79,9 @@ export function checkBackupKey(facts: Facts): Finding[] {
         `the backup key was not checked, because the node has not read any backup in ${directory}`,
         verify,
       )
-    if (keyId === wanted) return good(`${keyFile} is the key of the newest backup`)
+    if (keyId === wanted) return good(`${keyFile} matches the key of the latest backup`)
     return problem(
-      `${keyFile} is not the key of the newest backup`,
+      `${keyFile} does not match the key of the latest backup`,
       `replace the file with your copy of the key, then: ${verify}`,
     )
   })
@@ -124,7 +124,7 @@ export function checkClocks({ cluster }: Facts): Finding[] {
 }
 
 export function checkDisks({ cluster }: Facts): Finding[] {
-  const next = 'enlarge the disk, or check disk usage: aether usage'
+  const next = 'increase the disk size, or check disk usage: aether usage'
   return given(cluster, ({ members }) => {
     const findings = members.flatMap(({ id, state, vitals }) => {
       if (state === 'down' || !vitals?.diskTotalBytes) return unanswered([id])
@@ -202,7 +202,7 @@ export function checkVersions({ diagnostics, services }: Facts): Finding[] {
       if (state === 'FAILED')
         return problem(`${name} ${version} has failed`, `aether logs ${shellWord(name)}`)
       if (newer === undefined) return []
-      const tried = failure?.version === newer ? `, but did not start on ${failure.node}` : ''
+      const tried = failure?.version === newer ? `, but failed to start on ${failure.node}` : ''
       return warning(
         `${name} is at ${version}, and ${newer} is available${tried}`,
         `aether infra upgrade ${shellWord(name)}`,

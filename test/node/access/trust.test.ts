@@ -135,7 +135,7 @@ test.each([
   ['a --issuer http://ci.test --claim sub=a', 'must be an https URL'],
   ['a --issuer https://ci.test --claim sub', 'is not name=value'],
   ['a --issuer https://ci.test --claim sub=a --claim sub=b', 'given twice'],
-  ['shop --issuer https://ci.test --claim sub=a', 'exists already'],
+  ['shop --issuer https://ci.test --claim sub=a', 'already exists'],
 ])('trust add %s is refused', async (rest, message) => {
   expect((await admin.run(`trust add ${rest}`)).stderr).toContain(message)
 })

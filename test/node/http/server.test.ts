@@ -183,7 +183,7 @@ describe.each([
     { kind: 'quota', logged: [] },
     {
       kind: 'no-space',
-      logged: ['the disk is full: uploads are refused until there is space again'],
+      logged: ['the disk is full: uploads are rejected until space is freed'],
     },
   ])('for $kind logs $logged', async ({ kind, logged }) => {
     const next = nextRequest()

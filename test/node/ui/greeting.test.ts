@@ -14,7 +14,7 @@ const FIRST = {
 test('the first start prints the token and the next commands on a part of one screen', () => {
   const text = greeting(FIRST)
   expect(text.split('\n').length).toBeLessThan(16)
-  expect(text).toMatch(/shown this once.*\n +secret\n/)
+  expect(text).toMatch(/shown only once.*\n +secret\n/)
   expect(text).toContain('may deploy and delete without a token')
   expect(text.match(/(?<=^ +)aether .*/gm)).toEqual([
     'aether repo add central',

@@ -101,7 +101,7 @@ function ruleOf(values: FormValues): TrustRule {
       throw new Error(`The claim “${line}” must have the form name=value.`)
     if (claims.has(name))
       throw new Error(
-        `The claim ${name} is given twice. To allow several values, use * or create two rules.`,
+        `The claim ${name} is specified twice. To allow several values, use * or create two rules.`,
       )
     claims.set(name, value)
   }

@@ -122,7 +122,7 @@ function Needed({ report: { needed = [], neededVersions = 0 } }: { readonly repo
   if (needed.length === 0) return null
   return (
     <>
-      <p>Kept because other versions need them: {showCount(neededVersions, 'version')}.</p>
+      <p>Kept because other versions depend on them: {showCount(neededVersions, 'version')}.</p>
       <Table
         label="Versions kept as dependencies"
         columns={NEEDED_COLUMNS}

@@ -23,7 +23,7 @@ export function StagesPage() {
   return (
     <Page
       title="Stages"
-      description="A stage holds a release until all its files are published at once. Closed stages stay listed for a day."
+      description="A stage holds a release until all its files are published together. Closed stages stay listed for a day."
     >
       <Loaded from={listed}>
         {({ stages }) => (

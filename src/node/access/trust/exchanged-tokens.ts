@@ -60,7 +60,7 @@ export class ExchangedTokens {
     try {
       if (await this.#cipher.hasKey()) text = await this.#cipher.decrypt(token.slice(PREFIX.length))
     } catch (cause) {
-      const detail = `The token cannot be checked now: ${reasonOf(cause)}.`
+      const detail = `The token cannot be checked right now: ${reasonOf(cause)}.`
       return err({ status: 503, title: 'Unavailable', detail })
     }
     const contents = text === undefined ? undefined : Contents.safeParse(JSON.parse(text)).data

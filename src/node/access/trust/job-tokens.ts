@@ -87,7 +87,7 @@ export class JobTokens implements TokenVerifier {
   ): Promise<Result<void, Problem>> {
     const keys = given === undefined ? await this.#keysOf(issuer).including(keyId) : ok(given)
     if (!keys.ok) {
-      const detail = `The keys of ${issuer} cannot be fetched now: ${keys.error}.`
+      const detail = `The keys of ${issuer} cannot be fetched right now: ${keys.error}.`
       return err({ status: 503, title: 'Issuer unavailable', detail })
     }
     const { createLocalJWKSet, errors, jwtVerify } = await import('jose')

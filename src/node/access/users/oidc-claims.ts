@@ -36,7 +36,7 @@ export function admit(claims: Claims, settings: OidcSettings): Result<Membership
   if (requiredGroups === undefined || requiredGroups.some((group) => groups.includes(group))) {
     return ok({ groups, warning })
   }
-  const reason = 'this account is in none of the required_groups'
+  const reason = 'this account is not a member of any of the required_groups'
   return err(warning === undefined ? reason : `${reason}, and ${warning}`)
 }
 

@@ -122,7 +122,7 @@ const DISABLED: Problem = {
   status: 401,
   title: 'User disabled',
   kind: 'disabled',
-  detail: 'An administrator has disabled the user of this token.',
+  detail: 'An administrator has disabled the user who owns this token.',
 }
 
 const ENDED: Problem = {

@@ -12,7 +12,7 @@ const UNCONFIRMED = 'the identity provider has not confirmed the account for sev
 /** Why the user is suspended, as a clause; undefined when they are not. */
 export function suspensionOf({ leftMs, suspendedBecause }: UserRecord): string | undefined {
   if (leftMs === undefined) return undefined
-  return suspendedBecause ?? 'the identity provider no longer accepts the earlier sign-in'
+  return suspendedBecause ?? 'the identity provider no longer accepts the previous sign-in'
 }
 
 /**

@@ -48,7 +48,7 @@ function refusalOf(refusal: WebhookRefusal): ApiRefusal {
   switch (refusal.kind) {
     case 'exists': {
       const next = `Choose another name, or remove the existing webhook first: aether webhook remove ${shellWord(refusal.name)}`
-      return conflict(refusal.kind, `The webhook '${refusal.name}' exists already.`, next)
+      return conflict(refusal.kind, `The webhook '${refusal.name}' already exists.`, next)
     }
     case 'too-many':
       return conflict(refusal.kind, `A server can have at most ${WEBHOOKS_MAX} webhooks.`, LIST)

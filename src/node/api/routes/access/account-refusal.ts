@@ -25,7 +25,7 @@ export function refusalOfAccount(refusal: AccountRefusal): ApiRefusal {
       return { ...problem(429, 'Too many failed sign-ins', kind, detail), headers }
     }
     case 'provider-unavailable': {
-      const detail = `The identity provider cannot be used now: ${refusal.reason}.`
+      const detail = `The identity provider is currently unavailable: ${refusal.reason}.`
       return problem(502, 'Identity provider unavailable', kind, `${detail} Tokens keep working.`)
     }
     case 'wrong-method':
@@ -47,7 +47,7 @@ export function refusalOfAccount(refusal: AccountRefusal): ApiRefusal {
           'aether user remove <name>',
       )
     case 'user-exists':
-      return conflict(kind, 'This user exists already.', 'For a new link: aether user reset <name>')
+      return conflict(kind, 'This user already exists.', 'For a new link: aether user reset <name>')
     case 'not-local':
       return conflict(
         kind,

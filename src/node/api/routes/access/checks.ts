@@ -60,7 +60,7 @@ export async function membersOf(
 ): Promise<Result<readonly string[], ApiRefusal>> {
   const all = (await readMethod(repository, listRepositories, {}))?.repositories
   if (all === undefined) {
-    const reason = 'The repositories cannot be listed now'
+    const reason = 'The repositories cannot be listed right now'
     return err(unanswered({ kind: 'unavailable', reason }, 'Try again.'))
   }
   const names = all.map((each) => each.name)

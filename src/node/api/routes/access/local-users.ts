@@ -106,5 +106,5 @@ async function warningOnGroups(
   if (first === undefined) return undefined
   const remedy = `: aether grant ${shellWord(`group:${first}`)} read`
   const names = [first, ...others].join(', ')
-  return `nothing is granted to ${names} yet${suggestNear(first, [...known]) || remedy}`
+  return `no permissions are granted to ${names} yet${suggestNear(first, [...known]) || remedy}`
 }

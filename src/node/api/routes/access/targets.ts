@@ -15,7 +15,7 @@ export async function warningOnTarget(
   if (target === undefined) return undefined
   const [groupId = '', artifactId] = target.split(':')
   const names = [...groupId.split('.'), ...(artifactId === undefined ? [] : [artifactId])]
-  const unmatched = `${target} matches nothing stored${repository ? ` in ${repository}` : ''} so far`
+  const unmatched = `${target} does not match any stored artifacts${repository ? ` in ${repository}` : ''} yet`
   for (const [depth, name] of names.entries()) {
     const path = names.slice(0, depth).join('/')
     const page = await readMethod(service, browse, { path, repository, limit: ENTRIES_MAX })

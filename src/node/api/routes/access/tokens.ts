@@ -110,7 +110,7 @@ function notCreated(name: string, error: NameTaken | NoAnswer): ApiRefusal {
   const next =
     'Choose another name, or revoke the existing token first: ' +
     `aether token revoke ${shellWord(name)}`
-  return conflict(error.kind, `The token '${name}' exists already.`, next)
+  return conflict(error.kind, `The token '${name}' already exists.`, next)
 }
 
 const SEE_TOKENS = 'See the current tokens: aether token list'

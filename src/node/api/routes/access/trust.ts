@@ -40,7 +40,7 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
         const next =
           'Choose another name, or remove the existing rule first: ' +
           `aether trust remove ${shellWord(name)}`
-        return err(conflict('name-taken', `The trust rule '${name}' exists already.`, next))
+        return err(conflict('name-taken', `The trust rule '${name}' already exists.`, next))
       }
       const detail = `${describeRole(rule)}, for jobs of ${issuer} with ${JSON.stringify(claims)}`
       await audit(`trust:${name} (${detail})`)
