@@ -22,7 +22,7 @@ test('an empty node says on each page what to do next', async () => {
     'browse-empty': ['/browse', 'Nothing is here'],
     'upload-empty': ['/upload', 'Drop a jar here'],
     'artifact-missing': ['/artifacts/com.acme/app', 'This artifact was not found'],
-    'not-found': ['/nowhere/at/all', 'Page not found'],
+    'not-found': ['/nowhere/at/all', 'This page does not exist'],
     api: ['/api?filter=blueprint', '/api/v1/blueprints'],
   })
 })

@@ -28,7 +28,7 @@ export function CurrentPage({ routes }: { readonly routes: readonly PageRoute[] 
   }
   return (
     <Page title="Not found">
-      <Empty title="Page not found">
+      <Empty title="This page does not exist">
         Search above, or go to the <Link href="/">home page</Link>.
       </Empty>
     </Page>
