@@ -13,7 +13,7 @@ let isNode = false
 // A reader that stops early (`aether versions … | head`) is no error. A node logs it and goes on.
 stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE' || isNode) return
-  stderr.write(`aether: the output cannot be written: ${error.message}\n`)
+  stderr.write(`aether: cannot write output: ${error.message}\n`)
   process.exitCode ||= 1
 })
 

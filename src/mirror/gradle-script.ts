@@ -6,14 +6,14 @@ import { redirectWithToken } from '../base/build-settings/gradle-init-script.ts'
  */
 export function gradleScript(url: string, token: string): string {
   return `${redirectWithToken(url, token)}
-// A task that comes from a build cache does not ask for the tools that it would run.
+// Tasks restored from the build cache do not download their tools.
 gradle.startParameter.buildCacheEnabled = false
 def addOurs = { repositories, name -> repositories.maven { it.name = name; redirectWithToken(it) } }
 def warned = [] as Set
 def visit = { repositories, repository ->
   def url = repository.hasProperty('url') ? repository.url : null
   if (repository.getClass().name.contains('MavenLocal')) {
-    // The build would find files there without asking for them.
+    // Files resolved from mavenLocal() would bypass the recording.
     repositories.remove(repository)
     addOurs(repositories, 'aetherRecord')
   } else if (url == null || url.scheme == 'file') {
@@ -25,13 +25,13 @@ def visit = { repositories, repository ->
   }
 }
 def record = { repositories -> repositories.all { visit(repositories, it) } }
-// A build that names no repository for plugins gets them from Gradle's portal.
+// Builds that declare no plugin repository default to the Gradle Plugin Portal.
 def recordPlugins = { repositories ->
   def standIn = repositories.isEmpty() ? addOurs(repositories, 'aetherPlugins') : null
   repositories.all { if (standIn != null && !it.is(standIn)) repositories.remove(standIn) }
   record(repositories)
 }
-// From Gradle 6 on, the settings may have plugins of their own.
+// Since Gradle 6, settings scripts can apply plugins.
 def isEarly = gradle.respondsTo('beforeSettings')
 if (isEarly) gradle.beforeSettings { settings ->
   recordPlugins(settings.pluginManagement.repositories)
@@ -46,7 +46,7 @@ settingsEvaluated { settings ->
 allprojects { project ->
   record(project.buildscript.repositories)
   record(project.repositories)
-  // A repository may get its address after it was added.
+  // A repository URL may be set after the repository is added.
   project.afterEvaluate { project.repositories.toList().each { visit(project.repositories, it) } }
 }
 `

@@ -64,7 +64,7 @@ describe('A recorded build with repositories of its own', () => {
     })
     const { notes } = await record(outside, 'maven', project, 'mvn', '-B', '-q', 'validate')
     expect(notes).toContainEqual(expect.stringContaining("1 file from the repository 'lib'"))
-    expect(notes).toContainEqual(expect.stringContaining('mvn clean is not recorded'))
+    expect(notes).toContainEqual(expect.stringContaining('mvn clean was not recorded'))
     await inside.import(await outside.export('maven'))
     for (const path of [used, near]) expect(await inside.get(path)).toContain(BOM)
   })

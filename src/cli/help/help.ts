@@ -7,7 +7,7 @@ import { TOPICS } from './topics.ts'
 const ORDER = Object.values(GROUPS).flatMap(Object.keys)
 
 const FOOTER = `
-Begin with:
+Get started:
   aether start
   aether setup maven
 

@@ -63,5 +63,5 @@ async function* readExactly(file: string, sizeBytes: number): AsyncGenerator<Uin
     restBytes -= (chunk as Buffer).length
     yield chunk as Buffer
   }
-  if (restBytes > 0) throw new Error('it changed while it was read')
+  if (restBytes > 0) throw new Error('the file changed while it was being read')
 }

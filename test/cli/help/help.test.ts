@@ -26,7 +26,7 @@ describe('aether --help', () => {
   test('shows the repository first, and each command on one line', async () => {
     const { stdout } = await aether(['--help'])
     const headings = Object.keys(GROUPS).map((heading) => `${heading}:`)
-    expect(stdout.match(/^[A-Z][\w ]+:$/gm)).toEqual(['Options:', ...headings, 'Begin with:'])
+    expect(stdout.match(/^[A-Z][\w ]+:$/gm)).toEqual(['Options:', ...headings, 'Get started:'])
     expect(stdout.indexOf('  deploy')).toBeLessThan(stdout.indexOf('  salvage'))
     for (const [name, summary] of Object.values(GROUPS).flatMap(Object.entries)) {
       expect(stdout).toMatch(new RegExp(`^  ${name} +${RegExp.escape(summary)}$`, 'm'))

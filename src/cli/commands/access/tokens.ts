@@ -125,7 +125,7 @@ export async function tokenRevoke(name: string, flags: TokenFlags, session: Sess
   if (!isTokenName(name)) return err(notAName(name))
   const revoked = await sendRevocation(name, flags, session)
   if (!revoked.ok) return revoked
-  return ok({ data: revoked.value, text: `${name} is revoked and no longer valid.` })
+  return ok({ data: revoked.value, text: `Revoked the token ${name}.` })
 }
 
 async function sendRevocation(name: string, flags: TokenFlags, session: Session) {

@@ -58,7 +58,7 @@ function notesOn(user: User): string[] {
     return [`${name} has no password yet, and their link ${link}`]
   }
   if (suspendedBecause !== undefined) return [`${name} is suspended: ${suspendedBecause}.`]
-  return warning === undefined ? [] : [`The groups of ${name} are not known: ${warning}.`]
+  return warning === undefined ? [] : [`Could not determine the groups of ${name}: ${warning}.`]
 }
 
 /** A name may be given as in a grant. */

@@ -78,7 +78,7 @@ async function versionsInUse(
     )
   const malicious = versions.filter(({ advisory }) => advisory.severity === 'malicious')
   for (const { component } of malicious)
-    warn(session, `${component} is malicious, and is not exempted`)
+    warn(session, `${component} was not exempted because it is malicious`)
   return ok(versions.filter((it) => !malicious.includes(it)).map(({ component }) => component))
 }
 

@@ -11,6 +11,6 @@ export function describeSet(status: SetStatus | undefined, nowMs: number): strin
   const count = showCount(records, 'advisory', 'advisories')
   const newest = new Date(newestMs).toISOString().slice(0, 10)
   const since = roughDuration(nowMs - checkedMs)
-  const age = `${count} from ${source}, last checked ${since} ago; the newest is dated ${newest}.`
+  const age = `${count} from ${source}, last checked ${since} ago; the latest advisory is dated ${newest}.`
   return [age, staleness(status, nowMs) ?? []].flat().map(plain).join('\n')
 }

@@ -21,7 +21,7 @@ export async function create(given: string, flags: CreateFlags, session: Session
   if (keyFile === undefined) {
     return err(
       badUsage(
-        'this user has no home directory to store the key in',
+        'cannot store the key: the current user has no home directory',
         'Specify a file with --key <file>.',
       ),
     )

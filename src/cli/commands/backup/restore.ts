@@ -113,7 +113,7 @@ async function decrypt(backup: Backup, keyFile: string | undefined): Promise<Con
   const control = key.decrypt(backup)
   if (control !== undefined) return control
   throw backupFailure(
-    `the backup ${backup.id} was altered after it was made`,
+    `the backup ${backup.id} was modified after it was created`,
     'Restore another backup, or another copy of this one.',
   )
 }

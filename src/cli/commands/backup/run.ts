@@ -69,7 +69,7 @@ export async function chooseBackups(
   if (id === undefined) return ids
   if (ids.includes(id)) return [id]
   throw backupFailure(
-    `there is no backup ${id} in ${directory.path}; the newest is ${ids.at(-1)}`,
+    `there is no backup ${id} in ${directory.path}; the latest is ${ids.at(-1)}`,
     `See all: aether backup list ${shellWord(directory.path)}`,
   )
 }

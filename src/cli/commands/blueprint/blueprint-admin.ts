@@ -79,7 +79,7 @@ export async function applyText(
     const how =
       canary === undefined
         ? 'can be applied:'
-        : `can get ${canary}% of the requests as a canary. Promoting it would change:`
+        : `can run as a canary with ${canary}% of traffic. Promoting it would change:`
     const lines = [
       `${name} ${how}`,
       ...changes.map(changeText),
@@ -104,7 +104,7 @@ function printNotes(notes: readonly string[], { json, environment }: Session): v
 function classPathText({ classPaths = {} }: Applied): readonly string[] {
   return Object.entries(classPaths).flatMap(([slice, artifacts]) => [
     '',
-    plain(`The class path of ${slice} contains its own jar, followed by:`),
+    plain(`The class path of ${slice} contains the slice's jar, followed by:`),
     ...artifacts.map((artifact) => plain(`  ${artifact}`)),
   ])
 }
@@ -200,7 +200,7 @@ export async function remove(name: string, withData: boolean, { server }: Sessio
   const wasDeleted = removed.value.revision === 0
   const text = wasDeleted
     ? `The data of ${name} is being deleted.`
-    : `${name} is deleted; its instances finish their requests and stop.`
+    : `Deleted ${name}. Its instances will stop after finishing their requests.`
   return ok({ data: removed.value, text })
 }
 

@@ -26,16 +26,16 @@ export class RolloutWait {
     const [broken] = status.failedServices ?? []
     if (broken !== undefined) {
       const next = `See its logs: aether logs ${shellWord(broken)}`
-      return err(refused(`${broken} does not start, and ${name} needs it`, next))
+      return err(refused(`${broken} failed to start, and ${name} depends on it`, next))
     }
     const isCanary = canary?.revision === revision
     const isThere = isCanary ? isUp(canary) : state === 'healthy' && current >= revision
     if (isThere && waitingFor.length === 0) return ok(status)
     if (this.#wasCanary && !isCanary && current < revision) {
-      return err(refused(`the canary of ${name} was stopped in the meantime`))
+      return err(refused(`the canary of ${name} was stopped during the rollout`))
     }
     this.#wasCanary = isCanary
-    if (state === 'deleting') return err(refused(`${name} was deleted in the meantime`))
+    if (state === 'deleting') return err(refused(`${name} was deleted while this command was waiting`))
     return isStalled ? err(stalled(status, revision)) : undefined
   }
 
@@ -101,7 +101,7 @@ function stalled({ name, instances, waitingFor }: BlueprintStatus, revision: num
   return {
     ...refused(
       `${name} revision ${revision} is not healthy and is making no progress`,
-      `The revision stays applied. Watch it with aether blueprint status ${shellWord(name)}, or roll back with aether blueprint rollback ${shellWord(name)}.`,
+      `The revision is still applied. Watch it with aether blueprint status ${shellWord(name)}, or roll back with aether blueprint rollback ${shellWord(name)}.`,
     ),
     lines: [...lines, ...waitingFor.map((service) => plain(`  ${service} is not running`))],
   }

@@ -29,6 +29,6 @@ export async function listData(blueprint: string | undefined, { server }: Sessio
 export async function deleteData(id: string, { server }: Session): Outcome {
   const deleted = await callApi(server, deleteDataDirectory, { params: { id } })
   if (!deleted.ok) return deleted
-  const text = `${id} is deleted. ${deleted.value.node} removes the files as soon as it is online.`
+  const text = `Deleted ${id}. Its files will be removed as soon as ${deleted.value.node} is online.`
   return ok({ data: deleted.value, text: plain(text) })
 }

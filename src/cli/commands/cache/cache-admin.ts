@@ -29,7 +29,7 @@ export async function cacheList(session: Session): Outcome {
     lines.push(
       `The caches on ${nodes} did not respond, and are not listed. See: aether cluster status`,
     )
-  } else if (rows.length === 0) lines.push('No cache is in use yet.')
+  } else if (rows.length === 0) lines.push('No caches are in use yet.')
   const exitCode = silent.length > 0 ? 1 : 0
   return ok({ data: listed.value, text: [...lines, memory].join('\n'), exitCode })
 }

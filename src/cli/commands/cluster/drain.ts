@@ -31,14 +31,14 @@ export async function clusterDrain(id: string, flags: DrainFlags, session: Sessi
   if (!ended.ok) return ended
   // The others may still need its vote to learn of the removal; it stops when they have.
   if (ended.value.self === id) while ((await askStatus(session)).ok) await sleep(POLL_INTERVAL_MS)
-  const text = `${id} is drained and has left the cluster: it can be switched off.`
+  const text = `${id} was drained and has left the cluster. You can now shut it down.`
   return ok({ data: ended.value, text })
 }
 
 async function cancel(id: string, session: Session): Outcome {
   const status = await callApi(session.server, cancelDrain, { params: { id } })
   if (!status.ok) return status
-  const text = `${id} stays a member, and gets its share of the data back.`
+  const text = `${id} remains a member, and data will be rebalanced back onto it.`
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 

@@ -60,7 +60,7 @@ export function clusterJoin(invitation: string, flags: SetUpFlags, session: Sess
     const { id, address, inviter, copiedSettings, missingSettings } = done
     const missing = `${inviter} also has these settings, which are not copied to this node: ${missingSettings.join(', ')}.`
     const lines = [
-      `This node is ${id} at ${address}. Connections to and from ${inviter} work, and the two clocks agree.`,
+      `This node is ${id} at ${address}. Connections to and from ${inviter} work, and the clocks are in sync.`,
       ...(done.isReplacement
         ? [`It replaces the member ${id}, whose old disk cannot rejoin the cluster.`]
         : []),

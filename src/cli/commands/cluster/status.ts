@@ -20,7 +20,7 @@ import { describeServices } from './services.ts'
 /** The status for people: a summary, a table, and the next command. */
 export function formatStatus(status: ClusterStatus): string {
   const { cluster, self, epoch, slot, members, waiting, partitions } = status
-  const lines = [`cluster ${cluster} as ${self} sees it: epoch ${epoch}, slot ${slot}`]
+  const lines = [`cluster ${cluster} as seen by ${self}: epoch ${epoch}, slot ${slot}`]
   lines.push(quorumOf(status), partitionsOf(status))
   if (members.length > 0) lines.push(strengthOf(status), ...describeCopies(status))
   lines.push(...describeCauses(status), ...members.flatMap(describeSlowDisk))
@@ -147,7 +147,7 @@ function quorumOf({ self, members, hasQuorum }: ClusterStatus): string {
   const reached = `${connected.length} of ${voters.length} voters`
   if (hasQuorum) return `quorum: ${reached}`
   if (members.some(({ id, isDiskStalled }) => id === self && isDiskStalled)) {
-    return `NO QUORUM for ${self}, whose disk has stalled. Try another node.`
+    return `NO QUORUM on ${self}: its disk has stalled. Try another node.`
   }
   const missing = voters.filter(mayBeOff).map(({ id }) => id)
   const next = missing.length === 0 ? '' : ` Start ${missing.join(' or ')}. ${RECOVER}`

@@ -26,7 +26,7 @@ export type ConfigFlags = { readonly prune?: boolean }
 const DRIFT_EXIT_CODE = 4
 
 const HEADER =
-  '# The configuration of an Aether server. See what differs: aether config plan <file>'
+  '# Aether server configuration. To preview changes: aether config plan <file>'
 
 export async function configExport({ server }: Session): Outcome {
   const state = await readServerState(server)

@@ -48,7 +48,7 @@ function attentionLines(findings: readonly NamedFinding[]): string[] {
       .filter((finding) => finding.status === status)
       .map(({ check, summary }) => `${status.replace('-', ' ')} (${check}): ${summary}`),
   )
-  if (lines.length === 0) return [`All ${findings.length} checks of aether doctor have passed.`]
+  if (lines.length === 0) return [`All ${findings.length} aether doctor checks passed.`]
   return ['Needs attention (aether doctor shows the fixes):', ...shortList(lines, 'aether doctor')]
 }
 

@@ -30,7 +30,7 @@ export async function filesList(session: Session): Outcome {
     each.publicNames?.join(', ') ?? '',
   ])
   const none =
-    'No bucket yet. Create one: eval "$(aether files key BLUEPRINT)"; aws s3 mb s3://NAME'
+    'No buckets yet. Create one: eval "$(aether files key BLUEPRINT)"; aws s3 mb s3://NAME'
   const headings = ['blueprint', 'bucket', 'objects', 'size', 'open uploads', 'public name']
   const table = plainTable(headings, rows)
   return ok({ data: listed.value, text: rows.length === 0 ? none : table })

@@ -128,7 +128,7 @@ export class ImportReport implements Results {
     const message =
       this.#missingFiles > 0
         ? `${this.#missingFiles} of ${this.#files} files are missing on the server`
-        : `${showCount(different, 'file differs', 'files differ')} after the copy, which can happen when builds still deploy to the source server`
+        : `${showCount(different, 'file differs', 'files differ')} after the copy, which can happen if builds are still deploying to the source server`
     const next = this.#missing.length === 0 ? REPEAT : `${REPEAT}\n  ${ACCEPT}`
     return err({ kind: 'refused', message, lines, next, data })
   }

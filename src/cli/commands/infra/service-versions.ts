@@ -40,8 +40,8 @@ export async function changeVersion(
     const { next } = found.value
     if (isInside || next === undefined) return ok(change)
     if (performance.now() - startMs > (next.nodes.length + 1) * NODE_TIMEOUT_MS) {
-      const done = next.nodes.join(', ') || 'no node'
-      const message = `timed out waiting for ${name} ${to}; so far it runs on ${done}`
+      const done = next.nodes.join(', ') || 'none'
+      const message = `timed out waiting for ${name} ${to}; upgraded so far: ${done}`
       return err(
         refused(
           message,

@@ -88,7 +88,7 @@ const FOR_BUILDS =
 /** `aether logout` */
 export async function logout({ server: { url }, environment }: Session): Outcome {
   const token = keptLogin(url, environment.env)
-  if (token === undefined) return ok({ data: {}, text: `You are not signed in at ${url}.` })
+  if (token === undefined) return ok({ data: {}, text: `You are not signed in to ${url}.` })
   const server = connect(url, token, environment)
   const me = await callApi(server, whoAmI)
   const params = { name: me.ok ? `${me.value.loginToken}` : '' }
@@ -100,7 +100,7 @@ export async function logout({ server: { url }, environment }: Session): Outcome
     if (!ended.ok && (ended.error.statusCode ?? 500) >= 500) return ended
   }
   keepLogin(url, undefined, environment.env)
-  return ok({ data: {}, text: `You are signed out at ${url}.` })
+  return ok({ data: {}, text: `Signed out of ${url}.` })
 }
 
 function connect(url: string, token: string | undefined, { stderr }: CliEnvironment): Server {
@@ -159,6 +159,6 @@ async function wantsSettings(flags: LoginFlags, environment: CliEnvironment): Pr
   if (flags.writeSettings !== undefined) return flags.writeSettings
   if (flags.mirrorOf || flags.replaceMirror || flags.replacePassword) return true
   const files = buildFilesOf(environment.env).join(' and ')
-  const question = `Put a token for your builds into ${files}, under the repository ID "${flags.id}"?`
+  const question = `Save a build token in ${files} under the repository ID "${flags.id}"?`
   return askYesNo(question, environment)
 }

@@ -90,7 +90,7 @@ async function translate(
   if (translation.value.repositories.size > 0) {
     return ok({ product: 'Nexus', translation: translation.value })
   }
-  return err(refused(`${other.url} has no Maven repository that is online`))
+  return err(refused(`${other.url} has no online Maven repositories`))
 }
 
 /** What is known of both servers before anything is changed. */
@@ -139,7 +139,7 @@ class Migration implements Disposable {
     const question = `Make ${showCount(steps.first.changes.length + steps.users.changes.length, 'change')} and copy the files?`
     if (!this.#flags.yes && !(await askYesNo(question, session.environment))) {
       const next =
-        'Edit the file if you like, and run the command again. --yes skips the confirmation.'
+        'Edit the file if needed, then run the command again. --yes skips the confirmation.'
       return err({ ...refused('nothing was changed', next), data: planned })
     }
     const applied = await steps.applyFirst(besideFile(this.#path, 'links.txt'))
@@ -226,7 +226,7 @@ class Migration implements Disposable {
       const { whyWithheld } = this.#translated.translation
       return ok(await Inventory.take(source, stored, existing, whyWithheld, show))
     } catch (error) {
-      return err(fileFailure(`the file list cannot be written to ${tmpdir()}`, error))
+      return err(fileFailure(`cannot write the file list to ${tmpdir()}`, error))
     } finally {
       progress.clear()
     }

@@ -75,7 +75,7 @@ export async function list(session: Session): Outcome {
   const sites = known.value
   if (sites.length === 0) {
     const text =
-      'No build was recorded yet. To record one: aether mirror record <site> -- mvn verify'
+      'No builds have been recorded yet. To record one: aether mirror record <site> -- mvn verify'
     return ok({ data: { sites }, text })
   }
   const rows = sites.map(({ name, files, sent }) => [name, String(files), String(sent)])

@@ -100,7 +100,7 @@ export async function importParts(
 function removalLines(names: readonly string[]): readonly string[] {
   if (names.length === 0) return []
   return [
-    `Withdrawn on the exporting server, and moved to the trash here: ${showCount(names.length, 'file')}`,
+    `Moved to the trash (withdrawn on the exporting server): ${showCount(names.length, 'file')}`,
     ...names.map((name) => `  ${plain(name)}`),
     'To restore a version that builds still need: aether trash restore <group:artifact:version>',
   ]
@@ -114,7 +114,7 @@ export async function missing(session: Session): Outcome {
     `${site}: ${missing.length} of ${files} files are missing`,
     ...missing.map((file) => `  ${plain(nameOf(file))}`),
   ])
-  const text = lines.length === 0 ? 'No bundle part has arrived yet.' : lines.join('\n')
+  const text = lines.length === 0 ? 'No bundle parts have been imported yet.' : lines.join('\n')
   return ok({ data: read.value, text })
 }
 

@@ -32,7 +32,7 @@ export async function trust(
     if (remove) return err(badUsage('--remove needs a key', 'List them: aether mirror trust'))
     const listed = await callRepository(server, listTrustedKeys, {})
     if (!listed.ok) return listed
-    const none = 'No key is trusted yet: aether mirror trust <key>'
+    const none = 'No trusted keys yet. To add one: aether mirror trust <key>'
     return ok({ data: listed.value, text: listed.value.keys.join('\n') || none })
   }
   const key = await publicKeyIn(given, session)
@@ -42,7 +42,7 @@ export async function trust(
   if (!changed.ok) return changed
   const text = remove
     ? `${key.value} is no longer trusted. Files that were already imported are kept.`
-    : `Parts signed by ${key.value} are accepted from now on.\n${COMPARE}`
+    : `Parts signed by ${key.value} are now accepted.\n${COMPARE}`
   return ok({ data: changed.value, text })
 }
 

@@ -48,7 +48,7 @@ export async function run(
   const parsed = parseBlueprint(text.value)
   if (!parsed.ok) {
     const lines = parsed.error.map(({ detail }) => `  ${detail.replace(SETTING_PATH, optionOf)}`)
-    return err({ ...refused(`${given} cannot run with these options`), lines })
+    return err({ ...refused(`cannot run ${given} with these options`), lines })
   }
   const { name, isFile } = program.value
   await warnOfReplacement(name, session)

@@ -37,7 +37,7 @@ export async function salvage(target: string, flags: SalvageFlags, session: Sess
     const text = [
       describeLosses(losses, SHOWN_MAX),
       '',
-      `${from} is unchanged, and the whole report is in ${report}.`,
+      `${from} was not modified. The full report is in ${report}.`,
       `Start the node with the copy as its data directory, and keep its other settings: ${start}`,
     ]
     return ok({ data: { from, to, ...losses }, text: text.join('\n') })

@@ -112,8 +112,8 @@ export async function writeSettings(
       const hasToken = token !== undefined && text.includes(token)
       return `Wrote ${path}${hasToken ? `, with your ${name ? `new token ${name}` : 'token'}` : ''}.`
     }),
-    ...backups.map((path) => `The previous content is in ${path}.`),
-    ...(files.length === 0 ? ['Your settings files need no changes.'] : []),
+    ...backups.map((path) => `The previous version was saved to ${path}.`),
+    ...(files.length === 0 ? ['Your settings files are already up to date.'] : []),
     ...changes.flatMap(({ notes }) => notes),
     ...(request.access.proxies.hasCentral ? [] : [NO_CENTRAL]),
   ]

@@ -62,7 +62,7 @@ async function startNode(
   } catch (error) {
     return err(fileFailure(folder, error))
   }
-  stderr.write(`starting a node with its data in ${folder}\n`)
+  stderr.write(`starting a node with data directory ${folder}\n`)
   const lines: string[] = []
   const node = { id: 'dev', config, httpPort, clusterPort: 0 }
   const own = new TrialProcess(node, env, (line) => {

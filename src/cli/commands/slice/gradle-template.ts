@@ -41,7 +41,7 @@ fun RepositoryHandler.aether(repository: String) = maven {
 }
 
 repositories {
-    // The first build needs no node: the library is on this machine, and JUnit is not requested from the node.
+    // The first build works without a running node: the library is installed locally, and JUnit comes from Maven Central.
     mavenLocal { content { includeGroup("${groupId}") } }
     aether("public").content { excludeGroupByRegex("org[.](junit.*|opentest4j|apiguardian)") }
     mavenCentral()
@@ -60,7 +60,7 @@ tasks.withType<JavaCompile> {
 
 tasks.test { useJUnitPlatform() }
 
-// Aether runs the slice with the jars in this list, so with those that Gradle has chosen.
+// Lists the dependencies that Gradle resolved, so that Aether runs the slice with the same jars.
 val listClassPath = tasks.register("listClassPath") {
     val jars = configurations.runtimeClasspath.map { configuration ->
         configuration.resolvedConfiguration.resolvedArtifacts.map {

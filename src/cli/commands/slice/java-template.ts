@@ -148,7 +148,7 @@ const ORDERS = `package ${GROUP};
 
 import java.util.concurrent.CompletableFuture;
 
-/** What other slices can call. */
+/** The API that other slices can call. */
 public interface Orders {
   CompletableFuture<Placed> placeOrder(Order order);
 
@@ -222,7 +222,7 @@ class ${type}Test {
   }
 
   @Test
-  void keepsAnOrder() {
+  void storesAnOrder() {
     var placed = platform.service("${name}", Orders.class).placeOrder(new Order("book")).join();
 
     var kept = platform.map("orders", Order.class).get(placed.id()).join();
@@ -230,7 +230,7 @@ class ${type}Test {
   }
 
   @Test
-  void refusesAnOrderWithoutAnItem() {
+  void rejectsAnOrderWithoutAnItem() {
     assertEquals(400, platform.request("POST", "/api/${name}", Map.of()).status());
   }
 }

@@ -43,7 +43,7 @@ export async function newProject(
     mkdirSync(folder, { recursive: true })
     const found = readdirSync(folder).filter((it) => !it.startsWith('.'))
     if (found.length > 0) {
-      return err(refused(`${path} is not empty: it has ${found[0]}`, 'Choose another name.'))
+      return err(refused(`${path} is not empty: it contains ${found[0]}`, 'Choose another name.'))
     }
     project = await prepare(name, folder)
     for (const [file, text] of Object.entries(project.files)) {

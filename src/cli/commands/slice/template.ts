@@ -106,7 +106,7 @@ npm install && npm test     # needs Node 20 or newer
 npm run dev                 # runs it on this machine, and restarts it after each change
 curl --json '{"item":"book"}' http://127.0.0.1:8000/api/${shellWord(name)}
 npm run aether call ${shellWord(name)} ${shellWord(method)} '{"item":"book"}'
-npm run build               # makes ${name}-1.0.0.jar
+npm run build               # builds ${name}-1.0.0.jar
 npm run aether deploy ${shellWord(name)}-1.0.0.jar
 \`\`\`
 

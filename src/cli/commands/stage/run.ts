@@ -130,7 +130,7 @@ function bypassed(stage: ShownStage, artifacts: readonly string[], checks: Stage
   const { id, repository } = stage
   return {
     kind: 'refused',
-    message: `Stage ${id} was not published, since the build bypassed it. These modules are in '${repository}' already:`,
+    message: `Stage ${id} was not published, since the build bypassed it. These modules are already in '${repository}':`,
     lines: artifacts,
     next: `Configure the plugin that deploys these modules to use the URL in AETHER_STAGE_URL. To publish the rest: ${stageCommand('publish', id, checks)}`,
     data: stage,

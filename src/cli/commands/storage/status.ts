@@ -49,7 +49,7 @@ function summaryOf({ nodes, silent }: StorageStatus): string {
   if (left > 0)
     return `${showBytes(left)} left to move ${isMovingBack ? 'back to disk' : 'to the store'}.`
   if (isMovingBack) {
-    return 'All content is back on the disks. When aether verify finds no errors, remove [storage] from all nodes.'
+    return 'All content has been moved back to disk. When aether verify finds no errors, remove [storage] from all nodes.'
   }
   if (all.some(({ failure }) => failure !== undefined)) {
     return 'Requests for uncached large files return 503 while the store cannot be read.'

@@ -56,7 +56,7 @@ test('list names the blueprint that a token may release', async () => {
 
 test('revoke names the token that it takes away', async () => {
   const { server, run } = await answering(CI)
-  expect((await run(['revoke', 'ci'])).stdout).toMatch(/^ci is revoked/)
+  expect((await run(['revoke', 'ci'])).stdout).toMatch(/^Revoked the token ci\./)
   expect(server.requests.map(({ line }) => line)).toEqual([
     'GET /api/v1/me',
     'DELETE /api/v1/tokens/ci',

@@ -96,7 +96,7 @@ test('status shows the members in a table', async () => {
   expect(ran).toEqual({
     exitCode: 0,
     stderr: '',
-    stdout: `cluster builds as n1 sees it: epoch 4, slot 1234
+    stdout: `cluster builds as seen by n1: epoch 4, slot 1234
 quorum: 2 of 2 voters
 partitions: 1024, none under-replicated, table version 7
 strength: NOT FULL, node-3 is down
@@ -238,7 +238,7 @@ test('drain fails when the member is not draining, and --cancel ends a drain', a
   const drained = await run(['drain', 'n2'])
   expect([drained.exitCode, drained.stdout]).toEqual([1, ''])
   expect(drained.stderr).toContain('the drain of n2 was cancelled')
-  expect((await run(['drain', 'n2', '--cancel'])).stdout).toMatch(/^n2 stays a member/)
+  expect((await run(['drain', 'n2', '--cancel'])).stdout).toMatch(/^n2 remains a member/)
   expect(server.requests.map(({ line }) => line)).toEqual([
     'PUT /api/v1/cluster/members/n2/drain',
     'DELETE /api/v1/cluster/members/n2/drain',
@@ -256,9 +256,9 @@ test('replicas takes 3 or 5, and says when there are too few members', async () 
 test('add and remove ask for the change with the token, and show what came of it', async () => {
   const { server, run } = await answering(200, STATUS)
   const added = await run(['add', 'node-3', '--token', 'secret'])
-  expect(added.stdout).toMatch(/^node-3 is now a member\. .*\n\ncluster builds as n1 sees it/)
+  expect(added.stdout).toMatch(/^node-3 is now a member\. .*\n\ncluster builds as seen by n1/)
   const removed = await run(['remove', 'n7', '--token', 'secret'])
-  expect(removed.stdout).toMatch(/^n7 was removed.*\n\ncluster builds as n1 sees it/)
+  expect(removed.stdout).toMatch(/^n7 was removed.*\n\ncluster builds as seen by n1/)
   expect(server.requests.map(({ line, headers }) => [line, headers.authorization])).toEqual([
     ['POST /api/v1/cluster/members', 'Bearer secret'],
     ['DELETE /api/v1/cluster/members/n7', 'Bearer secret'],
@@ -318,7 +318,7 @@ test.each(['<html></html>', '{}', 'null', '{"members":[]}'])(
 
 test('words of the server cannot steer the terminal', async () => {
   const { run } = await answering(200, { ...STATUS, cluster: '\u001b[2Jx\n\u0007' })
-  expect((await run(['status'])).stdout).toContain('cluster  [2Jx   as n1 sees it')
+  expect((await run(['status'])).stdout).toContain('cluster  [2Jx   as seen by n1')
 })
 
 test('without a server it cannot connect, and without a command it shows the commands', async () => {

@@ -387,7 +387,7 @@ test('a file that shrinks under the upload is not stored as whole', async () => 
   })
   const ran = await aether(['deploy', jar, '--server', server.url])
   expect(ran.exitCode).toBe(1)
-  expect(ran.stderr).toContain('app-1.0.jar: it changed while it was read')
+  expect(ran.stderr).toContain('app-1.0.jar: the file changed while it was being read')
   expect(server.files.size).toBe(0)
 })
 

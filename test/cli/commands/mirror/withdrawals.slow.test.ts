@@ -36,7 +36,7 @@ test('a deleted release goes to the trash inside, and is named, audited and off 
 
   const { stdout } = await inside.run(['mirror', 'import', '--allow-untrusted', ...parts])
   expect(stdout).toMatch(
-    /^Withdrawn on the exporting server, and moved to the trash here: 2 files\n +releases/,
+    /^Moved to the trash \(withdrawn on the exporting server\): 2 files\n +releases/,
   )
   const { entries } = await inside.json('audit', '--by', 'bundle for plant')
   expect(entries.map(({ action }) => action)).toEqual(['delete', 'deploy', 'deploy'])
