@@ -101,7 +101,7 @@ async function write(
   // Otherwise the backups of a new, empty server would push out those of the lost one.
   if (previous !== undefined && previous.origin !== origin) {
     throw backupFailure(
-      `${directory.path} holds the backups of another server`,
+      `${directory.path} contains backups of another server`,
       `Specify another directory. Or, if this server replaces that server, restore the backup first: aether backup restore ${shellWord(directory.path)}`,
     )
   }
@@ -109,7 +109,7 @@ async function write(
   if (previous !== undefined && previous.keyId !== found?.id) {
     const has = found === undefined ? 'does not exist' : `has the key ${found.id}`
     throw backupFailure(
-      `the backups in ${directory.path} need the key ${previous.keyId}, but ${keyFile} ${has}`,
+      `the backups in ${directory.path} require the key ${previous.keyId}, but ${keyFile} ${has}`,
       'Specify the matching key file, or use a new directory.',
     )
   }

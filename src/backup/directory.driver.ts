@@ -59,7 +59,7 @@ export class BackupDirectory {
     const foreign = names.find((name) => !FOLDERS.includes(name) && !HARMLESS.test(name))
     if (foreign !== undefined && !(await this.ids()).length) {
       throw backupFailure(
-        `${this.path} holds other files, such as ${foreign}`,
+        `${this.path} contains unrelated files, such as ${foreign}`,
         `Specify an empty or new directory, such as ${this.path}/aether.`,
       )
     }

@@ -143,7 +143,7 @@ export class NamedCache {
   /** Throws a `LimitError` if the request that has found no room can be undone. */
   failForMemory(): void {
     if (!this.#undo.isRecording) return
-    throw new LimitError(`OOM the memory of the cache '${this.name}' is full`)
+    throw new LimitError(`OOM the cache '${this.name}' is out of memory`)
   }
 
   deleteItem(key: Span, entry: Entry, item: Span): boolean {

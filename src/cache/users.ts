@@ -50,7 +50,7 @@ export class Users {
     if (space !== NOBODY && !this.#blueprints.includes(space)) {
       const all = this.#blueprints.join(', ')
       const others = holder.kind === 'administrator' ? `; available: ${all}` : ''
-      return `The username must be a blueprint with requires = ["caching"], but '${space}' is not${others}.`
+      return `Invalid username '${space}': expected the name of a blueprint with requires = ["caching"]${others}.`
     }
     return { name: holder.name, space, isRevoked: holder.isRevoked }
   }

@@ -62,7 +62,7 @@ export type TakeoverLogOptions = {
   readonly report: Report
 }
 
-const SERVED = 'this node has taken over partitions and serves them'
+const SERVED = 'this node has taken over partitions and is now serving them'
 const NOT_SERVED =
   'this node cannot take over partitions yet: too few of their replicas are responding'
 

@@ -35,7 +35,7 @@ export class Logins {
       )
     }
     if (!this.#blueprints.includes(blueprint)) {
-      const rule = `The username must be a blueprint with requires = ["messaging"], but '${blueprint}' is not`
+      const rule = `Invalid username '${blueprint}': expected the name of a blueprint with requires = ["messaging"]`
       const others = holder.kind === 'administrator' ? `; available: ${this.#blueprints}` : ''
       return refuse('forbidden', `${rule}${others}.`)
     }

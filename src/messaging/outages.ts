@@ -43,7 +43,7 @@ export class Outages {
       const seconds = Math.round((nowMs - sinceMs) / 1_000)
       this.#log.info(
         { blueprint, seconds },
-        'messaging delays for the blueprint have ended on this node',
+        'messaging has recovered for the blueprint on this node',
       )
     }
     this.#outages = outages

@@ -346,7 +346,7 @@ test('refuses wrong keys, directories and servers before it changes anything', a
 
   expect(await refusal(node, 'create', 'out', '--key', 'link/k')).toContain('outside')
   expect(await refusal(node, 'create', 'out')).toContain('backup.key does not exist')
-  expect(await refusal(node, 'create', 'out', '--key', 'other.key')).toContain('need the key')
+  expect(await refusal(node, 'create', 'out', '--key', 'other.key')).toContain('require the key')
   expect(await refusal(node, 'create', 'photos')).toContain('cat.jpg')
   expect(await refusal(node, 'create', 'no.key/out')).toContain('not a directory')
   expect(await refusal(next, 'create', 'out', '--key', 'right.key')).toContain('another server')

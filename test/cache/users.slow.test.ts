@@ -51,12 +51,12 @@ test.each([
 test.each([
   ['shop', 'nobody', 'The password must be an administrator token'],
   ['shop', 'expired', 'The token expired at 1970'],
-  ['shpo', 'admin', "'shpo' is not; available: shop."],
-  ['shop/0', 'admin', "' is not"],
-  ['', 'admin', "' is not"],
+  ['shpo', 'admin', `'shpo': expected the name of a blueprint with requires = ["caching"]; available: shop.`],
+  ['shop/0', 'admin', "': expected the name of a blueprint"],
+  ['', 'admin', "': expected the name of a blueprint"],
   ['other', 'release', "This token is for the blueprint 'shop'"],
   ['other', 'instance', "This token is for the blueprint 'shop'"],
-  ['default', 'stale', "'deleted' is not."],
+  ['default', 'stale', `'deleted': expected the name of a blueprint with requires = ["caching"].`],
 ])('the user %j with the token %s is refused', async (name, token, reason) => {
   const answer = await place.client().ask('auth', name, `of ${token}`)
   expect(answer).toMatch(/^-WRONGPASS/)

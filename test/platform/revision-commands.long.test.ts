@@ -42,7 +42,7 @@ test('a detached directory is announced, listed, and removed only by its command
   expect(await listed('shop')).toEqual(['shop.store.1 attached', 'shop.store.2 detached'])
   expect((await apply(2, '--dry-run')).stderr).toContain('attaches the data directory shop.store.2')
 
-  expect(await errorOf('blueprint delete-data shop.store.1')).toContain('an instance uses')
+  expect(await errorOf('blueprint delete-data shop.store.1')).toContain('is in use by an instance')
   expect(await errorOf('blueprint delete-data shop.store.9')).toContain('no data directory')
   expect(exists('shop.store.2')).toBe(true)
   await node.ok('blueprint delete-data shop.store.2')

@@ -313,7 +313,7 @@ function recoveryUnfinished(): AetherError {
 function waitsToJoin(): AetherError {
   return new AetherError(
     'data-directory-foreign',
-    'the data directory was created for joining a cluster, but [cluster] now says join = false',
+    'the data directory was created for joining a cluster, but join = false is now set in [cluster]',
     'Set join = true, or specify an empty data directory with --data.',
   )
 }

@@ -55,7 +55,7 @@ export class Reachability {
     this.#refusals.delete(peer)
     this.#failures.delete(peer)
     this.#mistrusted.clear()
-    this.#report('info', 'a node can be reached', { peer })
+    this.#report('info', 'a node is reachable', { peer })
   }
 
   /**
@@ -66,7 +66,7 @@ export class Reachability {
     const logged = this.#failures.get(peer) ?? new Set()
     if (isLeaving || this.#refusals.has(peer) || logged.has(reason)) return
     this.#failures.set(peer, logged.add(reason))
-    this.#report('warn', 'a node cannot be reached', { peer, reason })
+    this.#report('warn', 'a node is unreachable', { peer, reason })
   }
 
   /** Anyone who can connect can cause this, so the number of log lines is limited. */
@@ -74,7 +74,7 @@ export class Reachability {
     const entry = `${host} ${reason}`
     if (this.#mistrusted.has(entry) || this.#mistrusted.size >= MISTRUSTED_MAX) return
     this.#mistrusted.add(entry)
-    this.#report('warn', 'the certificate of a node at this address is not accepted', {
+    this.#report('warn', 'rejected the certificate of a node at this address', {
       host,
       reason,
     })

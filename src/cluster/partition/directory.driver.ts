@@ -249,7 +249,7 @@ export class PartitionDirectory {
     if (failure !== undefined) {
       this.#pauseTicks = RANK_TICKS
       if (failure !== this.#lastFailure) {
-        report('warn', 'the partition table could not be changed yet', { reason: failure })
+        report('warn', 'could not update the partition table; will retry', { reason: failure })
       }
     }
     this.#lastFailure = failure

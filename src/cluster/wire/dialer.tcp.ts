@@ -271,13 +271,13 @@ export class Dialer {
     if (this.#isUnanswered && reason === TIMED_OUT) {
       return '; check whether the network between the nodes drops large packets (MTU)'
     }
-    if (this.#isUnanswered) return '; do both nodes have the same secret?'
+    if (this.#isUnanswered) return '; check that both nodes have the same secret'
     const { tls } = this.#options.transport
     const isTurnedAway = this.#isUngreeted && reason.startsWith('closed')
     if (!isTurnedAway || tls === undefined) return ''
     return hasExpired(tls.certificate, Date.now())
       ? '; the certificate of this node has expired: renew it'
-      : "; does the peer accept this node's certificate? If not, see its log for the reason"
+      : "; the peer may have rejected this node's certificate: see the peer's log"
   }
 
   #failed(reason: string, kind: FailedAttempt['kind']): void {

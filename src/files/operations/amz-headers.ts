@@ -116,7 +116,7 @@ export function withQueryHeaders(request: Request): Outcome<Request> {
 export function addHeader(headers: Map<string, string>, name: string, text: string): Outcome {
   const value = headerValueOf(text)
   if (value === undefined || !/^[\w!#$%&'*+.^`|~-]+$/.test(name)) {
-    return refuse('InvalidArgument', `${name} is not valid as a header.`)
+    return refuse('InvalidArgument', `${name} is not a valid header.`)
   }
   headers.set(name.toLowerCase(), value)
   return ok(undefined)

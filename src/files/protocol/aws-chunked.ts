@@ -21,7 +21,7 @@ const TRAILER_LINES_MAX = 8
 
 const LINE_FEED = 0x0a
 
-const MALFORMED = refuse('IncompleteBody', 'The body is not valid aws-chunked, or ends early.')
+const MALFORMED = refuse('IncompleteBody', 'The aws-chunked body is malformed or truncated.')
 
 /** Gives data before their signature is checked: nothing may rest on them until `end` agrees. */
 export class AwsChunkedDecoder {

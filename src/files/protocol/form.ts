@@ -59,7 +59,7 @@ function parsePolicy(encoded: string): Outcome<Policy> {
   try {
     document = JSON.parse(text(Uint8Array.fromBase64(encoded)))
   } catch {
-    return invalid('it must be JSON in base 64')
+    return invalid('it must be base64-encoded JSON')
   }
   const { expiration, conditions: listed } = document ?? {}
   const isTime = typeof expiration === 'string' && /^\d{4}-\d\d-\d\dT[\d:.]+Z$/.test(expiration)

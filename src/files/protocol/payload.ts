@@ -158,7 +158,7 @@ function expectationOf(
   }
   const md5 = headers.get('content-md5')
   if (md5 !== undefined && !/^[A-Za-z0-9+/]{22}==$/.test(md5)) {
-    return refuse('InvalidDigest', 'Content-MD5 must be 16 bytes in base 64.')
+    return refuse('InvalidDigest', 'Content-MD5 must be 16 bytes, base64-encoded.')
   }
   const checksum = checksumOf(options.ignoresChecksum ? new Map() : headers, options.algorithm)
   return checksum.ok ? ok({ sizeBytes, bytesMax, sha256, md5, ...checksum.value }) : checksum

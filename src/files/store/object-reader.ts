@@ -14,7 +14,7 @@ export type OpenObject = {
 
 export const GONE = refuse(
   'ServiceUnavailable',
-  'The object was replaced while it was read. Try again.',
+  'The object was replaced while it was being read. Try again.',
 )
 
 /** Keeps the object readable during `work`, also if it is replaced or deleted meanwhile. */

@@ -203,7 +203,7 @@ function decodeOnce(raw: string): Result<string, PathRefusal> {
   if (/[^\x21-\x7e]/.test(raw)) {
     return refuse(
       'forbidden-character',
-      'Spaces, control characters and letters outside ASCII must be sent as percent-encoded UTF-8.',
+      'Spaces, control characters and non-ASCII characters must be sent as percent-encoded UTF-8.',
     )
   }
   if (/%(?![0-9A-Fa-f]{2})/.test(raw)) {

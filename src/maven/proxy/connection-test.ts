@@ -30,7 +30,7 @@ const CAUSES = {
   },
   tls: {
     problem: 'The TLS handshake failed',
-    advice: 'Check the URL. If a private CA has signed the certificate',
+    advice: 'Check the URL. If the certificate is signed by a private CA',
     flags: '--certificate-authority <file>',
   },
   proxy: {

@@ -134,7 +134,7 @@ function refuseSettingOfOtherType(
   )
   if (setting === undefined) return undefined
   const types = setting.of.join(' and ')
-  return `${flagOf(setting.name)} is only for ${types} repositories, and ${name} has the type ${type}.`
+  return `${flagOf(setting.name)} applies only to ${types} repositories, but ${name} is a ${type} repository.`
 }
 
 /** Adds the defaults. */
@@ -179,16 +179,16 @@ function refuseGroup(
   if (stranger !== undefined) {
     const others = Object.keys(all).filter((each) => each !== name)
     return (
-      `the group ${name} has the member ${stranger}, which does not exist; ` +
+      `the group ${name} includes ${stranger}, which does not exist; ` +
       `available repositories: ${others.join(', ')}`
     )
   }
   const cache = members.find((member) => all[member]?.type === 'cache')
   if (cache !== undefined) {
-    return `the group ${name} has the member ${cache}, which is a build cache and has no artifacts`
+    return `the group ${name} includes ${cache}, which is a build cache and has no artifacts`
   }
   const back = members.find((member) => memberNamesOf(member, all).has(name))
-  return back && `the group ${name} has the member ${back}, which creates a cycle back to ${name}`
+  return back && `the group ${name} includes ${back}, which creates a cycle back to ${name}`
 }
 
 function refuseCredentials(

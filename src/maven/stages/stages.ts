@@ -54,7 +54,7 @@ const UNDER_WAY_MAX = 1_000
 
 const OLDER_NODES = refusal(
   'policy',
-  'Stages need all nodes to run Aether 0.5.0 or later. Some are older, or are down. See aether cluster status.',
+  'Stages require Aether 0.5.0 or later on all nodes. Some nodes are down or run an older version. See aether cluster status.',
 )
 
 /** The command line then falls back to a plain stage. */

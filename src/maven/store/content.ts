@@ -60,7 +60,7 @@ export function readRefusal(error: Missing | Corrupt | Unavailable): Refusal {
     case 'missing':
       return refusal('corrupt', 'The stored content of this file is missing.')
     case 'corrupt':
-      return refusal('corrupt', `The stored bytes of this file are damaged: ${error.reason}.`)
+      return refusal('corrupt', `The stored content of this file is damaged: ${error.reason}.`)
     case 'unavailable':
       return storeRefusal(error)
   }

@@ -155,7 +155,7 @@ async function find(
   if (mayBeNew && blueprint && named.kind) return ok({ blueprint, kind: named.kind, name })
   const { destinations, unavailable } = await list(service, blueprints)
   if (unavailable.length > 0) {
-    const detail = `The messages of ${unavailable.join(', ')} cannot be reached right now.`
+    const detail = `The messages of ${unavailable.join(', ')} are temporarily unavailable.`
     return err({ kind: 'unavailable', detail })
   }
   const found = destinations.filter((it) => it.name === name && it.kind === (named.kind ?? it.kind))

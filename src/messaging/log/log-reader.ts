@@ -100,6 +100,6 @@ export function outOfRange(
   const range = `from ${startOffset} to ${endOffset}`
   return refuse(
     'offset-out-of-range',
-    `The offset ${offset} is outside the log, which ranges ${range}.`,
+    `The offset ${offset} is out of range: the log spans offsets ${range}.`,
   )
 }

@@ -187,7 +187,7 @@ export class Log implements Partition {
     const { batchBytesMax } = this.#owner
     if (sizeBytes > batchBytesMax) {
       const sizes = `${sizeBytes} bytes, but the limit is ${batchBytesMax}`
-      return refuse('too-large', `A batch of messages has ${sizes} (max.message.bytes).`)
+      return refuse('too-large', `The message batch is ${sizes} (max.message.bytes).`)
     }
     // The log takes any sequence of a producer that is new to it, so the order is kept here.
     if (baseSequence > (this.#postponed.get(producerId) ?? baseSequence)) return OVERLOADED

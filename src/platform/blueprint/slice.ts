@@ -184,7 +184,7 @@ export function contradictionsIn(slice: SliceSpec): readonly Fault[] {
     refuse(`there is no port "${name}": add it with ports = ${list}`, ...path)
   }
   if (slice.isSingleton && instances > 1) {
-    refuse(`a singleton has one instance, not ${instances}`, 'instances')
+    refuse(`a singleton can have only one instance, not ${instances}`, 'instances')
   }
   if (slice.autoscaling !== undefined && (slice.isSingleton || slice.hasData)) {
     const why = slice.isSingleton ? 'a singleton' : 'a slice with data = true'

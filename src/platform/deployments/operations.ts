@@ -90,7 +90,7 @@ function select(
     const names = slices.map((slice) => slice.name).join(', ') || 'none'
     return err({
       kind: 'not-found',
-      detail: `${name} has no slice "${sliceName}"; it has ${names}`,
+      detail: `${name} has no slice "${sliceName}"; available: ${names}`,
     })
   }
   if (state !== 'changing') return ok(selected)

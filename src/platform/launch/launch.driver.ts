@@ -179,7 +179,7 @@ function describeMissing(
   wanted: number | undefined,
 ): string {
   if (wanted !== undefined && wanted < least) {
-    return `its classes need Java ${least} or newer, but java = ${wanted} is set for it`
+    return `its classes require Java ${least} or newer, but the slice sets java = ${wanted}`
   }
   const needed = wanted === undefined ? `Java ${least} or newer` : `Java ${wanted}`
   const there = javas.map(({ version }) => version).join(', ') || 'none'

@@ -57,7 +57,7 @@ export class PortDiagnosis {
     }
     if (name !== undefined || ageMs - this.#busy.ageMs < IDLE_MS) return undefined
     const advice = 'if it never opens a port, set port = false (aether run --no-port)'
-    return { ...closed, reason: `nothing listens on its port ${port}`, advice }
+    return { ...closed, reason: `nothing is listening on its port ${port}`, advice }
   }
 }
 

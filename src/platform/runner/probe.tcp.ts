@@ -17,7 +17,7 @@ export function probe(port: number, path: string | undefined): Promise<Health> {
     const fail = () => {
       const reason = isConnected
         ? `GET ${path} got no response`
-        : `nothing listens on its port ${port}`
+        : `nothing is listening on its port ${port}`
       finish({ isHealthy: false, isSilent: true, isClosed: !isConnected, reason })
     }
     socket.setTimeout(ANSWER_MS, fail)

@@ -59,7 +59,7 @@ function troubleOf(processes: readonly InstanceReport[]): string | undefined {
 const PHRASES: Readonly<Record<InstanceReport['state'], string>> = {
   starting: 'it is starting',
   healthy: 'it is running',
-  unhealthy: 'it fails its health checks',
+  unhealthy: 'it is failing its health checks',
   stopping: 'it is stopping',
   waiting: 'it is being restarted',
   failed: 'it keeps failing',

@@ -77,7 +77,7 @@ export function refuseUnserved(
   const unserved =
     blueprint === ''
       ? `Nothing is responding on ${slice} of this machine.`
-      : `No instance of ${slice} can take requests now. See: aether blueprint status ${shellWord(blueprint)}`
+      : `No instance of ${slice} is available. See: aether blueprint status ${shellWord(blueprint)}`
   const detail = isElsewhere ? `${UNREACHED} ${unserved}` : unserved
   refuse(response, 503, detail, { 'Retry-After': '1' })
 }

@@ -100,7 +100,7 @@ test('a write for which only small gaps are free is undone', async () => {
     at % 2 ? ['sadd', `set ${at % 4}`, `${at}`.padEnd(24)] : ['hset', 'h', `${10_000 + at}`, ''],
   )
   const reply = await client.ask('hset', 'h', 'short', '', 'long', 'x'.repeat(40_000))
-  expect(reply).toBe("-OOM the memory of the cache 'default/0' is full")
+  expect(reply).toBe("-OOM the cache 'default/0' is out of memory")
   expect(await client.ask('hlen', 'h')).toBe(':21000')
 })
 

@@ -61,7 +61,7 @@ async function allVote(): Promise<void> {
 }
 
 async function failsToReach(peer: string): Promise<void> {
-  await expect.poll(() => said.join('\n')).toContain(`cannot be reached {"peer":"${peer}"`)
+  await expect.poll(() => said.join('\n')).toContain(`is unreachable {"peer":"${peer}"`)
 }
 
 test('the first node founds the cluster when all others have answered, and adds them', async () => {

@@ -85,7 +85,7 @@ test('why a node cannot be reached is told once', async () => {
   for (let i = 0; i < 3; i++) await once(attempts, 'failed')
   const reason = expect.stringContaining('ECONNREFUSED')
   const told = said.filter((one) => (one as { peer?: NodeId }).peer === n2)
-  expect(told).toEqual([{ level: 'warn', message: 'a node cannot be reached', peer: n2, reason }])
+  expect(told).toEqual([{ level: 'warn', message: 'a node is unreachable', peer: n2, reason }])
   await close()
 })
 
@@ -129,13 +129,13 @@ test('a node that is closed does not report that it has lost the others', async 
     address,
     report: (_, message) => {
       said.push(message)
-      if (message === 'a node can be reached') met.resolve()
+      if (message === 'a node is reachable') met.resolve()
     },
     connect: transportOf,
   })
   await met.promise
   await close()
-  expect(said.at(-1)).toBe('a node can be reached')
+  expect(said.at(-1)).toBe('a node is reachable')
   await peer.transport.close()
 })
 

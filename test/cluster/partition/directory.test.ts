@@ -78,7 +78,7 @@ test('a write that fails is tried again half a second later, and told once', asy
   refusal.reason = 'the state is full'
   await tick(50, situation(0, 'steady'))
   expect(writes()).toBeLessThan(8)
-  expect(said).toEqual(['the partition table could not be changed yet'])
+  expect(said).toEqual(['could not update the partition table; will retry'])
   refusal.reason = undefined
   await tick(30, situation(0, 'steady'))
   expect(directory.table?.version).toBe(1)

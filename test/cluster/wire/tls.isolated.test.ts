@@ -76,7 +76,7 @@ test('both sides are told of a certificate that is for servers alone, and what t
     'mistrusts: its certificate is not valid for both server and client authentication: issue it with',
   )
   await a.sees(
-    "b unreachable: closed by the other side; does the peer accept this node's certificate?",
+    "b unreachable: closed by the other side; the peer may have rejected this node's certificate",
   )
 })
 

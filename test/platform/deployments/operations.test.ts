@@ -66,7 +66,7 @@ test('an operation that cannot take effect says why', () => {
   expect(change(world, withScale, 'web', 2)).toContain('is managed by the autoscaler')
   expect(change(world, withScale, 'job', 2)).toContain('is a singleton')
   expect(change(world, withRestart, 'job')).toBe('job has no instances to restart')
-  expect(change(world, withRestart, 'wbe')).toBe('shop has no slice "wbe"; it has web, job')
+  expect(change(world, withRestart, 'wbe')).toBe('shop has no slice "wbe"; available: web, job')
   world.tryOut(10, { ...web, build: 'v2' }, singleton)
   expect(change(world, withRestart, undefined)).toContain('has a canary')
   world.promote()

@@ -77,7 +77,7 @@ it('knows a JavaScript slice by its manifest', async () => {
 
 it.each<[string, readonly string[] | undefined, Files, string]>([
   ['a library', [], [['com/example/Main.class', classFor(8)]], 'build an executable jar'],
-  ['a sources jar', undefined, [['com/example/Main.java', '']], 'without -sources'],
+  ['a sources jar', undefined, [['com/example/Main.java', '']], 'without the -sources suffix'],
   [
     'a javadoc jar',
     undefined,
@@ -85,7 +85,7 @@ it.each<[string, readonly string[] | undefined, Files, string]>([
       ['index.html', ''],
       ['com/example/Main.html', ''],
     ],
-    'without -javadoc',
+    'without the -javadoc suffix',
   ],
   ['a war', [], [['WEB-INF/classes/com/example/Main.class', classFor(8)]], 'it is a war'],
   ['a jar of nothing', [], [], 'nothing in it to run'],

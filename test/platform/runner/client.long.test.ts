@@ -102,7 +102,7 @@ test.concurrent('says what is missing when a program cannot start', async () => 
   await until('a.b.1', { reason: 'cannot start: /no/java was not found' })
   await until('a.b.2', { reason: 'cannot start: there is no directory /no/where' })
   const { port } = await until('a.b.3', { state: 'waiting' })
-  await until('a.b.3', { reason: `nothing listens on its port ${port} after 1 s` })
+  await until('a.b.3', { reason: `nothing is listening on its port ${port} after 1 s` })
 })
 
 test.concurrent('ends all with the node when it is told to, also what has left its session', async () => {

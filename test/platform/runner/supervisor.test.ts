@@ -78,13 +78,13 @@ test('kills what is not healthy in time, and says what it was waiting for', () =
   step({ kind: 'run', instances: [spec('a', { startTimeoutMs: 60_000 })] })
   started(step, 'a')
   pass(30_000)
-  probed(step, 'a', { ...SILENT, reason: 'nothing listens on its port 20001' })
+  probed(step, 'a', { ...SILENT, reason: 'nothing is listening on its port 20001' })
   expect(pass(30_000)).toEqual(['probe a', 'kill a'])
-  expect(status('a')?.reason).toBe('nothing listens on its port 20001 after 60 s')
+  expect(status('a')?.reason).toBe('nothing is listening on its port 20001 after 60 s')
   step({ kind: 'ended', id: 'a', reason: 'was killed' })
   expect(status('a')).toMatchObject({
     state: 'waiting',
-    reason: 'nothing listens on its port 20001 after 60 s',
+    reason: 'nothing is listening on its port 20001 after 60 s',
   })
 })
 

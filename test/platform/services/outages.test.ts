@@ -19,7 +19,7 @@ test.each([
   [{ state: 'failed', reason: 'ended with code 1' }, 'it keeps failing (ended with code 1)'],
   [{ state: 'starting' }, 'it is starting'],
   [{ state: 'starting', restarts: 2 }, 'it is being restarted'],
-  [{ state: 'unhealthy', reason: 'no answer' }, 'it fails its health checks (no answer)'],
+  [{ state: 'unhealthy', reason: 'no answer' }, 'it is failing its health checks (no answer)'],
   [{ state: 'healthy', slice: 'files' }, 'the node has not reported a process for this service'],
   [{ state: 'healthy', blueprint: 'shop' }, 'the node has not reported a process for this service'],
 ])('a process %j is an outage: %s', (process, reason) => {

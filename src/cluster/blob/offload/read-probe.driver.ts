@@ -19,7 +19,7 @@ export type ReadProbeOptions = {
 const ABSENT_KEY = 'aether-probe'
 
 const UNREADABLE = 'the object store cannot be read'
-const READABLE = 'the object store can be read again'
+const READABLE = 'the object store is readable again'
 
 /** Finds out whether this node can read from the store, also while no build asks for anything. */
 export class ReadProbe {

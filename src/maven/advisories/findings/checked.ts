@@ -52,7 +52,7 @@ export function warningOn(artifact: string, checked: Checked): string | undefine
   const isUnread = worstGap === 'aborted' || worstGap === 'unread'
   const sentences = [
     describeFindings(artifact, allFindings(checked).filter(isOpen)),
-    isUnread && `${artifact} was not checked in full: ${doubts[0]}.`,
+    isUnread && `${artifact} was not fully checked: ${doubts[0]}.`,
   ]
   return sentences.filter(Boolean).join(' ') || undefined
 }

@@ -40,7 +40,7 @@ export class AdvisoryUpdates {
       name: 'advisories-download',
       intervalMs: DUE_INTERVAL_MS,
       run: (signal) => this.#downloadIfDue(signal),
-      failure: 'the daily download of the advisories has failed',
+      failure: 'the daily advisory download failed',
     })
   }
 

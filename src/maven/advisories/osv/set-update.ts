@@ -182,7 +182,7 @@ const BUSY = refusal('unavailable', 'Another advisory update is in progress. Try
 function withoutRecords({ unreadable }: BuiltIndex): Refusal {
   const others =
     unreadable === 0 ? '' : ` (skipped ${showCount(unreadable, 'file')} of another format)`
-  return refusal('invalid', `It has no advisory for Maven${others}.`)
+  return refusal('invalid', `It contains no Maven advisories${others}.`)
 }
 
 function blobsOf(set: SetRecord | undefined): KeptBlob[] {

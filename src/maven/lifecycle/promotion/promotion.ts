@@ -94,7 +94,7 @@ export class Promotion {
       return err(
         refusal(
           'not-found',
-          `'${from.name}' has no ${artifact}. List the available versions: ${see}`,
+          `'${from.name}' does not contain ${artifact}. List the available versions: ${see}`,
         ),
       )
     }

@@ -62,7 +62,7 @@ export class BuildListParser {
       if (this.#decoder === undefined) throw new Error('It is not in the declared encoding')
       this.#parser.write(this.#decoder.decode(piece, { stream: true }))
       const gapLength = this.#parser.position - this.#lastTagPosition
-      if (gapLength > GAP_LENGTH_MAX) throw new Error('A tag or a text is too long')
+      if (gapLength > GAP_LENGTH_MAX) throw new Error('A tag or text node is too long')
     })
   }
 

@@ -134,7 +134,7 @@ test('only an aborted scan fails a check, and the versions with gaps come worst 
     'approved',
     '--dry-run',
   )
-  expect(promoted.stderr).toContain('was not checked in full: closed.bin was not scanned')
+  expect(promoted.stderr).toContain('was not fully checked: closed.bin was not scanned')
 })
 
 test("a file's own checksum adds the name that advisories know", async () => {

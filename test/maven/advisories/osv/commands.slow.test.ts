@@ -55,7 +55,7 @@ describe('an update', () => {
   test.each([
     ['cut off', async (zip) => zip.subarray(0, zip.length - 30), /truncated or is not a zip/],
     ['a page of HTML', async () => Buffer.from('<html>Sign in</html>'), /not a zip file/],
-    ['empty', () => exportOf([]), /no advisory for Maven/],
+    ['empty', () => exportOf([]), /no Maven advisories/],
     ['of other files', () => exportOf(['{"a":1}']), /1 file of another format/],
     ['much smaller', () => exportOf(others(1)), /only 1 advisory.*--force/],
     [
