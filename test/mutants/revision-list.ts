@@ -25,8 +25,8 @@ export const REVISION_MUTANTS: readonly Mutant[] = [
   mutant(
     'start a renamed singleton beside the old one',
     SCHEDULER,
-    'if (isAdded && removed',
-    'if (!isAdded && removed',
+    'if (isAdded(it, current) && removed',
+    'if (!isAdded(it, current) && removed',
   ),
   mutant(
     'route by the desired revision alone',

@@ -141,8 +141,7 @@ function desiredSteps(
   let replacement: Replacement = 'starting'
   const steps = wanted.map((it) => {
     const current = assigned.filter(({ slice }) => slice === it.slice)
-    const isAdded = current.every(({ isLeaving }) => isLeaving)
-    if (isAdded && removed.some(situation.mustStopFirst)) return waiting(current)
+    if (isAdded(it, current) && removed.some(situation.mustStopFirst)) return waiting(current)
     const step = stepOf(it, current, situation)
     if (removed.length === 0 || !needsRoom(it, step.instances, situation)) return step
     replacement = 'needs-room'
@@ -151,6 +150,16 @@ function desiredSteps(
   if (removed.length === 0) return steps
   if (record?.state === 'healthy' || progressOfAll(steps).kind === 'done') replacement = 'healthy'
   return [...steps, waiting(nextRemoved(removed, replacement, situation))]
+}
+
+/**
+ * Checks whether a slice may be the replacement of a removed slice. A singleton or a slice with data
+ * counts as added until its desired build has started: other builds may be left from a rollout.
+ */
+function isAdded(wanted: Wanted, current: readonly Instance[]): boolean {
+  const staying = current.filter(({ isLeaving }) => !isLeaving)
+  if (!wanted.isSingleton && !wanted.hasData) return staying.length === 0
+  return staying.every(({ build }) => build !== wanted.build)
 }
 
 function stepOf(wanted: Wanted, current: readonly Instance[], situation: Situation): Step {

@@ -25,6 +25,26 @@ test.each([1, 3])(
   },
 )
 
+test.each(['isSingleton', 'hasData'])(
+  'with %s, a slice waits for a removed slice to stop, even if an earlier build of it still runs',
+  (option) => {
+    const world = new PlatformWorld(3)
+    const exclusive = (name, build) => slice({ name, build, instances: 1, [option]: true })
+    settle(world, slice({ instances: 1 }))
+    world.apply(exclusive('next', 'v2'), slice({ name: 'front', build: 'bad' }))
+    expect(world.until(() => world.serving('next') === 1)).toBe(true)
+    expect(world.serving()).toBe(1)
+
+    world.apply(exclusive('web', 'v3'))
+    const isHealthy = world.until(() => {
+      const builds = world.instances.map(({ build }) => build)
+      expect(builds).not.toEqual(expect.arrayContaining(['v2', 'v3']))
+      return world.state === 'healthy'
+    })
+    expect(isHealthy).toBe(true)
+  },
+)
+
 test('a renamed singleton cannot be a canary', () => {
   const world = new PlatformWorld(1)
   settle(world, slice({ instances: 1, isSingleton: true }))
