@@ -13,7 +13,10 @@ const NO_FORM = refuse('InvalidArgument', 'A POST to a bucket must be multipart/
 
 const NO_FILE = refuse('InvalidArgument', 'The form has no field named file.')
 
-const MALFORMED = refuse('MalformedPOSTRequest', 'The multipart/form-data body is malformed or truncated.')
+const MALFORMED = refuse(
+  'MalformedPOSTRequest',
+  'The multipart/form-data body is malformed or truncated.',
+)
 
 const FIELDS_TOO_LARGE = refuse(
   'MaxPostPreDataLengthExceededError',

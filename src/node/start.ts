@@ -261,9 +261,11 @@ async function run(running: Running, options: StartOptions): Promise<number> {
   // Data in memory may no longer reach the disk: nothing is closed in an orderly way, nothing more
   // is acknowledged, and everything acknowledged is synced already.
   const exitCode = failureCodeOf(end.cause, options.env)
-  if (!(end.cause instanceof AetherError)) logger.fatal({ err: end.cause }, 'the node is stopping because of a fatal error')
+  if (!(end.cause instanceof AetherError))
+    logger.fatal({ err: end.cause }, 'the node is stopping because of a fatal error')
   else if (exitCode === 0) logger.info({ reason: end.cause.message }, 'stopped')
-  else if (isUp) logger.fatal({ reason: end.cause.message }, 'the node is stopping because of a fatal error')
+  else if (isUp)
+    logger.fatal({ reason: end.cause.message }, 'the node is stopping because of a fatal error')
   await log.close()
   setTimeout(() => process.exit(exitCode), CLOSE_GRACE_MS)
   const fault = withDamageAdvice(end.cause, running.config)

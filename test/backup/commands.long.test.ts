@@ -351,7 +351,7 @@ test('refuses wrong keys, directories and servers before it changes anything', a
   expect(await refusal(node, 'create', 'no.key/out')).toContain('not a directory')
   expect(await refusal(next, 'create', 'out', '--key', 'right.key')).toContain('another server')
   expect(await refusal(node, 'verify', 'out', '--key', 'other.key')).toContain('is not the key')
-  expect(await refusal(node, 'verify', 'out', '../x')).toContain(`the newest is ${id}`)
+  expect(await refusal(node, 'verify', 'out', '../x')).toContain(`the latest is ${id}`)
   expect(await refusal(node, 'restore', 'out', '--key', 'right.key')).toContain('is not empty')
   expect(await refusal(next, 'restore', 'out', '--key', 'other.key')).toContain('needs the key')
   expect(await refusal(next, 'restore', 'out', '--key', 'no.key')).toContain('is not a backup key')

@@ -51,7 +51,11 @@ test.each([
 test.each([
   ['shop', 'nobody', 'The password must be an administrator token'],
   ['shop', 'expired', 'The token expired at 1970'],
-  ['shpo', 'admin', `'shpo': expected the name of a blueprint with requires = ["caching"]; available: shop.`],
+  [
+    'shpo',
+    'admin',
+    `'shpo': expected the name of a blueprint with requires = ["caching"]; available: shop.`,
+  ],
   ['shop/0', 'admin', "': expected the name of a blueprint"],
   ['', 'admin', "': expected the name of a blueprint"],
   ['other', 'release', "This token is for the blueprint 'shop'"],

@@ -315,7 +315,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     })
     const refused = await maven.mvn(project, ['deploy', ...settingsWith('${env.UNSET_TOKEN}')])
     expect(refused.code).not.toBe(0)
-    expect(refused.output).toMatch(/401 Wrong credentials - the variable for the token is not set/)
+    expect(refused.output).toMatch(/401 Wrong credentials - the token variable is not set/)
     const withToken = settingsWith(shut.token)
     succeeded(await maven.mvn(project, ['deploy', ...withToken]))
     const consumer = maven.project({

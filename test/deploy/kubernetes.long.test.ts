@@ -97,7 +97,7 @@ describe.skipIf(isSkipped)('the chart in Kubernetes', { timeout: 25 * MINUTE }, 
     ])
     await expect
       .poll(() => machine.log('aether-0'), PATIENCE)
-      .toMatch(/has an empty data directory.*aether-2.*cannot be reached/s)
+      .toMatch(/has an empty data directory.*aether-2.*a node is unreachable/s)
     expect(machine.ready()).toEqual({})
     machine.pending.clear()
     await expect

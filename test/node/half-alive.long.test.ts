@@ -66,7 +66,7 @@ test('the lowest voter hands over while its disk hangs, and comes back by itself
     body: expect.stringContaining('the disk of this node has stalled'),
   })
   expect(await statusAt('n2')).toMatch(/the disk of n1 has stalled[\s\S]*n1 +voter +disk stalled/)
-  expect(await statusAt('n1')).toContain('NO QUORUM for n1, whose disk has stalled')
+  expect(await statusAt('n1')).toContain('NO QUORUM on n1: its disk has stalled')
   const { body: metrics } = await ask('n2', '/metrics')
   expect(metrics).toContain('aether_cluster_member_disk_stalled{member="n1"} 1')
   expect(metrics).toMatch(/^aether_disk_sync_duration_seconds_count [1-9]/m)

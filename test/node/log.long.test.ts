@@ -111,7 +111,7 @@ test.skipIf(process.platform !== 'linux')(
     })
     closeSync(full)
     expect(version.status).toBe(1)
-    expect(version.stderr.toString()).toContain('the output cannot be written')
+    expect(version.stderr.toString()).toContain('cannot write output')
   },
 )
 

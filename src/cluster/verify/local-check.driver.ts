@@ -176,7 +176,11 @@ export class LocalCheck {
   #log(): void {
     const { state: _, ...result } = this.progress
     const faults = result.damagedRecords + result.missingChunks + result.problems.length
-    this.#options.report(faults > 0 ? 'warn' : 'info', 'data verification finished on this node', result)
+    this.#options.report(
+      faults > 0 ? 'warn' : 'info',
+      'data verification finished on this node',
+      result,
+    )
   }
 }
 

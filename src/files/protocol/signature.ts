@@ -218,7 +218,8 @@ function claimOfHeader({ headers }: Request, nowMs: number): Outcome<Claim> {
   }
   const time = headers.get('x-amz-date') ?? formatTime(Date.parse(headers.get('date') ?? ''))
   const signedMs = parseTime(time)
-  if (Number.isNaN(signedMs)) return refuse('AccessDenied', 'A valid x-amz-date header is required.')
+  if (Number.isNaN(signedMs))
+    return refuse('AccessDenied', 'A valid x-amz-date header is required.')
   if (Math.abs(nowMs - signedMs) > SKEW_MS_MAX) {
     const detail = `The request was signed at ${time}, but the server time is ${formatTime(nowMs)}.`
     return refuse('RequestTimeTooSkewed', detail)

@@ -197,7 +197,11 @@ function findDeletable(name: string, records: Records): Result<ListedDirectory, 
   }
   if (found.state === 'attached') {
     const next = `Detach it first: apply ${blueprint} with fewer instances of ${found.slice}.`
-    return err({ kind: 'conflict', detail: `the data directory ${id} is in use by an instance`, next })
+    return err({
+      kind: 'conflict',
+      detail: `the data directory ${id} is in use by an instance`,
+      next,
+    })
   }
   if (isNeededForRollback(found, records)) {
     const detail = `${blueprint} is being rolled out, and needs the data directory ${id} if the rollout fails`

@@ -56,7 +56,7 @@ test(
       arena.members = ['n2', 'n3', 'n4']
       const drained = await cluster(arena, 'n1', 'drain', 'n1')
       expect(drained.stdout).toBe(
-        'n1 is drained and has left the cluster: it can be switched off.\n',
+        'n1 was drained and has left the cluster. You can now shut it down.\n',
       )
       expect((await ended).code).toBe(0)
       await arena.settle('n2')

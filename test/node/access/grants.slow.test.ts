@@ -334,11 +334,17 @@ test.each([
 })
 
 test.each([
-  ['--group com.acme.paymnts', 'does not match any stored artifacts yet; did you mean com.acme.payments?'],
+  [
+    '--group com.acme.paymnts',
+    'does not match any stored artifacts yet; did you mean com.acme.payments?',
+  ],
   ['--artifact com.acem.oss:tool', 'did you mean com.acme.oss:tool?'],
   ['--artifact com.acme.oss:toll', 'did you mean com.acme.oss:tool?'],
   ['--group com.acme.oss.tool', 'did you mean the artifact com.acme.oss:tool?'],
-  ['--group com.acme.oss --repository snapshots', 'does not match any stored artifacts in snapshots yet\n'],
+  [
+    '--group com.acme.oss --repository snapshots',
+    'does not match any stored artifacts in snapshots yet\n',
+  ],
 ])('a grant with %s is stored with a warning', async (limit, warning) => {
   const grant = () => admin.run(`grant blueprint:absent read ${limit}`)
   await expect.poll(async () => (await grant()).stderr).toContain(warning)

@@ -58,7 +58,12 @@ test.each<[RemoveRefusal, number, RegExp, RegExp | undefined]>([
 test.each<[Parameters<typeof restartRefusal>[1], number, RegExp, RegExp | undefined]>([
   [{ kind: 'not-a-member', members: [n1, n2] }, 404, /n4 is not .* n1, n2\./, undefined],
   [{ kind: 'down' }, 409, /n4 is down/, /aether start/],
-  [{ kind: 'other-restart', node: n2 }, 409, /n2 .* not back online yet/, /aether cluster remove n2/],
+  [
+    { kind: 'other-restart', node: n2 },
+    409,
+    /n2 .* not back online yet/,
+    /aether cluster remove n2/,
+  ],
   [UNAVAILABLE, 503, /too few voters answer/, /aether cluster status/],
   [UNKNOWN, 504, /may not have completed: no answer came/, /aether cluster status/],
 ])('a restart that is refused for %j says why, and what comes next', (...row) => {

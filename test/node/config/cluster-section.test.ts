@@ -94,7 +94,11 @@ test.each([
     'cluster.id: must be at most 63 lowercase letters',
   ],
   [['id = "n1"'], PEERS, 'cluster.secret_file: '],
-  [['id = "n1"', 'secret_file = "short.secret"'], PEERS, 'is 31 bytes long, but must be at least 32'],
+  [
+    ['id = "n1"', 'secret_file = "short.secret"'],
+    PEERS,
+    'is 31 bytes long, but must be at least 32',
+  ],
   [['id = "n1"', 'secret_file = "none.secret"'], PEERS, 'cluster.secret_file: ENOENT'],
   [[...FOUNDER, 'tls_key = "good.secret"'], PEERS, 'must be set together'],
   [[...FOUNDER, 'lissten = "10.0.0.1:8090"'], PEERS, 'unknown key lissten; valid keys in cluster'],

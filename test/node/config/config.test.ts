@@ -91,7 +91,7 @@ test.each([
   ],
   [
     '[repositories.all]\ntype = "group"\nmembers = ["more"]\n[repositories.more]\ntype = "group"\nmembers = ["all"]',
-    'the group all has the member more, which creates a cycle back to all',
+    'the group all includes more, which creates a cycle back to all',
   ],
   [
     '[repositories.Releases]\ntype = "hosted"\nversions = "any"',

@@ -64,7 +64,7 @@ describe.each(SERVERS)('with %s as the store', (server) => {
     expect((await admin.run('verify')).exitCode).toBe(0)
 
     await configure(`${storage}\nmove_back = true`)
-    await expect.poll(summary, SLOW).toMatch(/All content is back/)
+    await expect.poll(summary, SLOW).toMatch(/All content has been moved back/)
     expect((await admin.run('verify')).exitCode).toBe(0)
     expect(chunksOnDisks().length).toBeGreaterThanOrEqual(3 * 10)
     store.link.cut()

@@ -35,7 +35,8 @@ export class RolloutWait {
       return err(refused(`the canary of ${name} was stopped during the rollout`))
     }
     this.#wasCanary = isCanary
-    if (state === 'deleting') return err(refused(`${name} was deleted while this command was waiting`))
+    if (state === 'deleting')
+      return err(refused(`${name} was deleted while this command was waiting`))
     return isStalled ? err(stalled(status, revision)) : undefined
   }
 

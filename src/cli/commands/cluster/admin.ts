@@ -83,7 +83,8 @@ export async function clusterReplicas(given: string, session: Session): Outcome 
 export async function clusterAcceptLoss(session: Session): Outcome {
   const status = await callApi(session.server, acceptLoss)
   if (!status.ok) return status
-  const text = 'Partitions are no longer marked as lost. Requests for the lost data return "not found".'
+  const text =
+    'Partitions are no longer marked as lost. Requests for the lost data return "not found".'
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
 }
 

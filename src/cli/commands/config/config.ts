@@ -25,8 +25,7 @@ export type ConfigFlags = { readonly prune?: boolean }
 /** 1 to 3 are failures. */
 const DRIFT_EXIT_CODE = 4
 
-const HEADER =
-  '# Aether server configuration. To preview changes: aether config plan <file>'
+const HEADER = '# Aether server configuration. To preview changes: aether config plan <file>'
 
 export async function configExport({ server }: Session): Outcome {
   const state = await readServerState(server)

@@ -74,7 +74,9 @@ export async function importSource(
   if (source.warning !== undefined) report.warn(source.warning)
   if (typeof opened.value === 'string') {
     const uncompared = findAgain ? ', and are not compared with the source server afterwards' : ''
-    report.warn(`${opened.value} The files are imported with today's date as their deploy date${uncompared}.`)
+    report.warn(
+      `${opened.value} The files are imported with today's date as their deploy date${uncompared}.`,
+    )
   }
   const stored = typeof opened.value === 'string' ? undefined : opened.value
   const copies = new Copies({

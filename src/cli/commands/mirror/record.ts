@@ -97,7 +97,9 @@ async function recordPlugins(
   const notes: string[] = []
   for (const name of USUAL_PLUGINS) {
     if (await resolves([name])) continue
-    notes.push(`The plugin for mvn ${shellWord(name)} was not recorded: Maven could not resolve it.`)
+    notes.push(
+      `The plugin for mvn ${shellWord(name)} was not recorded: Maven could not resolve it.`,
+    )
   }
   return notes
 }

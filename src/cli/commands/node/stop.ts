@@ -34,7 +34,8 @@ export async function stop(
   openSession: () => Promise<Result<Session, Failure>>,
 ): Outcome {
   const { env, stderr } = environment
-  const onWait = () => void stderr.write('aether: stopping; waiting for in-flight requests to finish\n')
+  const onWait = () =>
+    void stderr.write('aether: stopping; waiting for in-flight requests to finish\n')
   const stopLocal = (url?: string) => stopLocalNode({ flags, env, url }, onWait)
   if (flags.data !== undefined || flags.config !== undefined) {
     if (server !== undefined)

@@ -74,7 +74,7 @@ describe('the plan', () => {
     const file = join(cwd, '127.0.0.1.toml')
     expect(await migrate('--dry-run')).toContain('Wrote 127.0.0.1.toml')
     appendFileSync(file, MINE)
-    expect(await migrate('--dry-run')).toMatch(/add repository mine.*has your edits/s)
+    expect(await migrate('--dry-run')).toMatch(/add repository mine.*was modified locally/s)
     expect(readFileSync(file, 'utf8')).not.toContain(LOGIN.password)
     expect((await cli('config export')).stdout).toBe(before)
     expect(nexus.requests.filter(({ line }) => !line.startsWith('GET '))).toEqual([])
@@ -138,7 +138,7 @@ describe('a repeated run', () => {
     appendFileSync(join(cwd, '127.0.0.1.toml'), MINE)
     const path = publish('later', 'com.acme:app:1')
 
-    expect(await migrate()).toContain('archive is skipped, since it was removed here')
+    expect(await migrate()).toContain('archive is skipped because it was removed from this server')
     expect(await settingsOf('vendor')).toMatchObject({
       offline: true,
       minAge: '3d',
@@ -209,7 +209,9 @@ describe('a repeated run', () => {
     await node.client.send('DELETE', `/repository/releases/${deleted}`)
     await node.client.put('sites/docs/index.html', 'new')
 
-    expect(await migrate()).toMatch(/deleted here since.*all are present, except 2/s)
+    expect(await migrate()).toMatch(
+      /previously imported, then deleted from this server.*all are present, except 2/s,
+    )
     expect(await node.get(deleted)).toBe(404)
     expect(await node.get(kept)).toBe(files.get(`releases/${kept}`))
     expect(await node.get('docs/index.html', 'sites')).toBe('new')

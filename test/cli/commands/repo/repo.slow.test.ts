@@ -294,7 +294,7 @@ test.each([
   [['add', 'other'], 'aether repo add other --url'],
   [['add', 'central'], 'aether repo add central --url'],
   [['add', 'other', '--members', 'nowhere'], 'nowhere, which does not exist'],
-  [['set', 'releases', '--deny', 'com.acme'], 'deny is only for proxy repositories'],
+  [['set', 'releases', '--deny', 'com.acme'], 'deny applies only to proxy repositories'],
   [['set', 'releases'], 'no settings to change'],
   [['set', 'none', '--offline'], "no repository 'none'"],
   [['set', '--all', '--deny', 'com.acme'], '--offline or --no-offline'],

@@ -264,7 +264,9 @@ test('the exemption that the preview offers keeps builds working, and hides no f
   const [offer] = /(?<=aether )advisories exempt .*/.exec(
     (await node.run(...refuse, '--dry-run')).stdout,
   )
-  expect((await node.run(...offer.match(/'.*'|\S+/g))).stderr).toContain(`${evil} is malicious`)
+  expect((await node.run(...offer.match(/'.*'|\S+/g))).stderr).toContain(
+    `${evil} was not exempted because it is malicious`,
+  )
   await node.json('advisories', 'exempt', evil, ...TERMS)
   await node.json(...refuse)
   expect(await statuses(used, unused, evil)).toEqual([200, 403, 403])
