@@ -1,4 +1,4 @@
-/** Crashes and disks: scenarios of the failure list by number, on several seeds each, under load and with all checkers. */
+/** Crash and disk failure scenarios, each on several seeds, under load and with all checkers. */
 import { describe, expect, test } from 'vitest'
 import type { NodeId } from '../../src/base/ids.ts'
 import type { Ballot } from '../../src/cluster/rabia/index.ts'
@@ -26,7 +26,7 @@ import type { Stage } from './stage.ts'
 
 const STAGES = ['proposal', 'state', 'vote'] as const
 
-/** Counts what it is shown and answers true for every `n`th of it. */
+/** Creates a counter that returns true for every `n`th match. */
 function every(n: number): { hits: number; of(matches: boolean): boolean } {
   let seen = 0
   return {
@@ -39,15 +39,15 @@ function every(n: number): { hits: number; of(matches: boolean): boolean } {
   }
 }
 
-/** Three members that hear each other decide by their proposals alone (R17). */
+/** Forces later stages by isolating n3: three connected members decide on proposals alone (R17). */
 function reach(play: Stage, stage: (typeof STAGES)[number]): void {
   if (stage === 'proposal') return
   cut(play, [n3], [n1, n2])
   cut(play, [n1, n2], [n3])
 }
 
-describe.each(STAGES)('with the own %s', (stage) => {
-  test('1: a node that loses power before it is durable may say something else afterwards', () => {
+describe.each(STAGES)('a crash while a node casts its %s', (stage) => {
+  test('a node that loses power before the sync can safely lose the ballot', () => {
     onSeeds({ nodes: 3 }, (play) => {
       reach(play, stage)
       const fault = every(5)
@@ -79,7 +79,7 @@ describe.each(STAGES)('with the own %s', (stage) => {
     })
   })
 
-  test('2: a node killed between its sync and its send says the same thing afterwards', () => {
+  test('a node that crashes between the sync and the send replays the same ballot', () => {
     onSeeds({ nodes: 3 }, (play) => {
       reach(play, stage)
       const fault = every(5)
@@ -106,7 +106,7 @@ describe.each(STAGES)('with the own %s', (stage) => {
     })
   })
 
-  test('3: a node killed right after its send goes on, and nothing happens twice', () => {
+  test('a node that loses power right after the send recovers and applies nothing twice', () => {
     onSeeds({ nodes: 3 }, (play) => {
       reach(play, stage)
       const fault = every(5)
@@ -123,7 +123,7 @@ describe.each(STAGES)('with the own %s', (stage) => {
   })
 })
 
-test('4: a log torn at any offset of its last frame is cut back, and its node rejoins', () => {
+test('a log torn at any offset of its last frame is truncated and the node rejoins', () => {
   onSeeds({ nodes: 3 }, (play, random) => {
     const header = Array.from({ length: HEADER_BYTES / 4 }, (_, i) => i * 4)
     const body = Array.from({ length: 20 }, () => random.int(HEADER_BYTES, SECTOR_BYTES - 1))
@@ -143,7 +143,7 @@ test('4: a log torn at any offset of its last frame is cut back, and its node re
   })
 })
 
-/** Runs until the node has written a frame and not synced it; gives its segment. */
+/** Runs until the node has written a frame but not synced it, and returns the segment number. */
 function untilUnsynced(play: Stage, node: NodeId): number {
   let sizeBytes = 0
   let segment = 0
@@ -158,7 +158,7 @@ function untilUnsynced(play: Stage, node: NodeId): number {
   return segment
 }
 
-test('5: a bit flipped in the middle of the log keeps its node out for good; the others go on', () => {
+test('a node with a bit flip in the middle of its log cannot start, and the others continue', () => {
   onSeeds({ nodes: 3, limits: { decisions: 1_000 } }, (play, random) => {
     play.run(3)
     play.cluster.machine(n2).kill()
@@ -188,7 +188,7 @@ test('5: a bit flipped in the middle of the log keeps its node out for good; the
   })
 })
 
-test('6: a failed sync stops the node although the next one would succeed, and no answer rests on it', () => {
+test('a failed sync stops the node even if the next sync would succeed', () => {
   onSeeds({ nodes: 3 }, (play) => {
     let stops = 0
     let afterStop = 0
@@ -203,7 +203,7 @@ test('6: a failed sync stops the node although the next one would succeed, and n
       play.run(0.5)
       play.cluster.machine(node).disk.isBroken = true
       play.run(1.5)
-      // What the failed sync left behind is only in memory: this takes it away, after the node has acted on it.
+      // The unsynced data is only in memory. The power loss drops it after the node has used it.
       bounce(play, node, 'losePower')
     }
     play.run(1)
@@ -213,7 +213,7 @@ test('6: a failed sync stops the node although the next one would succeed, and n
   })
 })
 
-test('7: power lost everywhere at once loses nothing that was answered', () => {
+test('a simultaneous power loss on all nodes loses no acknowledged write', () => {
   onSeeds({ nodes: 3 }, (play, random) => {
     for (let i = 0; i < 12; i++) {
       play.run(0.3 + random.next() / 4)
@@ -228,7 +228,7 @@ test('7: power lost everywhere at once loses nothing that was answered', () => {
   })
 })
 
-test('8: a majority that loses power in the second phase or later comes back to the same decision', () => {
+test('a majority that loses power in phase 2 or later reaches the same decision', () => {
   let hits = 0
   onSeeds({ nodes: 5 }, (play) => {
     for (const from of play.cluster.roster)
@@ -254,7 +254,7 @@ test('8: a majority that loses power in the second phase or later comes back to 
   expect(hits).toBeGreaterThanOrEqual(2)
 })
 
-test('46: three of five start in any order after an outage, one of them with an older state', () => {
+test('three of five nodes recover from an outage in any order, one with stale state', () => {
   onSeeds({ nodes: 5 }, (play, random) => {
     play.run(2)
     play.cluster.machine(n5).kill()
@@ -272,7 +272,7 @@ test('46: three of five start in any order after an outage, one of them with an 
   })
 })
 
-test('48: a disk whose syncs lie is found out after the next power loss', () => {
+test('a disk that ignores syncs is detected after the next power loss', () => {
   let found = 0
   onSeeds({ nodes: 3 }, (play) => {
     play.cluster.machine(n1).disk.isLying = true

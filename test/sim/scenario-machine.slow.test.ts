@@ -1,4 +1,4 @@
-/** Schedules, clocks, slow and full machines: scenarios of the failure list by number, with all checkers. */
+/** Scenarios with all checkers: adversarial schedules, clock errors, overload, slow or full disks. */
 import { expect, test } from 'vitest'
 import type { NodeId } from '../../src/base/ids.ts'
 import { type Coin, commonCoin } from '../../src/cluster/rabia/coin.ts'
@@ -11,7 +11,7 @@ import { MILLISECOND, SECOND } from './world.ts'
 const members = [n1, n2, n3] as const
 const batch = 'x/1/1' as NonNullable<Ballot['batch']>
 
-/** Three members of one slot whose messages arrive only when the adversary says so. */
+/** Three members of one slot whose messages are delivered only by the adversary. */
 class Puppets {
   readonly slots: readonly Slot[]
   readonly said = new Map<Slot, Ballot[]>()
@@ -29,7 +29,7 @@ class Puppets {
     this.#perform(of, this.slots[of]!.step({ kind: 'propose', batch: value }))
   }
 
-  /** What `from` said last in this round reaches `to`. */
+  /** Delivers to `to` the ballot that `from` sent in this stage and phase. */
   deliver(from: number, to: number, stage: Ballot['stage'], phase: number): void {
     const ballot = this.said
       .get(this.slots[from]!)!
@@ -50,7 +50,7 @@ class Puppets {
   }
 }
 
-/** The coin of a cluster that falls 0, 1, 0, 1 for so many phases: what an adversary waits for. */
+/** Finds a coin that yields 0, 1, 0, 1 for the given number of phases, as the adversary needs. */
 function alternatingCoin(phases: number): Coin {
   for (let i = 0; ; i++) {
     const coin = commonCoin(`cluster ${i}`)
@@ -59,7 +59,7 @@ function alternatingCoin(phases: number): Coin {
   }
 }
 
-test('17: an adversary that knows the coin drives a slot through ten phases and more, and it still ends in agreement', () => {
+test('a slot reaches agreement after an adversary that knows the coin forces ten phases', () => {
   const puppets = new Puppets(alternatingCoin(12))
   const { slots, said } = puppets
   puppets.propose(0, batch)
@@ -82,13 +82,16 @@ test('17: an adversary that knows the coin drives a slot through ten phases and 
         [2, 1],
       ] as const)
         puppets.deliver(from, to, stage, round)
-  // Two are enough: the log above the slot tells the decision to a member that they left behind.
+  // Two are enough: the log layer sends the decision to a member that lags behind.
   expect(puppets.decisions.size).toBeGreaterThanOrEqual(2)
   expect(new Set(puppets.decisions.values()).size).toBe(1)
   expect(said.get(slots[0]!)!.length).toBeGreaterThan(20)
 })
 
-/** One member votes for what two of the three states are; the other two see one of each, vote '?', and flip the coin. */
+/**
+ * Splits the vote: one member votes for the majority state, while the other two see both states,
+ * vote '?' and flip the coin.
+ */
 function split(puppets: Puppets, phase: number): void {
   const states = puppets.slots.map((slot) => stateOf(puppets, slot, phase))
   const odd = states.findIndex((state) => states.filter((other) => other === state).length === 1)
@@ -106,7 +109,7 @@ function stateOf(puppets: Puppets, slot: Slot, phase: number): Ballot['value'] |
     ?.value
 }
 
-test('18: clocks that jump by hours and years, drift and are stepped change no answer', () => {
+test('clock jumps, clock drift and bursts of ticks violate no invariant', () => {
   onSeeds({ nodes: 3 }, (play, random) => {
     const { machines } = play.cluster
     let jumps = 0
@@ -126,7 +129,7 @@ test('18: clocks that jump by hours and years, drift and are stepped change no a
   })
 })
 
-test('19: a node stopped for 30 s is not waited for, and its old messages do no harm afterwards', () => {
+test('the cluster continues while a node is paused for 30 s and tolerates its stale messages', () => {
   const slow = { clients: 3, thinkUs: [200 * MILLISECOND, SECOND] } as const
   onSeeds({ nodes: 3, workload: slow }, (play) => {
     for (const node of [n1, n2]) {
@@ -143,7 +146,7 @@ test('19: a node stopped for 30 s is not waited for, and its old messages do no 
   })
 })
 
-test('20: one disk with syncs of a second slows nobody down; two of three slow the cluster, in bounded memory', () => {
+test('one slow disk of three does not stall the cluster, and two slow disks reduce throughput', () => {
   onSeeds({ nodes: 3 }, (play) => {
     play.run(1)
     play.cluster.machine(n1).disk.slowness = 3_000
@@ -161,7 +164,7 @@ test('20: one disk with syncs of a second slows nobody down; two of three slow t
   })
 })
 
-test('21: a node whose disk is full promises nothing until there is space, then catches up', () => {
+test('a node with a full disk persists nothing and catches up when space is freed', () => {
   onSeeds({ nodes: 3, workload: MANY_CLIENTS }, (play) => {
     let refusals = 0
     let promises = 0
@@ -193,7 +196,7 @@ test('21: a node whose disk is full promises nothing until there is space, then 
   })
 })
 
-test('21: with every disk full nobody is answered and nothing is lost; with space again everybody is', () => {
+test('writes get busy responses while all disks are full and resume when space is freed', () => {
   onSeeds({ nodes: 3 }, (play) => {
     play.run(1)
     for (const { disk, root } of play.cluster.machines) disk.capacityBytes = root.sizeBytes()
@@ -209,7 +212,7 @@ test('21: with every disk full nobody is answered and nothing is lost; with spac
   })
 })
 
-test('44: a flood of large requests is answered busy beyond the limits, and what was taken is carried out', () => {
+test('large requests beyond the limits get busy responses, and accepted requests are applied', () => {
   const limits = { requests: 40, requestUnits: 400_000 }
   onSeeds({ nodes: 3, limits }, (play) => {
     play.run(0.5)
@@ -240,7 +243,7 @@ test('44: a flood of large requests is answered busy beyond the limits, and what
   })
 })
 
-test('45: ballots of strangers, of other epochs and of far slots change nothing', () => {
+test('ballots from unknown nodes, other epochs or distant slots have no effect', () => {
   const stranger = 'stranger' as NodeId
   onSeeds({ nodes: 3 }, (play, random) => {
     let sent = 0
@@ -249,7 +252,7 @@ test('45: ballots of strangers, of other epochs and of far slots change nothing'
       const slot = Math.max(1, appliedBy(play, [n1]) + random.pick([0, 1, 2, 1_000_000]))
       const now = play.cluster.process(n1)?.status()?.epoch ?? 0
       const epoch = now + random.pick([-1, 0, 1])
-      // What a member is heard to say it has said: only what nobody can have said is put into its mouth.
+      // Ballots from members are trusted, so a member's ballot is forged only for a past epoch.
       const from = epoch >= now ? stranger : random.pick([stranger, n2])
       const stage = random.pick(['state', 'vote'] as const)
       const ballot = { stage, phase: random.int(1, 3), value: 0, batch: undefined } as const
@@ -264,8 +267,8 @@ test('45: ballots of strangers, of other epochs and of far slots change nothing'
   })
 })
 
-test('47: event loops that stall for two seconds, one after the other, cost time and nothing else', () => {
-  // A client waits 0.7 s whenever it asks the stalled node, so it takes many to keep the others busy.
+test('the cluster keeps deciding slots while each node in turn stalls for two seconds', () => {
+  // A request to the stalled node blocks a client for 0.7 s, so the load needs many clients.
   onSeeds({ nodes: 3, workload: { clients: 16 } }, (play) => {
     for (const node of [n1, n2, n3]) {
       play.run(0.5)

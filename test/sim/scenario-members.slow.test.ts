@@ -1,4 +1,4 @@
-/** Disks that are lost, and members that change: scenarios of the failure list by number, under load and with all checkers. */
+/** Disk loss and membership change scenarios, under load and with all checkers. */
 import { expect, test } from 'vitest'
 import type { NodeId } from '../../src/base/ids.ts'
 import type { Ballot, Ballots } from '../../src/cluster/rabia/index.ts'
@@ -25,20 +25,20 @@ import { DONE, encodeChange } from './register.ts'
 import type { Stage } from './stage.ts'
 import { SECOND, World } from './world.ts'
 
-/** Why nodes have stopped, in order. */
+/** Records which nodes retire and why, in order. */
 function retirements(play: Stage): { readonly node: NodeId; readonly reason: Retirement }[] {
   const seen: { readonly node: NodeId; readonly reason: Retirement }[] = []
   play.cluster.observers.push({ retired: (node, reason) => seen.push({ node, reason }) })
   return seen
 }
 
-/** Runs until everything that was asked of the operator has happened. */
+/** Runs until the operator has completed all requested changes. */
 function settle(play: Stage): void {
   play.run(20, () => play.operator.isIdle)
   expect(play.operator.isIdle, 'the change of the members comes to an end').toBe(true)
 }
 
-test('23: a node that comes back without its disk is refused until it is added as a new one', () => {
+test('a node that restarts with an empty disk is rejected until it is added as a new member', () => {
   onSeeds({ nodes: 3 }, (play) => {
     const { cluster, operator } = play
     play.run(2)
@@ -60,11 +60,11 @@ test('23: a node that comes back without its disk is refused until it is added a
   })
 })
 
-test('23: a node that is to join takes part in nothing before it is added', () => {
+test('a joining node does not participate until it is added', () => {
   onSeeds({ nodes: 1, spares: 1 }, (play) => {
     play.cluster.enlist(n2)
     play.run(3)
-    // Clients that have asked n2 wait for it, so how soon n1 gets enough is a matter of chance.
+    // Clients that send a request to n2 block, so the rate of progress on n1 varies.
     for (let extra = 0; extra < 10 && appliedBy(play, [n1]) <= 10; extra++) play.run(3)
     const { epoch, slot } = play.cluster.process(n2)?.status() ?? {}
     expect({ epoch, slot }).toEqual({ epoch: 0, slot: 0 })
@@ -77,7 +77,7 @@ test('23: a node that is to join takes part in nothing before it is added', () =
   })
 })
 
-test('24: a node whose disk was rolled back is found out by what others have heard, and says nothing more', () => {
+test('a node with a rolled-back disk is detected by its peers and sends no more ballots', () => {
   onSeeds({ nodes: 3 }, (play) => {
     const { cluster, operator, checker } = play
     play.run(2)
@@ -98,7 +98,7 @@ test('24: a node whose disk was rolled back is found out by what others have hea
     cluster.start(n3)
     play.run(3)
     expect(seen).toEqual([{ node: n3, reason: 'rolled-back' }])
-    // It refuses to start from now on, even when those who have heard it have forgotten.
+    // The node can no longer start, even after its peers restart and forget its ballots.
     expect(checker.refusals).toBe(1)
     for (const node of [n1, n2]) {
       bounce(play, node, 'kill')
@@ -115,7 +115,7 @@ test('24: a node whose disk was rolled back is found out by what others have hea
   })
 })
 
-test('25: two of five are lost for good and replaced one by one, and nothing that was answered is lost', () => {
+test('two permanently lost nodes of five are replaced in turn without data loss', () => {
   onSeeds({ nodes: 5, spares: 2 }, (play) => {
     const { cluster, operator } = play
     play.run(2)
@@ -132,7 +132,7 @@ test('25: two of five are lost for good and replaced one by one, and nothing tha
       settle(play)
     }
     expect(operator.voters).toEqual([n1, n2, n3, n6, n7])
-    // Everybody who saw the beginning goes too, but one.
+    // Remove all remaining founders except one.
     for (const node of [n1, n2]) {
       operator.leave(node)
       settle(play)
@@ -142,7 +142,7 @@ test('25: two of five are lost for good and replaced one by one, and nothing tha
   })
 })
 
-test('30: 1, 2, 3 and 5 members and back to 1, under load and with one voter down where that is allowed', () => {
+test('a cluster grows from 1 to 5 members and back under load, at times with a voter down', () => {
   onSeeds({ nodes: 1, spares: 4 }, (play) => {
     const { cluster, operator, checker } = play
     const sizes: number[] = []
@@ -178,7 +178,7 @@ test('30: 1, 2, 3 and 5 members and back to 1, under load and with one voter dow
   })
 })
 
-test('30: a member is replaced by another one while messages are lost and a voter comes and goes', () => {
+test('a member is replaced while messages are lost and a voter restarts repeatedly', () => {
   onSeeds({ nodes: 3, spares: 1 }, (play) => {
     const { operator, cluster } = play
     play.run(1)
@@ -201,7 +201,7 @@ test('30: a member is replaced by another one while messages are lost and a vote
   })
 })
 
-test('31: of two changes of the members at one time one takes place', () => {
+test('only one of two concurrent membership changes takes effect', () => {
   onSeeds({ nodes: 3, spares: 2 }, (play) => {
     const { cluster, operator } = play
     play.run(1)
@@ -235,7 +235,7 @@ test('31: of two changes of the members at one time one takes place', () => {
   })
 })
 
-test('31: cut in two while they form a cluster, the founders that are fewer than a quorum do not form another one', () => {
+test('a minority of founders partitioned during formation does not form a second cluster', () => {
   onSeeds({ nodes: 5 }, (play) => {
     cut(play, [n1, n2], [n3, n4, n5])
     cut(play, [n3, n4, n5], [n1, n2])
@@ -245,7 +245,7 @@ test('31: cut in two while they form a cluster, the founders that are fewer than
     expect(appliedBy(play, [n2])).toBe(0)
     cut(play, [n1, n2], [n3, n4, n5], false)
     cut(play, [n3, n4, n5], [n1, n2], false)
-    // Time for the two to have their disks bound.
+    // Allow time for the disks of n1 and n2 to be bound to their memberships.
     play.run(2)
     play.close()
     expect(play.operator.members.map((node) => play.operator.incarnationOf(node))).not.toContain(
@@ -254,7 +254,7 @@ test('31: cut in two while they form a cluster, the founders that are fewer than
   })
 })
 
-test('31: of two formations whose rosters overlap the one with a majority succeeds, and the other never mixes with it', () => {
+test('only the majority forms a cluster when two founding rosters overlap', () => {
   for (const seed of [1, 2]) {
     const world = new World(new Random(seed))
     const cluster = new Cluster(world, { nodes: 3, spares: 1, limits: {} })
@@ -269,7 +269,7 @@ test('31: of two formations whose rosters overlap the one with a majority succee
   }
 })
 
-test('32: what a removed node goes on saying is not let in, and changes nothing when it is', () => {
+test('messages from a removed node are rejected, and have no effect if they are delivered', () => {
   onSeeds({ nodes: 4 }, (play, random) => {
     const { cluster, operator } = play
     play.run(1)
@@ -280,16 +280,13 @@ test('32: what a removed node goes on saying is not let in, and changes nothing 
     settle(play)
     expect(operator.voters).toEqual(others)
     const seen = retirements(play)
-    let stale = 0
     for (let i = 0; i < 100; i++) {
       play.run(0.02)
       const slot = appliedBy(play, [n1]) + 1
       const to = random.pick(others)
       const message = staleBallots(epoch, slot, random.pick([0, 1]))
       cluster.machine(to).input({ kind: 'message', from: n4, message })
-      stale++
     }
-    expect(stale).toBe(100)
     const refused = others.map((node) => cluster.process(node)?.fence.refusals ?? 0)
     expect(Math.max(...refused)).toBeGreaterThan(0)
     cut(play, others, [n4], false)

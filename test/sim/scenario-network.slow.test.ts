@@ -1,4 +1,4 @@
-/** Networks: scenarios of the failure list by number, on several seeds each, under load and with all checkers. */
+/** Network failure scenarios, each on several seeds, under load and with all checkers. */
 import { expect, test } from 'vitest'
 import type { NodeId } from '../../src/base/ids.ts'
 import type { Message } from '../../src/cluster/rabia/index.ts'
@@ -21,7 +21,7 @@ import { encodeCommand } from './register.ts'
 import type { Stage } from './stage.ts'
 import { MILLISECOND, SECOND } from './world.ts'
 
-/** Answers that clients get from each node. */
+/** Counts the successful responses that each node sends to clients. */
 function answers(play: Stage): Map<NodeId, number> {
   const counts = new Map<NodeId, number>(play.cluster.roster.map((node) => [node, 0]))
   play.cluster.observers.push({
@@ -41,7 +41,7 @@ for (const [minority, majority] of [
     [n3, n4, n5],
   ],
 ] as const)
-  test(`9: cut off from ${majority.length} others, ${minority.length} of ${minority.length + majority.length} answer nothing, and the others go on`, () => {
+  test(`a partitioned minority of ${minority.length} serves nothing and the majority continues`, () => {
     onSeeds({ nodes: minority.length + majority.length, workload: MANY_CLIENTS }, (play) => {
       play.run(1)
       cut(play, minority, majority)
@@ -57,7 +57,7 @@ for (const [minority, majority] of [
     })
   })
 
-test('10: with any one direction of a link lost, slots go on being decided', () => {
+test('slots are still decided when any link fails in one direction', () => {
   onSeeds({ nodes: 3 }, (play) => {
     for (const [from, to] of [
       [n1, n2],
@@ -79,7 +79,7 @@ test('10: with any one direction of a link lost, slots go on being decided', () 
   })
 })
 
-test('11: two sides that see each other only through a bridge go on', () => {
+test('two groups connected only through a bridge node keep deciding slots', () => {
   onSeeds({ nodes: 5 }, (play) => {
     cut(play, [n1, n2], [n4, n5])
     cut(play, [n4, n5], [n1, n2])
@@ -90,7 +90,7 @@ test('11: two sides that see each other only through a bridge go on', () => {
   })
 })
 
-test('12: flapping links and swizzled clogs are lived through in bounded memory', () => {
+test('the cluster tolerates flapping and randomly clogged links in bounded memory', () => {
   onSeeds({ nodes: 5 }, (play, random) => {
     const { roster, network } = play.cluster
     for (let i = 0; i < 12; i++) {
@@ -113,7 +113,7 @@ test('12: flapping links and swizzled clogs are lived through in bounded memory'
   })
 })
 
-test('13: every message arrives twice or more, also those of earlier connections and lives', () => {
+test('the cluster tolerates duplicate messages, even from earlier connections and processes', () => {
   onSeeds({ nodes: 3 }, (play, random) => {
     everyLink(play, { duplication: 1, slowness: 20 })
     for (let i = 0; i < 15; i++) {
@@ -129,7 +129,7 @@ test('13: every message arrives twice or more, also those of earlier connections
   })
 })
 
-test('14: votes before states before proposals, and decisions of slots to come, do no harm', () => {
+test('the cluster tolerates reordered ballots and decisions for future slots', () => {
   let overtaken = 0
   let ahead = 0
   let stage: Stage | undefined
@@ -155,7 +155,7 @@ test('14: votes before states before proposals, and decisions of slots to come, 
       cut(play, [n2, n3], [n1])
       play.run(0.3)
       cut(play, [n2, n3], [n1], false)
-      // As if it had asked for later slots than the one it is at: true decisions, too early.
+      // Forge a fetch from n1 for later slots, so that it receives valid decisions too early.
       const slot = appliedBy(play, [n1]) + 3
       const message: Message = { kind: 'fetch', slot }
       play.cluster.machine(n2).input({ kind: 'message', from: n1, message })
@@ -169,7 +169,7 @@ test('14: votes before states before proposals, and decisions of slots to come, 
 })
 
 for (const loss of [0.1, 0.5])
-  test(`15: a network that loses ${100 * loss} % of all messages for a minute delays answers, and no more`, () => {
+  test(`requests still complete during a minute of ${100 * loss}% message loss`, () => {
     const slow = { clients: 3, thinkUs: [200 * MILLISECOND, 2 * SECOND] } as const
     onSeeds({ nodes: 3, workload: slow }, (play) => {
       everyLink(play, { loss })
@@ -181,11 +181,11 @@ for (const loss of [0.1, 0.5])
     })
   })
 
-test('16: requests that a dead proxy left with different nodes are decided although no node is spare', () => {
+test('requests that a dead proxy left on different nodes are decided by a bare quorum', () => {
   onSeeds({ nodes: 3, workload: { clients: 0 } }, (play) => {
     const { cluster } = play
     play.run(0.53)
-    /** The proxy hands the request to one node only, and says nothing more. */
+    /** Makes the proxy forward the request to only one node. */
     function leaveWith(node: NodeId, other: NodeId, client: string): void {
       cut(play, [n3], [other])
       cut(play, [node], [other])
@@ -205,7 +205,7 @@ test('16: requests that a dead proxy left with different nodes are decided altho
     })
     for (const machine of cluster.machines) machine.disk.slowness = 50
     const { slots, forfeited } = play.checker
-    // The proxy dies before it has written its own proposal, or it would go on with that one.
+    // The proxy dies before it persists its own proposal, or it would resume that proposal.
     cluster.machine(n3).disk.slowness = 5_000
     leaveWith(n1, n2, 'left')
     bounce(play, n3, 'kill')

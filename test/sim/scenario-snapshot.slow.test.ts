@@ -1,4 +1,4 @@
-/** Logs that are compacted, nodes that catch up by snapshot: scenarios of the failure list by number, with all checkers. */
+/** Log compaction and snapshot catch-up scenarios, with all checkers. */
 import { describe, expect, test } from 'vitest'
 import type { NodeId } from '../../src/base/ids.ts'
 import type { SlotNumber } from '../../src/cluster/rabia/index.ts'
@@ -10,10 +10,13 @@ import type { Stage } from './stage.ts'
 const DECISIONS = 20
 const limits = { decisions: DECISIONS }
 
-/** A value that makes a snapshot of several of them more than one message. */
+/** Value size at which a snapshot of several values needs more than one message. */
 const LARGE_UNITS = 60_000
 
-/** Takes the node down until nobody has the decisions any more that it lacks; gives the last slot that it has applied. */
+/**
+ * Kills the node and runs until the other nodes have compacted the decisions it is missing.
+ * Returns the last slot that the node applied.
+ */
 function leaveBehind(play: Stage, node: NodeId): SlotNumber {
   const { cluster, checker } = play
   const others = cluster.roster.filter((other) => other !== node)
@@ -31,7 +34,7 @@ function leaveBehind(play: Stage, node: NodeId): SlotNumber {
 
 describe.each(['kill', 'losePower'] as const)('with a crash by %s', (how) => {
   test.each(REPLACE_STEPS)(
-    '27: a node whose log is too old takes over a snapshot, also when it crashes after it was %s',
+    'a lagging node restores a snapshot even if it crashes after the snapshot is %s',
     (step) => {
       onSeeds({ nodes: 3, limits }, (play) => {
         play.run(1)
@@ -60,7 +63,7 @@ describe.each(['kill', 'losePower'] as const)('with a crash by %s', (how) => {
   )
 })
 
-/** Fills the state with values of so many units in all. */
+/** Fills the state with large values that total `units`. */
 function fill(play: Stage, units: number): void {
   const value = 'v'.repeat(LARGE_UNITS)
   for (let i = 0; i < units / LARGE_UNITS; i++) {
@@ -71,7 +74,7 @@ function fill(play: Stage, units: number): void {
   }
 }
 
-test('27: a node that crashes between two pieces of a large snapshot begins again and gets it whole', () => {
+test('a node that crashes between chunks of a large snapshot retries and receives all of it', () => {
   onSeeds({ nodes: 3, limits }, (play) => {
     const { cluster } = play
     play.run(0.5)
@@ -98,13 +101,13 @@ test('27: a node that crashes between two pieces of a large snapshot begins agai
   })
 })
 
-test('27: a disk without room for the snapshot keeps its node back, and no longer than that', () => {
+test('a node without disk space for a snapshot lags until space is freed', () => {
   onSeeds({ nodes: 3, limits }, (play) => {
     play.run(1)
     fill(play, LARGE_UNITS)
     const slot = leaveBehind(play, n3)
     const { disk, root } = play.cluster.machine(n3)
-    // Room for a new segment of the log, with which every start begins, and not for the large value.
+    // Leave space for the log segment that every start creates, but not for the large value.
     disk.capacityBytes = root.sizeBytes() + 50_000
     let tried = 0
     play.cluster.observers.push({
@@ -123,7 +126,7 @@ test('27: a disk without room for the snapshot keeps its node back, and no longe
   })
 })
 
-test('28: a snapshot that comes from a node which lags, or too late, takes nobody back', () => {
+test('a stale or late snapshot does not roll a node back', () => {
   let late = 0
   let stage: Stage | undefined
   function watch(line: string): void {
@@ -143,7 +146,7 @@ test('28: a snapshot that comes from a node which lags, or too late, takes nobod
       effect(node, effect) {
         if (node !== n3 || effect.kind !== 'send') return
         if (effect.message.kind !== 'snapshot-fetch' || fetched.length === 2) return
-        // The one that was asked is silent, so that in the end the other one is.
+        // Delay the first peer's responses, so that n3 eventually fetches from the other peer.
         const [to] = effect.to
         if (to === undefined || fetched.includes(to)) return
         fetched.push(to)
@@ -157,7 +160,7 @@ test('28: a snapshot that comes from a node which lags, or too late, takes nobod
     const before = appliedBy(play, [n3])
     expect(before).toBeGreaterThan(checker.slots - DECISIONS)
     for (const node of fetched) network.unclog(node, n3)
-    // As if one of them had fallen behind: it says what it would have said long ago.
+    // Simulate a lagging peer that offers an old snapshot.
     const old = { kind: 'offer', slot: 1, sizeBytes: 100, sha256: '0'.repeat(64) } as const
     cluster.machine(n3).input({ kind: 'message', from: n1, message: old })
     play.run(1)
@@ -167,7 +170,7 @@ test('28: a snapshot that comes from a node which lags, or too late, takes nobod
   expect(late).toBeGreaterThan(1)
 })
 
-test('29: a rolling restart under load fails no operation', () => {
+test('a rolling restart under load fails no operation', () => {
   onSeeds({ nodes: 5, limits }, (play) => {
     const { cluster, workload } = play
     play.run(1)
@@ -184,7 +187,7 @@ test('29: a rolling restart under load fails no operation', () => {
   })
 })
 
-test('46: three of five start in any order after an outage, and one of them has missed what is compacted', () => {
+test('three of five nodes recover from an outage in any order, one behind the compacted log', () => {
   onSeeds({ nodes: 5, limits }, (play, random) => {
     const { cluster } = play
     play.run(1)

@@ -1,4 +1,4 @@
-/** Programs of two versions in one cluster: scenarios of the failure list by number, on the shipped control state. */
+/** Rolling upgrade scenario: two program versions run the production control state machine. */
 import { expect, test } from 'vitest'
 import type { NodeId, RequestId } from '../../src/base/ids.ts'
 import { ControlMachine } from '../../src/cluster/control/machine.ts'
@@ -14,7 +14,7 @@ import { bounce, n1, n2, n3, onSeeds } from './fixture.ts'
 import { type RegisterListener, type Replica, rosterOf } from './register.ts'
 import type { Stage } from './stage.ts'
 
-/** The shipped state machine, as a program that knows commands up to some format. */
+/** The production state machine, as a version that supports commands up to a given format. */
 class ControlReplica implements Replica {
   readonly #machine: ControlMachine
   readonly #on: RegisterListener
@@ -56,7 +56,7 @@ class ControlReplica implements Replica {
   }
 }
 
-/** Has the command ordered through the node, and gives what came of it. */
+/** Submits the command through the node and returns its result. */
 function execute(play: Stage, node: NodeId, command: string): OrderedResult {
   const { cluster, world } = play
   const client = `administrator ${world.now}`
@@ -84,7 +84,7 @@ function put(key: string, format = 1): string {
   return JSON.stringify([format, ...write])
 }
 
-test('29: in a rolling upgrade commands of the new format take effect once all know it, and alike everywhere', () => {
+test('a rolling upgrade enables a new command format only after all nodes support it', () => {
   const knows = new Map<NodeId, number>()
   const newReplica = (node: NodeId, founders: readonly NodeId[], on: RegisterListener) =>
     new ControlReplica(founders, knows.get(node) ?? 1, on)

@@ -1,4 +1,4 @@
-/** Clients that race, try again, and read what is being written: scenarios of the failure list by number, with all checkers. */
+/** Client scenarios on whole nodes, with all checkers: races, retries and reads during writes. */
 import { expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
 import {
@@ -15,7 +15,7 @@ import {
 } from './fixture.ts'
 import type { Platform } from './platform.ts'
 
-test('38: of three nodes that create one key with different values one succeeds and two conflict', () =>
+test('one of three concurrent creates of a key succeeds and the other two conflict', () =>
   onPlatforms({ nodes: 3, ...QUIET }, async (platform) => {
     const asked = platform.cluster.roster.map((id) => create(platform, id, `of ${id}`))
     expect(await answered(platform, asked)).toBe(true)
@@ -27,7 +27,7 @@ test('38: of three nodes that create one key with different values one succeeds 
     expect(reads.map(valueIn)).toEqual(reads.map(() => `of ${winner}`))
   }))
 
-test('39: a write whose answer is lost is asked for again, also of the next primary, and happens once', () =>
+test('a write whose response is lost is retried on the next primary and applied once', () =>
   onPlatforms({ nodes: 3, ...QUIET }, async (platform) => {
     const primary = primaryOf(platform)
     const [asking] = othersThan(platform, primary) as [NodeId]
@@ -35,7 +35,7 @@ test('39: a write whose answer is lost is asked for again, also of the next prim
     platform.cluster.network.link(primary, asking).isCut = true
     const write = create(platform, asking, 'once')
     await platform.run(0.5)
-    // It has been carried out, and whoever asks does not know.
+    // The write has been applied, but the requesting node has no response yet.
     expect(lastOf(platform, primary)).toBe(before + 1)
     expect(write.isOver).toBe(false)
     platform.cluster.machine(primary).kill()
@@ -48,7 +48,7 @@ test('39: a write whose answer is lost is asked for again, also of the next prim
   }))
 
 test.each(['nobody else', 'one other replica'] as const)(
-  '41: a write that had reached %s when its primary died is there for good, or never was',
+  'reads are consistent after a primary dies with a write that reached %s',
   (reached) =>
     onPlatforms({ nodes: 3, ...QUIET }, async (platform) => {
       const primary = primaryOf(platform)

@@ -1,4 +1,4 @@
-/** Networks that fail around whole nodes: scenarios of the failure list by number, with all checkers. */
+/** Network failure scenarios on whole nodes, with all checkers. */
 import { expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { SECOND } from '../world.ts'
@@ -14,7 +14,7 @@ import {
 } from './fixture.ts'
 
 test.each([3, 5])(
-  '9: of %d nodes fewer than half, the primary among them, acknowledge and read nothing; the others go on within 3 s',
+  'with %d nodes, a minority with the primary serves nothing and the majority takes over in 3 s',
   (nodes) =>
     onPlatforms({ nodes }, async (platform) => {
       const primary = primaryOf(platform)
@@ -37,7 +37,7 @@ test.each([3, 5])(
     }),
 )
 
-test('10: with one direction of any link lost nothing moves, and writes go on', () =>
+test('writes continue and no role moves when any link fails in one direction', () =>
   onPlatforms({ nodes: 3, clients: { clients: 10 } }, async (platform) => {
     const { network, roster } = platform.cluster
     for (const from of roster) {
@@ -54,7 +54,7 @@ test('10: with one direction of any link lost nothing moves, and writes go on', 
     expect(platform.tables.length).toBe(1)
   }))
 
-test('11: two nodes that only a third one hears keep their roles, and writes go on', () =>
+test('writes continue and no role moves when two nodes can reach only the third node', () =>
   onPlatforms({ nodes: 3 }, async (platform) => {
     const primary = primaryOf(platform)
     const [other] = othersThan(platform, primary) as [NodeId]
@@ -66,7 +66,7 @@ test('11: two nodes that only a third one hears keep their roles, and writes go 
     expect(platform.clients.writtenUs.filter((at) => at > start).length).toBeGreaterThan(20)
   }))
 
-test('12: links that flap every one to five seconds, and clogs of some of them, cost time and nothing else', () =>
+test('flapping and clogged links violate no invariant', () =>
   onPlatforms({ nodes: 3 }, async (platform, random) => {
     const { network, roster } = platform.cluster
     let flaps = 0
@@ -86,7 +86,7 @@ test('12: links that flap every one to five seconds, and clogs of some of them, 
     expect(network.counts.clogged).toBeGreaterThan(50)
   }))
 
-test('42: what one replica alone has missed gets there without another write', () =>
+test('a replica that missed a write catches up without another write', () =>
   onPlatforms({ nodes: 3, ...QUIET }, async (platform) => {
     const primary = primaryOf(platform)
     const [, deaf] = othersThan(platform, primary) as [NodeId, NodeId]

@@ -1,4 +1,4 @@
-/** Nodes that die, stop, and have slow or full disks: scenarios of the failure list by number, with all checkers. */
+/** Node failure scenarios, with all checkers: crashes, pauses, clock errors, slow or full disks. */
 import { expect, test } from 'vitest'
 import type { NodeId } from '../../../src/base/ids.ts'
 import { SECOND } from '../world.ts'
@@ -14,7 +14,7 @@ import {
   read,
 } from './fixture.ts'
 
-test('a primary that is killed, or loses its power, is followed by another one that serves within 3 s', () =>
+test('a new primary serves within 3 s after the primary is killed or loses power', () =>
   onPlatforms({ nodes: 3, clients: { clients: 10 } }, async (platform) => {
     for (const how of ['kill', 'losePower'] as const) {
       const primary = primaryOf(platform)
@@ -41,7 +41,7 @@ test('nodes that stall for two seconds keep their roles', () =>
     expect(platform.tables.length).toBe(1)
   }))
 
-test('18: clocks that jump by years and drift by a hundredth move no role and change no answer', () =>
+test('clock jumps of years and 1% drift move no role and violate no invariant', () =>
   onPlatforms({ nodes: 3 }, async (platform, random) => {
     const { machines } = platform.cluster
     for (let round = 0; round < 10; round++) {
@@ -55,7 +55,7 @@ test('18: clocks that jump by years and drift by a hundredth move no role and ch
     expect(platform.tables.length).toBe(1)
   }))
 
-test('19: a primary that was stopped for 30 s is fenced: what it had under way is written once, or not at all', () =>
+test('a primary paused for 30 s is fenced and its pending write is applied at most once', () =>
   onPlatforms({ nodes: 3, clients: { clients: 10 } }, async (platform) => {
     const primary = primaryOf(platform)
     const { epoch } = platform.node(primary)!.replicas.status(PARTITION)
@@ -74,7 +74,7 @@ test('19: a primary that was stopped for 30 s is fenced: what it had under way i
     expect(status.promised).toBeGreaterThan(epoch)
   }))
 
-test('20: a disk with syncs of a second on one node moves no role; on two of three writes are slow and go on', () =>
+test('slow disks move no role, and writes continue when two of three disks are slow', () =>
   onPlatforms({ nodes: 3 }, async (platform) => {
     const [slow, slower] = othersThan(platform, primaryOf(platform)) as [NodeId, NodeId]
     platform.cluster.machine(slow).disk.slowness = 1_000
@@ -96,7 +96,7 @@ test('20: a disk with syncs of a second on one node moves no role; on two of thr
     expect(platform.tables.length).toBe(1)
   }))
 
-test('21: a full disk of one replica refuses and nobody is misled; with space again it catches up', () =>
+test('a replica with a full disk rejects writes and catches up when space is freed', () =>
   onPlatforms({ nodes: 3 }, async (platform) => {
     for (const id of [primaryOf(platform), othersThan(platform, primaryOf(platform))[0]!]) {
       const { disk } = platform.cluster.machine(id)
@@ -109,7 +109,7 @@ test('21: a full disk of one replica refuses and nobody is misled; with space ag
     }
   }))
 
-test('26: with two of three nodes down nothing is written or read; with one of them back everything is', () =>
+test('reads and writes stall with two of three nodes down and resume when one restarts', () =>
   onPlatforms({ nodes: 3, ...QUIET }, async (platform) => {
     const primary = primaryOf(platform)
     const others = othersThan(platform, primary)
@@ -125,7 +125,7 @@ test('26: with two of three nodes down nothing is written or read; with one of t
     expect(again.map(({ outcome }) => outcome?.kind)).toEqual(['done', 'done'])
   }))
 
-test('a node whose disk is slow to open does nothing meanwhile, and nothing of its earlier life goes on', () =>
+test('a restarted node stays idle until its slow disk opens, and its old engine is unchanged', () =>
   onPlatforms({ nodes: 3, ...QUIET }, async (platform) => {
     const primary = primaryOf(platform)
     const machine = platform.cluster.machine(primary)
@@ -134,7 +134,7 @@ test('a node whose disk is slow to open does nothing meanwhile, and nothing of i
     const { engine } = platform.node(primary)!
     const records = engine.records(PARTITION)
     machine.losePower()
-    // Whatever the start has asked of the disk takes a second at least.
+    // Every disk operation issued during startup takes at least a second.
     machine.disk.slowness = 100_000
     platform.cluster.start(primary)
     machine.disk.slowness = 1
