@@ -1,4 +1,4 @@
-/** Scenario 45: frames that are altered, too long, of another connection, repeated, or no frames at all. */
+/** Frames that are altered, too long, of another connection, repeated, or no frames at all. */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { afterEach, expect, test } from 'vitest'

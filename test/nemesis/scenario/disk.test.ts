@@ -1,4 +1,4 @@
-/** What may become of a node's disk while the others go on (scenarios 23, 24, 25, 27 of the list). */
+/** What may become of a node's disk while the others go on. */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -70,7 +70,7 @@ async function expectAbsent(path: string): Promise<void> {
   }
 }
 
-test('22: a chunk whose bytes rot on one disk is read whole, mended from another node, and counted', async () => {
+test('a chunk whose bytes rot on one disk is read whole, mended from another node, and counted', async () => {
   const bytes = noise(3 * CHUNK_BYTES, 'rot')
   const node = cluster.node('n1')
   const client = clientOf(node)
@@ -88,7 +88,7 @@ test('22: a chunk whose bytes rot on one disk is read whole, mended from another
   client.close()
 })
 
-test('40: an upload cut at any chunk boundary leaves nothing to be seen, and is taken when it is sent again', async () => {
+test('an upload cut at any chunk boundary leaves nothing to be seen, and is taken when it is sent again', async () => {
   const path = pathOf('cut')
   const sizeBytes = 4 * CHUNK_BYTES
   const node = cluster.node('n2')
@@ -111,7 +111,7 @@ test('40: an upload cut at any chunk boundary leaves nothing to be seen, and is 
   }
 })
 
-test('40: an artifact of 500 MB whose node is killed half way is not there, and goes through another node', async () => {
+test('an artifact of 500 MB whose node is killed half way is not there, and goes through another node', async () => {
   const path = pathOf('killed')
   const sizeBytes = 500 * MiB
   const victim = cluster.node('n3')

@@ -1,4 +1,4 @@
-/** Changes of the members while clients write (scenarios 30, 31, 32 of the list). */
+/** Changes of the members while clients write. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { aether } from '../../cli/fixture.ts'

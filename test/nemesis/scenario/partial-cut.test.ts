@@ -31,7 +31,7 @@ test.each([
   ['cut', () => arena.proxy.setBoth('n1', 'n2', { kind: 'cut' })],
   ['lost one way', () => arena.proxy.set('n1', 'n2', { kind: 'loss' })],
 ])(
-  '11: with one link %s every node takes deploys and gives out everything, and no role moves',
+  'with one link %s every node takes deploys and gives out everything, and no role moves',
   async (fault, begin) => {
     const { partitions } = await arena.status('n3')
     begin()

@@ -1,4 +1,4 @@
-/** Processes that end and start again (scenarios 28, 29, 39, 46 of the list). */
+/** Processes that end and start again. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { sendRequest } from '../../fixture/cluster.ts'
