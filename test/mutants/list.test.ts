@@ -8,6 +8,7 @@ import { MOVE_MUTANTS } from './move-list.ts'
 import { PLACEMENT_MUTANTS } from './placement-list.ts'
 import { REPLICATION_MUTANTS } from './replication-list.ts'
 import { REPOSITORY_MUTANTS } from './repository-list.ts'
+import { REVISION_MUTANTS } from './revision-list.ts'
 
 const ALL = [
   ...MUTANTS,
@@ -20,6 +21,7 @@ const ALL = [
   ...REMOVAL_MUTANTS,
   ...PLACEMENT_MUTANTS,
   ...REPOSITORY_MUTANTS,
+  ...REVISION_MUTANTS,
 ]
 
 test.each(ALL)('"$name" fits the sources', ({ edits }) => {

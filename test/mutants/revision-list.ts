@@ -29,6 +29,18 @@ export const REVISION_MUTANTS: readonly Mutant[] = [
     'if (!isAdded(it, current) && removed',
   ),
   mutant(
+    'start a renamed singleton early if an old build of it runs',
+    SCHEDULER,
+    'staying.every(({ build }) => build !== wanted.build)',
+    'staying.length === 0',
+  ),
+  mutant(
+    'restore a route before an instance serves it',
+    'src/platform/routes/owned-routes.ts',
+    '[stable, ...outgoing].map',
+    '[stable].map',
+  ),
+  mutant(
     'route by the desired revision alone',
     'src/platform/routes/owned-routes.ts',
     '[desired, stable, ',

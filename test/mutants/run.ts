@@ -126,12 +126,14 @@ const OTHERS = [
     program: undefined,
     tests: ['scheduler/scheduler', 'platform/lease'],
   },
-  {
-    mutants: REVISION_MUTANTS,
-    program: undefined,
-    tests: ['platform/model-based/simulation'],
-  },
 ] as const
+
+/** These run with the few seeds of CI, since the model's 300 seeds would exceed `TIMEOUT_MS`. */
+const REVISION_TESTS = [
+  'platform/routes/routes',
+  'scheduler/renames-and-data',
+  'platform/model-based/simulation',
+]
 
 const pattern = new RegExp(process.argv[2] ?? '')
 
@@ -140,6 +142,7 @@ const ALL = [
   ...REPOSITORY_MUTANTS,
   ...STAGE_MUTANTS,
   ...BUILD_CACHE_MUTANTS,
+  ...REVISION_MUTANTS,
   ...OTHERS.flatMap(({ mutants }) => mutants),
 ]
 for (const { name, edits } of ALL) {
@@ -238,10 +241,11 @@ function checksOf(mutant: Mutant): Check[] {
   if (REPOSITORY_MUTANTS.includes(mutant)) return [{ name: REPOSITORY, run: tryModel }]
   if (STAGE_MUTANTS.includes(mutant)) return [clientCheck('clients/staged-release')]
   if (BUILD_CACHE_MUTANTS.includes(mutant)) return [clientCheck('clients/build-cache')]
+  if (REVISION_MUTANTS.includes(mutant)) return [scenarios(REVISION_TESTS, { isThorough: false })]
   const other = OTHERS.find(({ mutants }) => mutants.includes(mutant))
   if (other === undefined) {
     const scope = mutant.edits.some(({ file }) => /slot|voterSet/.test(file)) ? 'slot' : 'log'
-    return [properties(CONSENSUS, scope), ...SCENARIOS.map(scenarios)]
+    return [properties(CONSENSUS, scope), ...SCENARIOS.map((names) => scenarios(names))]
   }
   const { program, tests } = other
   return program ? [properties(program), scenarios(tests)] : [scenarios(tests)]
@@ -251,8 +255,8 @@ function properties(...command: string[]): Check {
   return { name: command.join(' '), run: (directory) => tryProperties(directory, command) }
 }
 
-function scenarios(names: readonly string[]): Check {
-  return { name: names.join(', '), run: (directory) => tryScenarios(names, directory) }
+function scenarios(names: readonly string[], options?: ScenarioOptions): Check {
+  return { name: names.join(', '), run: (directory) => tryScenarios(names, directory, options) }
 }
 
 /** A node loads the repository from its jar, so that is built first. */
@@ -270,7 +274,7 @@ async function tryModel(directory: string): Promise<Verdict> {
 function clientCheck(name: string) {
   const run = async (directory: string) => {
     await build(directory)
-    return tryScenarios([name], directory, ['--project=clients', '--tags-filter=ci'])
+    return tryScenarios([name], directory, { selection: ['--project=clients', '--tags-filter=ci'] })
   }
   return { name, run }
 }
@@ -280,10 +284,15 @@ async function tryProperties(directory: string, command: readonly string[]): Pro
   return verdictOfProperties(status, output)
 }
 
+type ScenarioOptions = { readonly selection?: readonly string[]; readonly isThorough?: boolean }
+
 async function tryScenarios(
   names: readonly string[],
   directory: string,
-  selection = ['--project=unit', '--project=slow', '--project=long'],
+  {
+    selection = ['--project=unit', '--project=slow', '--project=long'],
+    isThorough,
+  }: ScenarioOptions = {},
 ): Promise<Verdict> {
   const report = join(directory, 'report.json')
   const files = names.flatMap((name) => [`/${name}.test.ts`, `/${name}.slow.test.ts`])
@@ -296,7 +305,7 @@ async function tryScenarios(
     ...['--reporter', 'json', '--outputFile', report],
   ]
   const command = ['node_modules/vitest/vitest.mjs', 'run', ...options, ...files]
-  const { status } = await run(directory, command)
+  const { status } = await run(directory, command, isThorough)
   if (status === 0) return SURVIVED
   if (status === null) return { kind: 'inconclusive', reason: 'the scenarios timed out' }
   if (existsSync(report)) return verdictOfTests(JSON.parse(readFileSync(report, 'utf8')))
@@ -304,11 +313,11 @@ async function tryScenarios(
 }
 
 /** Runs a program of Node's in the directory. */
-function run(directory: string, command: readonly string[]): Promise<Ended> {
+function run(directory: string, command: readonly string[], isThorough = true): Promise<Ended> {
   // A report that somebody else waits for must not get the failures that are wanted here.
   const { AETHER_TEST_REPORT: _, ...inherited } = process.env
-  // All rounds, and the seeds that are known to find the mutants.
-  const env = { ...inherited, AETHER_TEST_ALL: '1', SEED: '1' }
+  // These seeds are known to find the mutants.
+  const env = { ...inherited, AETHER_TEST_ALL: isThorough ? '1' : '0', SEED: '1' }
   const child = spawn(process.execPath, command, {
     cwd: directory,
     env,
