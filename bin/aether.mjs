@@ -152,7 +152,7 @@ function adviceOn(node, reason) {
   }
   const folder = dirname(dirname(node)).replace(/'/g, "'\\''")
   return (
-    '  That Node needs glibc 2.28 or newer, which Alpine and Red Hat 7 do not have. Install a Node\n' +
+    '  The bundled Node requires glibc 2.28 or newer, which Alpine and Red Hat 7 do not have. Install a Node\n' +
     `  ${NODE_MAJOR_NEEDED} that was built for this system, and remove the bundled Node: rm -r '${folder}'\n`
   )
 }

@@ -162,11 +162,11 @@ async function withoutMaven(env: Variables): Promise<Failure> {
   const message = 'cannot determine the URL of Maven Central: no Maven installation was found'
   const gradle = installationOf(GRADLE, env)
   const url = gradle && (await gradleUrl(join(gradle, 'lib')))
-  if (url) return refused(message, `To use the URL of Gradle's mavenCentral(): ${ADD} ${url}`)
+  if (url) return refused(message, `To use the same URL as Gradle: ${ADD} ${url}`)
   const script = 'println(repositories.mavenCentral().url)'
   return refused(
     message,
-    `${NEXT}. To find the default URL, run ${script} in a Gradle build script.`,
+    `${NEXT}. To print Gradle's URL for Maven Central, add ${script} to a Gradle build file.`,
   )
 }
 

@@ -129,7 +129,7 @@ export function checkScript(
   const option = options.find((each) => valuesOf(args, each).length > 0)
   if (option === undefined) return undefined
   return refused(
-    `the script passes ${option.short} to Maven, but this command would override that settings file`,
+    `your build script passes a settings file to Maven with ${option.short}, but this command would override the file`,
     `Move ${option.short} from the script into the variable MAVEN_ARGS, or run Maven without the script.`,
   )
 }

@@ -93,7 +93,7 @@ export class PlanCheck {
 
   #unchangeable(name: string): string | undefined {
     if (this.#state.declared.has(name)) {
-      return "it is defined with different settings in the nodes' aether.toml, and can only be changed there"
+      return "the repository is defined in the nodes' aether.toml with settings that differ from this file. It can only be changed in aether.toml"
     }
     const [before, after] = [this.#state.repositories.get(name), this.#after.get(name)]
     if (before === undefined || before.type === after?.type) return undefined
@@ -103,7 +103,7 @@ export class PlanCheck {
   #unremovable(name: string): string | undefined {
     if (this.#file.pathOf('repositories', name) !== undefined) return undefined
     if (this.#state.filled.has(name)) {
-      return `the repository ${name} has artifacts, so it cannot be removed: add the repository to the file, or delete its artifacts first`
+      return `the repository ${name} is not in the configuration file, but cannot be removed because it has artifacts. Add the repository to the file, or delete its artifacts first`
     }
     // The groups of the file are checked for their members, and `public` forgets a member.
     const [group] =
@@ -113,7 +113,7 @@ export class PlanCheck {
       ) ?? []
     return (
       group &&
-      `the repository ${name} is a member of ${group}, so it cannot be removed: add ${name} to the file`
+      `the repository ${name} is not in the configuration file, but cannot be removed because it is a member of ${group}. Add ${name} to the file`
     )
   }
 

@@ -42,7 +42,7 @@ export class RepositoryEffects {
     if (action === 'remove') {
       const isMember = this.#plan.state.repositories.get(PUBLIC)?.members?.includes(name)
       return isMember
-        ? ['It is removed from the public group, so builds no longer get its files from public.']
+        ? ['The repository is removed from the public group, so builds no longer get its files through that group.']
         : []
     }
     const entry = this.#plan.file.repositories.get(name)
@@ -70,7 +70,7 @@ export class RepositoryEffects {
       each.name === PUBLIC ? { ...each, members: [...(each.members ?? []), name] } : each,
     )
     return [
-      `It is added to the public group ${place}, so builds get its files from public${through.join('')}.`,
+      `The repository is added to the public group ${place}. Builds can get its files through the group${through.length > 0 ? 's' : ''} public${through.join('')}.`,
       'To keep the repository out of the public group, list only the members that you want in [repositories.public].',
       ...this.#unread(PUBLIC, withIt),
     ]

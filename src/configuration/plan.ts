@@ -190,7 +190,7 @@ function grantAdditions(wanted: Configuration, state: ServerState): readonly Cha
   })
 }
 
-const REPLACED = 'It gets a new signing secret, and its pending deliveries are dropped.'
+const REPLACED = 'The webhook gets a new signing secret, and its pending deliveries are dropped.'
 
 function webhookChanges(wanted: Configuration, state: ServerState, variables: Variables): Change[] {
   return [...wanted.webhooks].flatMap(([name, webhook]): Change[] => {

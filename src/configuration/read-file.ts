@@ -144,7 +144,7 @@ export class ConfigurationFile implements Configuration {
     else if (!reason.success) {
       this.#fault(
         path,
-        'must be a reason of 1 to 300 characters, for example "org.lib:lib:1.0" = "CVE-2024-1"',
+        'must give the reason for the block in 1 to 300 characters, for example "org.lib:lib:1.0" = "CVE-2024-1"',
       )
     } else {
       this.#note('blocks', target.value.text, path)

@@ -28,7 +28,7 @@ export async function recordBypassed(
   }
   return [...lacking].map(
     ([id, files]) =>
-      `${showCount(files, 'file')} from the repository '${id}' could not be recorded. If that repository is a directory in the ` +
-      'project, copy it with the project. If it is a server, add a proxy with aether repo add.',
+      `${showCount(files, 'file')} from the repository '${id}' could not be recorded for export. If that repository is a directory in the ` +
+      'project, copy it to the air-gapped network with the project. If it is a server, add a proxy with aether repo add.',
   )
 }

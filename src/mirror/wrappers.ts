@@ -52,12 +52,12 @@ async function recordMaven(
   if (!properties.has('distributionUrl')) return undefined
   if (distribution === undefined || !(await has(server, repository, distribution))) {
     const why = `'${repository}' does not have the file specified by distributionUrl in ${MAVEN}`
-    return { isRecorded: false, note: `The Maven distribution for mvnw was not recorded: ${why}.` }
+    return { isRecorded: false, note: `The Maven distribution for mvnw was not recorded for export: ${why}.` }
   }
   // On a machine without unzip the wrapper asks for the tarball instead.
   await has(server, repository, distribution.replace(/\.zip$/, '.tar.gz'))
   if (wrapper !== undefined) await has(server, repository, wrapper)
-  const note = `The Maven distribution for mvnw was recorded. In the air-gapped network, set MVNW_REPOURL=${INSIDE}/public`
+  const note = `The Maven distribution for mvnw was recorded for export. In the air-gapped network, set MVNW_REPOURL=${INSIDE}/public`
   return { isRecorded: true, note }
 }
 
@@ -80,10 +80,10 @@ async function recordGradle(
   for (const place of places) {
     if (!(await has(server, place.name, place.path))) continue
     const setting = `distributionUrl=${INSIDE}/${place.name}/${place.path}`
-    return `The Gradle distribution for gradlew was recorded. In the air-gapped network, set this in ${GRADLE}: ${setting}`
+    return `The Gradle distribution for gradlew was recorded for export. In the air-gapped network, set this in ${GRADLE}: ${setting}`
   }
   const add = `aether repo add gradle --url ${shellWord(plain.slice(0, plain.lastIndexOf('/')))}`
-  return `The Gradle distribution for gradlew was not recorded: no repository has ${plain}. Add a proxy, then record again: ${add}`
+  return `The Gradle distribution for gradlew was not recorded for export: no repository has ${plain}. Add a proxy, then repeat this command. To add the proxy: ${add}`
 }
 
 /** Asking for a file notes it for the site. */

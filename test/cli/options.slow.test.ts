@@ -125,7 +125,7 @@ test.each([
   ],
   [
     'access check user:a read com.acme --group org.lib',
-    'org.lib has no effect when combined with com.acme',
+    '--group org.lib has no effect when combined with com.acme',
   ],
 ])('aether %s warns of the option that this use leaves out', async (line, warning) => {
   const server = await startServer((request, response) => {

@@ -130,7 +130,7 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
     const staged = await withPlugins(maven.project({ 'pom.xml': pom }), command)
     expect(staged.output).toContain('for payroll is open')
     const stopped = await withPlugins(mavenProject('com.old'), command)
-    expect(stopped.output).toContain('Run Maven without the script')
+    expect(stopped.output).toContain('Run mvn directly instead of from a script')
     expect([staged.code, stopped.code, await ci.status('payroll/com/old/')]).toEqual([0, 1, 404])
   })
 

@@ -24,7 +24,7 @@ export const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> 
   },
   'Manage repositories': {
     repo: 'add and change hosted, proxy and group repositories',
-    config: 'manage repositories and permissions in a file',
+    config: 'use a configuration file to manage repositories and permissions',
     migrate: 'migrate from Nexus, Artifactory or Reposilite',
     import: 'copy artifacts from a directory or another server',
     mirror: 'transfer dependencies to an air-gapped network',
@@ -52,7 +52,7 @@ export const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> 
     backup: 'create, verify and restore backups',
     verify: 'check and repair all stored data',
     storage: 'show disk and S3 usage',
-    salvage: 'recover data from a damaged single node',
+    salvage: 'recover data from a damaged standalone node',
   },
   'Run applications': {
     run: 'run a jar or war',

@@ -18,6 +18,6 @@ export async function warnUnlessHosted(session: Session): Promise<void> {
   if (names.includes(name)) return
   warn(
     session,
-    `nothing matches, since ${name} is not a hosted repository. ${alternatives(name, names)}`,
+    `no results: ${name} is not a hosted repository. ${alternatives(name, names)}`,
   )
 }

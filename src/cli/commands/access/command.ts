@@ -37,7 +37,7 @@ function defineToken(program: Command, run: Run): void {
     .option('--expires <time>', 'token lifetime, such as 12h or 90d')
     .option(
       '--keep-password <user>',
-      'migrate a CI account: accept this user name and its existing password (read from stdin) as a token; requires --expires',
+      'let a migrated CI account keep its user name and password (read from stdin); requires --expires',
     )
     .option(...personal)
     .action((name: string, flags: TokenFlags) =>
@@ -113,7 +113,7 @@ function defineTrust(program: Command, run: Run): void {
     .description('let CI jobs use their own OIDC tokens as passwords')
   withRole(trust.command('add <name>'))
     .description(
-      'give a role to jobs with matching claims; limit its scope with --repository and --group',
+      'give a role to CI jobs whose OIDC token matches --claim; limit its scope with --repository and --group',
     )
     .requiredOption('--issuer <url>', 'token issuer (the iss claim)')
     .option(
@@ -144,7 +144,7 @@ function defineUser(program: Command, run: Run): void {
     .description('manage local users and users who have signed in through the identity provider')
   const revokeTokens = [
     '--revoke-tokens',
-    'also revoke the cluster tokens that the user created',
+    'also revoke the non-personal tokens that the user created',
   ] as const
   const memberOf = [
     '--member-of <groups>',
@@ -213,11 +213,11 @@ function defineUser(program: Command, run: Run): void {
 const ROLES: readonly Role[] = ['read', 'deploy', 'release', 'admin']
 
 function withRole(command: Command): Command {
-  const role = new Option('--role <role>', 'role to assign; each role includes the previous role')
+  const role = new Option('--role <role>', 'role to assign; higher roles include the permissions of lower roles')
   return command
     .addOption(role.choices(ROLES).default(ROLES[0]))
     .addOption(repositoriesOption())
-    .option('--group <groupId>', 'only this group and its subgroups; repeatable', collect)
+    .option('--group <groupId>', 'only this groupId and the groupIds below it; repeatable', collect)
     .option('--blueprint <name>', 'with --role release: the blueprint that may be updated')
 }
 
@@ -232,6 +232,6 @@ function withGrant(command: Command): Command {
     .argument('<who>', who)
     .addArgument(action.choices(['read', 'deploy', 'delete', 'admin', 'administer']))
     .addOption(repositoriesOption())
-    .option('--group <groupId>', 'only this group and its subgroups', collect)
+    .option('--group <groupId>', 'only this groupId and the groupIds below it', collect)
     .option('--artifact <group:artifact>', 'only this artifact, in all its versions', collect)
 }

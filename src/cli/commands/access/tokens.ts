@@ -74,7 +74,7 @@ async function passwordKeep(
   if (flags.personal) return err(badUsage('--keep-password cannot be used for a personal token'))
   if (lifetimeMs === undefined) {
     const next =
-      'Add --expires 90d, or another period that is long enough to switch the CI jobs to a token.'
+      'Add --expires 90d, or another period that is long enough to switch the CI jobs from the password to a token.'
     return err(badUsage('--keep-password requires an expiry', next))
   }
   const { keepPassword: userName = '' } = flags
@@ -83,8 +83,8 @@ async function passwordKeep(
   // Checked apart, since `checkUsage` shows a wrong value.
   if (!PasswordRequest.shape.password.safeParse(password).success) {
     const next =
-      'Type the password, or pipe it to stdin. An Aether token does not need --keep-password.'
-    return err(badUsage('the password is empty, too long, or already an Aether token', next))
+      'Type the existing password of the account, or pipe it to stdin. If the account already uses an Aether token, you do not need --keep-password.'
+    return err(badUsage('the password must not be empty, too long, or an Aether token', next))
   }
   const fields = { name, ...scopedRoleOf(flags, session), lifetimeMs, userName, password }
   const body = checkUsage(PasswordRequest, fields)
@@ -92,7 +92,7 @@ async function passwordKeep(
   const kept = await callApi(session.server, keepPassword, { body: body.value })
   if (!kept.ok) return kept
   const until = showDay(kept.value.expiresMs, '')
-  const text = `${userName} can keep using this password until ${until}. It is stored as the token ${name} (${describeRole(body.value)}).`
+  const text = `${userName} can keep using this password until ${until}. The password appears in the token list as ${name} (${describeRole(body.value)}).`
   return ok({ data: kept.value, text: plain(text) })
 }
 

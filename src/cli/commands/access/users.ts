@@ -77,7 +77,7 @@ export async function userRemove(
   const removed = await callApi(session.server, removeUser, { params: { name } })
   if (!removed.ok) return removed
   const done = `Removed ${name}, including their personal tokens and grants.`
-  const again = 'They can sign in again for as long as the identity provider accepts them.'
+  const again = 'The user can still sign in again, unless you also remove their access in the identity provider.'
   const text = removed.value.isLocal ? done : `${done}\n${again}`
   const { revokedTokens, exitCode } = await offerToRevoke(removed.value, flags, session)
   return ok({ data: { ...removed.value, revokedTokens }, text, exitCode })

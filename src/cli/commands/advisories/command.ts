@@ -15,7 +15,7 @@ export function defineAdvisories(program: Command, run: Run): void {
   const advisories = program
     .command('advisories')
     .description(
-      'load advisories on vulnerabilities and malicious packages, and find affected artifacts',
+      'load vulnerability and malware advisories, and find affected artifacts',
     )
   const updates = () => import('./update.ts')
   advisories
@@ -24,10 +24,10 @@ export function defineAdvisories(program: Command, run: Run): void {
       "replace the advisories with an OSV export (default: the last URL used, or OSV's URL)",
     )
     .option('--daily', 'also schedule a daily download on the nodes')
-    .option('--no-daily', 'disable the daily download; downloads nothing if used alone')
+    .option('--no-daily', 'disable the daily download; also skips this update unless you specify a source')
     .option(
       '--force',
-      'accept the export even if it would reduce the number of advisories by more than half',
+      'update even if the number of advisories would drop by more than half',
     )
     .action((source: string | undefined, flags: UpdateFlags) =>
       run(async (session) => (await updates()).update(source, flags, session)),
@@ -89,8 +89,8 @@ function defineDismissals(advisories: Command, run: Run): void {
   advisories
     .command('dismiss <advisory>')
     .description('temporarily stop reporting and enforcing an advisory for an artifact')
-    .requiredOption('--for <g:a[:v]>', 'your artifact, or the affected library itself')
-    .requiredOption('--reason <text>', 'reason for the audit log and the VEX document')
+    .requiredOption('--for <g:a[:v]>', 'coordinates of the affected library, or of your artifact that uses the library')
+    .requiredOption('--reason <text>', 'reason to record in the audit log and the VEX document')
     .requiredOption(
       '--until <time>',
       'expiry: a duration such as 90d, or the last day as YYYY-MM-DD',
@@ -105,7 +105,7 @@ function defineDismissals(advisories: Command, run: Run): void {
   advisories
     .command('undismiss <advisory>')
     .description('revoke a dismissal')
-    .requiredOption('--for <g:a[:v]>', 'the artifact named in the dismissal')
+    .requiredOption('--for <g:a[:v]>', 'the artifact for which the advisory was dismissed')
     .action((advisory: string, flags: Pick<DismissFlags, 'for'>) =>
       run(async (session) => (await dismissals()).undismiss(advisory, flags.for, session)),
     )
@@ -137,10 +137,10 @@ function defineExemptions(advisories: Command, run: Run): void {
     .addOption(
       new Option(
         '--severity <severity>',
-        'with --in-use: the severity that the proxy will reject (default: critical)',
+        'make --in-use exempt the versions that the proxy would reject at this severity (default: critical)',
       ).choices(REFUSABLE.filter((it) => it !== 'malicious')),
     )
-    .requiredOption('--reason <text>', 'reason for the audit log')
+    .requiredOption('--reason <text>', 'reason to record in the audit log')
     .requiredOption(
       '--until <time>',
       'expiry: a duration such as 90d, or the last day as YYYY-MM-DD',

@@ -78,13 +78,13 @@ async function versionsInUse(
     )
   const malicious = versions.filter(({ advisory }) => advisory.severity === 'malicious')
   for (const { component } of malicious)
-    warn(session, `${component} was not exempted because it is malicious`)
+    warn(session, `${component} is malicious, so it was not exempted`)
   return ok(versions.filter((it) => !malicious.includes(it)).map(({ component }) => component))
 }
 
 function describeExempted(exemptions: readonly Exemption[]): string {
   const [first] = exemptions
-  if (first === undefined) return 'No version in use needs an exemption.'
+  if (first === undefined) return 'Nothing to exempt: the proxy would not reject any version that builds use.'
   const names = firstOf(exemptions.map(({ component }) => component))
   const count = showCount(exemptions.length, 'version')
   return `Exempted ${count} until ${showTime(first.untilMs)} UTC: ${names}. All findings are still reported.`

@@ -51,9 +51,9 @@ export async function refusalPreview(
   const refused = describeRefusal(repository, totalVersions, days)
   const canExempt = versions.some(({ advisory }) => advisory.severity !== 'malicious')
   const offer = [
-    'To keep serving these versions without hiding their findings:',
+    'To keep serving these versions, exempt them. Their findings are still reported:',
     `  aether advisories exempt --in-use ${shellWord(repository)} --severity ${shellWord(refuse.at(-1) ?? '')} ` +
-      `--reason 'In use before the refusal' --until 90d`,
+      `--reason 'In use before the policy change' --until 90d`,
   ]
   const lines = [
     ...(rows.length > 0 ? [table] : []),

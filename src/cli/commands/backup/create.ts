@@ -75,13 +75,13 @@ function describe(created: Created, directory: string, keyFile: string): string[
   if (removed.length > 0) lines.push(`Removed: ${removed.join(', ')}.`)
   if (archivedCount > 0) {
     lines.push(
-      `${showCount(archivedCount, 'file was', 'files were')} in archive storage such as Glacier. The files that this backup needs were copied again.`,
-      'Remove the lifecycle rule that archives them: it can make any backup unrestorable, including the newest.',
+      `${showCount(archivedCount, 'file was', 'files were')} in archive storage such as Glacier. Any archived files that this backup needs were copied again from the server.`,
+      'Remove the bucket's lifecycle rule that archives backup files. The rule can make any backup unrestorable, including the newest.',
     )
   }
   if (damage !== undefined) {
     lines.push(
-      `No space was freed, since ${damage.file} of an older backup is ${damage.problem}.`,
+      `Unused backup data was not deleted, because an older backup cannot be read: ${damage.file} is ${damage.problem}.`,
       `Find the affected backups: aether backup verify ${shellWord(directory)}`,
     )
   }

@@ -27,7 +27,7 @@ export function list(given: string, session: Session): Outcome {
       const read = await directory.readBackup(id)
       if (!read.ok) {
         backups.push({ id, isDamaged: true })
-        rows.push([id, '', '', '', '', `its table of contents is ${read.error.problem}`])
+        rows.push([id, '', '', '', '', `the backup index is ${read.error.problem}`])
         continue
       }
       const { createdMs, sizeBytes, aetherVersion, keyId, unreadableBlobs, unreadableRecords } =
@@ -94,7 +94,7 @@ function describe(backup: Verified): string[] {
   const lines = damage.length > 0 ? [`${id} is damaged:`, ...damageLines(damage)] : []
   if (countUnreadable(backup) > 0) {
     lines.push(
-      `${id} is missing files that were damaged on the server:`,
+      `${id} does not include these files, because they were damaged on the server:`,
       ...unreadableLines(backup),
     )
   }

@@ -25,6 +25,6 @@ const HEADING =
 function lineOf({ name, tokens, linkExpiresMs, disabledMs }: User): string {
   const user = `  user ${name}${disabledMs === undefined ? '' : ' (disabled)'}`
   if (linkExpiresMs !== undefined)
-    return `${user}, who needs a new link: aether user reset ${shellWord(name)}`
+    return `${user}, who needs a new link to set a password: aether user reset ${shellWord(name)}`
   return `${user}, personal tokens: ${tokens.map((token) => token.name).join(', ') || 'none'}`
 }

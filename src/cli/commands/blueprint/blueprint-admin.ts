@@ -162,7 +162,7 @@ export async function scale(
   const args = { params: { name }, body: { slice, instances } }
   const scaled = await callApi(session.server, scaleBlueprint, args)
   if (scaled.ok && !session.json) {
-    const note = `the next apply resets the instance count, unless the blueprint file has instances = ${instances}`
+    const note = `the next apply resets the instance count to the value in the blueprint file. To keep the new count, set instances = ${instances} in the file`
     session.environment.stderr.write(`note: ${note}\n`)
   }
   return untilRunning(scaled, session)

@@ -75,11 +75,11 @@ function isUp({ slices, hasStarted = true }: NonNullable<BlueprintStatus['canary
 function failed({ name, failure, revision, state }: BlueprintStatus): Failure {
   const { instance, slice = '', reason = '', log = [], revision: tried = 0 } = failure ?? {}
   const what = plain(`${instance ?? slice}: ${reason}`)
-  const back = state === 'healthy' ? 'keeps running' : 'is restored, but not healthy'
+  const back = state === 'healthy' ? 'keeps running' : 'is not healthy after the rollback'
   const next =
     state === 'failed'
       ? `See aether logs ${shellWord(name)}.`
-      : `The previous version ${back}, as revision ${revision}.`
+      : `The previous version (now revision ${revision}) ${back}.`
   const lacksClass = log.some((line) => /NoClassDefFoundError|ClassNotFoundException/.test(line))
   return {
     ...refused(
@@ -91,7 +91,7 @@ function failed({ name, failure, revision, state }: BlueprintStatus): Failure {
 }
 
 const THIN_JAR =
-  'The jar is missing a class. If the class comes from a dependency in the POM, add --classpath pom to aether run, or set classpath = "pom" for the slice in the blueprint. For a Gradle build, include gradle.lockfile in the jar, and specify "gradle.lockfile" instead of "pom".'
+  'The jar is missing a class. If the class comes from a dependency in the POM, add --classpath pom to aether run, or set classpath = "pom" for the slice in the blueprint. For a Gradle build, include gradle.lockfile in the jar, and use --classpath gradle.lockfile or classpath = "gradle.lockfile".'
 
 function stalled({ name, instances, waitingFor }: BlueprintStatus, revision: number): Failure {
   const troubled = instances.filter(({ state }) => state !== 'healthy')
@@ -102,7 +102,7 @@ function stalled({ name, instances, waitingFor }: BlueprintStatus, revision: num
   return {
     ...refused(
       `${name} revision ${revision} is not healthy and is making no progress`,
-      `The revision is still applied. Watch it with aether blueprint status ${shellWord(name)}, or roll back with aether blueprint rollback ${shellWord(name)}.`,
+      `The revision remains in effect. Watch it with aether blueprint status ${shellWord(name)}, or roll back with aether blueprint rollback ${shellWord(name)}.`,
     ),
     lines: [...lines, ...waitingFor.map((service) => plain(`  ${service} is not running`))],
   }

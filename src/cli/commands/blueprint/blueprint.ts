@@ -56,7 +56,7 @@ function defineRun(program: Command, run: Run): void {
     .option('--keep-prefix', 'forward the full path, for an application with its own context path')
     .option(
       '--classpath <from>',
-      "source of a thin jar's dependencies: pom, or a list inside the jar, such as gradle.lockfile",
+      `where a thin jar lists its dependencies: "pom", or the path of a file in the jar, such as gradle.lockfile`,
     )
     .option('--no-port', 'run a worker that does not listen on a port')
     .option('--start-timeout <duration>', 'maximum startup time (default: 2m)')
@@ -72,7 +72,7 @@ function defineRun(program: Command, run: Run): void {
       // A second jar, as from target/*.jar, is no argument for the first.
       const typed: readonly string[] = Reflect.get(program, 'rawArgs')
       if (args.length > 0 && !typed.includes('--')) {
-        command.error(`run takes one jar; put its arguments after --: -- ${args.join(' ')}`)
+        command.error(`run accepts only one jar. To pass arguments to the jar, use: -- ${args.join(' ')}`)
       }
       return run(async (session) => (await import('../run/run.ts')).run(jar, args, flags, session))
     })
@@ -117,7 +117,7 @@ function defineBlueprint(program: Command, run: Run): void {
   blueprint
     .command('rollback <name>')
     .description('stop the canary, or roll back to an earlier revision')
-    .option('--revision <number>', 'a revision from the history', numberFlag(1, 1_000_000))
+    .option('--revision <number>', 'the revision to roll back to', numberFlag(1, 1_000_000))
     .action((name: string, flags: { revision?: number }) =>
       run(async (session) => (await admin()).rollback(name, flags.revision, session)),
     )
@@ -143,7 +143,7 @@ function defineData(blueprint: Command, run: Run): void {
     .action((name?: string) => run(async (session) => (await admin()).listData(name, session)))
   blueprint
     .command('delete-data <directory>')
-    .description('delete a detached data directory with its files')
+    .description('delete a data directory that no instance uses (detached), including its files')
     .action((id: string) => run(async (session) => (await admin()).deleteData(id, session)))
 }
 

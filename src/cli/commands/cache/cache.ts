@@ -14,7 +14,7 @@ export function defineCache(
   cache
     .command('stats <name>')
     .alias('show')
-    .description('show usage statistics for a cache, such as prices or shop/prices')
+    .description('show usage statistics for a cache (example names: prices, shop/prices)')
     .action((name: string) => run(async (session) => (await admin()).cacheStats(name, session)))
   cache
     .command('clear <name>')

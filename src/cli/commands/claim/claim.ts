@@ -47,7 +47,7 @@ export async function share(target: string, upstream: string, { server }: Sessio
   if (!shared.ok) return shared
   const what = target.includes(':')
     ? target
-    : `all artifacts of ${target}, even those deployed here`
+    : `all artifacts of ${target}, including artifacts deployed to this server`
   const lines = [
     `${upstream} may now supply versions of ${what}. Run Maven with -U, because it caches failed lookups.`,
     `To undo it: aether claim unshare ${shellWord(target)} --with ${shellWord(upstream)}`,
@@ -59,7 +59,7 @@ export async function share(target: string, upstream: string, { server }: Sessio
 export async function unshare(target: string, upstream: string, { server }: Session): Outcome {
   const done = await callRepository(server, api.unshareClaim, { target, upstream })
   if (!done.ok) return done
-  const text = `${target} is no longer shared with ${upstream}. Builds can still download versions that are already cached, unless you block those versions.`
+  const text = `${upstream} may no longer supply versions of ${target}. Builds can still download versions that are already cached, unless you block those versions.`
   return ok({ data: done.value, text: plain(text) })
 }
 
@@ -68,10 +68,10 @@ export async function remove(target: string, { server }: Session): Outcome {
   const removed = await callRepository(server, api.removeClaim, { target })
   if (!removed.ok) return removed
   const { claimedGroup, privateGroup } = removed.value
-  const lines = [`Removed the claim on ${target}. The next deploy can recreate it.`]
+  const lines = [`Removed the claim on ${target}. The next deploy can recreate the claim.`]
   if (!target.includes(':')) {
     lines.push(
-      `The artifacts in this group keep their own claims. To list them: aether claim list ${shellWord(target)}`,
+      `Claims on individual artifacts with this groupId were not removed. To list them: aether claim list ${shellWord(target)}`,
     )
   }
   if (claimedGroup !== undefined) {

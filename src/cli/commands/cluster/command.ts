@@ -40,7 +40,7 @@ export function defineCluster(
     .description('restart nodes one at a time, without downtime')
     .option(
       '--timeout <seconds>',
-      'how long to wait for each node (default: 300)',
+      'seconds to wait for each node (default: 300)',
       numberFlag(1, 86_400),
     )
     .action((flags: RollingRestartFlags) =>
@@ -79,7 +79,7 @@ export function defineCluster(
     )
     .requiredOption(
       '--without <node>',
-      'the missing founding node, which must never have stored data',
+      'the initial member to leave out; this node must never have stored data',
       collect,
     )
     .option('--config <file>', 'node settings file (default: aether.toml)')
@@ -95,7 +95,7 @@ export function defineCluster(
     .option('--data <directory>', 'node data directory')
     .option(
       '--others-are-off',
-      'confirm that the other nodes are off; without this flag, the command only reports possible data loss',
+      'confirm that the other nodes are stopped; without this flag, the command is a dry run that shows possible data loss',
     )
     .action((flags: RecoverFlags) =>
       run(async (session) => (await import('./recover.ts')).clusterRecover(flags, session)),

@@ -17,7 +17,7 @@ export function describeCopies(status: ClusterStatus): string[] {
   if (unreferencedBytes > 0) {
     const size = showBytes(unreferencedBytes)
     lines.push(
-      `old files: ${size} were stored without reference tracking, so deleting them frees no space`,
+      `old files: ${size} in an older storage format; deleting these files frees no space`,
     )
   }
   return lines

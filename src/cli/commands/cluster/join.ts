@@ -32,7 +32,7 @@ export function clusterInit(flags: SetUpFlags, session: Session): Outcome {
       ...describeFiles(done),
       'Keep a copy of the keys on another machine.',
       '',
-      `${done.hasData ? 'Stop the node if it is running, and start it' : 'Start the node'} as usual: ${startOf(done, session)}`,
+      `${done.hasData ? 'Start or restart the node' : 'Start the node'} as usual: ${startOf(done, session)}`,
       'Then create an invitation for each additional node: aether cluster invite',
     ]
     return { data: done, text: lines.join('\n') }
@@ -62,7 +62,7 @@ export function clusterJoin(invitation: string, flags: SetUpFlags, session: Sess
     const lines = [
       `This node is ${id} at ${address}. Connections to and from ${inviter} work, and the clocks are in sync.`,
       ...(done.isReplacement
-        ? [`It replaces the member ${id}, whose old disk cannot rejoin the cluster.`]
+        ? [`This node replaces the member ${id}. The old data directory of ${id} can no longer be used in the cluster.`]
         : []),
       ...describeFiles(done),
       ...(copiedSettings.length > 0
@@ -77,11 +77,11 @@ export function clusterJoin(invitation: string, flags: SetUpFlags, session: Sess
 }
 
 const NEW_CLUSTER =
-  'The node will create a new, empty cluster with a new secret. Nodes of the earlier cluster have to join again.'
+  'The node will create a new, empty cluster with a new secret. Nodes of the previous cluster must join again.'
 
 const INVITED =
-  'Run this command on the new machine. It works once, expires in an hour, ' +
-  'and gives access to the cluster keys:'
+  'Run this command on the new machine. The invitation is single-use and expires in an hour. ' +
+  'Keep it secret, because it gives access to the cluster keys:'
 
 async function setUp(
   { id, advertise, ...flags }: SetUpFlags,

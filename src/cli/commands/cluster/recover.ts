@@ -30,7 +30,7 @@ export async function clusterRecover(given: RecoverFlags, session: Session): Out
     })
     const data = { ...plan, isRecovered }
     if (isRecovered) return ok({ data, text: RECOVERED })
-    const next = 'If the other members are off and will stay off, add --others-are-off.'
+    const next = 'If the other members are permanently stopped, add --others-are-off.'
     return err({ ...refused('nothing was changed', next), data })
   } catch (error) {
     return err(localFailure(error))
@@ -51,7 +51,7 @@ function describe(plan: RecoveryPlan): string[] {
     `  ${lost}`,
     ...(missingChunks > 0 ? [`  ${chunks}`] : []),
     '  This node may have missed writes while it was down, or just before the other nodes failed.',
-    '  Any missed deploys are lost, and any missed deletions and token revocations are undone.',
+    '  Deploys that this node missed are lost. Deletions and token revocations that it missed are undone.',
   ]
 }
 

@@ -144,7 +144,7 @@ function welcome(
     `    ${aether} deploy my-app.jar --server ${quotedUrl}`,
     `    curl ${quotedUrl}/        shows what to paste into pom.xml, settings.xml and build.gradle`,
     '',
-    'Every node has all artifacts: deploy to any of them, resolve from any other.',
+    'Every node has all artifacts: you can deploy to and download from any node.',
     'Ctrl-C stops all nodes; the same command starts them again with their data.',
   ].join('\n')
 }

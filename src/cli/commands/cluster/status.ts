@@ -20,7 +20,7 @@ import { describeServices } from './services.ts'
 /** The status for people: a summary, a table, and the next command. */
 export function formatStatus(status: ClusterStatus): string {
   const { cluster, self, epoch, slot, members, waiting, partitions } = status
-  const lines = [`cluster ${cluster} as seen by ${self}: epoch ${epoch}, slot ${slot}`]
+  const lines = [`cluster ${cluster} as seen by ${self}: membership version ${epoch}, control log position ${slot}`]
   lines.push(quorumOf(status), partitionsOf(status))
   if (members.length > 0) lines.push(strengthOf(status), ...describeCopies(status))
   lines.push(...describeCauses(status), ...members.flatMap(describeSlowDisk))
@@ -93,7 +93,7 @@ function adviseOnConflicts({ members, hasQuorum }: ClusterStatus): string[] {
     "Conflicting data is not merged: each node keeps its own copy. To extract a node's data, run this on its machine: aether salvage",
     hasQuorum
       ? `Then remove ${member.id}, so that it can rejoin with an empty data directory: aether cluster remove ${shellWord(member.id)}`
-      : 'If no group of nodes has a quorum, stop all nodes, and run this on the node that you want to keep: aether cluster recover',
+      : 'If none of the nodes reports a quorum, stop all nodes, and run this on the node that you want to keep: aether cluster recover',
   ]
 }
 
@@ -103,7 +103,7 @@ function adviseOnWaiting({ id, address }: WaitingNode, { members }: ClusterStatu
   }
   return [
     '',
-    `${id} at ${address} is trying to join, but the cluster already has a member ${id} with a different disk.`,
+    `${id} at ${address} is trying to join, but the cluster already has a member ${id} with a different data directory.`,
     `Run this only if the disk of the existing member is lost: aether cluster remove ${shellWord(id)}`,
   ]
 }
@@ -180,12 +180,12 @@ function describeUnavailable(partitions: NonNullable<ClusterStatus['partitions']
   const { total, lost, stranded, withoutMajority } = partitions
   const accept = 'aether cluster accept-loss'
   const remains =
-    'WITHOUT A MAJORITY of replicas after a node was removed (a remaining member still has a copy)'
+    'WITHOUT A MAJORITY (too few replicas remain after a node was removed, but a member still has a copy)'
   if (lost !== undefined) {
     const others = stranded === undefined ? '' : `, and ${stranded} ${remains}`
     return {
       count: `${lost} of ${total} LOST${others}`,
-      next: `to continue without their data: ${accept}`,
+      next: `to continue without the data of the lost partitions: ${accept}`,
     }
   }
   if (stranded !== undefined) {

@@ -88,7 +88,7 @@ function readPlan(directory: string, wanted: Partial<Plan>): Result<Plan, Failur
   return err(
     badUsage(
       `${directory} already holds a cluster of ${nodes} nodes with ports starting at ${port}; its size and ports cannot be changed`,
-      'Omit --nodes and --port to start that cluster, or choose another directory with --data.',
+      'Omit --nodes and --port to start the existing cluster, or choose another directory with --data.',
     ),
   )
 }
@@ -102,7 +102,7 @@ function makePlan(directory: string, plan: Plan): Result<Plan, Failure> {
   makeDirectory(directory)
   const found = readdirSync(directory)
   if (found.length > 0) {
-    const what = found.includes('engine') ? 'the data of a single node' : 'other files'
+    const what = found.includes('engine') ? "a standalone node's data" : 'other files'
     return err(
       refused(
         `${directory} holds ${what}, not a cluster`,
@@ -143,8 +143,8 @@ function refuseStray({ id, config }: TrialNode): Failure | undefined {
   const own = dataOf(config)
   if (named === undefined || existsSync(named) || !existsSync(own)) return undefined
   return refused(
-    `${id} is configured to use the data directory ${named}, which does not exist, but ${own} does`,
-    `If ${own} holds the node's data, set this in ${config}: ${dataLine(own)}. If not, move that directory elsewhere.`,
+    `${id} is configured to use the data directory ${named}, which does not exist. Another data directory was found at ${own}`,
+    `If ${own} holds the node's data, set ${dataLine(own)} in ${config}. Otherwise, move ${own} elsewhere.`,
   )
 }
 

@@ -221,7 +221,7 @@ async function checkMainFile(
   return err(
     refused(
       missingMainFile(file, packaging, repository),
-      `Deploy the file together with its POM: aether deploy ${shellWord(basename(path))} --pom ${shellWord(file)}. If the project has no ${packaging} file, set the project's packaging to pom.`,
+      `Deploy the file together with its POM: aether deploy ${shellWord(basename(path))} --pom ${shellWord(file)}. If the project consists only of a POM, set its packaging to pom.`,
     ),
   )
 }
@@ -353,7 +353,7 @@ function report(
 function pomMissing(coordinates: Coordinates): string {
   return [
     missingPomWarning(coordinates),
-    'Deploy the main file. If there is no main file, deploy this file again with --packaging jar.',
+    'Deploy the main artifact (the file without a classifier). If there is none, repeat this deploy with --packaging jar to generate a POM.',
   ].join('\n')
 }
 

@@ -40,7 +40,7 @@ export async function status({ server }: Session): Outcome {
   return ok({ data, text: lines.map(plain).join('\n'), exitCode })
 }
 
-const NOT_CHECKED = 'Only administrators can see what needs attention.'
+const NOT_CHECKED = 'Only administrators can see problems and warnings.'
 
 function attentionLines(findings: readonly NamedFinding[]): string[] {
   const lines = (['problem', 'warning', 'not-checked'] as const).flatMap((status) =>

@@ -75,7 +75,7 @@ export async function filesRotateKey(name: string, { server }: Session): Outcome
   if (!rotated.ok) return rotated
   const text = [
     `${name} has a new key, and the old one still works. Next:`,
-    '  give the new key to the instances: aether blueprint apply <blueprint file>',
+    '  roll out the new key to instances: aether blueprint apply <blueprint file>',
     `  give the new key to other clients: aether files key ${shellWord(name)}`,
     `  then revoke the old key:           aether files retire-key ${shellWord(name)}`,
   ]

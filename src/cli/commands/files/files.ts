@@ -26,7 +26,7 @@ export function defineFiles(
     )
   files
     .command('rotate-key <blueprint>')
-    .description("rotate a blueprint's S3 key; the old key stays valid until retire-key")
+    .description("rotate a blueprint's S3 key; the old key stays valid until you run aether files retire-key")
     .action((blueprint: string) =>
       run(async (session) => (await admin()).filesRotateKey(blueprint, session)),
     )
@@ -46,7 +46,7 @@ export function defineFiles(
     )
   files
     .command('unpublish <blueprint> <bucket>')
-    .description('require a signature for all objects in a bucket')
+    .description('disable anonymous reads of a bucket, so that all requests must be signed')
     .action((blueprint: string, bucket: string) =>
       run(async (session) => (await admin()).filesUnpublish(blueprint, bucket, session)),
     )

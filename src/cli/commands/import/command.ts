@@ -109,7 +109,7 @@ export async function importSource(
 }
 
 function elsewhere(named: string, others: readonly string[]): string {
-  return `Files are imported into ${others.join(', ')} instead of ${named}, either to match their source repository, or because ${named} does not accept them.`
+  return `Files are imported into ${others.join(', ')} instead of ${named}. This happens when a file comes from a source repository of that name, or when ${named} does not accept the file.`
 }
 
 function oldDatesIn(repository: string): string {

@@ -201,7 +201,7 @@ function some(names: readonly string[], count = names.length): readonly string[]
 function comparisonOf(compared: Compared | undefined): readonly string[] {
   if (compared === undefined) return []
   const { files, differentFiles, different, excusedFiles, extraFiles, extra } = compared
-  const but = excusedFiles === 0 ? '' : `, except ${excusedFiles} that were skipped or accepted`
+  const but = excusedFiles === 0 ? '' : `, except ${excusedFiles} that were skipped or listed in --accept-leftovers`
   const outcome = differentFiles === 0 ? `all are present${but}.` : `${differentFiles} differ.`
   const onlyHere = `Warning: ${showCount(extraFiles, 'file exists', 'files exist')} only on this server, and may have been deleted from the source:`
   return [
@@ -217,21 +217,21 @@ function comparisonOf(compared: Compared | undefined): readonly string[] {
 function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags): readonly string[] {
   const byUpstream = Map.groupBy(hidden.artifacts, ({ repository }) => repository)
   const lines = [...byUpstream].flatMap(([name, artifacts]) => [
-    `Warning: ${name} has these artifacts too. Importing them as hosted artifacts hides their other upstream versions:`,
+    `Warning: the upstream of ${name} has these artifacts too. After you import them into a hosted repository, builds cannot download their other versions from the upstream:`,
     ...some(artifacts.map(({ artifact }) => artifact)),
   ])
   if (asCached && lines.length > 0)
     lines.push(
       '--as-cached could not cache all files of these artifacts, ' +
-        'because some are not copies of upstream files.',
+        'because some files are missing or different upstream.',
     )
   const { repositories, groups } = hidden.unchecked
   if (groups.length > 0) {
     const doubt = asCached
       ? `Warning: ${repositories.join(' and ')} could not be queried.`
-      : 'Upstreams were not checked for these groups.'
+      : 'Upstreams were not checked for the groupIds below.'
     lines.push(
-      `${doubt} If an imported artifact in these groups also exists upstream, its other upstream versions are hidden:`,
+      `${doubt} If an imported artifact with one of these groupIds also exists upstream, builds cannot download its other upstream versions:`,
       ...some(groups),
     )
   }
@@ -244,7 +244,7 @@ function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags):
 }
 
 const ASKS_UPSTREAMS =
-  '--as-cached sends every artifact name to the upstreams, so first add your own groups to the private_groups setting.'
+  '--as-cached looks up every artifact in the upstreams, which reveals its name. First add your own groupIds to the private_groups setting.'
 
 const ACCEPT =
   'To skip files, copy their lines from this report into a file, and add --accept-leftovers <file>'

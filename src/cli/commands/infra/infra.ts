@@ -115,8 +115,8 @@ async function installJar(jar: string, session: Session): Outcome {
   if (!slice.ok) return err(refused(`${jar} is not a service: ${slice.error.detail}`))
   const { groupId, artifactId, version } = slice.value.manifest
   if (groupId !== SERVICE_GROUP) {
-    const detail = `${jar} is not a service: its Slice-Artifact is ${groupId}:${artifactId}:${version}`
-    return err(refused(detail, `Services must have the group ${SERVICE_GROUP}.`))
+    const detail = `${jar} is not a service: its Slice-Artifact ${groupId}:${artifactId}:${version} has the wrong groupId`
+    return err(refused(detail, `Services must have the groupId ${SERVICE_GROUP}.`))
   }
   const described = await readServiceJar(path)
   if (!described.ok) return err(refused(`${jar} is not a service: ${described.error.detail}`))

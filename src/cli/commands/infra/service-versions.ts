@@ -45,7 +45,7 @@ export async function changeVersion(
       return err(
         refused(
           message,
-          `The upgrade continues. To follow it: aether infra list, or aether logs ${shellWord(name)}`,
+          `The upgrade is still running in the background. To check its progress: aether infra list, or aether logs ${shellWord(name)}`,
         ),
       )
     }

@@ -31,14 +31,14 @@ export async function cleanup(request: CleanupRequest, session: Session): Outcom
   const reasons = needed.map((it) => [it.artifact, it.reason])
   const lines = [
     ...firstRows(['version', 'size'], sizes, versions),
-    ...firstRows(['kept', 'because it is needed as'], reasons, neededVersions),
+    ...firstRows(['kept', 'reason'], reasons, neededVersions),
   ]
   const taken = `${showCount(versions, 'version')} (${showCount(files, 'file')}, ${showBytes(bytes)})`
   const kept = keptVersions.toLocaleString('en')
   lines.push(
     dryRun
-      ? `Would move ${taken} of ${repository} to the trash, and keep ${kept}. Nothing was changed.`
-      : `Moved ${taken} of ${repository} to the trash, and kept ${kept}.`,
+      ? `Would move ${taken} from ${repository} to the trash, and keep ${kept}. Nothing was changed.`
+      : `Moved ${taken} from ${repository} to the trash, and kept ${kept}.`,
   )
   if (deletion !== undefined) {
     lines.push(

@@ -42,14 +42,14 @@ export async function remove(target: string, flags: DeleteFlags, session: Sessio
   }
   if (remainingParent !== undefined) {
     lines.push(
-      `The parent POM was kept. To delete the rest of that build: aether delete ${shellWord(remainingParent)} --modules --repository ${shellWord(repository)}`,
+      `The parent POM was not part of this deletion. To delete the parent and its other modules: aether delete ${shellWord(remainingParent)} --modules --repository ${shellWord(repository)}`,
     )
   }
   lines.push(...(deleted.value.warnings ?? []))
   if (!flags.purge && purgedFiles > 0) {
     lines.push(
-      `The disk is full, so ${showCount(purgedFiles, 'file')} skipped the trash ` +
-        'and cannot be restored.',
+      `The disk is full, so ${showCount(purgedFiles, 'file')} could not be moved to the trash. ` +
+        'The deletion is permanent.',
     )
   }
   if (deletion !== undefined) {

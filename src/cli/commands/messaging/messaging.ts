@@ -14,7 +14,7 @@ export function defineMessaging(
   const named = (usage: string, description: string) => {
     const kind = new Option(
       '--kind <kind>',
-      'queue, topic or stream; specify this if the name is new or ambiguous',
+      'resource type; required if the name does not exist yet or is ambiguous',
     )
     const command = messaging.command(usage).description(description)
     return command.addOption(kind.choices(['queue', 'topic', 'stream']))

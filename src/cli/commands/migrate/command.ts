@@ -15,10 +15,10 @@ export function defineMigrate(
     )
     .option(
       '--user <name>',
-      'administrator on the source server; prompts for the password (default: ~/.netrc)',
+      'administrator on the source server; prompts for the password (without --user, credentials are read from ~/.netrc)',
     )
     .option('--file <path>', 'the configuration file to write and apply (default: <host>.toml)')
-    .option('--dry-run', 'only write the file and show the plan')
+    .option('--dry-run', 'only write the configuration file and show the plan')
     .option(
       '--yes',
       'start without prompting; cleanup rules and new deploy restrictions still require confirmation',

@@ -33,9 +33,9 @@ const TEXTS = {
   restrictions: {
     heading: 'These changes restrict deploys, and are applied only if you confirm:',
     question:
-      'Restrict deploys here too? Say no if you only disabled deploys on the old server for the migration.',
+      'Skip this step if the old server restricts deploys only for the migration. Apply the same restrictions to this server?',
     set: 'Deploys are restricted.',
-    waiting: 'Deploys are not restricted. To restrict them, run the command again and confirm.',
+    waiting: 'The deploy restrictions of the old server were not applied. To apply them, run the command again and confirm the prompt.',
   },
   cleanup: {
     heading: 'These changes are applied after the files are copied, and only if you confirm:',

@@ -360,7 +360,7 @@ class Migration implements Disposable {
 }
 
 const DAILY_LIMIT =
-  'Nexus Community rejects new components once its daily request limit is exceeded: see its Usage Center. To send fewer requests, first import a copy of the Nexus blob store: aether import <directory>'
+  'The migration counts toward the daily request limit of Nexus Community. Above the limit, Nexus rejects new components. See the Usage Center in Nexus. To send fewer requests, first import a copy of the Nexus blob store: aether import <directory>'
 
 /** Without the API of Nexus, files are listed twice more, and asked for their checksums. */
 function requestsToCome({ source, copied, inventory, endpoints, listings }: Survey): number {

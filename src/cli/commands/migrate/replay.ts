@@ -196,7 +196,7 @@ class Replay {
 }
 
 const UNKNOWN_FORMAT =
-  'To skip repositories that are neither Maven nor raw, add --user <name>, so that the replay can read the repository list from Nexus.'
+  'Add --user <name> to let the replay read the repository list from Nexus. The replay then skips repositories that are neither Maven nor raw.'
 
 const OF_LOGINS =
   "Authenticated reads were replayed with your token. To check a user's permissions: aether access check"

@@ -70,7 +70,7 @@ function defineKeys(
   mirror
     .command('trust [key]')
     .description(
-      'trust bundle parts signed by a public key or key file; without an argument, list trusted keys',
+      'add a trusted public key (text or file) for verifying bundle parts; without an argument, list trusted keys',
     )
     .option('--remove', 'stop trusting the key')
     .action((key: string | undefined, flags: { remove?: boolean }) =>
@@ -102,7 +102,7 @@ function defineFilling(
   mirror
     .command('export')
     .description('export the content that a site is missing, as signed zip files')
-    .requiredOption('--for <site>', 'site name used when recording')
+    .requiredOption('--for <site>', 'the site name that you used with aether mirror record or fetch')
     .requiredOption('-o, --output <directory>', 'output directory for the parts')
     .option('--again', 'export everything, including content already sent to the site')
     .option(

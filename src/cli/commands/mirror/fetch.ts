@@ -51,7 +51,7 @@ export async function fetchList(site: string, path: string, session: Session): O
       const message = `${missing.length} of ${wanted.value.length} artifacts do not exist in any repository of ${server.url}`
       const lines = missing.map((name) => `  ${plain(name)}`)
       return err({
-        ...refused(message, `The other ${files} files are recorded for ${site}.`),
+        ...refused(message, `The other ${files} files were added to the export list for ${site}.`),
         lines,
       })
     }

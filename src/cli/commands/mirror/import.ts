@@ -36,9 +36,9 @@ type Imported = {
 }
 
 const OF_ADVISORIES = {
-  lacking: 'advisories, now active. To see the findings: aether advisories list',
-  present: 'advisories, already active',
-  outdated: 'advisories, skipped because this server has newer advisories',
+  lacking: 'advisories imported and activated. To see the findings: aether advisories list',
+  present: 'advisories already active',
+  outdated: 'advisories skipped: this server has newer data',
 }
 
 type Flags = { readonly allowUntrusted?: boolean }

@@ -72,7 +72,7 @@ async function recordIn(
 }
 
 const NOTHING_ASKED =
-  'The build sent no requests to this server. With Maven before 3.9, run mvn directly: a build started by a script cannot be recorded.'
+  'The build sent no requests to this server. If a script starts a Maven version older than 3.9, the build cannot be recorded. Run mvn without the script.'
 
 /** Plugins that nearly every project runs some time, and that `mvn verify` does not. */
 const USUAL_PLUGINS = ['clean', 'install', 'deploy']

@@ -35,7 +35,7 @@ export async function verify(
     if (!checked.ok || key === undefined || part.signers.includes(key)) return checked
     const by = part.signers.length === 0 ? 'not signed' : `signed by ${part.signers.join(' and ')}`
     return err(
-      refused(`${part.path} is ${by}`, 'Only accept parts signed with a key that you know.'),
+      refused(`${part.path} is ${by}`, 'Only accept parts signed with a key that you trust.'),
     )
   })
   if (!verified.ok) return verified
@@ -84,9 +84,9 @@ export async function key(path: string, session: Session): Outcome {
   const { json, environment } = session
   if (!json) {
     const what = made
-      ? `Created ${path}; keep it secret. Its public key`
-      : `The public key of ${path}`
-    environment.stderr.write(`${what}, for aether mirror trust:\n`)
+      ? `Created ${path}; keep it secret. Pass this public key`
+      : `Pass the public key of ${path}`
+    environment.stderr.write(`${what} to aether mirror trust:\n`)
   }
   return ok({ data: { path, publicKey, isNew: made }, text: publicKey })
 }

@@ -123,7 +123,7 @@ function explain(failure: StopFailure): Failure {
     case 'unreadable':
       return { ...fileFailure(failure.data, failure.cause), next: AS_ITS_USER }
     case 'not-permitted':
-      return refused(`the node, process ${failure.pid}, belongs to another user`, AS_ITS_USER)
+      return refused(`the node is running as another user (PID ${failure.pid})`, AS_ITS_USER)
     case 'still-running':
       return stillRunning('the node', failure.pid)
   }

@@ -64,7 +64,7 @@ function textOf({ artifact, through, found, asked, spared }: ArtifactSource): re
   if (found === undefined) {
     const others =
       asked.length === 0
-        ? 'no upstream is queried for it'
+        ? 'Aether will not search any upstream'
         : `builds will try to get it from ${asked.join(' or ')}`
     return [`${artifact} is not in ${through}; ${others}.`, ...lines]
   }

@@ -73,7 +73,7 @@ function describe({ method, path, host = '', route, refusal }: api.RouteTest): r
   const by = `via ${routeText(route)}, ${originOf(route)}`
   if (refusal !== undefined) {
     return [
-      `${request} returns 503: it goes to ${calleeOf(route)} ${by}, but that slice has no healthy instance`,
+      `${request} returns 503: ${calleeOf(route)} has no healthy instance. The request is routed ${by}`,
     ]
   }
   const { instances, canary } = route

@@ -10,7 +10,7 @@ export function defineSalvage(
 ): void {
   withoutServer(program.command('salvage <new-directory>'))
     .description(
-      'copy the readable data of a stopped node, and list what is lost; use on a standalone node, or on a node whose data conflicts with its cluster',
+      'copy the readable data of a stopped node to a new directory, and list what is lost; use on a standalone node, or on a member whose data has diverged from the other members',
     )
     .option('--data <directory>', 'damaged data directory; it is not modified')
     .option('--config <file>', 'node settings file (default: aether.toml)')

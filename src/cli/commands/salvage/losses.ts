@@ -41,10 +41,10 @@ export function describeLosses(losses: Losses, linesMax: number): string {
     const shown = [...lines.slice(0, linesMax), ...more].map((line) => `  ${plain(line)}`)
     return [[heading, ...shown].join('\n')]
   }
-  const writes = `LOST: the last ${showCount(lostWrites, 'write')}, which cannot be identified. Repeat the latest deploys and deletes.`
+  const writes = `LOST: the last ${showCount(lostWrites, 'write')}. The affected files are unknown, so redo your most recent deploys and deletions.`
   const findings = [
     ...list('LOST files; deploy them again:', losses.lostFiles),
-    ...list('LOST other data, such as trash, search index or service data:', losses.lostOthers),
+    ...list('LOST: other data, such as trash, search index or service data:', losses.lostOthers),
     ...list('Reverted to an earlier state:', losses.outdated),
     ...(lostWrites > 0 ? [writes] : []),
     ...CONTROL[losses.control],
@@ -61,7 +61,7 @@ const UNREADABLE =
 const CONTROL: Readonly<Record<Salvage['control'], readonly string[]>> = {
   intact: [],
   diverged: [
-    'The history of this node conflicts with other members, so the copy is a separate cluster. To bring its files into your cluster, start a node on the copy and import each repository: aether import <repository URL on that node>',
+    'The data of this node has diverged from the other members. The copy cannot rejoin them, and runs as a separate cluster. To bring its files into your cluster, start a node on the copy and import each repository: aether import <repository URL on that node>',
   ],
   earlier: [
     'LOST: recent changes to tokens, grants, repositories and blueprints. Check them: revoked tokens may be valid again. If your token was lost, start the node with --new-admin-token.',

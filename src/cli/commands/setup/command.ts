@@ -18,12 +18,12 @@ export function defineSetup(
     .command('setup')
     .description('print build tool settings for libraries, plugins, snapshots and the wrapper')
     .addArgument(new Argument('<tool>', 'the build tool').choices(BUILD_TOOLS))
-    .option('--write', 'merge the settings and your token into your own settings files')
+    .option('--write', 'add this server and your token to the build tool's user settings files')
     .option('--parallel', `download dependencies in parallel (requires ${PARALLEL_REQUIREMENT})`)
     .addOption(
       new Option(
         '--mirror-of <repositories>',
-        'repositories that this server mirrors for builds (default: central, if the server has it)',
+        'remote repositories that builds should download through this server (default: central, if the server has it)',
       ).choices(['central', ALL_EXTERNAL]),
     )
     .option('--replace-mirror', 'replace an existing mirror or server without prompting')

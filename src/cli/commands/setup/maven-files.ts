@@ -52,7 +52,7 @@ export async function mavenChanges(request: WriteRequest): Promise<Result<Change
   if (!takesToken.ok) return takesToken
   const mirror = centralMirror(settings, plan)
   if (mirror !== undefined && mirror.id !== id) {
-    const next = `If the mirror needs the token, change its ID to ${id}.`
+    const next = `If downloads require your token, change the mirror ID to ${id}.`
     warn(
       { environment },
       `${describe(mirror)} points to this server, but Maven will not send it your token. ${next}`,
@@ -111,7 +111,7 @@ async function chooseSettings(
   if (!isReplaced && namesake !== undefined) {
     return err(
       refused(
-        plain(`${describe(namesake)} has the same ID as this server, and would receive your token`),
+        plain(`${describe(namesake)} already uses the server ID ${plan.id}, so Maven would send your token to that mirror`),
         ID_IS_TAKEN,
       ),
     )

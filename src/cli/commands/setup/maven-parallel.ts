@@ -49,5 +49,5 @@ export async function checkMavenVersion({ env, cwd }: CliEnvironment): Promise<s
   const requirement = `--parallel requires ${PARALLEL_REQUIREMENT}. The Maven in ${home} is older`
   if (!isModern) return `${requirement}, and will still download POMs one at a time.`
   if (globSync('lib/maven-core-3.9.[0-3].jar', { cwd: home }).length === 0) return undefined
-  return `${requirement}, and can fail with a StackOverflowError. Upgrade it before you build.`
+  return `${requirement}, and can fail with a StackOverflowError. Upgrade Maven before you build.`
 }

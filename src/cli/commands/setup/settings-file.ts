@@ -48,7 +48,7 @@ export class SettingsFile {
   /** An edit moves what follows it, so the elements of this file do not fit the new one. */
   edit(change: (xml: string) => string): SettingsFile {
     const changed = SettingsFile.parse(change(this.text))
-    assert(changed.ok, 'an edit has damaged settings.xml')
+    assert(changed.ok, 'Aether produced invalid XML while editing settings.xml')
     return changed.value
   }
 }

@@ -77,7 +77,7 @@ function checkFlags(tool: BuildTool, flags: SetupFlags): Failure | undefined {
     return badUsage('--parallel applies only to Maven', next)
   }
   if (flags.mirrorOf && tool === 'sbt') {
-    const next = 'To replace all repositories of a build, run sbt -Dsbt.override.build.repos=true'
+    const next = 'To override the repositories that a build defines, run sbt -Dsbt.override.build.repos=true'
     return badUsage('--mirror-of applies only to Maven and Gradle', next)
   }
   return checkId(flags.id)

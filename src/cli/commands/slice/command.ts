@@ -47,11 +47,11 @@ export function defineSliceCommands(
     )
   slice
     .command('dev [folder]')
-    .description("run a folder's slice locally, and restart it after each change")
+    .description('run the slice in a folder locally, and restart it after each change')
     .option('--debug', 'listen for a debugger on port 5005 for Java or 9229 for TypeScript')
     .option(
       '--debug-port <port>',
-      'listen for a debugger on this port; additional slices use the following ports',
+      'listen for a debugger on this port; additional slices use consecutive ports',
       numberFlag(1_024, 65_000),
     )
     .action((folder = '.', { debug, debugPort }: DevFlags) => {

@@ -138,8 +138,8 @@ class Development {
     if (read.value.name !== this.#blueprint.name) {
       const { name } = this.#blueprint
       this.#say(
-        `the blueprint name has changed: restart this command to apply it. ` +
-          `${name} keeps running unchanged`,
+        `the blueprint name has changed: restart this command to use the new name. ` +
+          `Until then, the old blueprint ${name} keeps running unchanged`,
       )
       return
     }

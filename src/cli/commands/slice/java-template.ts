@@ -19,14 +19,14 @@ type BuildTool = Readonly<Record<'test' | 'deploy' | 'urlSetting' | 'ignored', s
 export const MAVEN: BuildTool = {
   test: 'mvn verify',
   deploy: 'mvn deploy',
-  urlSetting: '`aether.url` names in `pom.xml`',
+  urlSetting: '`aether.url` in `pom.xml`',
   ignored: 'target/\n',
 }
 
 export const GRADLE: BuildTool = {
   test: 'gradle build',
   deploy: 'gradle publish',
-  urlSetting: '`aetherUrl` names in `gradle.properties`',
+  urlSetting: '`aetherUrl` in `gradle.properties`',
   ignored: 'build/\n.gradle/\n.kotlin/\n',
 }
 
@@ -250,6 +250,6 @@ aether call ${shellWord(name)} placeOrder '{"item":"book"}'
 ${deploy} && aether blueprint apply orders.toml
 \`\`\`
 
-The library \`${JAVA_LIBRARY.artifactId}\` comes from the node that ${urlSetting}, and \`${deploy}\` stores the jar there.
+${urlSetting} sets the URL of your Aether server. The build downloads the library \`${JAVA_LIBRARY.artifactId}\` from that server. \`${deploy}\` uploads your jar to the same server.
 `
 }

@@ -41,7 +41,7 @@ async function installLibrary(env: Variables): Promise<string> {
     for (const name of Object.values(libraryFileNames(version))) {
       const bytes = await read(name)
       if (bytes === undefined)
-        return `The build needs a node that has ${library}. ${BUILT_WITHOUT_JDK}`
+        return `The build must download ${library} from an Aether server that provides this library. ${BUILT_WITHOUT_JDK}`
       await mkdir(directory, { recursive: true })
       await writeFile(join(directory, name), bytes)
     }

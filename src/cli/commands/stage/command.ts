@@ -65,7 +65,7 @@ function withOpenOptions(command: Command, destination: string): Command {
     .addOption(repositoryOption(`where the stage is published (default: ${destination})`))
     .option(
       '--with <name>',
-      'let a token, user:<name> or trust:<rule> deploy to, publish and drop the stage; repeatable',
+      'share the stage with a token, user:<name> or trust:<rule>, which can then deploy, publish and drop; repeatable',
       (name: string, before: readonly string[] = []) => [...before, name],
     )
 }

@@ -34,7 +34,7 @@ type View = StageAccess & { readonly repository: string }
 const PROBE_PATH = '.meta/prefixes.txt'
 
 const NOTHING_USED =
-  'Neither Maven nor Gradle downloaded a module of the stage. Does the project depend on the staged version? Maven before 3.9 sees the stage only when run directly, not from a script.'
+  'Neither Maven nor Gradle downloaded a module of the stage. Does the project depend on the staged version? If a script starts a Maven version older than 3.9, Maven cannot use the stage. Run mvn without the script.'
 
 /** `aether stage test 3fa9c1d07b52 -- mvn verify`: builds a consumer with temporary caches. */
 export async function testStage(
@@ -49,7 +49,7 @@ export async function testStage(
   if (!probe.ok) return probe
   if (probe.value === undefined) {
     const message = plain(
-      `there is no open stage ${id}, or it cannot be combined with the repository '${repository}'`,
+      `there is no open stage ${id}, or the server cannot serve the stage together with the repository '${repository}'`,
     )
     return err(
       refused(
@@ -68,7 +68,7 @@ export async function testStage(
     if (used?.length === 0) warn(session, NOTHING_USED)
     const result = exitCode === 0 ? 'succeeded' : `failed (exit code ${exitCode})`
     const lines = used?.length
-      ? [`The build ${result} with these modules of stage ${id}:`, ...used.map((it) => `  ${it}`)]
+      ? [`The build ${result}. It used these modules of stage ${id}:`, ...used.map((it) => `  ${it}`)]
       : [`The build ${result}.`]
     return ok({ data: { id, exitCode, used }, text: lines.map(plain).join('\n'), exitCode })
   })
@@ -96,8 +96,8 @@ async function consumerBuild(
     const namesHome = /^(?:-g|--gradle-user-home|-Dgradle\.user\.home)/
     if (!words.some((word) => namesHome.test(word))) return ok({ words, env })
     const message =
-      'the Gradle user home cannot be set on the command line, because staged files would remain in its cache'
-    return err(badUsage(message, 'Set it in the variable GRADLE_USER_HOME instead.'))
+      'the Gradle user home cannot be set on the command line, because the test must use a temporary home to keep staged files out of your Gradle cache'
+    return err(badUsage(message, 'Set the environment variable GRADLE_USER_HOME instead.'))
   }
   const command = await readMavenCommand({ words, env: usual }, cwd)
   if (!command.ok) return command

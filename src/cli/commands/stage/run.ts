@@ -81,7 +81,7 @@ async function openRun(
 async function reportOutsideReleases({ id }: Stage, session: Session) {
   const found = await callAdmin(session, ARTIFACT_REPO, listOutsideReleases, { id })
   if (!found.ok) {
-    warn(session, `Could not check for releases outside the stage: ${found.error.message}`)
+    warn(session, `Could not check whether any releases bypassed the stage: ${found.error.message}`)
     return undefined
   }
   const { releases, hasMore } = found.value
@@ -122,8 +122,8 @@ async function finish(stage: Stage, flags: RunFlags, session: Session): Outcome 
 }
 
 const NOTHING_DEPLOYED = refused(
-  'The build succeeded, but deployed nothing to its stage: it has no release to deploy, or it bypassed the stage',
-  'Use a goal such as deploy or publish, and a version that is not a SNAPSHOT. Tools other than Maven and Gradle must use the environment variable AETHER_TOKEN or AETHER_STAGE_URL.',
+  'The build succeeded, but deployed nothing to the stage. Either the build has no release to deploy, or its uploads bypassed the stage',
+  'Use a goal such as deploy or publish, and a version that is not a SNAPSHOT. To reach the stage, tools other than Maven and Gradle must authenticate with $AETHER_TOKEN or upload to $AETHER_STAGE_URL.',
 )
 
 function bypassed(stage: ShownStage, artifacts: readonly string[], checks: StageChecks): Failure {

@@ -11,7 +11,7 @@ export function describeUnreadable(
   const shown = names.slice(0, linesMax).map((name) => `  ${plain(name)}`)
   const rest = names.length - shown.length
   return [
-    `UNREADABLE, since no running node has an intact copy${isComplete ? '' : ' (this list may be incomplete)'}:`,
+    `UNREADABLE because no running node has an intact copy${isComplete ? '' : ' (this list may be incomplete)'}:`,
     ...shown,
     ...(rest > 0 ? [`  and ${rest} more; run aether verify to list them`] : []),
     'Start the nodes that are down, if any. Otherwise deploy the same files again.',

@@ -18,13 +18,13 @@ export function defineWebhook(
     .addOption(repositoryOption('only for this hosted repository'))
     .description('add a webhook and print its signing secret once')
     .addOption(
-      new Option('--event <event>', 'only this event, instead of deploy and delete').choices([
+      new Option('--event <event>', 'send only this event (default: deploy and delete)').choices([
         'deploy',
         'delete',
         'advisory',
       ]),
     )
-    .option('--group <groupId>', 'only this group and its subgroups')
+    .option('--group <groupId>', 'only events for this groupId and the groupIds below it')
     .action((name: string, url: string, flags: WebhookFlags) =>
       run(async (session) => (await load()).add(name, url, flags, session)),
     )

@@ -50,7 +50,7 @@ test('a rollback that does not end either is reported with the first failure', (
   const failure = { revision: 2, slice: 'web', reason: 'ended with code 1', log: [] }
   expect(wait(() => ({ revision: 3, failure, instances: [instance('unhealthy')] }))).toMatchObject({
     message: expect.stringContaining('ended with code 1'),
-    next: expect.stringContaining('restored, but not healthy'),
+    next: expect.stringContaining('is not healthy after the rollback'),
   })
 })
 

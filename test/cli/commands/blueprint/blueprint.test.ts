@@ -79,7 +79,7 @@ test('run takes one jar, and names wrong options before it stores anything', asy
   const two = await aether(['run', 'a.jar', 'a-sources.jar'], { cwd })
   expect([two.exitCode, two.stderr]).toEqual([
     2,
-    expect.stringContaining('put its arguments after --'),
+    expect.stringContaining('To pass arguments to the jar, use: --'),
   ])
   const ran = await aether(['run', 'a.jar', '--start-timeout', 'soon', '--memory', 'x'], { cwd })
   expect(ran.stderr).toMatch(/--memory: must be.*\n.*--start-timeout: must be/)

@@ -75,7 +75,7 @@ test.each([
   ],
   [
     { withoutMajority: 9, stranded: 9 },
-    'after a node was removed (a remaining member still has a copy)',
+    'after a node was removed, but a member still has a copy)',
   ],
 ])('status --check fails for the partitions %j, and calls none lost', async (counts, words) => {
   const { run } = await answering(200, {
@@ -96,7 +96,7 @@ test('status shows the members in a table', async () => {
   expect(ran).toEqual({
     exitCode: 0,
     stderr: '',
-    stdout: `cluster builds as seen by n1: epoch 4, slot 1234
+    stdout: `cluster builds as seen by n1: membership version 4, control log position 1234
 quorum: 2 of 2 voters
 partitions: 1024, none under-replicated, table version 7
 strength: NOT FULL, node-3 is down
@@ -118,7 +118,7 @@ test('status does not offer to add a node that has the id of a member', async ()
   const { run } = await answering(200, { ...STATUS, waiting: [{ id: 'node-3', address: 'a:1' }] })
   const { stdout } = await run(['status'])
   expect(stdout).toContain(
-    'node-3 at a:1 is trying to join, but the cluster already has a member node-3 with a different disk',
+    'node-3 at a:1 is trying to join, but the cluster already has a member node-3 with a different data directory',
   )
   expect(stdout).not.toMatch(/cluster add|Start node-3/)
 })

@@ -96,7 +96,7 @@ test('a single node with data grows to three, and is replaced', { tags: ['ci'] }
   // The others have to take over its partitions first.
   const invitation = await invite(b)
   const replace = async () => (await a.cluster('join', invitation)).stdout
-  await expect.poll(replace, { interval: 1_000 }).toContain('It replaces the member node-1')
+  await expect.poll(replace, { interval: 1_000 }).toContain('This node replaces the member node-1')
   await expect.poll(check, { timeout: 120_000, interval: 500 }).toBe(0)
   expect((await sendRequest(a.node.origin + FILE, { headers })).body).toBe('hi')
 })

@@ -201,7 +201,7 @@ describe('a trial does not start', () => {
     const other = temporaryDirectory()
     writeFileSync(join(other, 'thesis.txt'), '')
     for (const [data, what] of [
-      [single, 'the data of a single node'],
+      [single, "a standalone node's data"],
       [other, 'other files'],
     ] as const) {
       const ran = await start(['--data', data])

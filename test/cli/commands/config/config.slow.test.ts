@@ -162,12 +162,12 @@ test('shows that a repository joins public and leaves it, and who cannot read it
   const unread = 'not staging. To allow that: aether grant anonymous read --repository staging'
   for (const command of ['plan', 'apply']) {
     const { stdout } = await config(command, STAGING)
-    expect(stdout).toContain('It is added to the public group before the proxies')
+    expect(stdout).toContain('The repository is added to the public group before the proxies')
     expect(stdout).toContain(unread)
   }
   await run('grant anonymous read --repository staging')
   const { stdout } = await config('plan --prune', '[blocks]\n"g:a" = "old"')
-  expect(stdout).toContain('It is removed from the public group')
+  expect(stdout).toContain('The repository is removed from the public group')
   expect(stdout).not.toContain('would apply to a new')
   const added = await node.run('repo add later --type hosted'.split(' '))
   expect(added.stderr).toContain('aether grant anonymous read --repository later')

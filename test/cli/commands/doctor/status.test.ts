@@ -25,7 +25,7 @@ test('an administrator sees the server, their rights and the problems on one scr
 test('a reader is told that nothing was checked', async () => {
   const { token } = await company.admin.createToken('ann --role read')
   const { exitCode, stdout } = await status(token)
-  expect(stdout).toContain('Only administrators can see what needs attention.')
+  expect(stdout).toContain('Only administrators can see problems and warnings.')
   expect(exitCode).toBe(0)
   const data = JSON.parse((await status(token, '--json')).stdout)
   expect(data).toMatchObject({ ready: true, user: { name: 'ann' } })

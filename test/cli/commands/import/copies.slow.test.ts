@@ -169,7 +169,7 @@ describe('copies among deployed files', () => {
   test('are named where a proxy has copies of the artifact', async () => {
     await side.get(central.artifact('org.known:lib:2').pom)
     const { stdout } = await side.run(['import', treeOf(deployed('org.known:lib:1-patched'))])
-    expect(stdout).toMatch(/Warning: central has .*\n {2}org.known:lib\nTo import/)
+    expect(stdout).toMatch(/Warning: the upstream of central has .*\n {2}org.known:lib\nTo import/)
   })
 
   test('leave a patched file deployed, also where the upstream has no checksums', async () => {

@@ -45,7 +45,7 @@ test('after one module, the command for the rest of its build is named', async (
   expect(await statuses()).toEqual([200, 200, 404, 200])
   const rest = await admin.ok(/aether (delete .*)/.exec(said)[1])
   expect(await statuses()).toEqual([404, 404, 404, 200])
-  expect(rest).not.toContain('The parent POM was kept')
+  expect(rest).not.toContain('The parent POM was not part of this deletion')
 })
 
 test('nothing goes unless the token may delete every module', async () => {

@@ -168,7 +168,7 @@ describe('a repeated run', () => {
     await migrate()
     const before = script()
     nexus.named('releases').storage.writePolicy = 'DENY'
-    expect(await migrate()).toContain('Deploys are not restricted')
+    expect(await migrate()).toContain('The deploy restrictions of the old server were not applied')
     expect(script()).toBe(before)
     expect((await settingsOf('releases')).adminOnly).toBeFalsy()
     await migrate('--yes', { isTyped: true, stdin: 'y\n' })

@@ -16,7 +16,7 @@ test('a script that names its own settings is not run with others', async () => 
   const directory = temporaryDirectory()
   writeFileSync(join(directory, 'ci.sh'), 'curl -s x\nmvn -B \\\n  -s ci.xml verify')
   const { error } = await prepare(['./ci.sh'], { HOME: directory }, RECORDED, directory, directory)
-  expect(error.message).toContain('the script passes -s to Maven')
+  expect(error.message).toContain('script passes a settings file to Maven with -s')
 })
 
 test('Maven keeps the settings of the user, except for mirrors and proxies', async () => {

@@ -242,7 +242,7 @@ describe('where an artifact comes from', () => {
     expect((await why('org.denied:lib:1.0')).stdout).toContain('its deny list includes this group')
     expect((await why('org.why:lib')).exitCode).toBe(2)
     await repo('set', 'central', '--offline')
-    expect((await why('org.why:lib:3.0')).stdout).toMatch(/no upstream.*it is offline/s)
+    expect((await why('org.why:lib:3.0')).stdout).toMatch(/not search any upstream.*it is offline/s)
     await repo('set', 'central', '--no-offline')
   })
 

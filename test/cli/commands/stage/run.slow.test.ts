@@ -74,7 +74,7 @@ test.each([
 ])('a build that %s is a failure', async (_, direct) => {
   const { exitCode, stderr } = await run(['--hold'], {}, { direct })
   expect([exitCode, (await newestStage()).state]).toEqual([1, 'dropped'])
-  expect(stderr).toMatch(/deployed nothing to its stage.*bypassed/)
+  expect(stderr).toMatch(/deployed nothing to the stage.*bypassed/)
 })
 
 test('a module that goes around the stage is named, and the others are not published', async () => {
