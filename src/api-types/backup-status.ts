@@ -20,7 +20,7 @@ export type ScheduleStatus = Infer<typeof ScheduleStatus>
 export const getBackupStatus = endpoint({
   method: 'GET',
   path: '/backup',
-  summary: 'Get the time of the last backup, and the scheduled backups of all nodes',
+  summary: 'Get the time of the last backup and the backup schedule of each node',
   right: 'administer',
   response: z.object({
     /** When the last complete backup began, whoever took it. */

@@ -45,7 +45,7 @@ export const renewBackup = endpoint({
   ...STEP,
   method: 'PUT',
   path: '/backup/lease',
-  summary: 'Extend the pause of blob deletion',
+  summary: 'Keep blob deletion paused',
   query: z.object({ lease: z.uuid() }),
   response: z.object({ isHeld: z.boolean() }),
 })
@@ -142,7 +142,7 @@ export const restoreEntries = endpoint({
   ...STEP,
   method: 'PUT',
   path: '/backup/restore/entries',
-  summary: 'Restore a page of entries',
+  summary: 'Restore one batch of records from a backup',
   query: Restore,
   body: BYTES,
   response: Nothing,

@@ -318,7 +318,7 @@ export const getBlueprintLog = endpoint({
 export const listInstances = endpoint({
   method: 'GET',
   path: '/instances',
-  summary: 'List all instances of the cluster',
+  summary: 'List all instances in the cluster',
   right: 'administer',
   response: z.object({ instances: z.array(Instance) }),
 })

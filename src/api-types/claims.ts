@@ -23,7 +23,7 @@ export type Claim = Immutable<z.infer<typeof Claim>>
 
 export const listClaims = adminSpec({
   name: 'claims',
-  description: 'List artifacts and groups that are never requested from upstreams',
+  description: 'List artifacts and groupIds that are never requested from upstreams',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({
@@ -59,7 +59,7 @@ const Sharing = { target: Target, upstream: z.string() }
 
 export const shareClaim = adminSpec({
   name: 'share-claim',
-  description: 'Allow one proxy repository to fetch an artifact or group even though it is claimed',
+  description: 'Allow one proxy repository to fetch a claimed artifact or groupId',
   right: 'administer',
   audit: { action: 'share', subject: '{target} with {upstream}' },
   input: z.strictObject(Sharing),
@@ -68,7 +68,7 @@ export const shareClaim = adminSpec({
 
 export const unshareClaim = adminSpec({
   name: 'unshare-claim',
-  description: 'Stop allowing a proxy repository to fetch a claimed artifact or group',
+  description: 'Stop allowing a proxy repository to fetch a claimed artifact or groupId',
   right: 'administer',
   audit: { action: 'unshare', subject: '{target} with {upstream}' },
   input: z.strictObject(Sharing),

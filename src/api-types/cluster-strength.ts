@@ -52,7 +52,7 @@ export function weakness(status: ClusterStatus): string | undefined {
   // Without references, only a node with all partitions knows which chunks it should have.
   const holdsPart = ({ replicas }: Member) => replicas > 0 && replicas < (partitions?.total ?? 0)
   if (copies?.isCounted || !members.some(holdsPart)) return undefined
-  return 'chunk copies have not been counted yet; counting starts once all members run this release'
+  return 'chunk copies have not been counted yet; counting starts once all members are upgraded'
 }
 
 /** Why no node should be away now; undefined when any may be, but for what is tolerated. */
@@ -93,7 +93,7 @@ function describeUnavailable({ partitions, members }: ClusterStatus): string | u
   if (withoutMajority === undefined) return undefined
   const down = members.filter(({ state }) => state === 'down').map(({ id }) => id)
   const cause = down.length > 0 ? ` while ${down.join(' and ')} is down` : ''
-  return `${withoutMajority} of ${total} partitions have no majority${cause}`
+  return `${withoutMajority} of ${total} partitions have no majority of their replicas available${cause}`
 }
 
 /** Why one member has not caught up; undefined when it has. */
@@ -112,7 +112,7 @@ export function memberUnreadiness(
   if (!isConnected) return `${self} cannot reach ${id}`
   if (vitals?.isReady !== true) return `${id} is not ready`
   if (behindSlots === undefined || behindSlots > BEHIND_SLOTS_MAX) {
-    return `${id} has not applied all cluster decisions yet`
+    return `${id} has not caught up with the control state yet`
   }
   if (replicasBehind > 0)
     return `${id} is still catching up on ${showCount(replicasBehind, 'partition')}`

@@ -203,7 +203,7 @@ export type Affected = Infer<typeof Affected>
 
 export const getAffected = adminSpec({
   name: 'affected',
-  description: 'List running, hosted and downloaded artifacts affected by a library or advisory',
+  description: 'List the running applications, hosted versions and downloads that a library or advisory affects',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({

@@ -26,7 +26,7 @@ export const listDataDirectories = endpoint({
 export const deleteDataDirectory = endpoint({
   method: 'DELETE',
   path: '/data-directories/{id}',
-  summary: 'Delete a detached data directory with its files',
+  summary: 'Delete a data directory that is no longer attached to a slice, including its files',
   right: 'administer',
   audit: { action: 'delete', subject: 'data directory {id}' },
   response: ListedDirectory,

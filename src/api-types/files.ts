@@ -97,7 +97,7 @@ export const browseBucket = adminSpec({
 
 export const publishBucket = adminSpec({
   name: 'publish',
-  description: "Allow anonymous reads of a bucket's public-read objects, under a public name",
+  description: "Allow anonymous reads of a bucket's public-read objects at a public URL",
   right: 'administer',
   audit: { action: 'create', subject: 'public name of the bucket {bucket} of {blueprint}' },
   input: z.strictObject({
@@ -112,7 +112,7 @@ export const publishBucket = adminSpec({
 
 export const unpublishBucket = adminSpec({
   name: 'unpublish',
-  description: 'Remove the public names of a bucket',
+  description: 'Remove the public URLs of a bucket',
   right: 'administer',
   audit: { action: 'delete', subject: 'public names of the bucket {bucket} of {blueprint}' },
   input: z.strictObject({ blueprint: Name, bucket: Name }),

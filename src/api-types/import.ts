@@ -39,7 +39,7 @@ export type PathDetails = z.output<typeof PathDetails>
 export const lookUpFiles = adminSpec({
   name: 'look-up-files',
   description:
-    'Get the SHA-1 of stored files for a migration, without querying upstreams. Also record when each file was last ' +
+    'Get the SHA-1 of stored files for a migration, without querying upstreams. The request also saves the time when each file was last ' +
     'downloaded from the source server',
   right: 'administer',
   input: z.strictObject({

@@ -11,7 +11,7 @@ const Needed = z.object({ artifact: z.string(), reason: z.string() })
 
 export const deleteArtifacts = adminSpec({
   name: 'delete',
-  description: 'Move a version, an artifact, a group or a path to the trash',
+  description: 'Move a version, an artifact, a groupId or a path to the trash',
   right: 'delete:somewhere',
   audit: { action: 'delete' },
   input: z.strictObject({
@@ -79,7 +79,7 @@ export const listTrash = adminSpec({
 export const restoreFromTrash = adminSpec({
   name: 'restore',
   description:
-    'Restore from the trash: either the most recently deleted copy of `target`, or everything removed by the operation with the ID `deletion`',
+    'Restore files from the trash. Set `target` to restore its most recently deleted copy. Set `deletion` to the ID of a delete operation to restore everything that the operation removed',
   right: 'delete:somewhere',
   audit: { action: 'restore' },
   input: z.strictObject(TrashFilter),

@@ -22,7 +22,7 @@ export function describeConflicts({ members, self }: ClusterStatus): string[] {
   return members.flatMap(({ id, conflict }) => {
     if (conflict === undefined) return []
     return conflict === 'rolled-back'
-      ? `the disk of ${id} was rolled back`
+      ? `the disk of ${id} was rolled back to an earlier state`
       : `the histories of ${id} and ${self} have diverged after a disk rollback`
   })
 }

@@ -103,7 +103,7 @@ export const changeRepository = adminSpec({
 export const previewRepository = adminSpec({
   name: 'preview-repository',
   description:
-    'Preview a repository change. With `settings`, show which stored files the repository would reuse. Without `settings`, show which files would remain if the repository were removed',
+    'Preview a repository change. With `settings`, show which files already in storage would belong to the repository. Without `settings`, show which files would remain if the repository were removed',
   right: 'administer',
   readOnly: true,
   input: z.strictObject({
@@ -175,7 +175,7 @@ export const setOffline = adminSpec({
 export const listPublicProxies = adminSpec({
   name: 'public-proxies',
   description:
-    "List the upstream servers that the caller's builds can reach through the public repository",
+    "List the upstreams of the repository `public` that the caller can access",
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({}),
@@ -227,7 +227,7 @@ export const explainArtifact = adminSpec({
 
 export const refreshArtifact = adminSpec({
   name: 'refresh',
-  description: 'Query the upstreams again for group:artifact on the next build',
+  description: 'Make the next build query the upstreams again for an artifact',
   right: 'deploy:somewhere',
   audit: { action: 'refresh', subject: 'artifact {artifact}' },
   input: z.object({ artifact: z.string() }),

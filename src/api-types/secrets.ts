@@ -23,7 +23,7 @@ export const listSecrets = endpoint({
 export const setSecret = endpoint({
   method: 'PUT',
   path: '/secrets/{name}',
-  summary: 'Set a secret to the request body, which may be text or binary',
+  summary: 'Set a secret. The request body is the value, as text or binary data',
   right: 'administer',
   audit: { action: 'set', subject: 'secret {name}' },
   body: BYTES,

@@ -22,7 +22,7 @@ export const getSelf = endpoint({
 export const putMetrics = endpoint({
   method: 'PUT',
   path: '/self/{port}/metrics',
-  summary: 'Report all metrics of the calling instance',
+  summary: 'Submit all metrics of the calling instance',
   right: 'instance',
   audit: false,
   body: JSON_BODY,
@@ -44,7 +44,7 @@ export const putRoutes = endpoint({
 export const putTraffic = endpoint({
   method: 'PUT',
   path: '/self/{port}/traffic',
-  summary: 'Report traffic for all routes; called by services that subscribe to route changes',
+  summary: 'Submit traffic statistics for all routes. The callers are services that subscribe to route changes',
   right: 'instance',
   audit: false,
   body: JSON_BODY,

@@ -75,7 +75,7 @@ export const openStage = adminSpec({
 export const openStageRun = adminSpec({
   name: 'open-stage-run',
   description:
-    'Open a stage for `aether stage run`, which marks uploads so that they go into the stage',
+    'Open a stage for `aether stage run`. That command directs the uploads of a build into the stage',
   right: 'deploy:somewhere',
   audit: { action: 'open-stage' },
   input: z.strictObject({

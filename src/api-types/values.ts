@@ -38,14 +38,14 @@ export const controlValue = valueEndpoints(
 
 export const mapValue = valueEndpoints(
   '/map/user/{partitionKey}/{sortKey+}',
-  'an entry of the replicated map',
+  'an entry in the key-value store of the cluster',
   'administer',
   BYTES,
 )
 
 export const sliceMapValue = valueEndpoints(
   '/maps/{map}/{key+}',
-  "an entry in a map of the instance's blueprint",
+  "an entry in one of the application's durable maps",
   'instance',
   { mediaType: 'application/json' },
 )

@@ -29,4 +29,4 @@ export type JavaLibrary = {
 }
 
 /** For those who miss the library. */
-export const BUILT_WITHOUT_JDK = `This Aether was built without a JDK, so it has no Java library. Install JDK ${JAVA_LIBRARY.javaLeast} or newer. Then either run npm run compile in the Aether source directory, or install Aether again.`
+export const BUILT_WITHOUT_JDK = `Aether was built without a JDK, so the Aether library for Java is missing. Install JDK ${JAVA_LIBRARY.javaLeast} or newer. Then either run npm run compile in the Aether source directory, or install Aether again.`

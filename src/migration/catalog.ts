@@ -42,7 +42,7 @@ export async function translateCatalog(
     const existing = target.repositories.get(here)
     if (hasRules(existing ?? {})) {
       remarks.push(
-        `The cleanup rules of ${here} apply to the copied files, based on their original dates. To keep all files, remove the rules from the configuration file.`,
+        `The cleanup rules of ${here} apply to the copied files, based on the dates from the source server. To keep all files, remove the rules from the migration's configuration file.`,
       )
     }
     // Where these servers tell no policy, a repository that is here already keeps its own.

@@ -48,7 +48,7 @@ export class OtherServer {
     const password = await askSecret(question)
     if (password === '') {
       return err(
-        badUsage('no password was entered', 'Type the password, or pipe it to stdin: < file'),
+        badUsage('no password was entered', 'Type the password, or pass it on standard input.'),
       )
     }
     const login = Buffer.from(`${user}:${password}`).toString('base64')

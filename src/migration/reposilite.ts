@@ -30,7 +30,7 @@ export async function withReposiliteMirrors(
     if (isGroup || members.length === 0) continue
     const all = [name, ...members].map(repositoryNameFor).join(',')
     remarks.push(
-      `${name} mirrors ${members.join(', ')}, but here it serves only its own files. Create a group, and point builds at that group instead: aether repo add <name> --members ${shellWord(all)}`,
+      `${name} mirrors ${members.join(', ')} in Reposilite, but serves only its own files in Aether. Create a group, and point builds at that group instead: aether repo add <name> --members ${shellWord(all)}`,
     )
   }
   return entries
@@ -58,8 +58,8 @@ function remarksOnRemoteMirrors(serverUrl: string, mirrors: Mirrors): string[] {
     [
       ...(mirrors.size > 0 ? named : ["Listing Reposilite's mirrors requires a management token."]),
       'Add a proxy for each mirror: aether repo add <name> --url <its address>',
-      'Files that Reposilite cached from a mirror are imported as if you had deployed them, so builds cannot get other versions of those artifacts from upstreams.',
-      `To import them as cached files instead, add your own groupIds to the private_groups setting, then run: aether import ${shellWord(serverUrl)} --as-cached`,
+      'Files that Reposilite cached from a mirror are imported as if you had deployed them. Aether claims deployed artifacts, so builds cannot get other versions of those artifacts from upstreams.',
+      `To import the mirrored files as cached files instead, first identify your own groupIds in the private_groups setting. Then run: aether import ${shellWord(serverUrl)} --as-cached`,
     ].join('\n'),
   ]
 }

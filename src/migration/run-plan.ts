@@ -109,7 +109,7 @@ class RunPlanner {
     for (const setting of conflicts) {
       const value = JSON.stringify(theirs[setting as keyof RepositoryEntry]) ?? 'removed'
       this.#remarks.push(
-        `${name}: ${snakeCase(setting)} keeps the value set on this server, although it is now ${value} on the source server or in the configuration file. To change it here: aether repo set`,
+        `${name}: ${snakeCase(setting)} keeps the value set in Aether. On the source server or in the configuration file, the setting is now ${value}. To change the setting in Aether: aether repo set`,
       )
     }
     return entry
@@ -161,7 +161,7 @@ class RunPlanner {
     if (password === undefined || hasOwn) {
       if (!hasOwn && here?.password === undefined) {
         this.#remarks.push(
-          `${name}: no credentials are sent to its upstream until you run the command again with the password in ${variableOf(wanted.password)}.`,
+          `${name}: no credentials are sent to the upstream yet. Set the environment variable ${variableOf(wanted.password)} to the password, and run the command again.`,
         )
       }
       return withSettingsOf(brought, wanted, LOGIN_SETTINGS)

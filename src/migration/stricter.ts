@@ -40,7 +40,7 @@ export function fittedToContent(translation: Translation, inventory: Inventory):
     if (example === undefined) continue
     repositories.set(here, { ...entry, versions: 'any' })
     remarks.push(
-      `${there} accepts all versions here (releases and snapshots), since it contains ${other} files, such as ${example}.\nTo restore its version policy after the copy: aether repo set ${shellWord(here)} --versions ${shellWord(entry.versions)}`,
+      `${here} accepts both releases and snapshots in Aether, because the source repository ${there} contains ${other} files, such as ${example}.\nTo restore its version policy after the copy: aether repo set ${shellWord(here)} --versions ${shellWord(entry.versions)}`,
     )
   }
   return { ...translation, repositories, remarks }
@@ -81,7 +81,7 @@ export async function remarksOnClaims(
 }
 
 const HIDING =
-  'These artifacts are both hosted and available through a proxy, as with a patched library. In Aether, hosting an artifact hides its other upstream versions. After the copy, run the command below for each third-party library to make those versions available:'
+  'These artifacts are both hosted and available through a proxy, as with a patched library. In Aether, builds cannot get upstream versions of a hosted artifact. To allow the upstream versions of a third-party library, run its command below after the migration:'
 
 const CLAIMED =
   'These groupIds and artifacts exist only in hosted repositories, so Aether never requests them from upstreams. If any of them belongs to a third party, let a proxy serve it too: aether claim share <name> --with <proxy repository>'

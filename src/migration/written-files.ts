@@ -44,7 +44,7 @@ export async function writeFiles(
   if (tokenCommands.length === 0) return ok([configuration.value])
   const script = besideFile(path, 'tokens.sh')
   const lines = [
-    '# Creates a token with the permissions of each local Nexus user. Keep the lines that you need.',
+    '# Creates one token per local Nexus user, with the permissions of that user. Keep the lines that you need.',
     '# To keep the password of a CI account instead: aether token create --help',
     'set -e',
     `export AETHER_SERVER=${shellWord(server.url)}`,
@@ -52,7 +52,7 @@ export async function writeFiles(
   ]
   const tokens = await writeUnlessEdited(script, `${lines.join('\n')}\n`, environment.cwd)
   if (!tokens.ok) return tokens
-  const users = `Builds need tokens. After the migration, edit this script to keep only the CI accounts, and run it: sh ${shellWord(script)}`
+  const users = `The script creates the tokens that builds need. After the migration, keep only the lines for CI accounts, and run: sh ${shellWord(script)}`
   return ok([configuration.value, `${tokens.value} ${users}`])
 }
 

@@ -8,7 +8,7 @@ export function withDamageAdvice(fault: unknown, { data, cluster }: Config): unk
   if (!isDamage(fault)) return fault
   const salvage = [
     `  aether salvage <new directory> --data ${shellWord(data)}${cluster ? ' --config <file>' : ''}`,
-    'This command copies the readable data to the new directory, and lists what is lost. Alternatively, restore a backup: aether backup restore',
+    'aether salvage copies the readable data to <new directory>, and lists what is lost. Alternatively, restore a backup: aether backup restore',
   ]
   const steps =
     cluster === undefined

@@ -43,7 +43,7 @@ export async function formWithout(
   }
   throw new AetherError(
     'data-directory-foreign',
-    `the node for ${data} is not running, or is not waiting for other founding nodes`,
+    `no running node with the data directory ${data} is waiting to form a cluster`,
     'Start the node first. If it is running, /health/ready shows what it is waiting for.',
   )
 }
@@ -53,7 +53,7 @@ function checkFounders(peering: Peering | undefined, absent: readonly NodeId[]):
     const next = 'Start the missing node, or remove it from [cluster.peers] on every node.'
     throw new AetherError(
       'settings-refused',
-      'no founding node can be left out when auto_join is set',
+      'when auto_join is set, all founding nodes are needed to form the cluster',
       next,
     )
   }
@@ -62,7 +62,7 @@ function checkFounders(peering: Peering | undefined, absent: readonly NodeId[]):
       'Specify the configuration file of a node that is waiting to form the cluster: --config <file>'
     throw new AetherError(
       'settings-refused',
-      'this configuration does not belong to a founding node of the cluster',
+      'this node is not configured as a founding node of the cluster',
       next,
     )
   }
@@ -82,6 +82,6 @@ function checkFounders(peering: Peering | undefined, absent: readonly NodeId[]):
   throw new AetherError(
     'settings-refused',
     `at least ${needed} of the ${peers.size} founding nodes are needed to form the cluster`,
-    'Start more of the founding nodes.',
+    'Start more of the nodes listed in [cluster.peers].',
   )
 }

@@ -33,7 +33,7 @@ export async function storageReportOf(cluster: Cluster): Promise<StorageReport> 
 export function showObjectStorage(registry: Registry, cluster: Cluster): void {
   new Gauge({
     name: 'aether_storage_failing',
-    help: '1 while content cannot be moved to, read from or deleted in the object store.',
+    help: 'Whether writes, reads or deletes in the object store are failing (1 or 0).',
     registers: [registry],
     collect() {
       const isFailing = isStorageFailing(cluster)

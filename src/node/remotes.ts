@@ -79,7 +79,7 @@ export class HttpRemotes implements Remotes {
     })
     const waitMs = QUEUE_MS_MAX + (remote.timeoutMs ?? ANSWER_MS_MAX)
     const deadline = setTimeout(() => {
-      const message = `no connection became free, or no response arrived, within the timeout of ${waitMs / 1_000} s`
+      const message = `timeout after ${waitMs / 1_000} s while waiting for a free connection or a response`
       stream.destroy(new RequestError(message, {}, stream))
     }, waitMs).unref()
     try {
@@ -248,7 +248,7 @@ async function authorizationOf(
   }
   const token = password.value.trim()
   if (!/^[\x20-\x7e]+$/.test(token))
-    return noAnswer('the token configured for it must be a single line of ASCII characters')
+    return noAnswer('the configured upstream token must be a single line of ASCII characters')
   return ok(header === undefined ? { authorization: `Bearer ${token}` } : { [header]: token })
 }
 
@@ -266,7 +266,7 @@ async function passwordOf(
     // Editors end a file with a new line, and some begin it with a byte order mark.
     return ok((await readFile(file, 'utf8')).replace(/^\uFEFF|[\r\n]+$/g, ''))
   } catch (cause) {
-    return noAnswer(`the password configured for it cannot be read: ${errorMessage(cause)}`)
+    return noAnswer(`the configured upstream password cannot be read: ${errorMessage(cause)}`)
   }
 }
 

@@ -80,7 +80,7 @@ function recordingsIn(
       if (created.error.kind !== 'name-taken') return retry(created.error)
       return retry({
         kind: 'unavailable',
-        reason: 'Other recordings are starting at the same time',
+        reason: 'Other download recordings for air-gapped sites are starting at the same time',
       })
     },
     async revokeToken(name) {
@@ -88,12 +88,12 @@ function recordingsIn(
       if (!known.ok) return retry(known.error)
       const site = known.value.find((token) => token.name === name)?.records
       if (site === undefined)
-        return err({ kind: 'not-found', detail: 'There is no such recording.' })
+        return err({ kind: 'not-found', detail: 'No download recording for an air-gapped site has that name.' })
       const revoked = await tokens.revoke(name)
       if (revoked.ok || revoked.error.kind === 'unknown-token') return ok(site)
       return retry({
         kind: 'unavailable',
-        reason: 'The token of this recording cannot be revoked right now',
+        reason: 'The token that records downloads for the air-gapped site cannot be revoked right now',
       })
     },
   }

@@ -69,7 +69,7 @@ export async function checkRestart(
   const program = (next.ok && next.value?.program) || (await earlierRelease(restart))
   // A downgrade comes first, since it also explains settings that the older version rejects.
   if (program !== undefined && usesFeatureAbove(program.level, cluster)) {
-    const problem = `it would run ${program.version}, which is too old for the data and features that this cluster already uses: install ${VERSION} or later`
+    const problem = `after a restart, the node would run ${program.version}, which is too old for the data and features that this cluster already uses: install ${VERSION} or later`
     return { problem }
   }
   if (!next.ok) return { problem: next.error }
@@ -100,20 +100,18 @@ async function earlierRelease({ program, env }: Restart): Promise<NodeIdentity['
 /** Settings that are valid, but with which the node would lose its data or its cluster. */
 export function changeProblem(running: RunningNode, next: NodeIdentity): string | undefined {
   const { data, id, secrets, encryptionKey, hasPeers } = running
-  if (next.data !== data) return `its data is in ${data}, but its settings now specify ${next.data}`
+  if (next.data !== data) return `the node's data is in ${data}, but the settings now specify the data directory ${next.data}`
   if (encryptionKey !== undefined && !next.encryptionKeys.includes(encryptionKey)) {
     return (
-      `its settings are missing the encryption key ${encryptionKey}, which is in use: ` +
-      'provide it in previous_encryption_key_file'
+      `the node uses the encryption key ${encryptionKey}, which is missing from the new settings: ` + 'provide the key in previous_encryption_key_file'
     )
   }
   if (!hasPeers) return undefined
   if (next.id !== id)
-    return `it is running as member ${id}, but its settings specify another cluster.id`
+    return `the node is running with cluster.id ${id}, but the new settings specify a different cluster.id`
   if (next.secrets.some((secret) => secrets.includes(secret))) return undefined
   return (
-    'its settings are missing the secret that the other nodes use: ' +
-    'provide it in cluster.previous_secret_file'
+    'the new settings are missing the secret that the other nodes still use: ' + 'provide the old secret in cluster.previous_secret_file'
   )
 }
 
@@ -132,7 +130,7 @@ async function checkedBySuccessor({
     return ok(NodeIdentity.safeParse(parseJson(stdout)).data)
   } catch (cause) {
     const { killed, stderr = '', message } = cause as ExecFileException
-    if (killed) return err(`its check did not finish within ${CHECK_MS / 1_000} s`)
+    if (killed) return err(`the settings check before the restart did not finish within ${CHECK_MS / 1_000} s`)
     // Releases up to 0.4.0, to which an operator may go back, have no check.
     if (stderr.includes("unknown option '--check'")) return ok(undefined)
     const lastMessage = `${stderr}`.split(/^aether: /m).at(-1) ?? ''

@@ -138,7 +138,7 @@ async function check(
     const path = resolve(config.given.path)
     const words = existsSync(path)
       ? `the settings in ${path}, and the files that they refer to, are valid`
-      : 'the settings, and the files that they refer to, are valid ' +
+      : 'the settings from defaults, options and environment variables, and the files that they refer to, are valid ' +
         `(no configuration file was found at ${path})`
     stdout.write(`${json ? JSON.stringify(identityOf(config)) : words}\n`)
     return 0
@@ -166,7 +166,7 @@ function keep({ node, config, log }: Running, token: string, { keepToken }: Star
     // Commands without --server ask at loopback.
     for (const url of new Set([node.url, localUrl(config.host, node.url)])) keepToken?.(url, token)
   } catch (cause) {
-    log.logger.warn({ reason: errorMessage(cause) }, 'the token could not be stored for this user')
+    log.logger.warn({ reason: errorMessage(cause) }, 'the token could not be saved for the current operating system user')
   }
 }
 

@@ -27,7 +27,7 @@ export async function lockoutWarning(
   switch (change.kind) {
     case 'revoke-token':
       return change.name === caller
-        ? `you are signed in with this token. ${NO_WAY_BACK}`
+        ? `you are signed in with this token, so revoking it locks you out. ${NO_WAY_BACK}`
         : undefined
     case 'remove-user':
       return subjectOf(change.name) === caller
@@ -53,7 +53,7 @@ export async function lockoutWarning(
   }
 }
 
-const NO_WAY_BACK = 'Only another administrator can give you access again'
+const NO_WAY_BACK = 'Only another administrator can restore your access'
 
 const OWN_RESET =
   'this is your own account. You will be signed out, and will need the new link to sign in again'

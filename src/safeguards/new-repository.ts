@@ -23,6 +23,6 @@ export function textOfDeployed(
   const hidden = groups.size - GROUPS_MAX
   if (hidden > 0) lines.splice(GROUPS_MAX, hidden, `  and ${hidden} more groups`)
   if (!isComplete) lines.push('  and others')
-  const head = `${name} will not be queried for any version of these artifacts, because they were deployed here:`
+  const head = `${name} will not be queried for any version of these artifacts, because they were deployed to this Aether server:`
   return [head, ...lines]
 }

@@ -31,7 +31,7 @@ export function unreadMembers(
       .filter((subject) => !reads(subject, name))
       .map(
         (subject) =>
-          `${subject} may read the other members of ${group}, but not ${name}. To allow that: aether grant ${shellWord(subject)} read --repository ${shellWord(name)}`,
+          `${subject} cannot read ${name}, but can read the other repositories in the group ${group}. To grant access: aether grant ${shellWord(subject)} read --repository ${shellWord(name)}`,
       ),
   )
 }

@@ -6,7 +6,7 @@ export function describeGroups(groups: readonly string[]): string {
 export function remarksOnAddress(serverUrl: string): readonly string[] {
   return isLoopbackUrl(serverUrl)
     ? [
-        `For people on other machines, replace ${serverUrl} with the address that they use to reach this server.`,
+        `If the user is on another machine, replace ${serverUrl} with an address that the user can reach.`,
       ]
     : []
 }

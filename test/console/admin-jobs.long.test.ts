@@ -88,7 +88,7 @@ test('adds a proxy, refreshes, deletes and evicts its copies, and shares a claim
   expect((await resolve('org.patched:lib:2')).status).toBe(404)
   await page.goto(`${company.url}/console/artifacts/org.patched/lib?tab=versions`)
   await submit(page, 'Share')
-  await see(page, 'It is shared with central')
+  await see(page, 'Downloads from central are allowed')
   await checkPage(page, 'claim')
   expect((await resolve('org.patched:lib:2')).status).toBe(200)
 })

@@ -226,7 +226,7 @@ test.each([
     { Name: 'e2' },
     'can still read, deploy and delete without a token',
   ],
-  ['user add f1', '/access/users', 'Add user', { Name: 'f2' }, 'For people on other machines'],
+  ['user add f1', '/access/users', 'Add user', { Name: 'f2' }, 'If the user is on another machine'],
   [
     'user add g1 --member-of admnis',
     '/access/users',
@@ -258,7 +258,7 @@ test.each([
 test('a new member of a group names the readers who would not get it', async () => {
   await admin.ok('grant group:partners read --repository releases')
   for (const name of ['one', 'two']) await admin.ok(`repo add ${name} --members releases`)
-  const warning = /group:partners may read the other members of \w+, but not staging/
+  const warning = /group:partners cannot read staging, but can read the other repositories in the group \w+/
   expect(await runOnTerminal(admin, 'repo set one --members releases,staging')).toMatch(warning)
   const page = await open('/repositories/two')
   await submit(page, 'Edit settings', { Members: 'staging' })

@@ -231,7 +231,7 @@ test('two of three founders wait, and print the command that lets them begin', a
   expect((await form('n2', 'n3')).stderr).toContain('at least 2 of the 3 founding nodes are needed')
   expect((await form('n3')).exitCode).toBe(0)
   await Promise.all(['n1', 'n2'].map((id) => cluster.node(id).ready()))
-  expect((await form('n3')).stderr).toContain('is not waiting for other founding nodes')
+  expect((await form('n3')).stderr).toContain('no running node with the data directory')
   expect(readdirSync(join(data, 'consensus')).join()).not.toContain('form')
   await run(cluster, 'n3')
 })

@@ -81,7 +81,7 @@ test('gives up waiting for a free connection, and goes on when there is one', as
   const queued = remotes.get({ url }, 'b')
   await new Promise(setImmediate)
   await vi.advanceTimersByTimeAsync(3 * MINUTE_MS)
-  expect((await queued).error.reason).toContain('no connection became free')
+  expect((await queued).error.reason).toContain('waiting for a free connection')
   for await (const _ of busy[0].value.body) break
   expect(await remotes.get({ url }, 'c')).toMatchObject({ value: { status: 200 } })
 })

@@ -134,7 +134,7 @@ test('decides for each redirect whether it goes through the HTTP proxy', async (
 
 test('names what is wrong with a token or a proxy, without the secret', async () => {
   const token = await statusOf({ url: first.url, bearer: true, password: 'sec\nret' }, 'a')
-  expect(token).toBe('the token configured for it must be a single line of ASCII characters')
+  expect(token).toBe('the configured upstream token must be a single line of ASCII characters')
   const proxy = await statusOf({ url: first.url, httpProxy: 'http://me:secret@127.0.0.1:x' }, 'a')
   expect(proxy).toBe('http_proxy must be a URL such as http://proxy:3128')
 })

@@ -18,7 +18,7 @@ export function buildCacheSnippets(url: string): readonly SetupSnippet[] {
     ...mavenCacheSnippets(cache),
     snippet(
       '~/.m2/settings.xml',
-      `for Maven, unless the server ${DEFAULT_ID} is already configured`,
+      `for Maven, unless the file already has a <server> with the ID ${DEFAULT_ID}`,
       element('servers', serverLines(DEFAULT_ID, TOKEN_FROM_VARIABLE)),
     ),
   ]
@@ -55,7 +55,7 @@ export function mavenCacheSnippets({ url, id }: Cache): readonly SetupSnippet[] 
     ),
     snippet(
       '.mvn/maven-build-cache-config.xml',
-      'for Maven, so that a cache hit never skips a deploy, and skips only tests that have passed',
+      'for Maven, so that deploys always run, and tests are skipped only if they passed before',
       cacheConfigLines(),
     ),
     snippet(

@@ -127,13 +127,13 @@ function wrapperSettings({ baseUrl, mayRead }: BuildAccess): readonly SetupSnipp
   const address = {
     file: 'gradle/wrapper/gradle-wrapper.properties',
     purpose:
-      'with your Gradle version (first add a proxy named gradle, whose URL is the current distributionUrl without the file name)',
+      'to download Gradle through Aether. Fill in your Gradle version. First add a proxy repository named gradle, and set its URL to the current distributionUrl without the file name',
     text: `distributionUrl=${baseUrl}/repository/gradle/gradle-9.3.1-bin.zip`,
     kind: 'optional',
   } as const
   const download = {
     file: 'Shell',
-    purpose: 'once per Gradle version, so that gradlew can download it',
+    purpose: 'run once per Gradle version, so that gradlew can download Gradle',
     text: 'GRADLE_OPTS="-Dgradle.wrapperUser=token -Dgradle.wrapperPassword=$AETHER_TOKEN" ./gradlew --version',
     kind: 'optional',
   } as const

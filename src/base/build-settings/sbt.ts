@@ -42,7 +42,7 @@ function credentialsFile(access: BuildAccess): SetupSnippet {
   }
   const words = `${lines.map(shellWord).join(' ')}"$AETHER_TOKEN"`
   const text = `(umask 077; mkdir -p ~/.sbt; printf '%s\\n' ${words} > ${file})`
-  return { file: 'Shell', purpose: 'to put your token into a file', text, kind: 'user' }
+  return { file: 'Shell', purpose: `to save your token in ${file}`, text, kind: 'user' }
 }
 
 function credentialsVariable({ id }: Server): SetupSnippet {
@@ -59,6 +59,6 @@ function buildSbt({ id, baseUrl }: Server): SetupSnippet {
     `val url = sys.env.getOrElse("AETHER_STAGE_URL", ${urlLiteral(`${baseUrl}/repository/`)} + target)`,
     `Some(MavenRepository("${id}-deploy", url)${insecure})`,
   ])
-  const purpose = 'for sbt publish, with the version set as ThisBuild / version'
+  const purpose = 'for sbt publish (set your version with ThisBuild / version)'
   return { file: 'build.sbt', purpose, text: lines.join('\n'), kind: 'essential' }
 }

@@ -53,7 +53,7 @@ export function Affected({ target, isOthersOnly = false }: Props) {
               columns={RUNNING_COLUMNS}
               rows={pages[0].running}
               keyOf={(it) => JSON.stringify(it)}
-              empty={<Empty title="No running application was found that uses this library" />}
+              empty={<Empty title="No running application is known to use this library" />}
               isStacked
             />
           </Card>
@@ -65,7 +65,7 @@ export function Affected({ target, isOthersOnly = false }: Props) {
               keyOf={(it) => JSON.stringify({ ...it, versions: it.versions[0] })}
               rowsMax={Infinity}
               empty={
-                <Empty title="No hosted version was found that contains or depends on this library" />
+                <Empty title="No hosted version is known to contain or depend on this library" />
               }
               isStacked
             />
@@ -91,7 +91,7 @@ export function Affected({ target, isOthersOnly = false }: Props) {
 function Suspects({ answer: { suspects = [], totalSuspects = 0 } }: { readonly answer: Answer }) {
   if (suspects.length === 0) return null
   return (
-    <Card title="Unknown classes in the library's packages">
+    <Card title="Unidentified classes that use this library's package names">
       <Table
         label="Unknown classes"
         columns={SUSPECT_COLUMNS}

@@ -127,10 +127,10 @@ function Preview({ planned }: { readonly planned: Infer<typeof deleteArtifacts.o
         <strong>
           {showCount(files, 'file')} ({showBytes(bytes)})
         </strong>{' '}
-        of {repository} to the trash for {TRASH_DAYS} days.{' '}
+        from {repository} to the trash. The trash keeps files for {TRASH_DAYS} days.{' '}
         {isProxy
           ? 'The next build fetches them again, if the upstream still has them.'
-          : 'Builds that need them fail.'}
+          : 'Builds that need these files will fail.'}
       </p>
       <WarningList warnings={planned.warnings} />
       {remainingParent && (

@@ -178,7 +178,7 @@ function NewToken({ onCreated }: { readonly onCreated: (token: Created) => void 
         label="Only for these Maven groups"
         name="groupIds"
         placeholder="com.acme.shop"
-        hint="Leave empty for all. If you list groups, the token has no access to other groups, not even to download dependencies."
+        hint="Leave empty for all. If you list groupIds, the token has no access to other groupIds, not even to download dependencies."
       />
       <Field
         label="Days until it expires"

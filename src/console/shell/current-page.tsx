@@ -29,7 +29,7 @@ export function CurrentPage({ routes }: { readonly routes: readonly PageRoute[] 
   return (
     <Page title="Not found">
       <Empty title="This page does not exist">
-        Search above, or go to the <Link href="/">home page</Link>.
+        Use the search box, or go to the <Link href="/">home page</Link>.
       </Empty>
     </Page>
   )
@@ -53,7 +53,7 @@ function LazyPage({ route, params }: PageProps<string> & { readonly route: PageR
   return (
     <Page title="This page cannot be shown">
       <Empty
-        title="Aether may have been updated, or cannot be reached"
+        title="Reload the page. Aether may have been updated, or the server may be unreachable."
         action={<Button onClick={() => location.reload()}>Reload</Button>}
       />
     </Page>

@@ -149,7 +149,7 @@ export class AnswerComparison {
     const answer = await this.#ours(endpoint, `${path}.sha1`)
     if (answer.status !== 200) return this.#noteRefusal(endpoint, path, answer)
     if (first === undefined || (await sha1Of(first.file)).sha1 === String(answer.body)) return
-    const why = `its content differs from the file in ${first.there}`
+    const why = `the file in Aether differs from the file in ${first.there} on the source server`
     this.#note(endpoint.here, path, why, whyCommand(endpoint, path))
   }
 
@@ -187,13 +187,13 @@ export class AnswerComparison {
         return { why: `it is missing ${someNames(difference.versions)}`, next }
       }
       case 'adds': {
-        const next = `To keep builds from using an extra version, block it: aether block ${shellWord(withVersion(difference.versions.at(-1)))} --reason <why>`
+        const next = `To keep builds from using a version that the source server does not list, block the version: aether block ${shellWord(withVersion(difference.versions.at(-1)))} --reason <why>`
         return { why: `it also lists ${someNames(difference.versions)}`, next }
       }
       case 'release':
         return {
-          why: `its release version is ${difference.there} on the source server, but ${difference.here} (the highest version) here`,
-          next: 'Specify the version in builds that request RELEASE, or that use a plugin without a version.',
+          why: `RELEASE resolves to ${difference.there} on the source server, but to ${difference.here} in Aether, which uses the highest version`,
+          next: 'If a build requests RELEASE or omits a plugin version, specify an exact version.',
         }
       case 'lacks-plugins':
         return {
@@ -202,8 +202,8 @@ export class AnswerComparison {
         }
       case 'build':
         return {
-          why: `it resolves to build ${difference.there} on the source server, but to ${difference.here} here`,
-          next: `Aether serves the newest build. Deploy a new build, or see: aether why ${shellWord(withVersion(path.split('/').at(-2)))} --repository ${shellWord(endpoint.here)}`,
+          why: `the SNAPSHOT resolves to build ${difference.there} on the source server, but to ${difference.here} in Aether`,
+          next: `Aether serves the newest SNAPSHOT build. To replace that build, deploy the SNAPSHOT again. For details: aether why ${shellWord(withVersion(path.split('/').at(-2)))} --repository ${shellWord(endpoint.here)}`,
         }
     }
   }
@@ -271,13 +271,13 @@ function someNames(names: readonly string[]): string {
 
 export function linesOfAnswers(answers: ComparedAnswers): readonly string[] {
   const { metadata, files, anonymous, differentAnswers, different } = answers
-  const asked = `${showCount(metadata, 'list')} of versions or builds, ${showCount(files, 'file')} and ${showCount(anonymous, 'anonymous read')}`
+  const asked = `${showCount(metadata, 'metadata file')}, ${showCount(files, 'other file')} and ${showCount(anonymous, 'anonymous request')}`
   const outcome = differentAnswers === 0 ? 'all are the same.' : `${differentAnswers} differ.`
   const lines = different.map(
     ({ repository, path, why, next }) => `${repository}/${path}: ${why}\n    ${next}`,
   )
   return [
-    `Compared both servers' responses for ${asked}: ${outcome}`,
+    `Compared ${asked} on both servers: ${outcome}`,
     ...someLines(lines, differentAnswers).flatMap((line) => line.split('\n')),
   ]
 }

@@ -35,10 +35,10 @@ export class StoredFiles {
     const answer = await callRepository(server, lookUpFiles, { files: [] })
     if (answer.ok && answer.value.keepsHistory) return ok(new StoredFiles(server))
     if (answer.ok || answer.error.statusCode === 404) {
-      return ok('Dates can only be preserved once all nodes run a newer Aether.')
+      return ok('To preserve file timestamps, first upgrade Aether on all nodes.')
     }
     const isRefused = answer.error.statusCode === 401 || answer.error.statusCode === 403
-    return isRefused ? ok('Only an administrator can set dates.') : answer
+    return isRefused ? ok('Only an administrator can preserve file timestamps.') : answer
   }
 
   /** It asks no upstream. The server notes `downloadedMs`. */

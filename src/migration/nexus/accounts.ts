@@ -127,7 +127,7 @@ export class NexusAccounts {
     const rights = this.#rights.of(roles, this.#anonymousRoles)
     if (rights.withheld.length > 0) {
       this.#remarks.push(
-        `${who} may not ${rights.withheld.join(', ')} here, because that would give more access than in Nexus. In Aether, the deploy permission includes read, and the delete permission includes deploy and read. To allow it anyway: aether grant`,
+        `${who} may not ${rights.withheld.join(', ')} in Aether, because that would give more access than in Nexus. In Aether, the deploy permission includes read, and the delete permission includes deploy and read. To grant the permissions anyway: aether grant`,
       )
     }
     if (rights.missesLater) this.#missingLater.push(who)
@@ -152,7 +152,7 @@ export class NexusAccounts {
       const effect =
         directories.length === 0 ? 'nothing' : `only ${directories.join(', ') || 'all'}`
       this.#remarks.push(
-        `The content selector ${name} cannot be converted exactly to a list of groupIds: ${expression}\nIn Aether, it allows ${effect}. Add grants for the groupIds or artifacts that it should cover.`,
+        `The content selector ${name} cannot be converted exactly to a list of groupIds: ${expression}\nIn Aether, the converted selector allows ${effect}. Add grants for any groupIds or artifacts that are missing.`,
       )
     }
     const patterns = used.filter(({ pattern }) => pattern?.includes('content-selector'))
@@ -172,10 +172,10 @@ const SCRIPT_HEAD = [
 ]
 
 const ON_ALL =
-  "A permission on all repositories also applies to future repositories, this server's existing repositories, and build caches. Read permission on everything includes the metrics and the cluster status."
+  "A permission on all repositories also applies to future repositories, this server's existing repositories, and build caches. Anyone who can read all repositories can also read the metrics and the cluster status."
 
 const ON_TODAYS =
-  'The following users and roles get grants only on the repositories that exist now, because their Nexus permissions cover a repository group, or only Maven repositories. For each repository that you add later: aether grant <who> read --repository <name>'
+  'The following users and roles get grants only on the repositories that exist now. In Nexus, their permissions are limited to a repository group or to Maven repositories. To grant access to a repository that you add later: aether grant <who> read --repository <name>'
 
 const ROLES_ARE_GROUPS =
   'The permissions of each Nexus role are granted to the user group with the same name. Once [sign_in] is configured, members of that group at the identity provider get these permissions, so first check that the group names match the intended roles.'

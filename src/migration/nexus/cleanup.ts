@@ -20,10 +20,10 @@ export function cleanupRulesOf(
     const policy = cleanupPolicies.find((each) => each.name === name)
     const second =
       taken &&
-      `an Aether repository can have only one cleanup policy, and ${taken.name} was migrated`
+      `an Aether repository can have only one cleanup policy, and ${taken.name} was migrated instead`
     const reason =
       policy === undefined
-        ? 'Nexus does not return its definition'
+        ? 'Nexus does not return the policy definition'
         : (whyNot(policy, versions) ?? second)
     if (reason === undefined) taken = policy
     else {
@@ -44,7 +44,7 @@ function whyNot(policy: NexusCleanupPolicy, versions: Versions): string | undefi
   if (criteriaAssetRegex) return `it selects files by the regular expression ${criteriaAssetRegex}`
   const only = { RELEASES: 'release', PRERELEASES: 'snapshot' }[criteriaReleaseType ?? '']
   if (criteriaReleaseType && only !== versions) {
-    return `it applies only to ${criteriaReleaseType.toLowerCase()}, and the repository has other versions too`
+    return `the policy applies only to ${criteriaReleaseType.toLowerCase()}, but the repository is not limited to ${criteriaReleaseType.toLowerCase()}`
   }
   if (retain && sortBy && sortBy.toLowerCase() !== 'version')
     return `it keeps versions by ${sortBy}`

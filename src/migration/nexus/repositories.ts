@@ -18,7 +18,7 @@ const SANDBOXED =
   "Aether serves this repository's HTML pages in a sandbox, so they cannot use browser storage or submit forms."
 
 const IVY_DIRECTORIES =
-  "in Aether, a grant on a groupId such as com.acme also covers Ivy's directory /com.acme/. In Nexus, a content selector for /com/acme/ does not cover that directory."
+  "a grant in Aether can cover more than in Nexus. A grant on com.acme covers both Maven's directory /com/acme/ and Ivy's directory /com.acme/. A Nexus content selector for /com/acme/ covers only Maven's directory."
 
 /** `names` has the repositories that come along. */
 export function entryOfRepository(
@@ -74,8 +74,8 @@ export function withheldByPolicy(repositories: readonly NexusRepository[]): WhyW
     const refusing = layout.baseVersion.endsWith('SNAPSHOT') ? 'RELEASE' : 'SNAPSHOT'
     if (policies.get(repository) !== refusing) return undefined
     return (
-      'Nexus does not serve it because of the version policy. ' +
-      'To copy it, set that policy to Mixed in Nexus'
+      'Nexus does not serve the file because of the version policy. ' +
+      'To copy the file, set the version policy of the Nexus repository to Mixed'
     )
   }
 }
@@ -155,7 +155,7 @@ function routingOf(
   }
   if (fit === 'open-ended') {
     remark(
-      `${difference}Aether matches whole groupId segments, so blocking com.acme does not block com.acmecorp. Add such groupIds to the deny setting.`,
+      `${difference}Aether matches whole groupId segments, so blocking com.acme does not block com.acmecorp. To deny a longer groupId such as com.acmecorp, add that groupId to the deny setting.`,
     )
   }
   return { deny: directories }

@@ -8,7 +8,7 @@ export type GuardRefusal = {
 }
 
 const ADD_NAME = "Add this host name to the setting 'hosts'."
-const ADD_ORIGIN = "If you own that site, add its host name to the setting 'hosts'."
+const ADD_ORIGIN = "If you own the requesting website, add its host name to the setting 'hosts'."
 
 const SAFE_METHODS = new Set(['GET', 'HEAD', 'OPTIONS'])
 

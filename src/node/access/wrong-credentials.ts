@@ -17,7 +17,7 @@ export function wrongCredentials(
   const isPassword = hasSignIn && !isUnset && !looksLikeToken(sent)
   const open = (['read', 'deploy'] as const).filter((action) => anonymous.may(action)).join(' or ')
   const reasons = [
-    ...(isUnset ? ['the token variable is not set'] : []),
+    ...(isUnset ? ['the environment variable for the token is not set'] : []),
     ...(isPassword ? ['get a token with aether login'] : []),
     ...(open === '' ? [] : [`no credentials are needed to ${open}`]),
   ]
@@ -38,7 +38,7 @@ const UNKNOWN_TOKEN =
   'The token is not recognised. Send it as `Bearer <token>` or as the Basic authentication password.'
 
 const NO_PASSWORDS =
-  'This is not a token, and account passwords do not work here. Run aether login, ' +
+  'The password sent is not a token. Aether does not accept account passwords for this request. Run aether login, ' +
   'which offers to add a token to your Maven and Gradle settings.'
 
 /**

@@ -21,7 +21,7 @@ export function conditionOf<V>(
   const version = tag === undefined ? undefined : parse(tag)
   if (noneMatch === undefined && version !== undefined) return ok(version)
   return err(
-    badRequest('A write accepts If-None-Match: *, or If-Match with a single ETag for this key.'),
+    badRequest('Invalid precondition. Send either "If-None-Match: *" or an If-Match header with a single ETag of the key.'),
   )
 }
 
@@ -52,7 +52,7 @@ export function clientRequestId(idempotencyKey: string): RequestId {
 export function preconditionFailed(etag: string | undefined): ApiRefusal {
   const state = etag === undefined ? 'no value' : `the revision ${etag.slice(1, -1)}`
   const detail =
-    `Nothing was written, because the key currently has ${state}. ` +
+    `Nothing was written, because the precondition does not match. The key currently has ${state}. ` +
     'Read the key again before retrying.'
   const problem = { status: 412, title: 'Precondition failed', detail, kind: 'conflict' }
   return etag === undefined ? { problem } : { problem, headers: { ETag: etag } }
@@ -70,7 +70,7 @@ export function writeRefusal(error: WriteFailure, idempotencyKey: string): ApiRe
     case 'unavailable':
       return unavailable(error)
     case 'no-space': {
-      const detail = 'The disk is full. Nothing was written, and nothing is lost.'
+      const detail = 'The disk is full. Nothing was written, and existing data is unaffected.'
       return { problem: { status: 507, title: 'Disk full', detail, kind: error.kind } }
     }
     case 'full':

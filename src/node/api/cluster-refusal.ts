@@ -16,7 +16,7 @@ export function addRefusal(id: NodeId, refusal: AddRefusal): ApiRefusal {
   switch (refusal.kind) {
     case 'not-waiting': {
       const waiting = refusal.waiting.join(', ') || 'none'
-      const next = `Start ${id} with join = true. Then send this request to one of the nodes that ${id} lists in [cluster.peers].`
+      const next = `Start ${id} with join = true. Then run aether cluster add against a node that is listed in [cluster.peers] on the new node.`
       return conflict(
         refusal.kind,
         `${id} has not sent a join request to this node. Nodes that are waiting: ${waiting}.`,
@@ -55,7 +55,7 @@ export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
       const detail = `${id} may have the last copy of ${showCount(refusal.chunks, 'chunk')}.`
       const next =
         `Start ${id} if needed, ` +
-        'and keep it running until aether cluster status shows more copies. ' +
+        'and keep it running until aether cluster status shows that the chunks have copies on other nodes. ' +
         `If its disk is permanently lost: aether cluster remove ${shellWord(id)} --force.`
       return conflict(refusal.kind, detail, next)
     }
@@ -122,7 +122,7 @@ export function restartRefusal(
     }
     case 'other-restart': {
       const { kind, node } = refusal
-      const next = `If ${node} does not come back, either start it manually or remove it: aether cluster remove ${shellWord(node)}.`
+      const next = `If ${node} stays down, start the node manually, or remove the node: aether cluster remove ${shellWord(node)}.`
       return conflict(kind, `${node} is restarting and is not back online yet.`, next)
     }
     default:

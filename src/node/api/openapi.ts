@@ -40,7 +40,7 @@ export function openApiDocument(endpoints: readonly Endpoint[], version: string)
       schemas,
       securitySchemes: {
         bearer: { type: 'http', scheme: 'bearer' },
-        basic: { type: 'http', scheme: 'basic', description: 'The token is the password.' },
+        basic: { type: 'http', scheme: 'basic', description: 'Send the token as the Basic authentication password.' },
       },
     },
   }
@@ -48,7 +48,7 @@ export function openApiDocument(endpoints: readonly Endpoint[], version: string)
 
 const DESCRIPTION =
   'An operation requires one of the permissions in `x-aether-right`. ' +
-  '`x-aether-audit` is its action in the audit log.'
+  '`x-aether-audit` is the action name that the audit log records for the operation.'
 
 const REFUSAL = {
   description: 'A refusal',

@@ -102,7 +102,7 @@ export class NodeBackups {
       if (registry.getSingleMetric(AGE) !== undefined) return
       new Gauge({
         name: AGE,
-        help: 'Time since the last complete backup of the cluster began; +Inf before the first.',
+        help: 'Time since the start of the last complete cluster backup; +Inf if there is no backup yet.',
         registers: [registry],
         collect() {
           this.set(Math.max(0, Date.now() - lastMs) / 1_000)

@@ -145,6 +145,6 @@ const KEYS = /-----BEGIN (?:[A-Z]+ )*PRIVATE KEY-----[\s\S]+?-----END (?:[A-Z]+ 
 /** A chain has some kilobytes; the bundle with all authorities of a system 200 KB. */
 const PEM_BYTES_MAX = 64 * 1_024
 
-const NO_KEY = 'its private key was not found in the file or next to it'
+const NO_KEY = 'its private key was not found in the certificate file or its directory'
 const BAD_KEY =
   'its private key cannot be read. If the key has a passphrase, remove it with: openssl pkey -in <file> -out <new file>'

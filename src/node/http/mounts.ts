@@ -46,7 +46,7 @@ export class SliceMounts implements HttpMounts {
   }
 
   mount(prefix: string, handler: HttpHandler): void {
-    if (this.#isClosed) throw new Error(`${this.#owner} cannot serve ${prefix}: it was stopped`)
+    if (this.#isClosed) throw new Error(`${this.#owner} was stopped and cannot serve ${prefix}`)
     const tracked = (exchange: Exchange) => this.#track(exchange, handler(exchange))
     this.#mounts.set(prefix, { owner: this.#owner, handler: tracked, isOpen: true })
     this.#prefixes.push(prefix)

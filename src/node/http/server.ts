@@ -365,7 +365,7 @@ function tlsServer(options: ServerOptions, certificates: Certificates): Server {
 const GUARD_PROBLEMS = {
   'unknown-host': (detail: string) => ({
     status: 421,
-    title: 'Host name not in the hosts setting',
+    title: 'Host name not allowed by the hosts setting',
     detail,
   }),
   'foreign-origin': (detail: string) => ({ status: 403, title: 'Foreign origin', detail }),

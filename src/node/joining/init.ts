@@ -45,12 +45,12 @@ export async function initCluster(
   if (hadCluster && (hasData || (await isEnrolled(localDisk, config.data)))) {
     throw new AetherError(
       'settings-refused',
-      `the node ${self} already belongs to a cluster: ${file.path} has [cluster], and ${config.data} holds cluster data`,
+      `the node ${self} already belongs to a cluster: ${file.path} has a [cluster] section, and ${config.data} holds cluster data`,
       `To keep the existing cluster, start ${self} as usual. To create a new cluster, stop ${self} and move ${config.data} elsewhere.`,
     )
   }
   if (hasData && id !== self) {
-    const message = `${config.data} holds the data of a single node whose name is ${self}, and that name cannot be changed`
+    const message = `${config.data} holds the data of a standalone node named ${self}, and the node name cannot be changed`
     throw new AetherError('settings-refused', message, 'Omit --id.')
   }
   if (advertise === undefined) {

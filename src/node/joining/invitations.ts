@@ -256,7 +256,7 @@ export class Invitations implements InvitationListener {
   }
 }
 
-const FAILED = 'could not respond to an invited machine'
+const FAILED = 'could not respond to a node that is joining by invitation'
 
 function appliedList({ control }: Cluster): InvitationList {
   return readList(control.applied.get(INVITATIONS_KEY)?.value, Date.now())

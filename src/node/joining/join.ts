@@ -155,7 +155,7 @@ function checkOffer(offer: Offer, file: SettingsFile, { version, warn }: JoinOpt
   if (ownKey !== undefined && ownKey !== offer.encryptionKeyId && !hasReplaceableKey) {
     throw refusal(
       `this node is configured with an encryption key that ${offer.self} does not have`,
-      `Remove the key from this node's configuration: the node receives the cluster's keys when it joins. ${STILL_GOOD}`,
+      `Remove the encryption key from this node's configuration. The node receives the cluster's encryption keys when it joins. ${STILL_GOOD}`,
     )
   }
   if (offer.version !== version)

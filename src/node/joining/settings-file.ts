@@ -224,7 +224,7 @@ function checkWritable(path: string): void {
   try {
     accessSync(existing, constants.W_OK)
   } catch (cause) {
-    const next = "Run this with sudo: the new files will be owned by the node's user."
+    const next = "Run the command with sudo. The new files will still be owned by the node's user."
     throw new AetherError('disk-failed', `this user cannot write to ${existing}`, next, cause)
   }
 }

@@ -6,7 +6,7 @@ export function showClocks(registry: Registry, status: () => ClockStatus): void 
   const registers = [registry]
   new Gauge({
     name: 'aether_clock_offset_seconds',
-    help: "How far a member's clock is ahead of the time that the cluster trusts; absent when that is unknown.",
+    help: "How far a member's clock is ahead of the time that most nodes agree on. Absent if the offset is unknown.",
     labelNames: ['member'],
     registers,
     collect() {
@@ -16,7 +16,7 @@ export function showClocks(registry: Registry, status: () => ClockStatus): void 
   })
   new Gauge({
     name: 'aether_clock_known',
-    help: '0 when too few voters report their time, which suspends age-based deletion on this node.',
+    help: 'Whether enough voters report their clock time (1 or 0). At 0, this node suspends age-based deletion.',
     registers,
     collect() {
       this.set(status().isKnown ? 1 : 0)

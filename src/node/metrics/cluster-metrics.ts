@@ -13,18 +13,18 @@ export function consensusMeter(registry: Registry): ConsensusMeter {
   })
   const forfeited = new Counter({
     name: 'aether_consensus_forfeited_slots_total',
-    help: 'Applied consensus log slots that were empty (contained no batch of requests).',
+    help: 'Number of empty consensus log entries that this node has applied.',
     registers,
   })
   const phases = new Histogram({
     name: 'aether_consensus_phases_per_slot',
-    help: 'Consensus phases per slot, for slots that this node decided itself.',
+    help: 'Voting phases needed to agree on a consensus log entry. Counts only entries whose vote this node completed itself.',
     buckets: [1, 2, 3, 4, 6, 8, 16],
     registers,
   })
   const requests = new Histogram({
     name: 'aether_consensus_requests_per_batch',
-    help: 'Requests per decided consensus batch.',
+    help: 'Number of requests in each batch committed to the consensus log.',
     buckets: [1, 2, 4, 8, 16, 32, 64, 128, 256, 512],
     registers,
   })
@@ -78,8 +78,7 @@ export function showCluster(registry: Registry, cluster: ShownCluster): void {
   new Gauge({
     name: 'aether_cluster_has_quorum',
     help:
-      '0 when this node has no quorum, so it cannot accept writes or confirm that an item ' +
-      'does not exist.',
+      'Whether this node has a quorum (1 or 0). Without a quorum, the node cannot accept writes ' + 'or give a definite "not found" response.',
     registers,
     collect() {
       this.set(cluster.status().hasQuorum ? 1 : 0)
@@ -112,7 +111,7 @@ function showPartitions(registry: Registry, { status, partitions }: ShownCluster
   const registers = [registry]
   new Gauge({
     name: 'aether_cluster_member_up',
-    help: '0 when, according to this node, a majority of the voters cannot reach the member.',
+    help: 'Whether this node considers the member up (1 or 0). A member is down when a majority of the voters cannot reach it.',
     labelNames: ['member'],
     registers,
     collect() {
@@ -152,7 +151,7 @@ function showPartitions(registry: Registry, { status, partitions }: ShownCluster
     name: 'aether_failovers_total',
     help:
       'Failed members whose partitions this node has reassigned. ' +
-      'Each member is counted by one node.',
+      'Only one node counts each failover.',
     registers,
     collect() {
       this.reset()
@@ -202,12 +201,12 @@ function showMemberFaults(registry: Registry, status: () => ClusterStatus): void
   }
   show(
     'aether_cluster_member_disk_stalled',
-    '1 when the member has reported that fsync calls on its disk take too long.',
+    'Whether the member in the label reports that its fsync calls take too long (1 or 0).',
     ({ isDiskStalled }) => isDiskStalled === true,
   )
   show(
     'aether_cluster_member_duplicated',
-    '1 while a second process is being rejected for using the same member ID.',
+    'Whether the cluster is rejecting a second process that uses the same member ID (1 or 0).',
     ({ duplicateAt }) => duplicateAt !== undefined,
   )
 }
@@ -219,7 +218,7 @@ function showPeers(registry: Registry, status: () => ClusterStatus): void {
   }
   new Gauge({
     name: 'aether_cluster_peer_lag_slots',
-    help: 'The number of consensus log slots by which a peer is known to lag.',
+    help: 'Known lag of a peer, in consensus log entries.',
     labelNames: ['peer'],
     registers: [registry],
     collect() {

@@ -9,7 +9,7 @@ export function showLinks(registry: Registry, links: () => readonly Link[]): voi
     name: 'aether_link_up',
     help:
       'Whether heartbeats from one member to another are acknowledged: 1 or 0. ' +
-      'Absent while unchecked.',
+      'Absent if the connection has not been checked.',
     labelNames: LABELS,
     registers: [registry],
     collect() {

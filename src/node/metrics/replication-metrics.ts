@@ -7,7 +7,7 @@ export function showReplication(registry: Registry, health: () => ReplicationHea
   const registers = [registry]
   new Gauge({
     name: 'aether_replicas_lagging',
-    help: 'Partitions led by this node that have a persistently lagging replica, by lagging member.',
+    help: 'Number of partitions in which a member persistently lags. Counts only partitions whose primary is this node.',
     labelNames: ['member'],
     registers,
     collect() {
@@ -43,7 +43,7 @@ export function showReplication(registry: Registry, health: () => ReplicationHea
   )
   counter(
     'aether_chunks_repaired_total',
-    'Chunks of blobs that were missing or damaged here and were fetched from another node.',
+    'Missing or damaged chunks that this node fetched again from another node.',
     { registers, now: () => health().chunks.repaired },
   )
   gauge('aether_chunks_damaged', 'Chunks on this disk that are damaged and not repaired yet.', {
@@ -72,7 +72,7 @@ export function showCopies(registry: Registry, status: () => ClusterStatus): voi
   for (const what of ['partitions', 'chunks'] as const) {
     new Gauge({
       name: `aether_${what}_lacking_copies`,
-      help: `The cluster's ${what} with too few good copies, by number of copies.`,
+      help: `Under-replicated ${what} in the cluster, by number of intact copies.`,
       labelNames: ['copies'],
       registers,
       collect() {
@@ -85,7 +85,7 @@ export function showCopies(registry: Registry, status: () => ClusterStatus): voi
   }
   gauge(
     'aether_chunks_count_age_seconds',
-    'Time since under-replicated chunks were last counted; 0 if there is no count.',
+    'Time since under-replicated chunks were last counted; 0 if no count is available yet.',
     {
       registers,
       now: () => (status().copies.chunksAgeMs ?? 0) / 1_000,
@@ -93,7 +93,7 @@ export function showCopies(registry: Registry, status: () => ClusterStatus): voi
   )
   gauge(
     'aether_chunks_counted',
-    'Whether chunk copies are being counted: 0 while an upgrade suspends counting.',
+    'Whether the cluster checks for under-replicated chunks (1 or 0). An upgrade can suspend the check.',
     {
       registers,
       now: () => Number(status().copies.isCounted),
@@ -101,7 +101,7 @@ export function showCopies(registry: Registry, status: () => ClusterStatus): voi
   )
   gauge(
     'aether_blobs_unreferenced_bytes',
-    'Size of old, unreferenced files whose space cannot be reclaimed.',
+    'Size of blobs stored before Aether tracked blob references. These blobs can never be deleted.',
     {
       registers,
       now: () => status().copies.unreferencedBytes,

@@ -119,7 +119,7 @@ const FAMILIES: readonly Family[] = [
   {
     name: 'aether_route_requests_total',
     type: 'counter',
-    help: "Client requests received by this node's router, by route and the first digit of the status.",
+    help: "Client requests received by this node's router, by route and status class, such as 2xx.",
     values: ({ requests }) =>
       requests.flatMap((value, at) => (at === 0 ? [] : { label: `,status="${at}xx"`, value })),
   },
@@ -162,6 +162,6 @@ const FAMILIES: readonly Family[] = [
   },
 ]
 
-const EJECTED = `# HELP aether_router_ejected_programs Failing instances and peer routers that receive no requests.
+const EJECTED = `# HELP aether_router_ejected_programs Number of instances and peer routers that were ejected from routing because they are failing.
 # TYPE aether_router_ejected_programs gauge
 aether_router_ejected_programs`

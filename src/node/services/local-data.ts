@@ -19,13 +19,13 @@ export async function listLocalData(
     ? directories.value.flatMap(({ id, node, state }) =>
         state === 'deleting' ? [] : `the data directory of ${id} on ${node}`,
       )
-    : ['any data directories of slices, which could not be listed']
+    : ['all data directories of slices (listing them failed)']
   const ofServices = [...platform.state.records.services].map(async ([name, { record }]) => {
     const { dataDirectory, dataMethod } = descriptorOf(name, record.current)
     if (!dataDirectory) return []
     const canList = dataMethod !== undefined && platform.services.isRequired(name)
     const items = canList ? await requestItems(connections, name, dataMethod) : undefined
-    return items ?? [`anything that the service ${name} keeps in its data directories`]
+    return items ?? [`the data directories of the service ${name}`]
   })
   return [...ofSlices, ...(await Promise.all(ofServices)).flat()]
 }

@@ -61,7 +61,7 @@ export class ServiceAdmin {
     if (!platform.services.isRequired(service)) {
       return err({
         kind: 'not-found',
-        detail: `${service} is not running because no blueprint requires "${service}"`,
+        detail: `${service} is not running because no blueprint lists the service under "requires"`,
         next: `Run aether infra install ${shellWord(service)}, and apply a blueprint with requires = ["${service}"].`,
       })
     }

@@ -28,17 +28,17 @@ export function checkClaims(facts: Facts): Finding[] {
         hides.map((upstream) =>
           warning(
             `the claim on ${target} hides the upstream versions in ${upstream}`,
-            `if you own this groupId, add it to the private_groups setting; otherwise: ${shareCommand(target, upstream)}`,
+            `if you own this groupId, add it to the private_groups setting; otherwise, allow the upstream versions: ${shareCommand(target, upstream)}`,
           ),
         ),
       )
     const findings = hiding.slice(0, NAMED_MAX)
     if (hiding.length > NAMED_MAX)
-      findings.push(warning('additional claims also hide upstream versions', LIST))
+      findings.push(warning('more claims than those listed hide upstream versions from builds', LIST))
     if (!isComplete) findings.push(notChecked('some claims were not checked', LIST))
     return orGood(
       findings,
-      'no deployed artifact hides the upstream versions of a cached library; if you deploy a patched library, keep its upstream versions available with: aether claim share',
+      'no claim keeps builds from getting upstream versions of a cached library; if you deploy a patched library, keep its upstream versions available with: aether claim share',
     )
   })
 }
@@ -47,7 +47,7 @@ export function checkStoppedCopies(facts: Facts): Finding[] {
   if (!hasProxies(facts) || isServiceOld(facts)) return []
   return given(facts.stoppedCopies, ({ copies: [first] }) => {
     if (first === undefined) return []
-    const summary = `the private_groups setting blocks files that builds downloaded earlier, such as ${first.path} from ${first.repository}`
+    const summary = `the private_groups setting denies access to previously downloaded files, such as ${first.path} from ${first.repository}`
     return [warning(summary, 'aether claim copies')]
   })
 }

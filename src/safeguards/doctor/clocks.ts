@@ -8,15 +8,15 @@ export function describeClocks({ clocks, hasQuorum }: ClusterStatus): string[] {
   const { isKnown, offsets, jump } = clocks
   if (!isKnown) {
     return [
-      'clocks: too few voters report their time, so age-based deletion is paused on this node',
+      'clocks: too few voters report their clock time, so this node has paused deleting data by age',
     ]
   }
   if (jump !== undefined) {
     const jumped = `JUMPED ${roughDuration(Math.abs(jump.byMs))}`
-    const how = jump.byMs > 0 ? `${jumped} forward, or the machine was off` : `${jumped} back`
+    const how = jump.byMs > 0 ? `${jumped} forward (or the machine was off for that long)` : `${jumped} back`
     const wait = `for another ${roughDuration(jump.waitMs)}`
     return [
-      `clock: ${how}; ${wait}, age-based deletion uses the earlier of the old and new clock times. Check the machine's date.`,
+      `clock: ${how}. Data is deleted by age using the clock from before or after the jump, whichever is earlier, ${wait}. Check the machine's date.`,
     ]
   }
   const wrong = offsets
@@ -27,6 +27,6 @@ export function describeClocks({ clocks, hasQuorum }: ClusterStatus): string[] {
   if (wrong.length === 0) return []
   const next = 'Check time synchronization on each machine.'
   return [
-    `clocks: DIFFER, ${wrong.join(', ')}; age-based deletion uses the time that most nodes agree on. ${next}`,
+    `clocks: out of sync (${wrong.join(', ')}). Age-based deletion uses the time that most nodes agree on. ${next}`,
   ]
 }

@@ -15,7 +15,7 @@ export function checkFounding(facts: Facts): Finding[] {
       `add advertise = "${address}" to the node's [cluster] section, leave auto_join unset, ${THEN_RESTART}`,
     )
   })
-  return orGood(findings, 'no node would create a second cluster after losing its disk')
+  return orGood(findings, 'all nodes are protected against creating a second cluster after a disk loss')
 }
 
 export function checkSharedSettings({ cluster }: Facts): Finding[] {

@@ -82,7 +82,7 @@ export function checkBackupKey(facts: Facts): Finding[] {
     if (keyId === wanted) return good(`${keyFile} matches the key of the latest backup`)
     return problem(
       `${keyFile} does not match the key of the latest backup`,
-      `replace the file with your copy of the key, then: ${verify}`,
+      `replace ${keyFile} with your saved copy of the backup key, then run: ${verify}`,
     )
   })
   const next = 'on another machine: aether backup verify <directory> --key <your copy>'
@@ -109,12 +109,12 @@ export function checkClocks({ cluster }: Facts): Finding[] {
     const { clocks, hasQuorum, members } = status
     if (clocks === undefined) return [OLD_SERVER]
     if (!hasQuorum || !clocks.isKnown)
-      return [notChecked('too few nodes report their time', STATUS)]
+      return [notChecked('clocks were not compared, because too few nodes report their clock time', STATUS)]
     const [fault] = describeClocks(status)
     if (fault !== undefined) {
       return [problem(fault.replace(/^clocks?: /, ''), 'on each machine: timedatectl set-ntp true')]
     }
-    if (members.length === 1) return [good('the clock has not jumped')]
+    if (members.length === 1) return [good('no clock jumps were detected')]
     // The last report of a member that has gone down still counts for a minute.
     const isUp = (node: string) => members.some(({ id, state }) => id === node && state !== 'down')
     const compared = clocks.offsets.map(({ node }) => node).filter(isUp)

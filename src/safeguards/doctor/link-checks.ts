@@ -11,7 +11,7 @@ export function checkLinks(facts: Facts): Finding[] {
     const unchecked = links.filter(({ state }) => state === 'unchecked')
     const kinds = new Set(unchecked.map(({ service }) => service ?? 'the nodes'))
     if (kinds.size > 0) {
-      const summary = `some cluster connections (used by ${[...kinds].join(', ')}) cannot be checked: either they were just opened, or a node or service runs an older version`
+      const summary = `some cluster connections of ${[...kinds].join(', ')} cannot be checked. The connections may be too new, or a node or service may run an older version`
       findings.push(notChecked(summary, 'aether infra list'))
     }
     return orGood(findings, `heartbeats succeed on ${showCount(links.length, 'link')}`)

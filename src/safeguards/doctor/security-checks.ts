@@ -41,7 +41,7 @@ export function checkClusterTls(facts: Facts): Finding[] {
   return onEachNode(facts, ({ clusterCertificateEndsMs: endsMs }) => {
     if (endsMs === undefined)
       return good('no cluster certificate is configured, so none can expire')
-    const renew = `replace the files set by ${settings}, wait a minute, then: aether doctor`
+    const renew = `renew the certificate files (${settings}), wait a minute, then run: aether doctor`
     return certificate(endsMs - facts.nowMs, renew)
   })
 }
@@ -130,7 +130,7 @@ export function checkTokens({ tokens }: Facts): Finding[] {
     const isReplaced = endless.every(({ name, role }) => role === 'admin' && name !== 'admin')
     if (endless.length === 1 && isReplaced)
       return [
-        good(`every token expires except ${names}, which is the required permanent admin token`),
+        good(`every token expires except ${names}; Aether requires one permanent admin token`),
       ]
     const next =
       'keep one permanent admin token, and replace all the others: aether token create <new> --role <role> --expires 90d, then: aether token revoke <old>'

@@ -11,7 +11,7 @@ export function checkUpstreams({ upstreams }: Facts): Finding[] {
     const findings = [...remotes.flatMap(warningsOn), ...unanswered(silent)]
     const working = remotes.filter((it) => shownState(it) === 'ok').map(({ name }) => name)
     if (working.length === 0) return findings
-    return [good(`${working.join(', ')}: responded to the latest request`), ...findings]
+    return [good(`${working.join(', ')}: the latest request succeeded`), ...findings]
   })
 }
 
@@ -25,7 +25,7 @@ function warningsOn(upstream: UpstreamSummary): Finding[] {
       return []
     case 'nothing found': {
       const next = `if that URL is wrong: aether repo set ${shellWord(name)} --url <address>`
-      return [warning(`${name}: ${url} had none of the requested files`, next)]
+      return [warning(`${name}: ${url} returned "not found" for every request`, next)]
     }
     default:
       return [warning(`${name}: ${errors[0]?.reason ?? state}`, advice)]

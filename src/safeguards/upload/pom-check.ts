@@ -52,7 +52,7 @@ function checkMaven4({ bytes }: NewPom): PomWarning | undefined {
   const [parent] = childrenOf(project.value, 'parent')
   if (parent && ['groupId', 'artifactId', 'version'].some((name) => !textOf(parent, name))) {
     return {
-      reason: 'its <parent> is missing coordinates, so only the original build can resolve it',
+      reason: 'its <parent> is missing coordinates, so other builds cannot find the parent POM',
       next,
     }
   }
@@ -89,7 +89,7 @@ async function checkReferences(
   const other = `specify a self-contained POM: aether deploy ${shellWord(pom.file)} --pom <file>`
   if (fault !== undefined && failure !== undefined) {
     const reason = `its parents and BOMs could not be checked (${failure.message})`
-    return { reason, next: `Make sure that they are deployed, or ${other}` }
+    return { reason, next: `Make sure that the parent POMs and BOMs are deployed. Alternatively, ${other}` }
   }
   if (fault !== undefined && isAnyMissing) {
     const next = `Deploy the missing POM too (aether deploy <its pom.xml>), unless builds get it from another server. Alternatively, ${other}`

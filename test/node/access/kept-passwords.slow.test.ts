@@ -61,7 +61,7 @@ test('guesses are limited, without locking out the jobs that have the password',
 test.each([
   ['secret', '--role deploy', /requires an expiry/],
   ['secret', '--expires 2y', /at most one year/],
-  ['secret', '--role admin --expires 1d', /read or deploy/],
+  ['secret', '--role admin --expires 1d', /"read" or "deploy"/],
   ['', '--expires 1d', /password is empty/],
   ['aether_secret', '--expires 1d', /or already an Aether token/],
 ])('the password %j with %s is refused', async (password, flags, why) => {

@@ -61,7 +61,7 @@ test('a new user sets a password once, signs in, and builds with a token of her 
 test('a link that names this machine comes with a remark', async () => {
   const { stdout, stderr } = await admin.run('user add remote')
   expect(parsePasswordLink(stdout).serverUrl).toBe(admin.url)
-  expect(stderr).toContain(`replace ${admin.url} with the address that they use`)
+  expect(stderr).toContain(`replace ${admin.url} with an address that the user can reach`)
 })
 
 test('links begin with public_url, whichever address the administrator uses', async () => {

@@ -118,19 +118,19 @@ test('a service account of Kubernetes is verified by the keys of its rule', asyn
 })
 
 test.each([
-  ['a --issuer https://ci.test', 'every job whose token has these claims'],
-  ['a --issuer https://ci.test --claim sub=*:*', 'every job whose token has these claims'],
+  ['a --issuer https://ci.test', 'every job whose token has the specified OIDC claims'],
+  ['a --issuer https://ci.test --claim sub=*:*', 'every job whose token has the specified OIDC claims'],
   [
     'a --issuer https://ci.test --claim sub=repo:*:ref:refs/heads/main',
-    'every job whose token has these claims',
+    'every job whose token has the specified OIDC claims',
   ],
   [
     'a --issuer https://ci.test --claim repository=*/shop',
-    'every job whose token has these claims',
+    'every job whose token has the specified OIDC claims',
   ],
   [
     'a --issuer https://ci.test --claim ref=main --claim ref_protected=true',
-    'every job whose token has these claims',
+    'every job whose token has the specified OIDC claims',
   ],
   ['a --issuer http://ci.test --claim sub=a', 'must be an https URL'],
   ['a --issuer https://ci.test --claim sub', 'is not name=value'],

@@ -20,7 +20,7 @@ test.each([
   '',
 ])('says that a variable is not set: %s', (authorization) => {
   const { title, detail } = refusedWith(authorization)
-  expect(title).toBe('Wrong credentials - the token variable is not set')
+  expect(title).toBe('Wrong credentials - the environment variable for the token is not set')
   expect(detail).toContain('Set the variable (usually AETHER_TOKEN) where the client runs')
 })
 
@@ -46,6 +46,6 @@ test('says what can be done without credentials', () => {
   expect(open.title).toBe('Wrong credentials - no credentials are needed to read or deploy')
   expect(open.detail).toMatch(/No credentials are needed to read or deploy\.$/)
   expect(refusedWith(basic('${env.AETHER_TOKEN}'), ['read']).title).toBe(
-    'Wrong credentials - the token variable is not set; no credentials are needed to read',
+    'Wrong credentials - the environment variable for the token is not set; no credentials are needed to read',
   )
 })

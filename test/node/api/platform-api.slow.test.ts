@@ -45,7 +45,7 @@ const revisionsOf = async (name: string) => {
 test('without a blueprint that requires caches there are none, and it says how to get some', async () => {
   expect(await ask('GET', '/api/v1/caches')).toMatchObject({
     status: 404,
-    body: { detail: expect.stringContaining('no blueprint requires'), next: expect.any(String) },
+    body: { detail: expect.stringContaining('no blueprint lists the service'), next: expect.any(String) },
   })
 })
 

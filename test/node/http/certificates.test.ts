@@ -80,7 +80,7 @@ test('a renewed certificate is in use once it fits its key; an expired one never
   const live = join(directory, 'live/shop.test')
   writeFileSync(join(live, 'privkey.pem'), text('shop-rsa.key'))
   await said(`${live}/fullchain.pem`)
-  expect(log.join()).toContain('its private key was not found in the file or next to it')
+  expect(log.join()).toContain('its private key was not found in the certificate file or its directory')
   expect(certificates.current).toEqual(before)
   issue(directory, 'shop.test', 2, 'expired')
   await said('it has expired')
@@ -96,6 +96,6 @@ test('says at the start what is wrong with a place', async () => {
   await expect(follow(directory)).rejects.toThrow('no certificate with a matching key was found')
   copyFileSync(join(FIXTURES, 'shop-ec.pem'), join(directory, 'shop.pem'))
   await expect(follow(directory)).rejects.toThrow(
-    'its private key was not found in the file or next to it',
+    'its private key was not found in the certificate file or its directory',
   )
 })

@@ -55,7 +55,7 @@ export function Grants() {
       <GrantFields />
       <p class="faint small">
         If you limit a grant to specific artifacts, builds need a separate read grant to download
-        their other dependencies.
+        any other artifacts.
       </p>
     </DialogButton>
   )

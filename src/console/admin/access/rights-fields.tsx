@@ -63,7 +63,7 @@ export function RoleFields() {
           <Field
             name="groupIds"
             label="Maven groups"
-            hint="Includes subgroups. Leave empty for all."
+            hint="A groupId such as com.acme also covers com.acme.shop. Leave empty for all groupIds."
           />
         </>
       )}

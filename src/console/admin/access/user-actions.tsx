@@ -119,7 +119,7 @@ export function UserActions({ user, onChange }: UserProps) {
         perform={remove}
       >
         The user's personal tokens are revoked and their grants are removed.{' '}
-        {!isLocal && 'They can sign in again for as long as the identity provider accepts them.'}
+        {!isLocal && 'The user can still sign in again, unless the identity provider denies access.'}
       </EndAccessButton>
       <ProblemNotice problem={unlock.problem ?? enable.problem} />
     </>

@@ -59,8 +59,7 @@ export function Users() {
 
 const NO_USER = (
   <Empty title="There are no users">
-    Add local users here. Other users appear after their first sign-in, once{' '}
-    <code>aether.toml</code> configures an OpenID Connect provider or an LDAP server.
+    Add a local user, or configure an OpenID Connect provider or an LDAP server in{' '}<code>aether.toml</code>. OpenID Connect and LDAP users appear after their first sign-in.
   </Empty>
 )
 

@@ -56,7 +56,7 @@ export function FirstSteps({ facts, onChange }: StepsProps) {
     },
     {
       title: 'Set up backups',
-      purpose: 'Keep a copy on another disk or in a bucket.',
+      purpose: 'Back up your data to another disk or a bucket.',
       isDone: backup.value.lastMs !== undefined,
       action: (
         <Link class="button" href="/backups">
@@ -113,7 +113,7 @@ function BuildSettingsButton() {
         <Dialog title="Connect a build" isWide onClose={() => setOpen(false)}>
           <p>
             Do not give builds an administrator's token.{' '}
-            <Link href="/access/tokens">Create a token for them.</Link>
+            <Link href="/access/tokens">Create a separate build token.</Link>
           </p>
           <BuildSetup />
         </Dialog>

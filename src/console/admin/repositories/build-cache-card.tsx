@@ -25,7 +25,7 @@ export function BuildCacheCards({ cache }: CacheProps) {
         <Figures figures={figures} />
       </Card>
       <Card title="Connect a build">
-        <SetupFiles label="Files for the build cache" snippets={buildCacheSnippets(url)} />
+        <SetupFiles label="Build cache configuration files" snippets={buildCacheSnippets(url)} />
       </Card>
     </>
   )

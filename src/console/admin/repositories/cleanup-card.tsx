@@ -139,7 +139,7 @@ function Done({ report }: { readonly report: Report }) {
   return (
     <Notice tone="good">
       <p>
-        Moved {amountOf(report)} to the trash, and kept {showNumber(keptVersions)}.{' '}
+        Moved {amountOf(report)} to the trash, and kept {showNumber(keptVersions)}{' '}{keptVersions === 1 ? 'version' : 'versions'}.{' '}
         {deletion && <Link href={href`/trash?deletion=${deletion}`}>Review or undo.</Link>}
       </p>
     </Notice>

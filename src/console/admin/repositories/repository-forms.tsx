@@ -77,7 +77,7 @@ export function AddRepositoryButton({ text = 'Add repository', kind = 'primary' 
             <Checkbox name="joinsPublic" label="Add it to the group public" defaultChecked />
             <small>
               Every build that uses the group “public” can then download files from this repository.
-              {type === 'hosted' && ' Turn this off for releases that need approval first.'}
+              {type === 'hosted' && ' Clear the checkbox if releases need approval before builds may use them.'}
             </small>
           </div>
         )}

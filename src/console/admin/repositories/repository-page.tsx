@@ -157,9 +157,7 @@ function EvictButton({ upstream: { name, url }, onChange }: EvictProps) {
   }
   return (
     <ConfirmButton verb="Evict copies" subject={`of ${name}`} kind="plain" onConfirm={evict}>
-      All copies from {url} are deleted permanently. Builds fetch them again, and fail if the
-      upstream is unreachable or no longer has them. To remove a single copy, delete it on its
-      artifact's page.
+      All files cached from {url} will be deleted permanently. Builds will fetch the files again, and will fail if the upstream is unreachable or no longer has them. To delete a single cached file, use the artifact page.
     </ConfirmButton>
   )
 }

@@ -69,12 +69,12 @@ function NotRunning({ name }: { readonly name: string }) {
 function Panels({ service: { name, version, isInside } }: { readonly service: Service }) {
   const panels = useLoad((signal) => loadPanels(name, signal), [name, version])
   const none = isInside ? (
-    <Empty title="This service runs inside the nodes">
+    <Empty title="This service runs inside each node's own process">
       Manage it under <Link href="/repositories">Repositories</Link>.
     </Empty>
   ) : (
     <Empty title="This service has no panels">
-      A service declares panels in its <code>service.toml</code>. To list its admin methods:{' '}
+      Panels are console views that a service declares in <code>service.toml</code>. To manage the service from the command line, list its admin methods:{' '}
       <code>aether admin {shellWord(name)}</code>
     </Empty>
   )

@@ -53,7 +53,7 @@ export function FindingsCard({ title, artifact, checked, onChange }: Props) {
   }
   const unchecked = doubts.slice(0, DOUBTS_SHOWN).map((doubt) => `Not checked: ${doubt}.`)
   if (doubts.length > DOUBTS_SHOWN)
-    unchecked.push('See the Contents tab for the other unchecked items.')
+    unchecked.push('See the Contents tab for everything else that was not checked.')
   return (
     <>
       <Doubts doubts={unchecked} />

@@ -124,8 +124,7 @@ function Dismissals() {
           )
         }
       >
-        The finding is reported again immediately. Repositories that are set to reject such
-        vulnerabilities will block the download.
+        The finding will be reported again immediately. Repositories that reject advisories of this severity will deny the download.
       </ConfirmButton>
     ),
   }

@@ -30,7 +30,7 @@ export function Gaps() {
               columns={COLUMNS}
               rows={versions}
               keyOf={({ artifact, repository }) => `${artifact} ${repository}`}
-              empty={<Empty title="All indexed versions can be checked completely" />}
+              empty={<Empty title="No indexed version has scan gaps" />}
               isStacked
             />
           </Card>

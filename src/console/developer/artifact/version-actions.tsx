@@ -162,7 +162,7 @@ function Preview({ planned }: { readonly planned: Infer<typeof promote.output> }
       </ul>
       {leftBehind.map(({ artifact, reason }) => (
         <Notice key={artifact} tone="warning">
-          {artifact} is also required ({reason}), but remains in {from}.
+          The promoted artifacts also need {artifact} ({reason}), which remains in {from}.
         </Notice>
       ))}
       {warnings.map((warning) => (

@@ -37,7 +37,7 @@ export function VersionBadge({ artifact }: { readonly artifact: ArtifactDetails 
             <img class="version-badge" src={source} alt={`Latest version: ${latest}`} />
             {!isPublic && (
               <p class="faint small">
-                The badge is visible to others only if this group allows anonymous reads.
+                The badge is visible to others only if anonymous users can read this artifact.
               </p>
             )}
           </>

@@ -46,7 +46,7 @@ function StoredFile({ repository, segments }: FileProps) {
       <Loaded from={file}>
         {(content) => (
           <>
-            <Card title="Link for colleagues and builds">
+            <Card title="Download URL">
               <CodeBlock text={publicUrl + path} label="the link" />
             </Card>
             <Card title="Content">

@@ -40,7 +40,7 @@ export function Reference() {
       <input
         type="search"
         aria-label="Filter requests"
-        placeholder="Filter by path or purpose"
+        placeholder="Filter by path or description"
         value={filter}
         onInput={(event) => setFilter(event.currentTarget.value)}
       />
@@ -57,7 +57,7 @@ function Operations({ document, filter }: { readonly document: OpenApi; readonly
     words.every((word) => `${method} ${path} ${summary}`.toLowerCase().includes(word)),
   )
   if (matching.length === 0)
-    return <Empty title="No matching requests">Try a word such as token or search.</Empty>
+    return <Empty title="No matching requests">Try a keyword such as “token” or “search”.</Empty>
   const byTag = [...Map.groupBy(matching, ({ tags }) => tags[0] ?? '')]
   return (
     <>

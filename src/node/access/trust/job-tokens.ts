@@ -102,7 +102,7 @@ export class JobTokens implements TokenVerifier {
       if (cause instanceof errors.JWTExpired) {
         return err(expiredToken(Number(cause.payload.exp) * 1_000, EXCHANGE_IT))
       }
-      const detail = `The token of this job is not valid: ${reasonOf(cause)}.`
+      const detail = `The CI job token is not valid: ${reasonOf(cause)}.`
       return err({ status: 401, title: 'Invalid job token', detail })
     }
   }

@@ -115,8 +115,8 @@ export function whyOpenToStrangers({ issuer, claims }: TrustRule): string | unde
     ? shellWord(known.example)
     : 'repository=acme/shop (GitHub) or project_path=acme/shop (GitLab)'
   return (
-    "every job whose token has these claims, possibly including other people's jobs. " +
-    'Add a claim with the full name of your project or its owner, ' +
+    "every job whose token has the specified OIDC claims, possibly including other people's jobs. " +
+    'Add an OIDC claim with the full name of your project or its owner, ' +
     `such as --claim ${quotedExample}`
   )
 }
@@ -126,7 +126,7 @@ export function warningOn(rule: TrustRule): string | undefined {
   const reason = whyOpenToStrangers(rule)
   return (
     reason &&
-    `the rule ${rule.name} trusts ${reason}. To add the claim, remove the rule and create it again`
+    `the rule ${rule.name} trusts ${reason}. To add the OIDC claim, remove the rule and create it again`
   )
 }
 

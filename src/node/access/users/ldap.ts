@@ -71,7 +71,7 @@ export class LdapProvider implements IdentityProvider {
         const entry = await this.#findUser(client, name)
         if (entry === undefined) return refused(NOT_FOUND)
         if (accountIdOf(entry) !== subject)
-          return refused('this user name now belongs to a different directory entry')
+          return refused('the user name now belongs to a different LDAP entry than at sign-in')
         if (isDisabled(entry, Date.now())) return refused('the account is disabled or has expired')
         return { kind: 'active', groups: await findGroups(client, this.#settings, entry, name) }
       })

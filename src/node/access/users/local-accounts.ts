@@ -202,7 +202,7 @@ export class LocalAccounts {
   async #change(name: string, decide: Decide): Answer<UserRecord> {
     const changed = await this.#options.users.change(name, decide)
     if (!changed.ok) return changed
-    assert(changed.value.after !== undefined, 'updating a local user must not remove the user')
+    assert(changed.value.after !== undefined, 'a local user was unexpectedly removed by an update')
     return ok(changed.value.after)
   }
 }

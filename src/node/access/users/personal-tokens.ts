@@ -128,7 +128,7 @@ const DISABLED: Problem = {
 const ENDED: Problem = {
   status: 401,
   title: 'Wrong credentials - run aether login',
-  detail: `The token was revoked, or its user was removed or reset. ${SIGN_IN_AGAIN}`,
+  detail: `The token was revoked, its user was removed, or the user's password was reset. ${SIGN_IN_AGAIN}`,
 }
 
 const PROVIDER_GONE: Problem = {

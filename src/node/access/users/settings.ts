@@ -111,7 +111,7 @@ export const SignInSection = z
   .refine(
     ({ ldap, oidc, recheck }) =>
       (ldap ?? oidc) !== undefined || recheck === Duration.parse(DEFAULT_RECHECK),
-    ofValidSection('sets "recheck", which requires either [sign_in.oidc] or [sign_in.ldap]'),
+    ofValidSection('must include either [sign_in.oidc] or [sign_in.ldap] when "recheck" is set'),
   )
 
 export type SignInSettings = z.output<typeof SignInSection>

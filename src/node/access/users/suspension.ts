@@ -7,12 +7,12 @@ import type { UserRecord } from './user-store.ts'
 /** Longer than any outage that is being repaired, and short enough for someone who has left. */
 export const UNCONFIRMED_MS_MAX = 7 * 86_400_000
 
-const UNCONFIRMED = 'the identity provider has not confirmed the account for seven days'
+const UNCONFIRMED = 'the identity provider has not confirmed for seven days that the account is still active'
 
 /** Why the user is suspended, as a clause; undefined when they are not. */
 export function suspensionOf({ leftMs, suspendedBecause }: UserRecord): string | undefined {
   if (leftMs === undefined) return undefined
-  return suspendedBecause ?? 'the identity provider no longer accepts the previous sign-in'
+  return suspendedBecause ?? 'the session at the identity provider has expired or was revoked'
 }
 
 /**

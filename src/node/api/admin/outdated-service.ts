@@ -50,7 +50,7 @@ function withAdvice(refusal: ApiRefusal, service: OutdatedService | undefined): 
   if (service === undefined || problem.next !== undefined) return refusal
   const { name, running, bundled } = service
   const next =
-    `${name} still runs ${running}. If this feature is new in ${bundled}, run: ` +
+    `${name} still runs ${running}, and the request may need ${bundled}. To upgrade, run: ` +
     `aether infra upgrade ${shellWord(name)}`
   return { ...refusal, problem: { ...problem, next } }
 }

@@ -27,7 +27,7 @@ function inviteRefusal(refusal: InviteRefusal): ApiRefusal {
     case 'own-certificates':
       return conflict(
         refusal.kind,
-        'The nodes of this cluster use their own certificates, ' +
+        'The nodes of this cluster use manually configured certificates, ' +
           'which an invitation cannot provide.',
         'Start the new node with its own certificate, the cluster secret and join = true. Then: aether cluster add <node>.',
       )

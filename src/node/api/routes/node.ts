@@ -31,7 +31,7 @@ export function nodeRoutes({ version, members, isReady, requestStop }: NodeRoute
       }
       if (query.node === undefined && isOneOfSeveral && !isDirect(exchange.request, address)) {
         const detail = `Nothing was stopped, because no node was specified and this URL may lead to any node. The request reached ${self}.`
-        const next = `If you mean ${self}: aether stop --node ${shellWord(self)}. ${AT_HOME}`
+        const next = `To stop ${self}: aether stop --node ${shellWord(self)}. ${AT_HOME}`
         return err(conflict('node-not-named', detail, next))
       }
       const process = await ownIdentity()

@@ -7,7 +7,7 @@ export const SEE_USERS = 'See the users: aether user list'
 export const NO_PROVIDER = conflict(
   'no-identity-provider',
   'Sign-in is not available: this node has no identity provider and no local users.',
-  'Use a token, or have an administrator add you: aether user add <name>',
+  'Use a token, or ask an administrator to create an account: aether user add <name>',
 )
 
 const SEE_TOKENS = 'See your tokens: aether token list --personal'
@@ -36,7 +36,7 @@ export function refusalOfAccount(refusal: AccountRefusal): ApiRefusal {
       return conflict(
         kind,
         'A local user already has this name.',
-        'An administrator can free the name, which also removes its grants: ' +
+        'An administrator can remove the existing user, including the grants of that user: ' +
           'aether user remove <name>',
       )
     case 'provider-has-name':
@@ -65,7 +65,7 @@ export function refusalOfAccount(refusal: AccountRefusal): ApiRefusal {
       return conflict(
         kind,
         'This user name is already linked to a different identity provider account.',
-        'An administrator can free the name, which also removes its grants: ' +
+        'An administrator can remove the existing user, including the grants of that user: ' +
           'aether user remove <name>',
       )
     case 'disabled':

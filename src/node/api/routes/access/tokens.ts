@@ -61,7 +61,7 @@ export function tokenRoutes(parts: AccessRouteParts): Route[] {
       if (refusal !== undefined) return err(refusal)
       const other = tokens.all.find((each) => each.userName === userName)?.name
       if (other !== undefined) {
-        const detail = `The token '${other}' already stores a password for ${userName}.`
+        const detail = `The password of ${userName} is already imported as the token '${other}'.`
         return err(
           conflict(
             'name-taken',
@@ -115,4 +115,4 @@ function notCreated(name: string, error: NameTaken | NoAnswer): ApiRefusal {
 
 const SEE_TOKENS = 'See the current tokens: aether token list'
 const SEE_GRANTS = 'The token is revoked. See whether it still has grants: aether access list'
-const LOCKED_OUT = 'without it, nobody could create new tokens.'
+const LOCKED_OUT = 'without that token, nobody could create new tokens.'
