@@ -108,7 +108,7 @@ export function changeProblem(running: RunningNode, next: NodeIdentity): string 
   }
   if (!hasPeers) return undefined
   if (next.id !== id)
-    return `the node is running with cluster.id ${id}, but the new settings specify a different cluster.id`
+    return `the node is running with cluster.id ${id}, but the new settings specify another cluster.id`
   if (next.secrets.some((secret) => secrets.includes(secret))) return undefined
   return (
     'the new settings are missing the secret that the other nodes still use: ' + 'provide the old secret in cluster.previous_secret_file'
