@@ -102,7 +102,7 @@ async function write(
   if (previous !== undefined && previous.origin !== origin) {
     throw backupFailure(
       `${directory.path} contains backups of another server`,
-      `Specify another directory. Or, if this server replaces that server, restore the backup first: aether backup restore ${shellWord(directory.path)}`,
+      `Specify another directory. Or, if you are replacing the server that created these backups, restore the backup first: aether backup restore ${shellWord(directory.path)}`,
     )
   }
   const found = await BackupKey.read(keyFile)
@@ -153,7 +153,7 @@ async function newestBackup(directory: BackupDirectory): Promise<Backup | undefi
     if (backup.ok) return backup.value
     if (backup.error.problem !== 'archived') continue
     throw backupFailure(
-      `${backup.error.file} in ${directory.path} is archived, so the server that created these backups cannot be identified`,
+      `${backup.error.file} in ${directory.path} is archived in cold storage and cannot be read. The file is needed to check which server created these backups`,
       'Either restore that file with aws s3api restore-object, or use a new directory. In both cases, remove the lifecycle rule that archives backup files.',
     )
   }

@@ -71,7 +71,7 @@ export class DirectoryLock {
       : (await this.#storage.modifiedMs(this.#file)) !== undefined
     if (isHeld) return
     throw backupFailure(
-      'this backup stalled, and another backup has taken over the backup directory',
+      'the backup stalled and lost its lock on the backup directory to another backup',
       'Try again when the other backup has finished.',
     )
   }

@@ -169,7 +169,7 @@ export class HostedSlice {
     if (isolation !== 'inline') {
       throw new AetherError(
         'slice-refused',
-        `${file} requests isolation '${isolation}', but ${this.name} runs inside the node`,
+        `${file} requests isolation '${isolation}', but ${this.name} runs in the node's own process and requires isolation 'inline'`,
         'Set Slice-Isolation: inline in the manifest of that jar.',
       )
     }

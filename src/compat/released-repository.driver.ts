@@ -4,7 +4,7 @@ import type { Backend } from '../maven/index.ts'
 import { methodClient, type Principal, type Slice } from '../slice/index.ts'
 
 const NEWER_NEEDED =
-  'This needs a newer version of the artifact-repo service: aether infra upgrade artifact-repo'
+  'This operation requires a newer version of the artifact-repo service. To upgrade: aether infra upgrade artifact-repo'
 
 /** Gives an `artifact-repo` of release 0.2.0 the admin methods, on top of its slice methods. */
 export function withAdminMethods(slice: Slice): Slice {

@@ -288,15 +288,15 @@ export class DamagedPlace {
 
 function inTheMiddle(at: Damage): AetherError {
   const { segment, offset } = at
-  return damaged(`segment ${segment} is damaged at byte ${offset}, and intact data follows`, at)
+  return damaged(`segment ${segment} is damaged in the middle, at byte ${offset}`, at)
 }
 
 function damaged(what: string, at?: Damage): AetherError {
   return new AetherError(
     'data-damaged',
     `consensus log: ${what}`,
-    'This node must not vote again with a damaged log: remove it from the cluster, empty its data directory and add it as a new member. ' +
-      'The log was left unchanged. No other action is needed as long as the other members form a majority.',
+    'Remove this node from the cluster, empty its data directory and add it as a new member. A node must not vote with a damaged consensus log. ' +
+      'The consensus log was left unchanged. These steps are enough as long as the other members form a majority.',
     at && new DamagedPlace(at),
   )
 }

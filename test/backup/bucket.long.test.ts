@@ -43,7 +43,7 @@ test('archived files are named, and the next backup copies them again', async ()
   // Without the table of contents a new, empty server could push out these backups.
   provider.archive(`out/backups/${second.id}.json`)
   expect((await node.run('backup', 'create', URL)).stderr).toContain(
-    'these backups cannot be identified',
+    'needed to check which server created these backups',
   )
 })
 

@@ -38,5 +38,5 @@ test('a lock that was not refreshed is taken over, and its holder finds out', as
   )
   utimesSync(file, 0, 0)
   await DirectoryLock.acquire(new DiskStorage(directory))
-  await expect(stalled.refresh()).rejects.toThrow('taken over')
+  await expect(stalled.refresh()).rejects.toThrow('lost its lock')
 })

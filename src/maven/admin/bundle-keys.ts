@@ -68,7 +68,7 @@ export class BundleKeys {
   async distrust(publicKey: string): Promise<Result<void, AdminRefusal>> {
     if (this.#parts.context.bundleKeys.trustedKeys.includes(publicKey)) {
       const detail = 'This key is listed in aether.toml, under [mirror] trusted_keys.'
-      return err({ kind: 'read-only', detail, next: 'Remove it there, and restart the nodes.' })
+      return err({ kind: 'read-only', detail, next: 'Remove the key from aether.toml, and restart the nodes.' })
     }
     const trusted = await this.trusted()
     if (!trusted.ok) return trusted
@@ -98,7 +98,7 @@ export class BundleKeys {
 export const NO_CLUSTER_KEYS: AdminRefusal = {
   kind: 'unavailable',
   detail: 'Some nodes are down or have not been upgraded yet.',
-  next: 'In the meantime, configure the keys in the [mirror] section of aether.toml.',
+  next: 'Until all nodes are up and upgraded, set signing_key and trusted_keys in the [mirror] section of aether.toml.',
 }
 
 function unanswered({ kind, reason }: Unavailable | OutcomeUnknown): AdminRefusal {
@@ -109,6 +109,6 @@ function unanswered({ kind, reason }: Unavailable | OutcomeUnknown): AdminRefusa
 
 function unusable(name: string, why: string, path: string): AdminRefusal {
   const detail = `The node cannot sign with ${name}: ${why}.`
-  const next = `Create a key file for the [mirror] signing_key setting: aether mirror key ${shellWord(path)}`
+  const next = `Create the key file for signing_key in [mirror]: aether mirror key ${shellWord(path)}`
   return { status: 500, title: 'Signing key unusable', detail, next }
 }

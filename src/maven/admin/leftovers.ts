@@ -77,21 +77,21 @@ function faultOf(
 ): (Refusal & { readonly next: string }) | undefined {
   if (before?.type === 'hosted') {
     const detail = `'${name}' has artifacts, such as ${file.path}: delete them first.`
-    const next = `Run this for each Maven group or directory: aether delete <path> --repository ${shellWord(name)}`
+    const next = `Delete each groupId or directory: aether delete <path> --repository ${shellWord(name)}`
     return { kind: 'read-only', detail, next }
   }
   if (before !== undefined) return undefined
   if (after?.type === 'hosted' && file.kind === 'copy') {
     const detail =
-      `The removed proxy '${name}' still has cached files from ${file.url}, ` +
-      'which would be mistaken for your own files.'
+      `The proxy '${name}' was removed, but its cached files from ${file.url} were kept. ` +
+      'A hosted repository with the same name would treat them as files that you deployed.'
     const next = `Choose another name, or delete the files permanently: aether repo evict ${shellWord(name)}`
     return { kind: 'exists', detail, next }
   }
   if (after?.type === 'proxy' && file.kind === 'deployed') {
     const detail =
-      `The removed repository '${name}' still has deployed files, such as ${file.path}, ` +
-      'which would be mistaken for cached files.'
+      `The repository '${name}' was removed, but its deployed files were kept, such as ${file.path}. ` +
+      'A proxy with the same name would treat them as cached files.'
     const next =
       'Choose another name, or recreate the repository to access the files: ' +
       `aether repo add ${shellWord(name)} --type hosted --no-public`

@@ -127,12 +127,12 @@ async function verify(head: Head, keys: BundleKeys): Promise<Signers> {
 function untrusted(signers: readonly string[], trusted: readonly string[]): AdminRefusal {
   const [signer] = signers
   const by = signer === undefined ? 'not signed' : `signed by ${signers.join(' and ')}`
-  const detail = `The part is ${by}; this server trusts ${trusted.join(', ') || 'no key yet'}.`
+  const detail = `The bundle part is ${by}. Keys that this server trusts: ${trusted.join(', ') || 'none'}.`
   const remedy =
     signer === undefined
       ? 'Export the bundle again on the connected server: ' +
         'aether mirror export --for <site> --again -o <directory>'
-      : 'Run aether mirror key on the connected server. If it prints the key that signed this part, trust that key here: ' +
+      : 'Run aether mirror key on the server that exported the bundle. If the printed key matches the signing key, trust the key on the importing server: ' +
         `aether mirror trust ${shellWord(signer)}`
   const next = `${remedy} (or import this part anyway with --allow-untrusted)`
   return { status: 403, title: 'Not signed by a trusted key', kind: 'untrusted', detail, next }

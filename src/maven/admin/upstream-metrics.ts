@@ -12,7 +12,7 @@ type Gauge = {
 const GAUGES: readonly Gauge[] = [
   {
     name: 'aether_remote_up',
-    help: 'Whether requests are sent to an upstream: 0 while it is blocked, paused or offline.',
+    help: 'Upstream state: 1 if requests are sent to the upstream, 0 if it is blocked, paused or offline.',
     measure: ({ state }) => (state === 'ok' ? 1 : 0),
   },
   {
@@ -31,7 +31,7 @@ const GAUGES: readonly Gauge[] = [
   },
   {
     name: 'aether_remote_stored_bytes',
-    help: 'Size of the files cached from an upstream, counted once for all nodes.',
+    help: 'Cluster-wide size of the files cached from an upstream, excluding replicas.',
     measure: ({ stored }) => stored.bytes,
   },
 ]

@@ -59,7 +59,7 @@ export class BuildCaches {
     this.eviction = new Eviction({ entries, counts, repositories, clock: store, hosting, metrics })
     metrics.gauge?.(
       'aether_build_cache_stored_bytes',
-      'Size of the entries in a build cache, counted once for all nodes.',
+      'Cluster-wide size of the entries in a build cache, excluding replicas.',
       ['repository'],
       async () =>
         [...repositories.caches.keys()].flatMap((repository) => {

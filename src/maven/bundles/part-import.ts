@@ -208,8 +208,8 @@ export class PartImport {
     if (!found.ok) return ok(undefined)
     const wanted = file.origin === undefined ? 'hosted' : 'proxy'
     if (found.value.type !== wanted) {
-      const is = `'${file.repository}' is a ${found.value.type} repository here`
-      return refuse('policy', `${is}, but the file is from a ${wanted} repository.`)
+      const is = `'${file.repository}' is a ${found.value.type} repository on this server`
+      return refuse('policy', `${is}, but was a ${wanted} repository on the server that exported the file.`)
     }
     const layout = parseLayout(file.path)
     const allowed = admission.check(

@@ -91,7 +91,7 @@ function describe(name: string, pom: EffectivePom | undefined): Descriptor {
   const invalid = dependencies.find(isInvalid)
   if (invalid !== undefined) {
     const where = `${invalid.groupId}:${invalid.artifactId}`
-    return { ...NO_POM, warning: `the POM of ${name} has an invalid dependency on ${where}` }
+    return { ...NO_POM, warning: `the POM of ${name} declares the invalid dependency ${where}` }
   }
   const isMoved = relocation !== undefined && formatGav(relocation) !== name
   return { ...NO_POM, dependencies, relocation: isMoved ? relocation : undefined }

@@ -101,7 +101,7 @@ export class EffectivePoms {
       return variants
     } catch (cause) {
       if (!(cause instanceof OverBudget)) throw cause
-      const fault = `${formatGav(gav)}, together with its profiles, has ${cause.message}`
+      const fault = `the POM of ${formatGav(gav)} and its profiles are too large: ${cause.message} in total`
       return variants.with(0, { ...usual, faults: [...usual.faults, fault] })
     }
   }
@@ -117,7 +117,7 @@ export class EffectivePoms {
       return own === undefined ? undefined : await this.#resolve(gav, own, [], budget)
     } catch (cause) {
       if (!(cause instanceof OverBudget)) throw cause
-      const fault = `${formatGav(gav)}, together with its parents and BOMs, has ${cause.message}`
+      const fault = `the POM of ${formatGav(gav)} and its parents and BOMs are too large: ${cause.message} in total`
       return this.#resolve(gav, fault, [], new Budget())
     }
   }

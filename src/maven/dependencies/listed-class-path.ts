@@ -45,7 +45,7 @@ export async function listedClassPath(
     jars: [...jars.values()].map((file) => ({ file, neededBy: [list.name] })),
     warnings: [
       ...warnings,
-      ...differences.map((it) => `${list.name} ${it}: is the list out of date?`),
+      ...differences.map((it) => `${list.name} ${it}. Check whether ${list.name} is out of date.`),
     ],
   })
 }

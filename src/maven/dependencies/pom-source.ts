@@ -22,7 +22,7 @@ export function describeInvalid(name: string): string {
   }
   if (name.endsWith(':')) return `${name.slice(0, -1)} has no version`
   if (/:(?:LATEST|RELEASE)$/.test(name))
-    return `${name} has no fixed version: specify a version or a range`
+    return `${name} uses LATEST or RELEASE, which are not supported: specify a version number or a range`
   return `the coordinates ${name} are invalid`
 }
 

@@ -32,7 +32,7 @@ export async function answerItem(
     const list = `GET /service/rest/v1/${kind}?repository=<name>`
     return refuseAsNexus(
       exchange,
-      `This ID was not issued by this server. Get a valid ID from ${list}`,
+      `Invalid ID. Get a valid ID from ${list}`,
     )
   }
   if (exchange.request.method === 'DELETE') return deleteItem(parts, exchange, item)

@@ -38,6 +38,6 @@ export function oldUrlHandler(repository: HttpHandler, service: HttpHandler): Ht
 
 const NO_SUCH_URL = refusal(
   'not-found',
-  'Repositories are at /repository/<name>/, and for older builds at /nexus/repository/<name>/, ' +
+  'Repositories are at /repository/<name>/. Legacy URLs also work: /nexus/repository/<name>/, ' +
     '/nexus/content/repositories/<name>/, /nexus/content/groups/<name>/ and /artifactory/<name>/.',
 )

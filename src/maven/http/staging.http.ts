@@ -13,7 +13,7 @@ const TITLE =
   'Nexus staging is not supported - remove the plugin, and run aether stage run -- mvn deploy'
 
 const DETAIL =
-  'This server stages releases without the staging plugin. Remove the plugin or pass -DskipStaging, ' +
+  'This server does not support the Nexus staging plugin. Remove the plugin or pass -DskipStaging, ' +
   'and release with: aether stage run -- mvn deploy'
 
 /**

@@ -258,7 +258,7 @@ function checkSegment(segment: string, index: number): PathRefusal | undefined {
     return { kind: 'empty-segment', detail: 'The path contains an empty segment ("//").' }
   }
   if (isDots(segment)) {
-    return { kind: 'dot-segment', detail: `The path contains the segment "${segment}".` }
+    return { kind: 'dot-segment', detail: `The segment "${segment}" is not allowed in a path.` }
   }
   if (segment.startsWith('.') && !(index === 0 && HIDDEN_ROOTS.includes(segment))) {
     return {

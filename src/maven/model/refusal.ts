@@ -90,7 +90,7 @@ export function storeRefusal(
     case 'outcome-unknown':
       return refusal(
         'outcome-unknown',
-        `This may or may not have been stored: ${error.reason}. Send it again.`,
+        `The server could not confirm whether the change was stored: ${error.reason}. Send the request again.`,
       )
     case 'unavailable':
       return refusal('unavailable', `${error.reason}. Try again.`)

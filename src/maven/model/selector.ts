@@ -43,7 +43,7 @@ export function parseArtifactSelector(text: string): Result<ArtifactSelector, Re
   const checked = parseCoordinates(`${groupId}:${artifactId}:jar::${version ?? '1'}`)
   if (!checked.ok) return err(refusal('invalid', checked.error.detail))
   if (version !== undefined && baseVersionOf(version) !== version) {
-    const detail = `${version} is a single SNAPSHOT build. Specify its version, ${baseVersionOf(version)}.`
+    const detail = `${version} is a single SNAPSHOT build. Specify the base version instead: ${baseVersionOf(version)}.`
     return err(refusal('invalid', detail))
   }
   const artifactDirectory = `${groupId.replaceAll('.', '/')}/${artifactId}`

@@ -146,7 +146,7 @@ export class DownloadPolicy {
     if (target === undefined) return undefined
     return {
       target,
-      reason: `it came from an upstream, and ${target} is listed in private_groups`,
+      reason: `the file came from an upstream, but private_groups forbids upstream files for ${target}`,
     }
   }
 

@@ -52,8 +52,8 @@ export class OfflineAnswers {
     if (!isAbsent.ok) return isAbsent
     if (isAbsent.value) return ok(false)
     const { groupId, artifactId, version } = layout.coordinates
-    const held = files.length === 0 ? 'no files' : 'only the POM'
-    const detail = `'${name}' is offline and has ${held} of ${groupId}:${artifactId}:${version}.`
+    const held = files.length === 0 ? 'No files are cached' : 'Only the POM is cached'
+    const detail = `'${name}' is offline. ${held} for ${groupId}:${artifactId}:${version}.`
     return err(refusal('withheld', detail))
   }
 

@@ -116,7 +116,7 @@ export class Ownership {
     layout: UpstreamPath,
   ): Promise<Result<Verdict, Refusal>> {
     const trusted = proxies.filter(({ allow }) => isBelow(allow, layout))
-    const remedy = `${DEPLOY_IT} Or allow an upstream to serve this group: aether repo add <name> --url <its address> --allow <group>.`
+    const remedy = `${DEPLOY_IT} Or allow an upstream to serve this groupId: aether repo add <name> --url <upstream URL> --allow <groupId>.`
     const found = await this.#parts.claims.find(targetsCovering(layout))
     if (!found.ok) return found
     const shared = proxies.filter((it) => found.value.some(({ entry }) => isSharedWith(entry, it)))
@@ -214,7 +214,7 @@ const PLUGIN_GROUP = /\/(?:plugins?|maven|mojo)$/
 const DEPLOY_IT = 'If you need this version, deploy it to this server.'
 
 const OWN_VERSION = {
-  reason: 'this version is deployed here',
+  reason: 'this version was deployed to a hosted repository on this server',
   remedy: 'If you need this file, deploy it to this server.',
 }
 
@@ -225,13 +225,13 @@ function claimedVerdict(
   { kind, artifactDirectory }: UpstreamPath,
 ): Verdict {
   const what = target.kind === 'group' ? `the group ${target.name}` : target.name
-  const reason = `${what} is claimed: it was deployed to '${entry.repository}'`
+  const reason = `${what} is claimed as your own, since it was deployed to '${entry.repository}'`
   // The advice opens no more than the build needs.
   const { name } = kind === 'other' ? target : targetAt('artifact', artifactDirectory)
   const spared = proxies
     .filter((proxy) => !allowed.includes(proxy))
     .map((proxy) => {
-      const remedy = `${DEPLOY_IT} Or, if it is a third-party library, let the upstream serve it: ${shareCommand(name, proxy.name)}`
+      const remedy = `${DEPLOY_IT} Or, if it is a third-party library, allow fetching it from the upstream: ${shareCommand(name, proxy.name)}`
       return { proxy, reason, remedy }
     })
   return { asked: proxies.filter((it) => allowed.includes(it)), isSourceKnown: false, spared }

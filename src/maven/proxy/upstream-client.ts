@@ -90,7 +90,7 @@ export class UpstreamClient {
       const health = healthOf(this.#proxy)
       const ticket = health.admit(clock.nowMs())
       if (ticket === undefined)
-        return { kind: 'paused', reason: 'requests to it are paused', by: health }
+        return { kind: 'paused', reason: 'requests to the upstream are paused', by: health }
       const exchange = await this.#send(path, headers)
       // An upstream that redirects works, whatever the other proxy's upstream does.
       if (showsOutage(exchange) && !exchange.redirect) health.fail(ticket, clock.nowMs())

@@ -48,7 +48,7 @@ export function withheld(
   response: ResponseHead,
   missingStatus: number | undefined,
 ): Refusal {
-  const problem = `${proxy.url} denied '${proxy.name}' access to this file (${response.status}).`
+  const problem = `${proxy.url} denied access to this file when the proxy '${proxy.name}' requested it (${response.status}).`
   const advice = adviceOn(proxy, response, missingStatus)
   return explained(refusal('withheld', problem), proxy, response.explanation, advice)
 }

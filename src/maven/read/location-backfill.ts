@@ -43,8 +43,8 @@ export class LocationBackfill {
       intervalMs: INTERVAL_MS,
       run: (signal) => this.run(signal),
       failure:
-        'file locations could not be indexed, ' +
-        'so group repositories must still query a majority of the nodes to find some files',
+        'could not index which repositories have each file; ' +
+        'without the index, group repositories must query a majority of the nodes to find some files',
     })
   }
 

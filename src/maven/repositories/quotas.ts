@@ -194,6 +194,6 @@ function overQuota(
   const next =
     'Delete versions (aether delete) or stages (aether stage list), or raise the quota: ' +
     `aether repo set ${shellWord(name)} --quota <size>`
-  const detail = `${state}, so there is no room for another ${showBytes(bytes)}. ${next}`
+  const detail = `${state}. Storing another ${showBytes(bytes)} would exceed the quota. ${next}`
   return { kind: 'quota', detail, summary: state }
 }

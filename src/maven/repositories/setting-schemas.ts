@@ -56,7 +56,7 @@ const NotFoundStatuses = z.pipe(
   ),
   z.custom<number[]>(
     (statuses) => (statuses as number[]).every((each) => each === 401 || each === 403),
-    'must be a list of 401, 403 or both',
+    'may contain only 401 and 403',
   ),
 )
 

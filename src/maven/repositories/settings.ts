@@ -208,6 +208,6 @@ function refuseCredentials(
     return `the repository ${name} accepts only one of username, bearer and header`
   if (passwords.length === ways.length) return undefined
   const needed =
-    ways.length === 1 && username === undefined ? 'its token in' : 'a username together with'
-  return `the repository ${name} needs ${needed} either password_file or password_variable`
+    ways.length === 1 && username === undefined ? 'a token' : 'a username and a password'
+  return `the repository ${name} needs ${needed}; supply the secret with either password_file or password_variable`
 }

@@ -174,7 +174,7 @@ export function catalogMethods(catalog: () => ArtifactCatalog): readonly AdminMe
         onArtifact: (done) => progress({ message: 'indexing artifacts', done }),
       })
       if (!swept.ok) return swept
-      progress({ message: 'reading the contents of hosted versions' })
+      progress({ message: 'scanning hosted versions for the libraries that they use' })
       const rebuilt = (await catalog().follower?.rebuild(() => signal.aborted)) ?? swept
       return rebuilt.ok ? ok({ artifacts: swept.value }) : rebuilt
     }),

@@ -52,12 +52,12 @@ async function warningFor(
     if (!isUsed.ok) return isUsed
     if (!isUsed.value) continue
     return ok(
-      `Builds get ${target.name} from '${name}', and publishing will hide the upstream versions of this artifact. To keep those versions available, run after publishing: ${shareCommand(target.name, name)}`,
+      `Builds currently download ${target.name} through the proxy '${name}'. Once the stage is published, they can no longer download its upstream versions. To keep those versions available, run after publishing: ${shareCommand(target.name, name)}`,
     )
   }
   return ok(
-    `Publishing adds new artifacts to ${ids.groupId}, and builds will no longer get any upstream versions of those artifacts. ` +
-      'To keep the upstream versions (only for a patched third-party library), run after publishing: ' +
+    `Publishing adds new artifacts to ${ids.groupId}. If an upstream has artifacts with the same names, builds can no longer download the upstream versions. ` +
+      'Keep the upstream versions only if you patched a third-party library. To keep them, run after publishing: ' +
       `${shareCommand(ids.groupId, visible[0]?.name)}`,
   )
 }

@@ -59,7 +59,7 @@ function otherVersions(plans: readonly ModulePlan[]): readonly string[] {
   if (several === undefined) return []
   const names = several.slice(0, NAMED_MAX).map(moduleName).join(' and ')
   return [
-    `The stage has ${names}, so one of these versions may be left over from an earlier run. ${START_OVER}`,
+    `The stage has several versions of the same artifact: ${names}. One version may be left over from an earlier run. ${START_OVER}`,
   ]
 }
 

@@ -154,7 +154,7 @@ export class Stages {
     const added = await guard.change(version, () => stageStore.add(stage))
     if (!added.ok)
       return stage.isRun && added.error.kind === 'policy' ? err(RUNS_UNSUPPORTED) : added
-    const detail = `for ${stage.isUnbound ? 'the repository of its build' : stage.repository}`
+    const detail = `for ${stage.isUnbound ? 'the repository that the build deploys to' : stage.repository}`
     await call.audit(stageName(stage.id), { detail })
     return ok(viewOf(stage))
   }

@@ -98,8 +98,8 @@ function unresolvedVersion(module: SourceModule, pom: XmlElement): readonly stri
     resolved.includes('${') && (parent !== undefined || resolved !== written)
   if (resolved === module.version || mayBeDefinedElsewhere) return []
   return [
-    `The POM of ${name} has the version ${written}, ` +
-      `which consumers will not resolve to ${module.version}. ${FLATTEN}`,
+    `The POM of ${name} declares the version ${written}. ` +
+      `Builds that use this POM will not read that value as ${module.version}. ${FLATTEN}`,
   ]
 }
 

@@ -47,7 +47,7 @@ export function checkPrecondition(
     return err(refusal('precondition', detail))
   }
   if (ifNoneMatch !== undefined && etag !== undefined && namesEtag(ifNoneMatch, etag, 'weakly')) {
-    const detail = 'An existing file matches If-None-Match. Nothing was changed.'
+    const detail = 'The file already exists and matches If-None-Match. Nothing was changed.'
     return err(refusal('precondition', detail))
   }
   return ok(undefined)

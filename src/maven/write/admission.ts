@@ -283,7 +283,7 @@ function eventsOf(
   if (audit === undefined || isStage(repository)) return []
   const [action, each] = audit
   if (each === 'version') {
-    assert(summary !== undefined, `${actor.entryPoint} has no summary for the audit log`)
+    assert(summary !== undefined, `cannot write the audit log entry: the ${actor.entryPoint} request is missing its version summary`)
     if (write !== writes.at(-1) || summary.files === 0) return []
     return [versionEvent(actor, action, { ...summary, change: 'deployed' }, summary.note)]
   }

@@ -158,7 +158,7 @@ test('a proxy is refused the name of deployed files that aether.toml no longer d
   const { server } = await startCompany('', { data: before.server.data })
   const after = before.admin.at(server.url)
   expect((await after.run(`repo add libs --url ${upstream.url}`)).stderr).toContain(
-    'still has deployed files',
+    'its deployed files were kept',
   )
   expect(await after.json('repo evict libs')).toEqual({ files: 0, bytes: 0 })
   expect((await after.json('repo add libs --type hosted')).warnings).toHaveLength(1)

@@ -139,7 +139,7 @@ test.each([
 test.each([
   [{}, 'g:app:1 has no POM'],
   [{ 'g:app:1': ['g:a'] }, 'g:a has no version'],
-  [{ 'g:app:1': ['g:a:LATEST'] }, 'g:a:LATEST has no fixed version'],
+  [{ 'g:app:1': ['g:a:LATEST'] }, 'g:a:LATEST uses LATEST or RELEASE, which are not supported'],
   [{ 'g:app:1': ['g:a:1 classifier=${os.detected.classifier}'] }, 'uses ${os.detected.classifier}'],
   [{ 'g:app:1': ['g:a:1'], 'g:a:1': ['g:b:${v}'] }, /uses \$\{v\}.* \(needed by g:a:1\)/],
   [{ 'g:app:1': ['g:a:1'], 'g:a:1': '<project>' }, 'the POM of g:a:1 cannot be read'],
@@ -170,7 +170,7 @@ test('takes an artifact with a missing or invalid POM alone, and warns as Maven 
   expect(value.jars).toHaveLength(2)
   expect(value.warnings).toEqual([
     expect.stringContaining('g:a:1 has no POM'),
-    expect.stringContaining('the POM of g:b:1 has an invalid dependency on g:d'),
+    expect.stringContaining('the POM of g:b:1 declares the invalid dependency g:d'),
   ])
 })
 

@@ -60,8 +60,8 @@ test('warns of a list that is older than the POM', async () => {
   const projects = { 'com.acme:app:7': { dependencies: ['org.x:lang:3', 'org.x:new:1'] } }
   expect(await classPathOf(locked('org.x:lang:2'), projects)).toEqual([
     'org.x:lang:2',
-    'gradle.lockfile has org.x:lang:2, but the POM declares 3: is the list out of date?',
-    'gradle.lockfile is missing org.x:new, which the POM declares: is the list out of date?',
+    'gradle.lockfile has org.x:lang:2, but the POM declares 3. Check whether gradle.lockfile is out of date.',
+    'gradle.lockfile is missing org.x:new, which the POM declares. Check whether gradle.lockfile is out of date.',
   ])
 })
 

@@ -74,7 +74,7 @@ describe('the form of Nexus', () => {
     await client.put('releases/org/form/app/maven-metadata.xml', metadataNaming('1.0'))
     const [status, detail] = await post(formOf('app', Buffer.from(noise(300_000, 'other'))))
     expect(status).toBe(409)
-    expect(detail).toMatch(/^maven2\.asset1: .* releases never change/)
+    expect(detail).toMatch(/^maven2\.asset1: .* releases are immutable/)
   })
 
   it('is refused as a whole when it is not what its headers announce', async () => {

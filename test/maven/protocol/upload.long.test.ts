@@ -65,7 +65,7 @@ describe.each(SIZES)('a file ($kind)', ({ size }) => {
         'Exists with other bytes: deploy a new version, or ask an administrator to delete this one',
       ])
       expect(refused.headers['content-type']).toBe('application/problem+json')
-      expect(detailOf(refused)).toContain('releases never change')
+      expect(detailOf(refused)).toContain('releases are immutable')
     }
     expect((await client.put(path, Buffer.concat([bytes, Buffer.of(1)]))).status).toBe(409)
     const stored = await client.get(path)

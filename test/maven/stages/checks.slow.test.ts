@@ -35,7 +35,7 @@ test.each([
   ['POM a-1.pom is missing', [JAR]],
   ["declares its parent's version as", [JAR, pom({ parent: `com.acme:parent:${REVISION}` })]],
   [
-    'consumers will not resolve to 1',
+    'will not read that value as 1',
     [JAR, pom({ properties: { revision: '0-SNAPSHOT' } }, REVISION)],
   ],
   ['a property that no POM defines', [JAR, pom({ dependencies: [`com.acme:b:${REVISION}`] })]],
@@ -48,7 +48,7 @@ test.each([
   ['main file a-1.jar is missing', [pom(), file('-osx.jar'), METADATA]],
   ['POM a-1.pom is missing', [JAR, METADATA]],
   ['earlier run: a-1-tests.jar.', [JAR, pom(), file('-tests.jar'), JAR, pom()]],
-  ['versions may be left over', [JAR, pom(), ['2/a-2.pom', pom({ packaging: 'pom' }, '2')[1]]]],
+  ['One version may be left over', [JAR, pom(), ['2/a-2.pom', pom({ packaging: 'pom' }, '2')[1]]]],
 ])('"%s" is a warning', async (text, uploads) => {
   expect(await check(uploads)).toEqual({ faults: [], warnings: [expect.stringContaining(text)] })
 })

@@ -236,7 +236,7 @@ test("a patched library is announced with the command that keeps its upstream's 
     return JSON.parse((await stage('mac', 'publish', id, '--json')).stdout).warnings
   }
   const warnings = await publish('1-patched')
-  expect(warnings[2]).toContain("Builds get org.used:lib from 'central'")
+  expect(warnings[2]).toContain("download org.used:lib through the proxy 'central'")
   for (const warning of warnings) await node.json(...warning.split(': aether ')[1].split(' '))
   for (const name of libraries)
     expect(await node.get(central.artifact(`${name}:2`).jar)).toBe(`${name}:2`)

@@ -172,7 +172,7 @@ class Scan {
     if (hasZip) {
       this.#gap(
         path,
-        'was only partly read: it has a zip file embedded in data of an unknown format',
+        'was only partly read: its format is unknown, so only the zip file inside it was scanned',
       )
       return this.#orGap(path, () => this.#readZip(reader, path))
     }

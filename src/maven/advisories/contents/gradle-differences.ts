@@ -69,13 +69,13 @@ function differenceOf(request: ModuleRequest, chosen: readonly Gav[]): string | 
   const { kind, version, isStrict } = request
   const name = formatGav(request)
   if (kind === 'enforced-platform')
-    return `Gradle enforces the platform ${name}, and may have chosen other versions`
+    return `Gradle uses ${name} as an enforced platform, so Gradle and Maven may resolve different dependency versions`
   const [ours] = chosen
   if (ours === undefined)
     return kind === 'dependency' ? `Gradle also uses ${name}, which no POM declares` : undefined
   if (version === '' || chosen.some((it) => it.version === version)) return undefined
   const mayDiffer = isStrict || (isIndexable(request) && compareVersions(version, ours.version) > 0)
   return mayDiffer
-    ? `Gradle may have chosen ${name}, whereas Maven would choose ${ours.version}`
+    ? `Gradle may have resolved a dependency to ${name}, but Maven would resolve version ${ours.version}`
     : undefined
 }

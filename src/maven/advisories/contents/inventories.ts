@@ -89,7 +89,7 @@ export class Inventories {
         name,
         archives: [],
         packages: [],
-        gaps: [`the bytes of ${name} are damaged`],
+        gaps: [`${name} is corrupt`],
         isAborted: true,
       }
     }

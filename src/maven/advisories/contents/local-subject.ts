@@ -50,7 +50,7 @@ export async function localSubjectOf(
   }
   if (format < CONTENTS_FORMAT) {
     gaps.push({
-      text: `${name} was read by an older version of the aether command, which skips some entries in the archive`,
+      text: `${name} was only partly scanned: the aether command that scanned it is outdated and skips some archive entries`,
     })
   }
   return { ...described, own, inventories: [inventory], gaps }

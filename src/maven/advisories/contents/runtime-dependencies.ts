@@ -44,7 +44,7 @@ export async function runtimeDependenciesOf(
 ): Promise<RuntimeDependencies> {
   const own = formatGav(project)
   const effective = await libraries.poms.of(project, pom)
-  assert(effective !== undefined, 'the POM was supplied, but was reported as missing')
+  assert(effective !== undefined, 'no effective POM was built from the POM that the caller passed')
   const ownPlaces = libraries.placesOf([...effective.sources].filter((name) => name !== own))
   const gaps = effective.faults.map((text) => ({ text, places: ownPlaces }))
   const direct = [...effective.dependencies, ...onlyInModule(requests, effective.dependencies)]

@@ -55,7 +55,7 @@ export async function subjectOf(
     })
   }
   if (others.length > FILES_MAX)
-    gaps.push({ text: `only ${FILES_MAX} of its files with non-Maven names were read` })
+    gaps.push({ text: `only ${FILES_MAX} of the files outside the Maven layout were scanned` })
   const hasInnerPom = [...scanned.values()].some(({ pom }) =>
     pom?.artifact.includes(`:${own?.artifactId}:`),
   )

@@ -44,7 +44,7 @@ const SERVER = createPrincipal({
   permissions: [{ action: 'administer' }],
 })
 
-const NOT_MINE = refusal('precondition', 'Another node is announcing the new advisories.')
+const NOT_MINE = refusal('precondition', 'Another node is already sending the alerts for the new advisories.')
 
 /** An alert is sent at least once. The first set announces nothing, since all of it is new. */
 export class Alerts {
@@ -67,7 +67,7 @@ export class Alerts {
     this.#countAlert = metrics.counter(
       'aether_advisory_alerts_total',
       'New advisories that affect a running application or a release from the last 30 days. ' +
-        'Each advisory is counted by one node.',
+        'Only one node counts each advisory, so sum the values of all nodes.',
       ['severity'],
     )
     metrics.gauge?.(

@@ -40,7 +40,7 @@ const INVENTORY_BYTES_MAX = 16 * 1_024 * 1_024
 const LISTINGS_AT_ONCE = 1
 const LISTINGS_WAITING_MAX = 16
 
-const BUSY = refusal('unavailable', 'Too many requests are listing findings. Try again.')
+const BUSY = refusal('unavailable', 'Too many concurrent requests to list findings. Try again.')
 
 const NOT_CHECKED = { findings: [], components: 0, doubts: [] }
 

@@ -61,7 +61,7 @@ export function advisoryMethods(
       if (found.value.type !== 'proxy') {
         const detail =
           `'${repository}' is not a proxy repository. ` +
-          'Only proxies can block downloads by advisory.'
+          'Only proxies can deny downloads based on security advisories.'
         return err(refusal('invalid', detail))
       }
       const matcher = await advisories.current()

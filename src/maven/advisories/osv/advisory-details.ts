@@ -9,7 +9,7 @@ import { attributionOf } from './attribution.ts'
 import type { OsvExport } from './osv-export.ts'
 import { parseOsvRecord } from './osv-record.ts'
 
-const REPLACED = refusal('unavailable', 'The advisories have just been replaced. Try again.')
+const REPLACED = refusal('unavailable', 'The advisory database was just updated. Try again.')
 
 export async function detailsOf(
   advisory: IndexedAdvisory,

@@ -28,7 +28,7 @@ const FIX_STEPS_MAX = 100
 const LOADING: Refusal = {
   kind: 'unavailable',
   detail:
-    'This repository blocks downloads by advisory, ' +
+    'This repository denies downloads based on security advisories, ' +
     'and this node has not loaded the advisories yet. Try again. If the problem persists: ' +
     'aether advisories status',
 }

@@ -54,7 +54,7 @@ export class AdvisoryUpdates {
     startDaily()
     this.#options.context.metrics.gauge?.(
       'aether_advisories_age_seconds',
-      'Time since the advisories were last known to be current. Absent if no advisories are loaded.',
+      'Time since the advisories were last updated or confirmed to be up to date. Absent if no advisories are loaded.',
       [],
       async () => {
         const set = advisories.records.set?.value

@@ -3,11 +3,11 @@ import { ownValue } from '../../../base/own-value.ts'
 
 const CREDITS: Readonly<Record<string, string>> = {
   GHSA:
-    'Contains data of the GitHub Advisory Database ' +
+    'Contains data from the GitHub Advisory Database ' +
     '(https://github.com/github/advisory-database), by GitHub and its contributors, under CC BY 4.0 ' +
     '(https://creativecommons.org/licenses/by/4.0/), without warranty.',
   MAL:
-    'Contains data of OpenSSF Malicious Packages (https://github.com/ossf/malicious-packages), ' +
+    'Contains data from OpenSSF Malicious Packages (https://github.com/ossf/malicious-packages), ' +
     'under Apache-2.0 (https://www.apache.org/licenses/LICENSE-2.0), without warranty.',
 }
 

@@ -130,7 +130,7 @@ async function undismiss(
   )
   if (taken.length === 0) {
     const detail =
-      `No dismissal of ${advisory} matches ${artifact} exactly. List the dismissals: ` +
+      `${advisory} is not dismissed for ${artifact}. The artifact must match exactly. List the dismissals: ` +
       'aether advisories dismissals'
     return err(refusal('not-found', detail))
   }
@@ -179,7 +179,7 @@ async function warningsOn(
     const has = await tree.has(member.name, artifactDirectory)
     if (!has.ok || has.value) return has.ok ? ok([]) : has
   }
-  return ok([`The advisory does not list ${name}, and no repository has that artifact.`])
+  return ok([`Check the spelling of ${name}. The artifact was not found in the advisory or in any repository.`])
 }
 
 /** A dismissal names an artifact and gives a reason, as a block does. */

@@ -47,8 +47,8 @@ export class Matcher {
     if (named.length > 0) return err(refusal('not-found', `${name} was withdrawn by its authors.`))
     const day = new Date(this.status.newestMs).toISOString().slice(0, 10)
     const detail =
-      `None of the ${this.status.records} advisories has the ID ${name}. ` +
-      `The newest is dated ${day}; to get newer advisories: aether advisories update. ` +
+      `Advisory ${name} was not found among the ${this.status.records} loaded advisories. ` +
+      `The newest is dated ${day}. To get newer advisories: aether advisories update. ` +
       'OSV does not include unreviewed CVEs, so search for the affected library instead.'
     return err(refusal('not-found', detail))
   }

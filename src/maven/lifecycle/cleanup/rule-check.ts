@@ -124,9 +124,9 @@ export class RuleCheck {
     const untilMs =
       this.#uncountedMs + (parseDuration(this.#options.repository.keepUsed ?? '') ?? 0)
     if (this.#uncountedMs === 0 || untilMs <= this.#parts.store.nowMs()) return []
-    const what = `A node could not write its download counts on ${dayOf(this.#uncountedMs)}.`
+    const what = `On ${dayOf(this.#uncountedMs)}, a node could not save its download counts.`
     return [
-      `${what} Until the counts are written, the keep-used rule treats every version as downloaded on that day.`,
+      `${what} Until the node saves them, the keep-used rule treats every version as downloaded on ${dayOf(this.#uncountedMs)}.`,
     ]
   }
 

@@ -43,7 +43,7 @@ export async function leftBehind(
     // It is usual that nobody has fetched a parent of an upstream.
     if (fault !== undefined && !isMissingPom(fault)) {
       warnings.push(
-        `${versionName(user.artifactDirectory, user.version)} may have more dependencies than listed: ${fault}.`,
+        `The dependency list of ${versionName(user.artifactDirectory, user.version)} may be incomplete: ${fault}.`,
       )
     }
     for (const need of found.value.needs) {

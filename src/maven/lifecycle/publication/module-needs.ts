@@ -52,7 +52,7 @@ export async function needsOfRelease(
     const { needs, fault } = found.value
     // It is usual that nobody has fetched a parent of an upstream.
     if (fault !== undefined && !isMissingPom(fault))
-      unread.push(`${nameOf(user)} may have more dependencies than listed: ${fault}.`)
+      unread.push(`The dependency list of ${nameOf(user)} may be incomplete: ${fault}.`)
     const needed = new Set<string>()
     edges.set(nameOf(user), needed)
     for (const need of needs) {
@@ -62,7 +62,7 @@ export async function needsOfRelease(
       const name = versionName(artifactDirectory, need.version)
       if (fault === undefined && need.isTransitive && CI_FRIENDLY.test(need.version))
         unresolved.push(
-          `${nameOf(user)} needs ${name}, but that version uses a property that no POM defines.`,
+          `${nameOf(user)} depends on ${name}, but the dependency's version uses a property that no POM defines.`,
         )
       if (sibling !== undefined) {
         if (need.isTransitive) needed.add(nameOf(sibling))

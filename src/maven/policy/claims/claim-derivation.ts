@@ -45,7 +45,7 @@ export class ClaimDerivation {
       intervalMs: INTERVAL_MS,
       run: (signal) => this.run(signal),
       failure:
-        'previously deployed artifacts could not be added to the claim list, but they are still never fetched from an upstream; will retry',
+        'could not add previously deployed artifacts to the claim list; will retry. Aether still does not fetch these artifacts from an upstream',
     })
   }
 

@@ -76,7 +76,7 @@ export class JarReader {
 
 const FAULTS: Readonly<Record<ZipFault, string>> = {
   'no-zip': 'is not a jar',
-  'too-many': 'has too many entries to be opened here',
+  'too-many': 'has too many entries for the server to open',
   damaged: 'has a damaged list of entries',
 }
 

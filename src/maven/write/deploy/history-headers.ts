@@ -12,8 +12,8 @@ type Headers = Readonly<Record<string, string | readonly string[] | undefined>>
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/
 
 const USAGE =
-  'Aether-Deployed must be a time such as 2019-03-01T12:00:00Z. The optional Aether-Last-Download must be ' +
-  'a time or "never", and Aether-Deployed-By must be a percent-encoded name. Both require Aether-Deployed.'
+  'Aether-Deployed must be a time such as 2019-03-01T12:00:00Z. Aether-Last-Download must be ' +
+  'a time or "never". Aether-Deployed-By must be a percent-encoded name. Only Aether-Deployed is required.'
 
 /**
  * The history that an upload announces; undefined for an ordinary deploy. Only administrators may

@@ -123,7 +123,7 @@ export class PendingFile {
       const { before } = this.#received
       const isFound = before !== undefined && isSameVersion(version, before.version)
       if (!isFound)
-        return err(existsRefusal(this.request, 'a concurrent upload stored that file first'))
+        return err(existsRefusal(this.request, 'the file was stored by a concurrent upload'))
     }
     const allowed = await checkReplacement(this.#parts, this.request, record)
     const isSame = record.sums.sha256 === digest && !isQuarantined(record)

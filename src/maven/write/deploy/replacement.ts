@@ -121,7 +121,7 @@ export function isRecent(
 }
 
 const BUILD = 'SNAPSHOT builds never change'
-const COMPLETE = 'releases never change once they are complete'
+const COMPLETE = 'releases are immutable'
 const OF_ANOTHER = 'only its publisher may replace it'
 
 function refuse(
@@ -142,7 +142,7 @@ export function existsRefusal(
       : shellWord(parentOf(layout.path))
   const advice =
     why === BUILD
-      ? 'Deploy it again to create a new build.'
+      ? 'Deploy the SNAPSHOT version again to get a new build number.'
       : `Deploy a new version. If nobody uses this version, an administrator can delete it: aether delete ${quotedTarget} --repository ${shellWord(name)}`
   const detail = `'${name}' already has ${layout.path} with different content, and ${why}. ${advice}`
   const summary =

@@ -46,7 +46,7 @@ const FOR_SPACE = 'because disk space is low'
 /** The items that an entry of the audit log names. */
 const NAMED_MAX = 10
 
-const PURGED = 'disk space is low: purged the oldest trash'
+const PURGED = 'disk space is low: purged the oldest items in the trash'
 const EVICTED = 'disk space is low: evicted the oldest build cache entries'
 const CANNOT_HELP =
   'disk space is low, but purging the trash would not free enough, so the trash was kept; free up other space, or see aether trash purge'

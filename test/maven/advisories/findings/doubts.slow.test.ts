@@ -249,8 +249,8 @@ test("reads Gradle's metadata, and says where Gradle may have chosen otherwise",
     attributes: { 'org.gradle.category': 'enforced-platform' },
   })
   expect((await built(moduleOf(platform), ['g:lib:1', 'g:top:1'])).doubts).toEqual([
-    'Gradle enforces the platform g:bom:1, and may have chosen other versions',
-    'Gradle may have chosen g:lib:2, whereas Maven would choose 1',
+    'Gradle uses g:bom:1 as an enforced platform, so Gradle and Maven may resolve different dependency versions',
+    'Gradle may have resolved a dependency to g:lib:2, but Maven would resolve version 1',
     'Gradle also uses g:extra:1, which no POM declares',
   ])
 })

@@ -160,7 +160,7 @@ test('a site gets the advisories in a signed part, which older programs refuse b
 
   const site = await singleNode()
   const { publicKey } = await n1.json('mirror', 'key')
-  expect((await site.run('mirror', 'import', newer)).stderr).toMatch(/trusts no key/)
+  expect((await site.run('mirror', 'import', newer)).stderr).toMatch(/this server trusts: none/)
   await site.json('mirror', 'trust', publicKey)
   const changed = readFileSync(newer)
   changed[changed.indexOf('X-unused.json') + 20] ^= 1

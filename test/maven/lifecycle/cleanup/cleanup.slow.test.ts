@@ -211,7 +211,7 @@ test('takes nothing for unused while another node has counts that it could not w
   disk.capacityBytes = capacityBytes
   expect(unwrap(await runCleanup({ keepUsed: '90d' }))).toMatchObject({
     versions: 0,
-    warnings: [expect.stringContaining('could not write its download counts')],
+    warnings: [expect.stringContaining('could not save its download counts')],
   })
   await other.flush()
   expect(await cleanUp({ keepUsed: '90d' })).toEqual(['2'])

@@ -69,7 +69,7 @@ test('warns when it cannot tell all that a version needs', async () => {
     'g:crm-parent:2': { packaging: 'pom', xml: '<modules>' },
   })
   expect(warnings).toEqual([
-    expect.stringMatching(/^g:crm-parent:2 may have more dependencies than listed: /),
+    expect.stringMatching(/^The dependency list of g:crm-parent:2 may be incomplete: /),
   ])
 })
 

@@ -222,7 +222,7 @@ describe('a form', () => {
     [
       'a field of no file',
       [...PROJECT, ...JAR, SOURCES[1]!],
-      /but no file in the field maven2\.asset2/,
+      /but no file was uploaded as maven2\.asset2/,
     ],
     ['one file twice', [...PROJECT, ...JAR, JAR[0]!], /Two files use the field 'maven2\.asset1'/],
     [

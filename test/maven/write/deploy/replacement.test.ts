@@ -91,7 +91,7 @@ it('says how a release can be replaced after all', async () => {
   }
   const begun = await opened.deployer.begin(request)
   expect(begun.ok ? '' : begun.error.detail).toBe(
-    `'r' already has ${JAR} with different content, and releases never change once they are complete. Deploy a new version. ` +
+    `'r' already has ${JAR} with different content, and releases are immutable. Deploy a new version. ` +
       'If nobody uses this version, an administrator can delete it: aether delete com.acme:app:1.0 --modules --repository r',
   )
 })
