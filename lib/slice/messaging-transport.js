@@ -104,6 +104,6 @@ const KINDS = {
 const NOT_REQUIRED = {
   kind: 'unknown-topic',
   detail:
-    'MESSAGING_URL is not set: add requires = ["messaging"] to the blueprint, ' +
-    'or call startSlices of aether/slice/test first in a unit test',
+    'MESSAGING_URL is not set: add requires = ["messaging"] to the blueprint. ' +
+    'In a unit test, call startSlices() from aether/slice/test first',
 }

@@ -123,7 +123,7 @@ export class PeerAcceptor {
   /** @param {Socket} socket */
   #refuseForm(socket) {
     const proof = this.#view.tls?.cluster === undefined ? 'key' : 'certificate'
-    refuse(socket, `ERR peers need TLS with a ${proof} of the cluster`)
+    refuse(socket, `ERR peers need TLS with a ${proof} that this cluster trusts`)
   }
 }
 

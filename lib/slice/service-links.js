@@ -130,9 +130,9 @@ export class PeerLinks {
     const { log } = this.#options
     const hasFailed = this.#reported.some((it) => it.node === node && it.failure !== undefined)
     if (failure !== undefined && !hasFailed) {
-      log?.warn({ node, address, reason: failure }, 'cannot reach this service on another node')
+      log?.warn({ node, address, reason: failure }, 'cannot reach a peer instance of the service')
     } else if (failure === undefined && hasFailed) {
-      log?.info({ node, address }, 'reconnected to this service on another node')
+      log?.info({ node, address }, 'reconnected to a peer instance of the service')
     }
   }
 }

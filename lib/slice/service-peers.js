@@ -206,7 +206,7 @@ async function agreeOnKey(socket, keys) {
     throw new WithoutKeys(`it does not use TLS: ${message}`)
   })
   const key = keys.find(({ identity }) => offered.split(' ').includes(identity))
-  if (key === undefined) throw new Error("the peer's node has a different secret")
+  if (key === undefined) throw new Error('the peer uses a different cluster secret')
   return key
 }
 
@@ -230,13 +230,13 @@ async function proveToListener(socket, hello, secret, expectedBoot = '') {
   const challenge = await exchange(socket, hello)
   // Signing any other text could give the listener its own proof, or one for another process.
   if (!/^[0-9a-f]{32,}$/.test(challenge) || !challenge.startsWith(expectedBoot)) {
-    throw new Error('a different process is listening on its port')
+    throw new Error('the process listening on the peer port is not the expected peer')
   }
   const binding = socket.authorized ? channelBindingOf(socket) : ''
   const answer = await exchange(socket, proofRequest(secret, challenge + binding))
   const [boot = '', proof] = answer.split(' ')
   if (socket.encrypted && proof !== hmac(secret, `server ${binding}`)) {
-    throw new Error('the peer does not know the shared secret')
+    throw new Error('peer authentication failed: shared secret mismatch')
   }
   return boot
 }
@@ -253,8 +253,8 @@ async function exchange(socket, request) {
     const mayBeReply = bytes.length < REPLY_BYTES_MAX && /[$-]/.test(bytes.toString('latin1', 0, 1))
     return replyIn(bytes)?.[0].length ?? (mayBeReply ? undefined : 0)
   })
-  if (received === undefined) throw new Error('it has closed the connection')
-  const [, text, refusal = 'it uses a different protocol'] = replyIn(received) ?? []
+  if (received === undefined) throw new Error('the peer closed the connection')
+  const [, text, refusal = 'the peer uses a different protocol'] = replyIn(received) ?? []
   if (text === undefined) throw new Error(refusal)
   return text
 }
@@ -273,7 +273,7 @@ export async function challengeCaller(socket, { secret, boot, isBound }) {
   const { length } = expected
   const received = await readStart(socket, (bytes) => (bytes.length < length ? undefined : length))
   if (received === undefined || !timingSafeEqual(received.subarray(0, length), expected)) {
-    return refuse(socket, 'WRONGPASS wrong secret for this service')
+    return refuse(socket, 'WRONGPASS invalid service secret')
   }
   socket.write(bulk(binding === '' ? boot : `${boot} ${hmac(secret, `server ${binding}`)}`))
   return true

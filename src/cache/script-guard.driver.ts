@@ -49,12 +49,12 @@ class ScriptGuard implements Guard {
     this.#nextCheckMs = performance.now() + CHECK_MS
     this.#startCpuMs ??= cpuMs()
     if (cpuMs() - this.#startCpuMs > limits.cpuMs) {
-      return `the script takes too long: the CPU time limit is ${limits.cpuMs / 1_000} s`
+      return `the script exceeded its execution limit: the CPU time limit is ${limits.cpuMs / 1_000} s`
     }
     if (memoryBytes() <= this.#bytesMax + limits.memoryBytes * GARBAGE_SHARE) return undefined
     collectGarbage()
     if (memoryBytes() <= this.#bytesMax) return undefined
-    return `the script takes too much memory: the limit is ${limits.memoryBytes / 1_024 ** 2} MB`
+    return `the script exceeded the memory limit of ${limits.memoryBytes / 1_024 ** 2} MB`
   }
 }
 

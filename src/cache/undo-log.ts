@@ -105,7 +105,7 @@ export class UndoLog {
     if (this.#sizeBytes + sizeBytes <= BYTES_MAX) return
     const most = `${BYTES_MAX / 1_024 ** 2} MB`
     throw new LimitError(
-      `OOM the request would overwrite, delete or evict more than the limit of ${most}`,
+      `OOM the request would overwrite, delete or evict too much data: the limit is ${most} per request`,
     )
   }
 

@@ -60,5 +60,5 @@ export class Users {
 export const NOBODY = 'default'
 
 const WANTS_TOKEN =
-  'The password must be an administrator token or a release token. A release token must be for the blueprint ' +
-  'given as the username (aether token create).'
+  'The password must be an administrator token or a token with the release role (aether token create). ' +
+  "With the release role, the username must be the name of the token's blueprint."

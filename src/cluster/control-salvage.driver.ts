@@ -97,7 +97,7 @@ async function forgetChunkIndex(consensus: Consensus): Promise<void> {
   const next = 'Check that the disk of the new directory works and has free space.'
   throw new AetherError(
     'disk-failed',
-    'the control state of the salvaged copy cannot be written',
+    'cannot write the control state to the new data directory',
     next,
   )
 }

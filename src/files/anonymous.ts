@@ -45,7 +45,7 @@ export async function publicBucket(
   if (found.value && directory.served().includes(found.value.blueprint)) return ok(found.value)
   return refuse(
     'AccessDenied',
-    `Requests must be signed, since no bucket has the public name '${name}'. To allow unsigned reads of ` +
+    `The request is not signed, and no bucket is published as '${name}'. To allow unsigned reads of ` +
       'public-read objects, an administrator must publish the bucket: aether files publish ' +
       `BLUEPRINT ${shellWord(name)}`,
   )

@@ -36,7 +36,7 @@ export class S3Server {
   constructor(service: FileService, log: Log, metrics: Metrics) {
     this.#service = service
     this.#log = log
-    const help = 'S3 requests, by operation and by error code or ok'
+    const help = 'S3 requests, by operation and result (ok or an error code)'
     this.#count = metrics.counter('files_requests_total', help, ['operation', 'result'])
     this.#http.on('request', (request, response) => this.#take(request, response, false))
     this.#http.on('checkContinue', (request, response) => this.#take(request, response, true))

@@ -73,7 +73,7 @@ class Messaging {
       kafka: (socket) => kafka.accept(socket),
       http: (socket) => api.accept(socket),
       unsupported: (protocol) =>
-        this.#warnOnce({ protocol }, 'a client used a protocol other than Kafka and HTTP'),
+        this.#warnOnce({ protocol }, 'a client used a protocol other than Kafka or HTTP'),
     })
     this.#listener = new ServiceListener({
       section: 'services.messaging',

@@ -50,6 +50,6 @@ function refusalOf(refusal: TokenRefusal): Outcome<never> {
 
 const UNKNOWN_TOKEN = refuse(
   'forbidden',
-  'The token is unknown, or has no permission to use messaging. Use MESSAGING_TOKEN, a ' +
-    'release token of the blueprint, or an administrator token.',
+  'The token is unknown, or has no permission to use messaging. Use one of: MESSAGING_TOKEN; ' +
+    'a token with the release role for the blueprint; an administrator token.',
 )

@@ -116,7 +116,7 @@ export class Namespace implements TopicOwner {
     if (!(used >= QUOTA_WARNING)) return undefined
     // In steps of 5 %, each of which is logged at once.
     const share = `${Math.floor(used * 20) * 5} % of its quota of ${showBytes(quota)}`
-    const state = `The blueprint '${this.blueprint}' uses ${share} for messages`
+    const state = `The blueprint '${this.blueprint}' uses ${share} for message storage`
     return `${state}. New messages are rejected once the quota is full: ${QUOTA_REMEDY}.`
   }
 
@@ -303,7 +303,7 @@ export class Namespace implements TopicOwner {
   #warnAbout(topic: string, changes: ConfigChanges): void {
     for (const reason of warningsAbout(changes)) {
       const fields = { blueprint: this.blueprint, topic, reason }
-      this.#stores.warnings.warn(fields, 'a topic setting behaves differently than in Kafka')
+      this.#stores.warnings.warn(fields, 'a topic setting behaves differently than in Kafka; the reason field names the setting and the difference')
     }
   }
 

@@ -36,14 +36,14 @@ export class Outages {
     const outages = new Map([...hindered].filter(([, it]) => nowMs - it.sinceMs >= TOLERATED_MS))
     for (const [blueprint, { reason }] of outages) {
       if (this.#outages.has(blueprint)) continue
-      this.#log.warn({ blueprint, reason }, "a blueprint's messages are unavailable")
+      this.#log.warn({ blueprint, reason }, "a blueprint's queues, topics and streams are unavailable")
     }
     for (const [blueprint, { sinceMs }] of this.#outages) {
       if (outages.has(blueprint)) continue
       const seconds = Math.round((nowMs - sinceMs) / 1_000)
       this.#log.info(
         { blueprint, seconds },
-        'messaging has recovered for the blueprint on this node',
+        "a blueprint's queues, topics and streams are no longer reported as unavailable by this node",
       )
     }
     this.#outages = outages

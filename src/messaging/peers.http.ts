@@ -128,5 +128,5 @@ const UNREACHED = refuse(
 
 const LOST = refuse(
   'outcome-unknown',
-  'The connection was lost before the node that hosts the messages responded.',
+  'The connection to the node that hosts the topics was lost before a response arrived.',
 )

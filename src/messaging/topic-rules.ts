@@ -29,7 +29,7 @@ const TEXT: Rule = {
 export const HONOURED: Readonly<Record<string, Rule>> = {
   'cleanup.policy': {
     type: 'list',
-    expected: 'delete, compact, both, or empty',
+    expected: '"delete", "compact", "compact,delete" or an empty string',
     isValid: (value) => /^((compact|delete)( ?, ?(compact|delete))?)?$/.test(value),
   },
   'retention.ms': long(-1n),

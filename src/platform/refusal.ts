@@ -37,17 +37,17 @@ const LACKS = {
   instances: 'cannot run applications yet',
   autoscaling: 'does not support autoscaling yet',
   environments: 'supports neither environment nor route_host yet',
-  'slice-options': 'supports neither named slices nor stop_timeout yet',
+  'slice-options': 'does not support custom slice names or stop_timeout yet',
   canaries: 'does not support canaries yet',
   'cache-settings': 'does not support [caches] yet',
-  routes: 'does not support hosts in routes yet',
+  routes: 'does not support host-based routing yet',
   'route-options': 'supports neither keep_prefix nor sticky yet',
   'program-settings': 'does not support the settings "files", "ports" and "port = false" yet',
   'class-paths': 'does not support thin jars yet',
   'config-secrets': 'does not support secrets in config yet',
-  'data-directories': 'does not track data directories yet',
-  'client-keys': 'cannot rotate blueprint keys yet',
-  'service-descriptors': 'does not support service descriptors yet',
+  'data-directories': 'does not support managing the data directories of slices yet',
+  'client-keys': 'cannot rotate the keys that blueprints use to access services yet',
+  'service-descriptors': 'does not support services defined by a service.toml file yet',
 }
 
 export type PlatformFeature = keyof typeof LACKS

@@ -131,5 +131,5 @@ test('an ACME client gets the challenges of all hosts', async () => {
   const nobody = await freePort()
   use('5', [WILDCARD], { redirects: true, acmePort: nobody })
   const late = place.client(port, `GET ${path} HTTP/1.1\r\nHost: a.shop.test\r\n\r\n`)
-  await late.until(`Nothing is responding on port ${nobody} of this machine.`)
+  await late.until(`No local server is responding on port ${nobody}.`)
 })

@@ -82,7 +82,7 @@ test('a proof for a process that has ended opens no other', async () => {
   const [ended, living] = [await start(PLAIN), await start(PLAIN)]
   const relay = createServer((near) => pipeline(near, connect(living.port, host), near, () => {}))
   const peer = { address: await addressOf(relay), boot: ended.boot }
-  await expect(connectToPeer(PLAIN, peer)).rejects.toThrow('a different process is listening')
+  await expect(connectToPeer(PLAIN, peer)).rejects.toThrow('is not the expected peer')
 })
 
 test('a listener without the secret cannot have the caller make its proof', async () => {
@@ -95,7 +95,7 @@ test('a listener without the secret cannot have the caller make its proof', asyn
   })
   const address = await addressOf(mirror)
   await expect(connectToPeer(SECURE, { address })).rejects.toThrow(
-    'a different process is listening',
+    'is not the expected peer',
   )
 })
 

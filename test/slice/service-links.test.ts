@@ -84,7 +84,7 @@ test('every step of a change of the secret connects, in both directions', async 
     }
   }
   const { connect } = await start(viewWith(['old']), viewWith(['new']))
-  await expect(connect()).rejects.toThrow("the peer's node has a different secret")
+  await expect(connect()).rejects.toThrow('the peer uses a different cluster secret')
 })
 
 test('a process without keys takes part only while the view names an older node', async () => {
@@ -123,9 +123,9 @@ test('forgotten connections are closed within 20 s, and those made since are spa
   const later = await connect()
   const talk = async () => void (await echo(later))
   expect(await secondsUntil(() => forgotten.destroyed, talk)).toBeLessThan(20)
-  expect(logged).toContain('cannot reach this service on another node')
+  expect(logged).toContain('cannot reach a peer instance of the service')
   await secondsUntil(isUp, talk)
-  expect(logged.at(-1)).toBe('reconnected to this service on another node')
+  expect(logged.at(-1)).toBe('reconnected to a peer instance of the service')
 })
 
 test('on a link that works, only a connection that should answer is closed for silence', async () => {

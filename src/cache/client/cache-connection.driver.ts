@@ -94,7 +94,7 @@ export class CacheConnection {
       if (!hello.message.startsWith('LOST') || performance.now() > endMs) {
         throw contextError(
           'no-instance',
-          `the caches of this node are not responding: ${hello.message}`,
+          `the caching service on this node is not responding: ${hello.message}`,
         )
       }
       await sleep(RETRY_MS)

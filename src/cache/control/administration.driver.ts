@@ -48,7 +48,7 @@ export class Administration {
     this.#caches.purge(blueprint)
     const { silent = [] } = (await this.#group()?.askAll('aether.purge', blueprint)) ?? {}
     if (silent.length === 0) return ok({})
-    return err(unanswered(silent, `the caches of ${blueprint} may still have entries`))
+    return err(unanswered(silent, `some cache entries of ${blueprint} may not have been deleted`))
   }
 
   /** Resolves with the cache as it was before. */

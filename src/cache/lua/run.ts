@@ -70,7 +70,7 @@ export class Run {
   #check(steps: number): void {
     // What is paid for at once may be allocated at once, before the guard could see it.
     if (this.#guard === undefined || steps > UNGUARDED_STEPS_MAX) {
-      this.#stopFor('the script takes too long')
+      this.#stopFor('the script exceeded its execution limit')
     }
     this.#stopFor(this.#guard?.checkAll())
     this.#steps = CHECK_STEPS

@@ -144,7 +144,7 @@ export class Items {
   #begin(entry: Entry, allocate: Allocate): boolean {
     assert(
       this.#words[entry + VALUE_SIZE] === 0,
-      'cannot add items to an entry that holds a plain value',
+      'wrong type: cannot add collection elements to a cache key that holds a string',
     )
     const head = allocate(NEXT + 1, 0)
     if (head === 0) return false

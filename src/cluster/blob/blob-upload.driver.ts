@@ -153,7 +153,7 @@ export class BlobUpload {
 
   async #sealChunk(): Promise<Result<void, NoSpace | Unavailable>> {
     const stage = this.#stage
-    assert(stage !== undefined, 'there is no staged chunk to seal')
+    assert(stage !== undefined, 'cannot finish the chunk: the upload has no chunk in progress')
     const digest = (this.#chunkHash ?? this.#whole.copy()).digest('hex') as Digest
     const sizeBytes = this.#chunkBytes
     this.#list.add({ digest, sizeBytes, checksums: this.#checksums })

@@ -277,7 +277,7 @@ export class ChunkMaintenance {
       job('chunk-replica-count', 'could not count chunk replicas', async (signal) => {
         if (this.isIndexed) await this.replicaCounter.advance(signal)
       }),
-      job('chunk-check', 'the chunks of this node could not be checked', async (signal) => {
+      job('chunk-check', 'could not check the chunks on this node', async (signal) => {
         if (this.backfill.state !== 'unknown') await this.repair.count(signal)
       }),
       job('chunk-repair', 'missing chunks could not be fetched', (signal) => {

@@ -66,7 +66,7 @@ export class DeletionPause {
         if (!isDone) this.checkLater()
       }
     }
-    const failure = 'could not yet free the space of files that were deleted during a backup'
+    const failure = 'could not yet reclaim space from files deleted during a backup'
     this.#job = options.jobs.start({ name: 'deferred-deletion', run, backOff: 'none', failure })
   }
 

@@ -107,7 +107,7 @@ export function encodeReferences(references: readonly BlobReference[]): Uint8Arr
 }
 
 export function decodeReferences(bytes: Uint8Array): readonly BlobReference[] {
-  assert(kindOf(bytes) === KIND_REFERENCES, "the record does not contain a blob's references")
+  assert(kindOf(bytes) === KIND_REFERENCES, 'wrong record type: expected a list of blob references')
   const references: BlobReference[] = []
   for (let at = 2; at < bytes.length; at += REFERENCE_BYTES) {
     references.push(hex(bytes.subarray(at, at + REFERENCE_BYTES)) as BlobReference)
@@ -136,7 +136,7 @@ export function encodeGeneration(generation: Generation): Uint8Array {
 }
 
 export function decodeGeneration(bytes: Uint8Array): Generation {
-  assert(kindOf(bytes) === KIND_GENERATION, "the record does not contain a blob's generation")
+  assert(kindOf(bytes) === KIND_GENERATION, 'wrong record type: expected a blob generation ID')
   return hex(bytes.subarray(2))
 }
 
@@ -170,7 +170,7 @@ export class ChunkList {
     const page = this.#pages[this.#pages.length - 1]
     assert(
       page !== undefined && this.#pages.length <= PAGES_MAX,
-      'the blob manifest must have 1 to 16 pages',
+      'the chunk list of a blob must fit in 1 to 16 records',
     )
     const bytes = page.used + ENTRY_BYTES > page.bytes.length ? doubled(page.bytes) : page.bytes
     const used = page.used + writeEntry(bytes, page.used, entry)

@@ -50,7 +50,7 @@ export function assertCommand({ operations, preconditions, requestId }: ControlC
 }
 
 function assertText(text: string, bytesMax: number, what: string): void {
-  assert(text.isWellFormed(), `the ${what} contains an unpaired surrogate`)
+  assert(text.isWellFormed(), `the ${what} is not valid Unicode (unpaired surrogate)`)
   const isShort = text.length * UTF8_BYTES_MAX <= bytesMax
   assert(
     isShort || (text.length <= bytesMax && utf8(text).length <= bytesMax),

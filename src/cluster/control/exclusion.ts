@@ -28,7 +28,7 @@ export function excluded(
   if (reason === 'removed') {
     return new AetherError('membership-lost', `${who} has removed ${self}`, readdition(self))
   }
-  const what = `${who} has a different disk registered for ${self}, not this data directory`
+  const what = `${who} expects ${self} to use a different data directory`
   return new AetherError('membership-lost', what, replacement(self))
 }
 

@@ -79,7 +79,7 @@ export class ControlMachine implements StateMachine {
       return applied({ kind: 'refused', why: 'format-not-enabled' })
     }
     if (command.format > this.#knows) {
-      const reason = `a command has format ${command.format}, but this version supports format ${this.#knows}`
+      const reason = `a consensus log entry has data format ${command.format}, but this version of Aether supports format ${this.#knows}`
       return { kind: 'stalled', reason }
     }
     return applied(this.#execute(command, slot))

@@ -42,7 +42,7 @@ function encryptionStatus(members: readonly Member[], keyId: string | undefined)
     return encryptionKey === undefined ? 'has no key' : `has the key ${encryptionKey}`
   }
   const hasOlderValues = ({ keyOnDisk }: Keys) =>
-    keyOnDisk === keyId ? undefined : 'is still rewriting its log'
+    keyOnDisk === keyId ? undefined : 'is still re-encrypting its consensus log'
   const isOff = keyId === undefined && nextKeyId === undefined
   const waitingFor = isOff ? [] : awaited(members, nextKeyId ? lacksNext : hasOlderValues)
   return { keyId, nextKeyId, waitingFor, withPreviousKey }

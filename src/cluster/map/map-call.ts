@@ -221,7 +221,7 @@ function checked<T>(field: Field<T>, isValid: (value: T) => boolean): Field<T> {
     pack: field.pack,
     unpack(packed) {
       const value = field.unpack(packed)
-      if (!isValid(value)) throw new MalformedError('the call exceeds its limits')
+      if (!isValid(value)) throw new MalformedError('a field of the map request is invalid or too large')
       return value
     },
   }
@@ -230,7 +230,7 @@ function checked<T>(field: Field<T>, isValid: (value: T) => boolean): Field<T> {
 /** As `checked`, of a write. */
 function checkedWrite(write: WriteCall): WriteCall {
   const isValid = isSpaceName(write.space) && isPlaced(write) && writeFault(write) === undefined
-  if (!isValid) throw new MalformedError('the call exceeds its limits')
+  if (!isValid) throw new MalformedError('the map write request is invalid or too large')
   return write
 }
 

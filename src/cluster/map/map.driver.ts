@@ -85,7 +85,7 @@ export class ReplicatedMap implements DistributedMap {
     const made = this.#spaces.get(name) ?? new Space(name, consistency, this.#parts)
     assert(
       made.consistency === consistency,
-      `the space ${name} was already opened with a consistency other than ${consistency}`,
+      `cannot open the map namespace ${name} with ${consistency} consistency: the namespace is already open with a different consistency`,
     )
     this.#spaces.set(name, made)
     return made

@@ -189,7 +189,7 @@ async function begin(
   if (saved.ok) return bytes
   throw new AetherError(
     'no-space',
-    'the disk of the data directory is full',
+    'the data disk is full',
     'free up disk space and start the node again; no data was lost',
   )
 }
@@ -255,7 +255,7 @@ async function settleIdentity(
 function wasClustered(): AetherError {
   return new AetherError(
     'data-directory-foreign',
-    'this node is the last member of a cluster, but its configuration has no [cluster] section',
+    'this node is the only remaining member of a cluster, but its configuration has no [cluster] section',
     'Restore the previous [cluster] section. In [cluster.peers], you only need to list this node.',
   )
 }
@@ -321,7 +321,7 @@ function waitsToJoin(): AetherError {
 function wasAlone(): AetherError {
   return new AetherError(
     'data-directory-foreign',
-    'the data directory holds the control state of a single node, which cannot become part of another cluster',
+    'the data directory belongs to a standalone node, and cannot be used to join a cluster of other nodes',
     'To grow this node into a cluster, set id = "node-1" and join = false in [cluster], and list only the node itself in [cluster.peers]. Then start it and add the other nodes. To join another cluster instead, specify an empty data directory with --data.',
   )
 }

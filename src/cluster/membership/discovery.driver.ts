@@ -94,4 +94,4 @@ async function findMember(options: DiscoveryOptions): Promise<NodeId | undefined
 const ASKS =
   'this node has an empty data directory: it will join an existing cluster, or create a new cluster once all peers confirm that none exists'
 const FOUNDS = 'no peer belongs to a cluster: creating the cluster and adding the peers'
-const JOINS = 'a peer belongs to the cluster: requesting to join'
+const JOINS = 'found an existing cluster through a peer: this node is requesting to join'

@@ -43,7 +43,8 @@ export async function enroll(disk: Disk, data: string, enrollment: Enrollment): 
 export function notEnrolled(data: string): AetherError {
   const next = [
     'If this node had data, mount its disk. Otherwise:',
-    '  to join the existing cluster:  aether cluster join <invitation printed by aether cluster invite on a member>',
+    '  to join the existing cluster:  aether cluster join <invitation>',
+    '    (to get an invitation, run aether cluster invite on a member)',
     '  to start a new, empty cluster: aether cluster init',
   ]
   const message = `the data directory ${data} belongs to no cluster`

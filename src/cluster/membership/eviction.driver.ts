@@ -37,7 +37,7 @@ export class Eviction {
       stays: (peers) =>
         report(
           'warn',
-          'this node was removed, and keeps running until the listed peers learn of the removal',
+          'this node was removed from the cluster; waiting for peers to learn of the removal before stopping',
           {
             peers,
           },

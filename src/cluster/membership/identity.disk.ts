@@ -78,7 +78,7 @@ export class IdentityFile {
     if (await this.#save()) return
     throw new AetherError(
       'no-space',
-      'the disk of the data directory is full',
+      'the data disk is full',
       'free up disk space and start the node again; no data was lost',
     )
   }

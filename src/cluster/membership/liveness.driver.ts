@@ -176,7 +176,7 @@ export type LivenessOptions = {
 }
 
 const CUT_OFF =
-  'this node has lost contact with a majority of the voters, and the others consider it down'
+  'this node has lost contact with a majority of the voters, and the other members consider this node down'
 const DOWN =
   'a member is down: a majority of the voters cannot reach it, so other nodes are taking over its partitions'
 const DISK_STALLED =

@@ -200,7 +200,7 @@ export class PeerLinks {
 }
 
 const NO_CONTACT =
-  'messages do not get through in both directions; check the firewalls, and whether large packets are dropped (MTU)'
+  'messages are lost in at least one direction; check the firewalls, and whether large packets are dropped (MTU)'
 
 export type PeerLinksOptions = Pick<
   TransportCallbacks,

@@ -74,7 +74,7 @@ export class Reachability {
     const entry = `${host} ${reason}`
     if (this.#mistrusted.has(entry) || this.#mistrusted.size >= MISTRUSTED_MAX) return
     this.#mistrusted.add(entry)
-    this.#report('warn', 'rejected the certificate of a node at this address', {
+    this.#report('warn', 'this node rejected the certificate of a connecting peer', {
       host,
       reason,
     })

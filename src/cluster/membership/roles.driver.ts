@@ -96,7 +96,7 @@ export class Roles {
   }
 
   /**
-   * Why the partitions of this node are not ready since its start, in words; undefined once they
+   * Why the partitions on this node are not ready since its start, in words; undefined once they
    * are.
    */
   catchUpReason(): string | undefined {
@@ -105,7 +105,7 @@ export class Roles {
     if (table === undefined) return 'the partitions are not assigned to members yet'
     this.#wasComplete ||= this.#behind.size === 0
     if (this.#wasComplete) return undefined
-    return `${this.#behind.size} partitions of this node are still catching up`
+    return `${this.#behind.size} partitions on this node are still catching up`
   }
 
   /**

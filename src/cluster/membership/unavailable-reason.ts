@@ -14,11 +14,11 @@ export function unavailableReason(view: MemberView): string | undefined {
   if (unaware !== undefined) {
     const when =
       unaware.length > 0
-        ? `once enough of the other nodes (${listed(unaware)}) learn of the removal`
+        ? `once enough of the other nodes (${listed(unaware)}) learn that this node was removed`
         : 'soon'
     return `was removed from the cluster, and stops ${when}`
   }
-  if (view.isRolledBack) return 'the disk of this node was rolled back, and the node is stopping'
+  if (view.isRolledBack) return 'the node is stopping: its disk was rolled back to an earlier state, for example by restoring a snapshot'
   if (view.isWithdrawn) return WITHDRAWN
   if (committed.epoch === 0) return explainJoining(view)
   const { awaitedFounders: awaited = [] } = view
@@ -42,7 +42,7 @@ export function explainFormation(awaited: readonly NodeId[], founders: number): 
   const waits = `is waiting for ${listed(awaited)}: this node has an empty data directory, and forms a new cluster only after all founding nodes confirm that no cluster exists yet`
   if (founders - awaited.length < quorum(founders)) return waits
   const quotedFlags = awaited.map((id) => `--without ${shellWord(id)}`).join(' ')
-  return `${waits}. If this node had data before, stop the node and mount its disk. If this cluster has never run, and only then, you can stop waiting: run \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
+  return `${waits}. If this node had data before, stop the node and mount its disk. Skip the wait only if this cluster has never run. To skip it, run \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
 }
 
 export type MemberView = Pick<Observations, 'self' | 'connected'> & {
@@ -74,13 +74,13 @@ function explainStranding(
   { node, epoch }: Latest,
   absent: readonly NodeId[],
 ): string {
-  const known = `this node has missed membership changes. It is at membership epoch ${committed.epoch}, but ${node} (unknown to this node) is at epoch ${epoch}`
+  const known = `this node has missed membership changes. Its member list is at version ${committed.epoch} and does not include ${node}, whose list is at version ${epoch}`
   const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}; then empty this node's data directory and join with an invitation. To join without an invitation, set \`join = true\` in [cluster], start this node, and run \`aether cluster add ${shellWord(self)}\` on ${node}`
-  return `${known}: if ${listed(absent, 'or')} does not come back with its original disk, ${way}`
+  return `${known}. If ${listed(absent, 'or')} does not come back with its original disk, ${way}`
 }
 
 function explainDuplicate(self: NodeId): string {
-  return `two processes claim to be ${self}, and this process cannot join as long as the other process responds: stop the clone. To add the clone as a new node, give it an empty data directory, a different id and \`join = true\``
+  return `two processes claim to be ${self}. This process cannot join as long as the other process responds. Stop whichever process runs on the copied data directory (the clone). To add the clone as a new node, give it an empty data directory, a different id and \`join = true\``
 }
 
 function explainCauses(nodes: readonly NodeId[], view: MemberView): string[] {
@@ -99,10 +99,10 @@ function explainJoining(view: MemberView): string {
   const { self, contacts, refusals, isAutoJoin } = view
   const reasons = [...refusals.values()]
   if (reasons.includes('other-incarnation') && isAutoJoin) {
-    return `the cluster has a member ${self} with a different disk: mount that disk. If the disk is permanently lost, run \`aether cluster remove ${shellWord(self)}\` on another member; this node then replaces the removed member`
+    return `this node (${self}) is already a cluster member, but joined with a different disk: mount the original disk. If the disk is permanently lost, run \`aether cluster remove ${shellWord(self)}\` on another member; this node then replaces the removed member`
   }
   if (reasons.includes('other-incarnation')) {
-    return `the cluster has a member ${self} with a different disk: choose another id for this node. If that member has permanently lost its disk, instead run \`aether cluster remove ${shellWord(self)}\`, then \`aether cluster add ${shellWord(self)}\`, on another member`
+    return `the id ${self} belongs to a member that joined with a different disk: choose another id for this node. If the original disk is permanently lost, replace the member instead. On another member, run \`aether cluster remove ${shellWord(self)}\`, then \`aether cluster add ${shellWord(self)}\``
   }
   if (reasons.includes('not-a-member')) {
     if (isAutoJoin)
@@ -117,7 +117,7 @@ function explainJoining(view: MemberView): string {
 
 const REFUSALS: Readonly<Record<RefusalReason, string>> = {
   'not-a-member': 'does not recognize this node as a member',
-  'other-incarnation': 'has a different disk registered for this node',
+  'other-incarnation': 'expects this node to use a different data directory',
   removed: 'says that this node was removed',
   'foreign-cluster': 'belongs to a cluster with a different name',
   'foreign-roster': 'is forming a cluster with different [cluster.peers]',
@@ -126,11 +126,11 @@ const REFUSALS: Readonly<Record<RefusalReason, string>> = {
 
 const CONFLICTS: Readonly<Record<HistoryConflict, string>> = {
   'rolled-back': 'has a disk that was rolled back',
-  diverged: 'and this node have data histories that have diverged',
+  diverged: 'and this node have diverged',
 }
 
 const WITHDRAWN =
-  'the disk of this node has stalled, and the other nodes continue without this node until its disk writes are fast again'
+  'the disk of this node has stalled; the node is excluded from the cluster until the disk recovers'
 
 function listed(nodes: readonly NodeId[], word: 'and' | 'or' = 'and'): string {
   return nodes.length < 2

@@ -281,8 +281,8 @@ export class PartitionDirectory {
     this.#led = this.#table?.rows.filter(({ primary }) => primary === self).length ?? 0
     if (this.#led === before) return
     const tableVersion = this.#table?.version
-    const many = this.#led > before ? 'more' : 'fewer'
-    report('info', `this node is now the primary for ${many} partitions than before`, {
+    const many = this.#led > before ? 'increased' : 'decreased'
+    report('info', `the number of primary replicas on this node has ${many}`, {
       leads: this.#led,
       before,
       tableVersion,
@@ -344,11 +344,11 @@ const FULL_TICKS = Math.ceil(5_000 / ROLES_TICK_MS)
 const FORMING_TICKS_MAX = Math.ceil(3_000 / ROLES_TICK_MS)
 
 const SENTENCES: Readonly<Record<RoleChange['kind'], string>> = {
-  failover: 'failover: a member is down, so other nodes now lead its partitions',
-  'hand-over': 'hand-over: a member is about to stop, so other nodes now lead its partitions',
-  relief: 'relief: the disk of a member is full, so other nodes now lead its partitions',
-  'slow-disk': 'the disk of a member is slow, so other nodes now lead its partitions',
-  return: 'return: a member has recovered and leads its partitions again',
+  failover: 'failover: a member is down, so other nodes are now primary for its partitions',
+  'hand-over': 'a member is about to stop, so other nodes are now primary for its partitions',
+  relief: 'the disk of a member is full, so other nodes are now primary for its partitions',
+  'slow-disk': 'the disk of a member is slow, so other nodes are now primary for its partitions',
+  return: 'a member has recovered and is primary for its partitions again',
 }
 
 /** Members that led partitions as their preferred primaries, still are that, and no longer lead. */

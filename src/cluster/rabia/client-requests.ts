@@ -44,7 +44,7 @@ export class ClientRequests {
     if (this.#waiting.size >= requests)
       return `too many requests (${requests}) are waiting for consensus`
     if (this.#units + sizeOf(request) > requestUnits) {
-      return `the requests waiting for consensus have reached the size limit of ${requestUnits} characters`
+      return `the consensus queue is full: its size limit is ${requestUnits} characters`
     }
     if (earlier !== undefined) this.#giveUp(earlier)
     this.#waiting.set(request.client, request)

@@ -83,7 +83,7 @@ export class Ledger {
    * not know.
    */
   commit(batch: Batch | undefined): readonly Settled[] {
-    assert(this.#stalled === undefined, 'cannot apply further commands after an unknown command')
+    assert(this.#stalled === undefined, 'cannot apply the consensus log: an earlier entry requires a newer version of Aether')
     this.#history.add(batch)
     const settled: Settled[] = []
     let account = `${this.#digest} ${this.#slot} ${batch?.id}`

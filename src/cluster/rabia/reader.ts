@@ -70,7 +70,7 @@ export class Reader {
     const round = this.#round
     if (!round) return []
     if (round.voterSet.epoch !== voterSet.epoch) {
-      assert(round.voterSet.epoch < voterSet.epoch, 'the epoch of the voter set has decreased')
+      assert(round.voterSet.epoch < voterSet.epoch, 'the voter list went back to an older version during a read')
       this.#queued = [...round.reads, ...this.#queued]
       this.#round = undefined
       return []

@@ -107,7 +107,7 @@ export class Transfer {
         this.#out.push({
           kind: 'violation',
           from: arrival.from,
-          reason: 'the node sent a different snapshot than it had offered',
+          reason: 'the received snapshot does not match the snapshot that the peer advertised',
         })
         break
       case 'complete':

@@ -4,7 +4,7 @@ import type { Report } from '../report.ts'
 import type { ClockStatus } from './cluster-clock.ts'
 
 const JUMPED =
-  'the clock has jumped, or this machine was off: check the date on this machine. Age-based deletions temporarily ignore the jump, so that no data is deleted too early'
+  'the clock has jumped, or this machine was off: check the date on this machine. To avoid deleting data too early, the skipped time temporarily does not count toward the age of data'
 const DIFFERS =
   'the clock of this node differs from the cluster time (the time on a majority of the voters): check time synchronization on all machines. Age-based deletions use the cluster time'
 const TRUSTED = 'the clock of this node is trusted again'

@@ -163,7 +163,7 @@ export class Acceptor {
         guest = introduced
         this.#admit(met.value).then(
           (admission) => this.#conclude(introduced, admission),
-          () => connection.end('the admission check for the peer failed with an error'),
+          () => connection.end('could not check whether the peer is allowed to connect'),
         )
       },
       onMessage: (channel, payload) => {

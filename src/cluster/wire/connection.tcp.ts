@@ -174,7 +174,7 @@ export class Connection {
 
   #drop(reason: DropReason): void {
     this.#events.onDropped(reason)
-    this.end(`it sent a frame that is ${reason}`)
+    this.end(`the peer sent an invalid frame: ${reason}`)
   }
 
   #write(pieces: readonly Uint8Array[]): void {

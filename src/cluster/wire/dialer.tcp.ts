@@ -164,7 +164,7 @@ export class Dialer {
       },
       onMessage: () => {
         transport.counts.malformed++
-        connection.end('it sent a message on a receive-only connection')
+        connection.end('the peer sent a message on a connection on which only this node may send')
       },
       onDropped: (reason) => transport.counts[reason]++,
       onDrain: () => this.#drain(),
@@ -208,7 +208,7 @@ export class Dialer {
       const { hello, admission, keys } = answer.value
       // A refusal may stop a node for good, so only one from the peer itself counts.
       if (hello.node !== this.#peer.id)
-        return connection.end(`a different node, ${hello.node}, is listening at its address`)
+        return connection.end(`a different node, ${hello.node}, is listening at the address of ${this.#peer.id}`)
       if (!admission.admit) {
         transport.onRefused(this.#peer.id, admission.reason, hello.epoch)
         if (admission.reason === 'duplicate') this.#options.onDuplicate()
@@ -217,7 +217,7 @@ export class Dialer {
       connection.open(needsMacs(this.#isEncrypted, transport) ? keys : undefined)
       this.#admit(hello).then(
         (admission) => this.#decided(connection, hello, admission),
-        () => connection.end('the admission check for the peer failed with an error'),
+        () => connection.end('could not check whether the peer is allowed to connect'),
       )
     }
   }

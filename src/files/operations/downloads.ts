@@ -80,7 +80,7 @@ function headOf(request: Request, object: OpenObject): Outcome<Reply & { range?:
 /** An object that was not uploaded in parts is its own first part. */
 function rangeOfPart(request: Request, { record, layout }: OpenObject): Outcome<ByteRange> {
   if (request.headers.has('range')) {
-    return refuse('InvalidRequest', 'Request either a range or a part number.')
+    return refuse('InvalidRequest', 'Specify either a range or a part number, not both.')
   }
   const number = readCount(request, 'partNumber', 0)
   if (!number.ok) return number

@@ -111,7 +111,7 @@ export const deleteObjects: Operation = async (call) => {
   if (!document.ok) return document
   const objects = document.value === undefined ? [] : childrenOf(document.value, 'Object')
   if (objects.length === 0 || objects.length > DELETES_MAX) {
-    return malformedXml(`it must list 1 to ${DELETES_MAX} objects`)
+    return malformedXml(`<Delete> must list 1 to ${DELETES_MAX} objects`)
   }
   if (objects.some((object) => !childText(object, 'Key'))) return malformedXml('a <Key> is missing')
   const results = await Promise.all(

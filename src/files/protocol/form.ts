@@ -65,7 +65,7 @@ function parsePolicy(encoded: string): Outcome<Policy> {
   const isTime = typeof expiration === 'string' && /^\d{4}-\d\d-\d\dT[\d:.]+Z$/.test(expiration)
   const expiresMs = isTime ? Date.parse(expiration) : Number.NaN
   if (Number.isNaN(expiresMs)) return invalid('it needs an expiration such as 2030-01-01T12:00:00Z')
-  if (!Array.isArray(listed)) return invalid('it needs a list of conditions')
+  if (!Array.isArray(listed)) return invalid('"conditions" must be a list')
 
   const conditions: FieldCondition[] = []
   let bytesMin = 0

@@ -200,7 +200,7 @@ const UNSIGNED_FORM = refuse(
 
 export const MUST_BE_SIGNED = refuse(
   'AccessDenied',
-  'This request must be signed. To see the keys, run aether files key.',
+  'This request must be signed. To see the S3 access keys, run aether files key.',
 )
 
 function claimOfHeader({ headers }: Request, nowMs: number): Outcome<Claim> {

@@ -64,7 +64,7 @@ export function parseXml(bytes: Uint8Array, root: string): Outcome<XmlElement> {
   }
   const [element, other] = document.children
   if (element?.name === root && other === undefined) return ok(element)
-  return malformedXml(`its root element must be <${root}>`)
+  return malformedXml(`the root element must be <${root}>`)
 }
 
 export function childrenOf(element: XmlElement, name: string): readonly XmlElement[] {

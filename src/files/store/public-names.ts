@@ -88,7 +88,7 @@ export class PublicNames {
     if (written.error.kind !== 'conflict') return storeFailure(written.error)
     return refuse(
       'ServiceUnavailable',
-      'The public name was changed by another request. Try again.',
+      'Another request published or unpublished a bucket under the same name. Try again.',
     )
   }
 }

@@ -165,7 +165,7 @@ async function find(
     const all = found.map((it) => `the ${it.kind} ${fullName(it)}`).join(', ')
     return err({
       kind: 'invalid',
-      detail: `'${name}' matches ${all}: specify the blueprint or --kind.`,
+      detail: `'${name}' is ambiguous: it matches ${all}. Include the blueprint in the name, or use --kind.`,
     })
   }
   const detail = `There is no ${named.kind ?? 'queue, topic or stream'} '${named.name}'.`

@@ -22,7 +22,7 @@ export const SentMessage = z
   .check(
     z.refine(({ encoding, value, key, headers = {} }) => {
       return encoding === undefined || [value, key, ...Object.values(headers)].every(isBase64)
-    }, 'its value, key and header values must be base64'),
+    }, 'the message value, the key and all header values must be base64'),
   )
 
 export type SentMessage = z.output<typeof SentMessage>

@@ -61,7 +61,7 @@ export async function runOperation(
   }
   if (below !== undefined && !CONSUMER_NAME.test(consumer)) {
     const rule = 'up to 200 letters, digits, dots, dashes and underscores'
-    return refuse('invalid-name', `The names of ${below} must consist of ${rule}.`)
+    return refuse('invalid-name', `Invalid name after /${below}/ in the path: use ${rule}.`)
   }
   return run({ broker, kind: kind as Kind, name, consumer, caller }, body)
 }

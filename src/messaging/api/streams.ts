@@ -32,7 +32,7 @@ export const create = operation(
     if (differences !== '') {
       broker.warn(
         { stream: name, keeps: differences },
-        'the create operation does not change an existing stream',
+        'the stream already exists with different settings, which were not changed',
       )
       warnings.push(`'${name}' already exists, and keeps ${differences}.`)
     }

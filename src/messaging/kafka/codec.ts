@@ -72,7 +72,7 @@ class Decoder {
     if (length < 0) return null
     this.#elementCount += length
     if (this.#elementCount > ELEMENTS_MAX) {
-      throw new MalformedError(`it has more than ${ELEMENTS_MAX} elements`)
+      throw new MalformedError(`the request has more than ${ELEMENTS_MAX} array elements`)
     }
     return Array.from({ length }, () => {
       const element = this.#value(field)

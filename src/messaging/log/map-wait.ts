@@ -20,7 +20,7 @@ const WAIT_MS_MAX = 300_000
  */
 export class MapWait implements Waiting {
   readonly sinceMs: number
-  reason = 'it has not responded yet'
+  reason = 'a request to the data store is still pending'
   readonly #timers: MonotonicClock
   readonly #term: Term
   #failures = 0

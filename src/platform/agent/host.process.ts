@@ -28,7 +28,7 @@ const OWN_PART = 0.25
  * are what it needs.
  */
 export function reasonForNoUsers(paths: readonly string[]): string | undefined {
-  if (process.platform !== 'linux') return 'only Linux supports separate users'
+  if (process.platform !== 'linux') return 'running instances as separate OS users requires Linux'
   if (process.getuid?.() !== 0) return 'the node was not started by root'
   const real = paths.filter(existsSync).map((path) => realpathSync(path))
   for (const path of [...paths, ...real]) {

@@ -170,7 +170,7 @@ function twice(slices: readonly (SliceSpec | Fault)[]): Fault[] {
     const first = seen.get(slice.name)
     seen.set(slice.name, keyOf(slice))
     if (first === undefined) return []
-    const fix = `use another name, as in [slices.worker] with artifact = "${slice.artifact}"`
+    const fix = `rename one of the slices. For example, write [slices.worker] and set artifact = "${slice.artifact}"`
     return [
       { path: ['slices', keyOf(slice)], detail: `${first} is also named ${slice.name}: ${fix}` },
     ]

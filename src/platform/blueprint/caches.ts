@@ -102,5 +102,5 @@ const NAME = /^(?:[a-z][a-z0-9_-]{0,62}|\d|1[0-5])$/
 const NAME_RULE =
   'is not a database number from 0 to 15 or a cache name such as prices or page-parts'
 const DATABASES_ARE_WHOLE =
-  'databases cannot be partitioned; only named caches such as [caches.prices] can'
+  'numbered Redis databases cannot be partitioned; use a named cache such as [caches.prices]'
 const NOT_REQUIRED = '[caches] needs requires = ["caching"] in [blueprint]'

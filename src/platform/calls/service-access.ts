@@ -18,7 +18,7 @@ export function blueprintOfCall(
   records: Pick<Records, 'blueprints' | 'assignments'>,
 ): Result<string, CallFailure> {
   if (caller !== undefined && (named ?? caller) !== caller) {
-    const detail = `${caller} can use only its own data in ${service}: call '${service}' without a blueprint prefix`
+    const detail = `${caller} can use only its own data in ${service}: call '${service}' instead of '${named}/${service}'`
     return err({ kind: 'forbidden', detail })
   }
   const clients = [...records.blueprints.keys()].flatMap((name) => {
@@ -29,7 +29,7 @@ export function blueprintOfCall(
   if (blueprint !== undefined && clients.includes(blueprint)) return ok(blueprint)
   if (blueprint === undefined) {
     const usage = `aether call <blueprint>/${shellWord(service)} <method>`
-    const detail = `specify the blueprint whose data to use: ${usage}. ${service} is required by ${clients.join(', ') || 'no blueprint'}`
+    const detail = `specify the blueprint whose data to use: ${usage}. Blueprints that require ${service}: ${clients.join(', ') || 'none'}`
     return err({ kind: 'refused-input', detail })
   }
   if (!records.blueprints.has(blueprint)) {

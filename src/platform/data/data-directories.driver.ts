@@ -196,7 +196,7 @@ function findDeletable(name: string, records: Records): Result<ListedDirectory, 
     })
   }
   if (found.state === 'attached') {
-    const next = `Detach it first: apply ${blueprint} with fewer instances of ${found.slice}.`
+    const next = `First remove the instance that uses the directory: reduce the instances of ${found.slice}, and apply ${blueprint}.`
     return err({
       kind: 'conflict',
       detail: `the data directory ${id} is in use by an instance`,

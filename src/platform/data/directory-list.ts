@@ -35,7 +35,7 @@ export function directoryNotes(
     const isAttached = instances.some((it) => isSamePlace(it, directory))
     if (isAttached === next.includes(directory)) return []
     return isAttached
-      ? `this change detaches ${subject}; its files are kept, see aether blueprint data`
-      : `this change reattaches ${subject}, with its existing files`
+      ? `this change detaches ${subject} from its instance. The directory and its files are kept; see aether blueprint data`
+      : `this change reattaches ${subject} to an instance, which will use the existing files`
   })
 }

@@ -41,7 +41,7 @@ export function unreplacedSecrets({ slices, services }: Blueprint): readonly str
     args.flatMap((arg) => {
       const [, text] = /(?:^|=)(secret:.+)$/.exec(arg) ?? []
       if (text === undefined) return []
-      return `${name}: "${text}" in args is passed as literal text, because every user on a machine can read process arguments. Put secrets in the "env", "files" or "config" setting`
+      return `${name}: "${text}" in args is passed as literal text. Secrets are not expanded in args, because every user on a machine can read process arguments. Put secrets in the "env", "files" or "config" setting`
     }),
   )
   const inServices = secretsBelow(services, ['services']).map(
@@ -100,11 +100,11 @@ export function overreachOf(
 ): string | undefined {
   if (releases === undefined) return undefined
   if (releases !== name)
-    return `the token '${by}' can only release the blueprint ${releases}, not ${name}`
+    return `the token '${by}' can only update the blueprint ${releases}, not ${name}`
   if (current === undefined)
     return `${name} is a new blueprint: an administrator has to apply it first`
   if (environment !== current.environment || routeHost !== current.routeHost) {
-    return `the environment or route_host of ${name} has changed: an administrator must apply this change`
+    return `the token cannot change the environment or route_host of ${name}: an administrator must apply this change`
   }
   const textSecretsOf = (all: readonly SliceSpec[]) =>
     all.flatMap(secretsIn).flatMap((it) => (it.setting === 'files' ? [] : `secret:${it.secret}`))
@@ -119,13 +119,13 @@ export function overreachOf(
   const place = routes.map(placeOf).find((it) => !places.has(it))
   const added = secret ?? (unknownSlice && describeSlice(unknownSlice)) ?? service?.service ?? place
   if (added !== undefined) {
-    return `${name} has not used ${added} before: an administrator must apply this change`
+    return `the token cannot add ${added} to ${name}: an administrator must apply this change`
   }
   if (JSON.stringify(caches) !== JSON.stringify(current.caches)) {
-    return `the [caches] section of ${name} has changed: an administrator must apply this change`
+    return `the token cannot change the [caches] section of ${name}: an administrator must apply this change`
   }
   if (JSON.stringify(services) !== JSON.stringify(current.services)) {
-    return `the [services] section of ${name} has changed: an administrator must apply this change`
+    return `the token cannot change the [services] section of ${name}: an administrator must apply this change`
   }
   const accessOf = (slice: SliceSpec | undefined) => JSON.stringify([slice?.files, slice?.ports])
   const changed = slices.find((slice) => {
@@ -133,7 +133,7 @@ export function overreachOf(
   })
   return (
     changed &&
-    `the files or ports of ${changed.name} have changed: an administrator must apply this change`
+    `the token cannot change the "files" or "ports" setting of ${changed.name}: an administrator must apply this change`
   )
 }
 
@@ -163,7 +163,7 @@ export function oversizeOf(
   const bytes = utf8(JSON.stringify(desired)).length
   if (bytes > DEPLOYMENT_BYTES_MAX) {
     const sizes = `${Math.ceil(bytes / 1_024)} KB, but the limit is ${DEPLOYMENT_BYTES_MAX / 1_024} KB`
-    return `its ${desired.slices.length} slice definitions take ${sizes} per blueprint: split it into several blueprints`
+    return `the blueprint is too large. Its ${desired.slices.length} slice definitions total ${sizes}: split it into several blueprints`
   }
   const mostOf = (slice: DeployedSlice) => slice.autoscaling?.max ?? slice.instances
   const instances = running.reduce((sum, slice) => sum + mostOf(slice), 0)

@@ -87,7 +87,7 @@ export class ClientKeys {
       return err({
         kind: 'conflict',
         detail: `${holders.join(', ')} may still have the old key`,
-        next: `Replace these instances first: aether blueprint apply <blueprint file>. Alternatively, repeat this command with --force, which revokes their access.`,
+        next: `First restart the instances with the new key: aether blueprint apply <blueprint file>. Alternatively, repeat this command with --force; instances with the old key then lose access to ${service}.`,
       })
     })
   }
@@ -120,7 +120,7 @@ export class ClientKeys {
     const isConflict = kind === 'conflict'
     return err({
       kind,
-      detail: isConflict ? 'it was just changed by another request' : written.error.reason,
+      detail: isConflict ? 'the key was just changed by another request' : written.error.reason,
     })
   }
 }

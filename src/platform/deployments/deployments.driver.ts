@@ -172,7 +172,7 @@ export class Deployments {
     }
     const faults = [...unknownSecrets(past, read.value), ...takenRoutes(past, read.value)]
     if (faults.length > 0) {
-      const detail = `revision ${past.revision} of ${name} can no longer run`
+      const detail = `revision ${past.revision} of ${name} cannot be deployed again`
       return err({ kind: 'invalid', detail, faults: faults.map((it) => ({ detail: it.detail })) })
     }
     return this.#applyAgain(past, author)
@@ -232,7 +232,7 @@ export class Deployments {
       const stateful = found.desired.slices.find(({ hasData }) => hasData)
       if (stateful === undefined || withData) return ok(undefined)
       const detail = `${stateful.name} has data directories, so deleting ${name} requires --data`
-      const next = `aether blueprint delete ${shellWord(name)} --data. To keep the directories instead, first remove the slices with data = true from the blueprint and apply it.`
+      const next = `To delete the directories too, run: aether blueprint delete ${shellWord(name)} --data. To keep the directories, first remove every slice that has data = true, and apply the blueprint.`
       return err({ kind: 'conflict', detail, next })
     }
     const written = await this.#store.change(name, remove, (records) =>

@@ -27,7 +27,7 @@ function nameWarnings(next: Deployment, { blueprints }: RouteRecords): string[] 
     const other = owners.find((owner) => owner !== next.name)
     if (other === undefined) return []
     const effect = owners.length > 1 ? 'fail' : `still go to ${other}/${name}`
-    return `the blueprint ${other} also has a slice ${name}, so calls from other blueprints to "${name}" ${effect}. Either call this slice as ${next.name}/${name}, or set another environment in [blueprint]`
+    return `the blueprint ${other} also has a slice ${name} in the same environment. Calls from other blueprints to "${name}" ${effect}. Either use the full name ${next.name}/${name} in calls, or change the "environment" setting in [blueprint]`
   })
 }
 
@@ -42,6 +42,6 @@ function routeWarnings(next: Deployment, records: RouteRecords): string[] {
       return builds.some((build) => sliceOf(record, build)?.jar.digest === jar.digest)
     })
     if (rival === undefined) return []
-    return `${rivalText(rival)}, which runs the same jar. If ${name} registers that route too, it will not start: set another route_host in [blueprint]`
+    return `${rivalText(rival)}, which runs the same jar. If ${name} registers the same route, ${name} will not start: set another route_host in [blueprint]`
   })
 }

@@ -38,7 +38,7 @@ export class KeptJars {
     const { coordinates, found } = await this.#open(artifact)
     if (!found.ok) return err(found.error.detail)
     const stored = await this.#blobs.put(found.value.bytes, { digest: found.value.sha256 })
-    if (!stored.ok) return err(`its jar cannot be stored: ${stored.error.kind}`)
+    if (!stored.ok) return err(`cannot store the jar of ${artifact}: ${stored.error.kind}`)
     const { digest, sizeBytes, reference } = stored.value
     return ok({ jar: { artifact, digest, reference, sizeBytes }, coordinates })
   }

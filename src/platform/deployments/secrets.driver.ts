@@ -56,7 +56,7 @@ export class Secrets {
     return this.#change(name, (records) => {
       const user = isText ? undefined : this.#userOf(name, ['env', 'config'])
       if (user !== undefined) {
-        const detail = `${user} uses the secret "${name}" in "env" or "config", so the secret must be UTF-8 text`
+        const detail = `the secret "${name}" must be UTF-8 text, because the blueprint ${user} uses it in an "env" or "config" setting`
         return err({ kind: 'conflict', detail })
       }
       const previous = records.secrets.get(name)?.record

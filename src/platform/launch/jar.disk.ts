@@ -26,7 +26,7 @@ export async function inspectJar(
     return await withJar(path, (zip, entries) => inspect(zip, entries, isThin))
   } catch (cause) {
     const reason = errorMessage(cause)
-    return err({ detail: `it is not a jar, or damaged (${reason}): build or upload it again` })
+    return err({ detail: `the file is damaged or is not a jar (${reason}): build or upload it again` })
   }
 }
 
@@ -159,7 +159,7 @@ function describeMissing(mainClass: string, attributes: ReadonlyMap<string, stri
   const missing = `Main-Class refers to ${mainClass}, which is not in the jar`
   const others = attributes.get('class-path')?.split(' ', 1)[0]
   if (others === undefined)
-    return `${missing}: build it again, or set classpath = "pom" if a dependency has that class`
+    return `${missing}: rebuild the jar. If the class is in a dependency, set classpath = "pom" to load the dependencies from the POM`
   return `${missing}: the jar depends on external files, such as ${others}. If its POM lists them as dependencies, set classpath = "pom". Otherwise build a fat jar (with Quarkus: -Dquarkus.package.jar.type=uber-jar)`
 }
 

@@ -118,7 +118,7 @@ function handlerIn({ default: main, fetch }: Exports): Fetch | undefined {
 function refuseIfHostIsNeeded(): void {
   if (Object.keys(methods ?? {}).length === 0 && routes === undefined) return
   const reason =
-    'it listens on PORT itself, but Aether needs that port to serve the slice methods and registered routes'
+    'the module must not listen on PORT, because Aether serves the slice methods and registered routes on that port'
   process.stderr.write(
     `${reason}: export a fetch function instead, or listen on an additional port declared in \`ports\`\n`,
   )

@@ -74,10 +74,10 @@ export function describeLibrary(names: Iterable<string>): string {
     return 'it is a library: its manifest has no Main-Class. Either set <mainClass> in maven-jar-plugin and set classpath = "pom", or build an executable jar with all dependencies, for example with spring-boot-maven-plugin or maven-shade-plugin. If the executable jar has a classifier, specify it: "groupId:artifactId:version:all"'
   }
   if (has(/\.(java|kt|scala|groovy)$/)) {
-    return 'it is a sources jar: run the jar without the -sources suffix'
+    return 'it is a sources jar: use the main jar instead, whose name has no -sources suffix'
   }
   if (has(/^index\.html$/)) {
-    return 'it is a Javadoc jar: run the jar without the -javadoc suffix'
+    return 'it is a Javadoc jar: use the main jar instead, whose name has no -javadoc suffix'
   }
   return 'there is nothing in it to run: no classes, and no Main-Class or Slice-Main in its manifest'
 }

@@ -149,7 +149,7 @@ export class Runner {
     if (this.#silentMs < SILENCE_MS) return
     this.#silentMs = 0
     this.#options.onFailure(
-      `it has not responded for ${SILENCE_MS / 1_000} s and is being replaced`,
+      `the runner has not responded for ${SILENCE_MS / 1_000} s and is being replaced`,
     )
     void killRunner(this.#options.directory)
   }

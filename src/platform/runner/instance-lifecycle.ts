@@ -212,7 +212,7 @@ export class Instance {
 
   #leave(turn: Turn): void {
     const phase = this.#phase
-    this.#reason = `its node has not responded for ${seconds(this.#leaseMs)}`
+    this.#reason = `the node that runs the instance has not responded for ${seconds(this.#leaseMs)}`
     turn.effects.push({ kind: 'report' })
     if (phase.kind === 'pausing') {
       this.#phase = { kind: 'away' }

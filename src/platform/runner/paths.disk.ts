@@ -27,7 +27,7 @@ export function socketPath(data: string): string {
     throw new AetherError(
       'listen-refused',
       `the socket path ${path} is too long: the data directory needs a shorter path`,
-      `choose a data directory whose path is at least ${excessBytes} bytes shorter`,
+      `the path is ${excessBytes} bytes too long; choose a data directory with a shorter path`,
     )
   }
   const known = descriptors.get(directory)

@@ -263,9 +263,9 @@ export function progressOf(
 function whyUnattached(directory: DataDirectory, wanted: Wanted, situation: Situation): string {
   const { id, node } = directory
   const obstacle = situation.isLost(directory)
-    ? `is down or was removed. To start with an empty directory: aether blueprint delete-data ${shellWord(id)}`
+    ? `is down or was removed. To discard the data and start the instance with an empty data directory: aether blueprint delete-data ${shellWord(id)}`
     : situation.placer.obstacleOn(node, wanted)
-  return `its data directory ${id} is on ${node}, which ${obstacle}`
+  return `the instance needs the data directory ${id} on ${node}, but ${node} ${obstacle}`
 }
 
 /** A single crash may have a passing cause, such as a database that is starting too. */

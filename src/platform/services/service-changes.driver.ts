@@ -32,7 +32,7 @@ export class ServiceChanges {
 
   constructor(options: ServiceChangesOptions) {
     this.#options = options
-    const failure = 'a service upgrade could not continue'
+    const failure = 'a step of a service upgrade failed'
     this.#job = options.jobs.start({
       name: 'service-upgrade',
       run: () => this.#work(),

@@ -76,7 +76,7 @@ export function refuseUnserved(
 ): void {
   const unserved =
     blueprint === ''
-      ? `Nothing is responding on ${slice} of this machine.`
+      ? `No local server is responding on ${slice}.`
       : `No instance of ${slice} is available. See: aether blueprint status ${shellWord(blueprint)}`
   const detail = isElsewhere ? `${UNREACHED} ${unserved}` : unserved
   refuse(response, 503, detail, { 'Retry-After': '1' })

@@ -92,7 +92,7 @@ export class CallLink {
       return
     }
     if (this.#waiting === CALLS_MAX || this.#options.waitingBytes() > WAITING_BYTES_MAX) {
-      answer(unsent('overloaded', 'too many calls are waiting for the called slice'))
+      answer(unsent('overloaded', 'too many pending calls to the target slice'))
       return
     }
     if (name !== this.#checkedName && !isFrameName(name)) {

@@ -153,7 +153,7 @@ export function parseDescriptor(
   const { length } = utf8(JSON.stringify(descriptor))
   if (length <= STORED_BYTES_MAX) return ok(descriptor)
   const sizes = `${showBytes(length)} as JSON, but the limit is ${showBytes(STORED_BYTES_MAX)}`
-  return err({ detail: `service.toml takes ${sizes}` })
+  return err({ detail: `service.toml is too large: its content takes ${sizes}` })
 }
 
 /** Replaces each `{name}` of a template in a descriptor; other braces stay. */
@@ -190,7 +190,7 @@ function faultsIn(descriptor: ServiceDescriptor): readonly Fault[] {
   const methods = { 'on_delete.method': onDelete.method, data_method: descriptor.dataMethod }
   for (const [path, method] of Object.entries(methods)) {
     if (method === undefined || admin.some(({ name }) => name === method)) continue
-    faults.push([path.split('.'), 'must be the name of one of its admin methods'])
+    faults.push([path.split('.'), 'must be the name of one of the service\'s admin methods'])
   }
   return faults
 }
@@ -229,7 +229,7 @@ function faultsInReference(
   if (name === undefined) return []
   const found = Object.hasOwn(settings, name) ? settings[name] : undefined
   if (found !== undefined && (type ?? found.type) === found.type) return []
-  return [[path, `must name one of its settings${type === undefined ? '' : ` of type ${type}`}`]]
+  return [[path, `must name one of the service's settings${type === undefined ? '' : ` of type ${type}`}`]]
 }
 
 function faultsInListeners({ listeners, settings, upgrade }: ServiceDescriptor): readonly Fault[] {

@@ -15,7 +15,7 @@ function resultOf(source: string): Value {
   return runScript(compileScript(source), newRun(Table.of({ redis })))
 }
 
-const LONG = 'the script takes too long'
+const LONG = 'the script exceeded its execution limit'
 
 test.each([
   ['for i = 1, 1e9 do end', LONG],

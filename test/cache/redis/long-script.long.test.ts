@@ -58,8 +58,8 @@ test('garbage does not count as memory of a script', async () => {
 })
 
 test.each([
-  ['while true do end', 'takes too long: the CPU time limit is'],
-  ["while true do pcall(redis.call, 'keys', '*') end", 'takes too long'],
+  ['while true do end', 'exceeded its execution limit: the CPU time limit is'],
+  ["while true do pcall(redis.call, 'keys', '*') end", 'exceeded its execution limit'],
   ["local s = 'x' while true do s = s .. s end", 'a string is too long'],
   ['local function f() return 1 + f() end f()', 'stack overflow'],
   ["redis.call('set', ('k'):rep(40000), 1)", 'larger than the cache'],
@@ -85,7 +85,7 @@ test.each([
 test('a script that keeps too much is stopped and undone', async () => {
   const client = await start({ scriptLimits: { ...SCRIPT_LIMITS, memoryBytes: 20 * 1_024 ** 2 } })
   const source = "redis.call('set', 'a', 1) local t = {} while true do t[#t + 1] = {} end"
-  expect(await client.ask('eval', source, '0')).toContain('too much memory: the limit is 20 MB')
+  expect(await client.ask('eval', source, '0')).toContain('exceeded the memory limit of 20 MB')
   expect(await client.ask('exists', 'a')).toBe(':0')
 })
 
@@ -138,7 +138,7 @@ test('whatever a stopped script has done is undone', async () => {
     await client.ask('eval', kept, '0')
     const before = await client.ask('eval', DUMP, '0')
     expect(before).toMatch(/^\*/)
-    expect(await client.ask('eval', `${undone} ${STOP}`, '0')).toContain('too long')
+    expect(await client.ask('eval', `${undone} ${STOP}`, '0')).toContain('exceeded its execution limit')
     expect(await client.ask('eval', DUMP, '0')).toBe(before)
   })
   await fc.assert(property, { numRuns: rounds(150, 3_000) })

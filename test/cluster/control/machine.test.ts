@@ -46,7 +46,7 @@ test('an older program stops in front of an enabled command that it does not kno
   run(machine, { kind: 'enable', upTo: 2 })
   expect(machine.apply(FROM_THE_FUTURE)).toEqual({
     kind: 'stalled',
-    reason: 'a command has format 2, but this version supports format 1',
+    reason: 'a consensus log entry has data format 2, but this version of Aether supports format 1',
   })
 })
 

@@ -27,7 +27,7 @@ test.each([
   [
     'A',
     [A, { encryptionKey: 'A' }],
-    'may still hold values not encrypted with this key: n2 is still rewriting its log',
+    'may still hold values not encrypted with this key: n2 is still re-encrypting its consensus log',
   ],
   [
     'A',

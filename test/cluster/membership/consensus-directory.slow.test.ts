@@ -182,7 +182,7 @@ test('a single node is refused among others that do not know it', async () => {
     const opened = withMember(disk.kill(), async () => {}, founding)
     await expect(opened).rejects.toMatchObject({
       code: 'data-directory-foreign',
-      message: expect.stringContaining('a single node'),
+      message: expect.stringContaining('a standalone node'),
     })
   }
   await withMember(disk.kill(), boundStatus)

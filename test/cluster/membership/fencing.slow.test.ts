@@ -82,10 +82,10 @@ test('a removed node stays until those that remain know it, however often it is 
   ]
   const disk = await diskAt(setting, { epoch: 7, members })
   const { member, said } = await start({ ...setting, disk })
-  await expect.poll(() => said).toContainEqual(expect.stringContaining('keeps running until'))
+  await expect.poll(() => said).toContainEqual(expect.stringContaining('waiting for peers to learn of the removal'))
   expect(said.join()).toContain('{"peers":["n2"]}')
   expect(member.unavailableReason()).toContain(
-    'stops once enough of the other nodes (n2) learn of the removal',
+    'stops once enough of the other nodes (n2) learn that this node was removed',
   )
   let met = 0
   const n2Node = peerAt(n2, other, {
@@ -98,7 +98,7 @@ test('a removed node stays until those that remain know it, however often it is 
   await n2Node.start()
   await expect.poll(() => met).toBeGreaterThan(5)
   expect(member.unavailableReason()).toContain(
-    'stops once enough of the other nodes (n2) learn of the removal',
+    'stops once enough of the other nodes (n2) learn that this node was removed',
   )
   n2Node.says = { ...n2Node.says, epoch: 7 }
   await expect.poll(() => member.unavailableReason()).toContain('stops soon')
@@ -160,7 +160,7 @@ test('a member that was away while all others were replaced says so, and how to 
   n2Node.transport.setPeers([{ id: n1, address: setting.address, incarnation: undefined }])
   await expect
     .poll(() => member.unavailableReason())
-    .toMatch(/membership epoch 3, but \S+ \(unknown to this node\) is at epoch 9/)
+    .toMatch(/member list is at version 3 and does not include \S+, whose list is at version 9/)
   expect(member.unavailableReason()).toContain(
     "run `aether cluster remove n1` on n2; then empty this node's data",
   )
@@ -187,7 +187,7 @@ test('the only founder stops when its disk was emptied and one of those that it 
   expect(await member.failed).toMatchObject({
     code: 'membership-lost',
     message:
-      'the cluster (reported by n2) has a different disk registered for n1, not this data directory',
+      'the cluster (reported by n2) expects n1 to use a different data directory',
     next: expect.stringContaining('aether cluster remove n1'),
   })
 })

@@ -35,7 +35,7 @@ test('more requests than the limits allow are refused, by number and by size', (
   expect(intake.accept(requestOf('a', 1))).toBeUndefined()
   expect(intake.accept(requestOf('b', 1))).toBeUndefined()
   expect(intake.accept(requestOf('c', 1))).toBe(
-    'the requests waiting for consensus have reached the size limit of 10 characters',
+    'the consensus queue is full: its size limit is 10 characters',
   )
   expect(intake.accept({ ...requestOf('c', 1), command: '' })).toBeUndefined()
   expect(intake.accept({ ...requestOf('d', 1), command: '' })).toBe(

@@ -175,7 +175,7 @@ test('a decision that fails ends the connection', async () => {
   a.transport.setPeers([b.peer()])
   b.transport.setPeers([a.peer()])
   await a.sees('b unreachable')
-  expect(await b.sees('a unreachable')).toContain('admission check for the peer failed')
+  expect(await b.sees('a unreachable')).toContain('could not check whether the peer is allowed to connect')
 })
 
 test('a node that is removed is cut off at once, both ways', async () => {
@@ -232,7 +232,7 @@ test('what another node than the peer says of this one does not count, nor does 
     const a = await started('a', other ? {} : refuses)
     const answers = other ?? a
     a.transport.setPeers([{ ...answers.peer(), id: 'b' as NodeId }])
-    await a.sees(`b unreachable: a different node, ${answers.id}, is listening at its address`)
+    await a.sees(`b unreachable: a different node, ${answers.id}, is listening at the address of b`)
     expect(a.log.filter((entry) => entry.includes('refuses'))).toEqual([])
   }
 })

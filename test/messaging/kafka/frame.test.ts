@@ -92,7 +92,7 @@ test.each([41, -1])('refuses a frame of %i bytes as soon as it is announced', (s
 test('refuses more elements than any client sends, before it builds them', () => {
   const frame = frameOf({ name: 'DeleteGroups', version: 0, body: { groupsNames: [] } })
   new DataView(frame.buffer, frame.byteOffset).setInt32(frame.length - 4, 2 ** 31 - 1)
-  expect(decodeRequest(frame).error).toMatch(/more than 100000 elements/)
+  expect(decodeRequest(frame).error).toMatch(/more than 100000 array elements/)
 })
 
 test.each([

@@ -30,7 +30,7 @@ test('a range restarts no instance, since it is not part of the build', () => {
 test.each([
   ['instances = { min = 2 }', /max: .* is missing/],
   ['instances = { min = 0, max = 3 }', /from 1 to 100/],
-  ['instances = { min = 5, max = 3 }', /min = 5 is greater than max = 3/],
+  ['instances = { min = 5, max = 3 }', /instances\.min \(5\) is greater than instances\.max \(3\)/],
   ['instances = { max = 3, cpu = "70%" }', /cpu.*a number above 0/],
   ['instances = { max = 3, cool_down = "2h" }', /at most "1h"/],
   ['instances = { max = 3, mni = 1 }', /mni/],

@@ -33,9 +33,9 @@ test('one artifact is two slices, and routes without a host get route_host', () 
 test.each([
   ['"staging"', '"Staging 2"', 3, 'environment: must have at most 40 lowercase'],
   ['Staging.Example', 'https://staging.example', 4, 'route_host: must be a host name'],
-  ['slices.worker', 'slices.Worker_1', 6, "is the slice's name"],
+  ['slices.worker', 'slices.Worker_1', 6, 'invalid slice name'],
   ['slices.worker', 'slices.shop', 6, 'is also named shop'],
-  ['artifact = "com.acme:shop:1"', '', 6, 'a named slice needs artifact'],
+  ['artifact = "com.acme:shop:1"', '', 6, 'is the slice name, add artifact'],
   ['= "com.acme:shop:1"', '= "shop"', 7, '"shop" is not "groupId'],
   ['"2m"', '"2h"', 8, 'at most "1h"'],
   ['stop_timeout = "2m"', 'health = "admin:/up"', 8, 'there is no port "admin"'],

@@ -77,7 +77,7 @@ test('decimal numbers reach the program as they were written', () => {
 test.each([
   ['files = { "../a" = "" }', /inside the working directory/],
   ['files = { "/etc/a" = "" }', /inside the working directory/],
-  ['files = { a.yml = "" }', /put names that contain a dot in quotes/],
+  ['files = { a.yml = "" }', /Quote a file name that contains a dot/],
   ['files = { a = "", "a/b" = "" }', /a cannot be both a file and the folder that contains a\/b/],
   ['health = "admin:/up"', /no port "admin": add it with ports = \["admin"\]/],
   ['args = ["{port:admin}"]', /no port "admin"/],

@@ -50,14 +50,14 @@ test('a token that releases a blueprint changes versions, and nothing else', () 
   const caching = { ...shop(), requires: [{ service: 'caching' }] }
   expect(overreachOf(caching, ci, record.desired)).toMatch(/caching/)
   const wider = { ...shop(), routes: [{ path: '/*', slice: 'web' }] }
-  expect(overreachOf(wider, ci, record.desired)).toMatch(/not used \/\* before/)
+  expect(overreachOf(wider, ci, record.desired)).toMatch(/cannot add \/\* to/)
   const kept = { ...record.desired, routes: [{ path: '/a/*', slice: 'web', keepsPrefix: true }] }
   const stripped = { ...kept, routes: [{ path: '/a/*', slice: 'web' }] }
   expect(overreachOf(kept, ci, kept)).toBeUndefined()
-  expect(overreachOf(kept, ci, stripped)).toMatch(/not used \/a\/\* with keep_prefix before/)
-  expect(overreachOf(stripped, ci, kept)).toMatch(/not used \/a\/\* before/)
+  expect(overreachOf(kept, ci, stripped)).toMatch(/cannot add \/a\/\* with keep_prefix to/)
+  expect(overreachOf(stripped, ci, kept)).toMatch(/cannot add \/a\/\* to/)
   expect(overreachOf(blueprint(), ci, record.desired)).toMatch(
-    /can only release the blueprint shop, not other/,
+    /can only update the blueprint shop, not other/,
   )
   expect(overreachOf(shop(), ci, undefined)).toMatch(/administrator has to apply/)
   expect(overreachOf(blueprint(), { by: 'admin', from: '' }, undefined)).toBeUndefined()
@@ -78,8 +78,8 @@ test('a token that releases a blueprint changes neither files nor ports', () => 
   const shop = (change) => blueprint({ name: 'shop', slices: [slice({ files, ...change })] })
   const refusalOf = (change) => overreachOf(shop(change), ci, shop({}))
   expect(refusalOf({ artifact: 'com.acme:web:2.0:all' })).toBeUndefined()
-  expect(refusalOf({ files: { ...files, key: 'secret:root' } })).toMatch(/files or ports of web/)
-  expect(refusalOf({ ports: ['admin'] })).toMatch(/files or ports of web/)
+  expect(refusalOf({ files: { ...files, key: 'secret:root' } })).toMatch(/"files" or "ports" setting of web/)
+  expect(refusalOf({ ports: ['admin'] })).toMatch(/"files" or "ports" setting of web/)
 })
 
 test('what would change is told slice by slice', () => {

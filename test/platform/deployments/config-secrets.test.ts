@@ -27,7 +27,7 @@ test('it has to exist, and a release token cannot add it', () => {
     { path: ['slices', 'g:web:1', 'config', 'pools', '0', 'password'] },
   ])
   const author = { by: 'ci', releases: 'shop' }
-  expect(overreachOf(blueprint, author, blueprintWith(''))).toContain('has not used secret:db')
+  expect(overreachOf(blueprint, author, blueprintWith(''))).toContain('cannot add secret:db')
   expect(overreachOf(blueprint, author, blueprint)).toBeUndefined()
 })
 

@@ -77,7 +77,7 @@ it('knows a JavaScript slice by its manifest', async () => {
 
 it.each<[string, readonly string[] | undefined, Files, string]>([
   ['a library', [], [['com/example/Main.class', classFor(8)]], 'build an executable jar'],
-  ['a sources jar', undefined, [['com/example/Main.java', '']], 'without the -sources suffix'],
+  ['a sources jar', undefined, [['com/example/Main.java', '']], 'has no -sources suffix'],
   [
     'a javadoc jar',
     undefined,
@@ -85,11 +85,11 @@ it.each<[string, readonly string[] | undefined, Files, string]>([
       ['index.html', ''],
       ['com/example/Main.html', ''],
     ],
-    'without the -javadoc suffix',
+    'has no -javadoc suffix',
   ],
   ['a war', [], [['WEB-INF/classes/com/example/Main.class', classFor(8)]], 'it is a war'],
   ['a jar of nothing', [], [], 'nothing in it to run'],
-  ['a jar without its main class', MAIN, [], 'build it again'],
+  ['a jar without its main class', MAIN, [], 'rebuild the jar'],
   [
     'the launcher of a Quarkus folder',
     [...MAIN, 'Class-Path: lib/boot/a.jar lib/b.jar'],
@@ -120,7 +120,7 @@ it('refuses an empty, a damaged and a wrong file', async () => {
   const details = await Promise.all([empty, damaged, text].map((path) => inspectJar(path ?? '')))
   expect(details).toEqual([
     { ok: false, error: { detail: 'it is empty: build it again' } },
-    { ok: false, error: { detail: expect.stringMatching(/^it is not a jar, or damaged/) } },
-    { ok: false, error: { detail: expect.stringMatching(/^it is not a jar, or damaged/) } },
+    { ok: false, error: { detail: expect.stringMatching(/^the file is damaged or is not a jar/) } },
+    { ok: false, error: { detail: expect.stringMatching(/^the file is damaged or is not a jar/) } },
   ])
 })

@@ -199,5 +199,5 @@ it.each([
 it('says why a slice with methods cannot listen on PORT itself', async () => {
   const source = 'export const slice = { start: listen, methods: { count: { invoke() {} } } }'
   const jar = await moduleJar(OWN_SERVER + source)
-  await expect(prepared(jar).then(Instance.start)).rejects.toThrow('listens on PORT itself')
+  await expect(prepared(jar).then(Instance.start)).rejects.toThrow('must not listen on PORT')
 })

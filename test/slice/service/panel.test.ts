@@ -41,7 +41,7 @@ test.each([
   ['method = "list"\nfigures = []\nrow_actions = []', 'row_actions: needs rows'],
   [
     `method = "list"\n${TABLE}\nactions = [{ label = "Drop", method = "drop" }]`,
-    'actions.0.method: must be one of its admin methods; available: list, purge',
+    "actions.0.method: must be one of the service's admin methods; available: list, purge",
   ],
   [
     `method = "list"\n${TABLE}\nactions = [{ label = "P", method = "purge", input = { q = 1 } }]`,

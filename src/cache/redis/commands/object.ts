@@ -34,7 +34,7 @@ const PARTS = new Set(['encoding', 'refcount', 'freq', 'idletime'])
 
 const HELP = [
   'OBJECT <subcommand> <key>. Subcommands are:',
-  'ENCODING: how Redis would keep the value.',
+  'ENCODING: the encoding that Redis would use for the value.',
   'REFCOUNT: always 1.',
   'FREQ, IDLETIME: not tracked.',
 ]

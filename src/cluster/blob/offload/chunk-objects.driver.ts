@@ -89,7 +89,7 @@ export class ChunkObjects {
     if (recorded === undefined || this.#isUrlRecorded) return
     throw new AetherError(
       'object-store-failed',
-      `this cluster keeps its content in ${recorded}, not in ${this.url}`,
+      `this cluster uses the object store ${recorded}, but ${this.url} is configured`,
       'Correct the s3 setting in [storage]. To switch stores, first set move_back = true with the old store still configured. Change s3 after all content has moved back to the nodes.',
     )
   }

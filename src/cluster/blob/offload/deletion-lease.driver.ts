@@ -123,7 +123,7 @@ export class DeletionLease {
     }
     const own = leases.own.at(-1)
     if (own === undefined)
-      return `${store.url} does not list the lease object that this cluster wrote`
+      return `cannot confirm that only this cluster uses ${store.url}: the lease (a marker object) that this cluster wrote is missing from the object listing`
     for (const { key } of leases.own.slice(0, -1)) await store.remove(key)
     // Both times are the store's, so the clock of no node ends a lease.
     const rival = leases.others.find(

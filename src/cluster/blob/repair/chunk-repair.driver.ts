@@ -80,7 +80,7 @@ export class ChunkRepair {
 
   inventoryOf(partition: PartitionId): ChunkInventory {
     const inventory = this.#inventories[partition]
-    assert(inventory !== undefined, 'the partition has no chunk inventory')
+    assert(inventory !== undefined, 'chunk repair has no state for the requested partition')
     return inventory
   }
 

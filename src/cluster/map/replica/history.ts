@@ -44,7 +44,7 @@ export function recoverHistory(
   if (promised <= mark.epoch && compareWriteVersions(last, mark) < 0) {
     throw damaged(
       partition,
-      `its last write is ${format(last)}, but write ${format(mark)} had already been saved to disk`,
+      `writes are missing: the log ends at write ${format(last)}, but the later write ${format(mark)} had already been saved to disk`,
     )
   }
   if (retained.length !== Math.min(last.seq, count)) {

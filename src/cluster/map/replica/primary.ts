@@ -66,7 +66,7 @@ export class Primary {
     this.#log = log
     this.#followers = [...others, ...options.learners]
     this.#committed = log.last
-    assert(log.last.epoch <= epoch, "the new primary's epoch is older than its last write")
+    assert(log.last.epoch <= epoch, 'the new primary is stale: its log contains a write from a later epoch (leadership term)')
     this.#isServing = this.isAlone
     this.#reads = new Reads({
       readQuorum,

@@ -20,7 +20,7 @@ export function serveAdmin(
   async function run(request: AdminRequest): Promise<Result<unknown, object>> {
     const method = byName.get(request.method)
     if (method === undefined) {
-      const detail = `The version that runs on this node has no method ${request.method}.`
+      const detail = `The service version on this node has no method ${request.method}.`
       return err({ kind: 'not-found', detail })
     }
     const controller = new AbortController()

@@ -27,7 +27,7 @@ export class RemoteMap implements DistributedMap {
     const space = this.#spaces.get(name) ?? new RemoteSpace(this.#connection, name, isEventual)
     assert(
       space.isEventual === isEventual,
-      `the space ${name} was already opened with a consistency other than ${consistency}`,
+      `cannot open the map namespace ${name} with ${consistency} consistency: the namespace is already open with a different consistency`,
     )
     this.#spaces.set(name, space)
     return space

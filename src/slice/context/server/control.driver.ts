@@ -123,7 +123,7 @@ export class ControlHandlers {
 }
 
 const FULL = unavailable(
-  `a service can have at most ${CONTROL_BYTES_MAX} bytes of control state: delete keys, or use the map`,
+  `a service can store at most ${CONTROL_BYTES_MAX} bytes in the cluster's control state: delete keys, or store the data in the map (Aether's main key-value store)`,
 )
 
 function sizeOf(entries: readonly { key: string; value?: string | undefined }[]): number {

@@ -17,7 +17,7 @@ export function mapHandlers(map: DistributedMap, namespace: Namespace): Handlers
     const name = namespace.space(space, isEventual)
     assert(
       used.has(name) || used.size < SPACES_MAX,
-      `a service can open at most ${SPACES_MAX} map spaces`,
+      `a service can open at most ${SPACES_MAX} namespaces in the map`,
     )
     const opened = map.space(name, { consistency: isEventual ? 'eventual' : 'strong' })
     used.add(name)

@@ -41,7 +41,7 @@ test('a value that is too large is refused before it has come, and the connectio
   const size = 1_024 ** 2 + 1
   client.send(`*3\r\n$3\r\nSET\r\n$1\r\na\r\n$${size}\r\n`)
   expect(await client.reply()).toBe(
-    '-ERR a value is limited to 1 MB, and a request to twice that size',
+    '-ERR a value is limited to 1 MB, and a request is limited to twice that size',
   )
   client.send(Buffer.alloc(size))
   client.send('\r\n')
