@@ -16,6 +16,12 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
   mutant(
     'start with empty data elsewhere',
     ROLLOUT,
+    'wanted.instances - existing.length',
+    'wanted.instances - existing.filter((it) => !situation.isLost(it)).length',
+  ),
+  mutant(
+    'unassign an instance with data when its node is lost',
+    ROLLOUT,
     'situation.isLost(instance) && !hasData',
     'situation.isLost(instance) && hasData !== undefined',
   ),

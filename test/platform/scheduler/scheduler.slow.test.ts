@@ -56,9 +56,11 @@ describe('placement', () => {
   test('keeps data on its node, and starts nothing with empty data elsewhere', () => {
     const world = healthyWorld(2, slice({ instances: 1, hasData: true }))
     const home = world.machines.findIndex(({ processes }) => processes.size > 0)
+    const assigned = world.instances
     world.crash(home)
     for (let tick = 0; tick < 60; tick++) world.tick()
     expect(world.running()).toEqual([])
+    expect(world.instances).toEqual(assigned)
     world.start(home)
     expect(world.until(() => world.serving() === 1)).toBe(true)
   })
