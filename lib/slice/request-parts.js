@@ -92,7 +92,10 @@ async function jsonOf(request, bytesMax) {
   try {
     return JSON.parse(text)
   } catch (cause) {
-    throw new HttpError(400, `the request body is not valid JSON: ${/** @type {Error} */ (cause).message}`)
+    throw new HttpError(
+      400,
+      `the request body is not valid JSON: ${/** @type {Error} */ (cause).message}`,
+    )
   }
 }
 

@@ -203,7 +203,8 @@ export type Affected = Infer<typeof Affected>
 
 export const getAffected = adminSpec({
   name: 'affected',
-  description: 'List the running applications, hosted versions and downloads that a library or advisory affects',
+  description:
+    'List the running applications, hosted versions and downloads that a library or advisory affects',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({

@@ -23,7 +23,10 @@ const Groups = z
 
 const NewPassword = TypedPassword.check(
   z.minLength(PASSWORD_LENGTH_MIN, `must have at least ${PASSWORD_LENGTH_MIN} characters`),
-  z.refine((text) => !looksLikeToken(text), 'must not start with aether_ or eyJ, which are token prefixes'),
+  z.refine(
+    (text) => !looksLikeToken(text),
+    'must not start with aether_ or eyJ, which are token prefixes',
+  ),
 )
 
 /** Only this answer has the code, from which `passwordLink` makes the link. */

@@ -54,7 +54,11 @@ const Name = z
 const Named = { name: Name, kind: z.optional(MessagingKind) }
 
 const Subscription = z.optional(
-  z.string().check(z.describe('The subscription name. Applies only to topics. Defaults to all subscriptions')),
+  z
+    .string()
+    .check(
+      z.describe('The subscription name. Applies only to topics. Defaults to all subscriptions'),
+    ),
 )
 
 export const listDestinations = adminSpec({

@@ -40,7 +40,8 @@ export const startRecording = adminSpec({
 
 export const endRecording = adminSpec({
   name: 'end-recording',
-  description: 'Stop recording downloads for an air-gapped site, and revoke the token used for recording',
+  description:
+    'Stop recording downloads for an air-gapped site, and revoke the token used for recording',
   right: 'deploy',
   audit: { action: 'revoke', subject: 'token {name}' },
   input: z.object({ name: z.string() }),

@@ -174,8 +174,7 @@ export const setOffline = adminSpec({
 
 export const listPublicProxies = adminSpec({
   name: 'public-proxies',
-  description:
-    "List the upstreams of the repository `public` that the caller can access",
+  description: 'List the upstreams of the repository `public` that the caller can access',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({}),

@@ -44,7 +44,8 @@ export const putRoutes = endpoint({
 export const putTraffic = endpoint({
   method: 'PUT',
   path: '/self/{port}/traffic',
-  summary: 'Submit traffic statistics for all routes. The callers are services that subscribe to route changes',
+  summary:
+    'Submit traffic statistics for all routes. The callers are services that subscribe to route changes',
   right: 'instance',
   audit: false,
   body: JSON_BODY,

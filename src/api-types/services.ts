@@ -38,7 +38,7 @@ export const listServices = endpoint({
   method: 'GET',
   path: '/services',
   summary:
-    "List the services that blueprints can require. Also list the services that are bundled with this node but not installed yet",
+    'List the services that blueprints can require. Also list the services that are bundled with this node but not installed yet',
   right: 'administer',
   response: z.object({ services: z.array(Service), installable: z.optional(z.array(z.string())) }),
 })

@@ -89,7 +89,10 @@ const PASSWORD_LIFETIME_MS_MAX = 366 * 86_400_000
 export const PasswordRequest = z.strictObject({
   ...ScopedRole.shape,
   name: TokenName,
-  role: z.enum(['read', 'deploy'], 'must be "read" or "deploy" when an existing password is used as a token'),
+  role: z.enum(
+    ['read', 'deploy'],
+    'must be "read" or "deploy" when an existing password is used as a token',
+  ),
   lifetimeMs: z
     .int()
     .check(z.minimum(1), z.maximum(PASSWORD_LIFETIME_MS_MAX, 'must be at most one year')),
@@ -144,7 +147,8 @@ export const keepPassword = endpoint({
   audit: { action: 'create' },
   body: PasswordRequest,
   usage:
-    'The request body must specify "name", "role" (read or deploy), ' + '"lifetimeMs", "userName" and "password".',
+    'The request body must specify "name", "role" (read or deploy), ' +
+    '"lifetimeMs", "userName" and "password".',
   status: 201,
   response: Token,
 })

@@ -25,7 +25,10 @@ export class HostedSlices implements Iterable<HostedSlice> {
   /** The slice of this name, which must be one of those above. */
   named(name: string): HostedSlice {
     const found = this.#slices.find((slice) => slice.name === name)
-    assert(found !== undefined, `${name} is not one of the slices that run in the node's own process`)
+    assert(
+      found !== undefined,
+      `${name} is not one of the slices that run in the node's own process`,
+    )
     return found
   }
 

@@ -229,7 +229,9 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
   program
     .command('import <directory>')
     .addOption(
-      repositoryOption('target repository (default: the repository named like the source repository, or else releases and snapshots)'),
+      repositoryOption(
+        'target repository (default: the repository named like the source repository, or else releases and snapshots)',
+      ),
     )
     .description(
       "import all artifacts, with their dates, from another server's directory or URL, or from a local Maven repository; later runs copy only new files",

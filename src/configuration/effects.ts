@@ -42,7 +42,9 @@ export class RepositoryEffects {
     if (action === 'remove') {
       const isMember = this.#plan.state.repositories.get(PUBLIC)?.members?.includes(name)
       return isMember
-        ? ['The repository is removed from the public group, so builds no longer get its files through that group.']
+        ? [
+            'The repository is removed from the public group, so builds no longer get its files through that group.',
+          ]
         : []
     }
     const entry = this.#plan.file.repositories.get(name)

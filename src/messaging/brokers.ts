@@ -125,8 +125,10 @@ export class Brokers {
 
   /** Keeps the time since which it is so, and the last reason unless there is a new one. */
   #noteUnopened(blueprint: string, newReason: string | undefined): void {
-    const { sinceMs = this.#stores.timers.nowMs(), reason = "the blueprint's topics are still loading" } =
-      this.#unopened.get(blueprint) ?? {}
+    const {
+      sinceMs = this.#stores.timers.nowMs(),
+      reason = "the blueprint's topics are still loading",
+    } = this.#unopened.get(blueprint) ?? {}
     this.#unopened.set(blueprint, { sinceMs, reason: newReason ?? reason })
   }
 

@@ -303,7 +303,10 @@ export class Namespace implements TopicOwner {
   #warnAbout(topic: string, changes: ConfigChanges): void {
     for (const reason of warningsAbout(changes)) {
       const fields = { blueprint: this.blueprint, topic, reason }
-      this.#stores.warnings.warn(fields, 'a topic setting behaves differently than in Kafka; the reason field names the setting and the difference')
+      this.#stores.warnings.warn(
+        fields,
+        'a topic setting behaves differently than in Kafka; the reason field names the setting and the difference',
+      )
     }
   }
 

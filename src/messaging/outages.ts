@@ -36,7 +36,10 @@ export class Outages {
     const outages = new Map([...hindered].filter(([, it]) => nowMs - it.sinceMs >= TOLERATED_MS))
     for (const [blueprint, { reason }] of outages) {
       if (this.#outages.has(blueprint)) continue
-      this.#log.warn({ blueprint, reason }, "a blueprint's queues, topics and streams are unavailable")
+      this.#log.warn(
+        { blueprint, reason },
+        "a blueprint's queues, topics and streams are unavailable",
+      )
     }
     for (const [blueprint, { sinceMs }] of this.#outages) {
       if (outages.has(blueprint)) continue

@@ -79,7 +79,8 @@ export async function findDamage(
   }
   const known = new Set([...expected.keys(), MANIFEST, SIGNATURE])
   const stranger = [...zip.entries.keys()].find((name) => !known.has(name))
-  if (stranger !== undefined) return `the part contains ${stranger}, which its manifest does not list`
+  if (stranger !== undefined)
+    return `the part contains ${stranger}, which its manifest does not list`
   let doneBytes = 0
   for (const [name, sha256] of expected) {
     if (!zip.entries.has(name)) return `${name} is missing`

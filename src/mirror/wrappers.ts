@@ -52,7 +52,10 @@ async function recordMaven(
   if (!properties.has('distributionUrl')) return undefined
   if (distribution === undefined || !(await has(server, repository, distribution))) {
     const why = `'${repository}' does not have the file specified by distributionUrl in ${MAVEN}`
-    return { isRecorded: false, note: `The Maven distribution for mvnw was not recorded for export: ${why}.` }
+    return {
+      isRecorded: false,
+      note: `The Maven distribution for mvnw was not recorded for export: ${why}.`,
+    }
   }
   // On a machine without unzip the wrapper asks for the tarball instead.
   await has(server, repository, distribution.replace(/\.zip$/, '.tar.gz'))

@@ -88,12 +88,16 @@ function recordingsIn(
       if (!known.ok) return retry(known.error)
       const site = known.value.find((token) => token.name === name)?.records
       if (site === undefined)
-        return err({ kind: 'not-found', detail: 'No download recording for an air-gapped site has that name.' })
+        return err({
+          kind: 'not-found',
+          detail: 'No download recording for an air-gapped site has that name.',
+        })
       const revoked = await tokens.revoke(name)
       if (revoked.ok || revoked.error.kind === 'unknown-token') return ok(site)
       return retry({
         kind: 'unavailable',
-        reason: 'The token that records downloads for the air-gapped site cannot be revoked right now',
+        reason:
+          'The token that records downloads for the air-gapped site cannot be revoked right now',
       })
     },
   }

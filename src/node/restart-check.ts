@@ -100,10 +100,12 @@ async function earlierRelease({ program, env }: Restart): Promise<NodeIdentity['
 /** Settings that are valid, but with which the node would lose its data or its cluster. */
 export function changeProblem(running: RunningNode, next: NodeIdentity): string | undefined {
   const { data, id, secrets, encryptionKey, hasPeers } = running
-  if (next.data !== data) return `the node's data is in ${data}, but the settings now specify the data directory ${next.data}`
+  if (next.data !== data)
+    return `the node's data is in ${data}, but the settings now specify the data directory ${next.data}`
   if (encryptionKey !== undefined && !next.encryptionKeys.includes(encryptionKey)) {
     return (
-      `the node uses the encryption key ${encryptionKey}, which is missing from the new settings: ` + 'provide the key in previous_encryption_key_file'
+      `the node uses the encryption key ${encryptionKey}, which is missing from the new settings: ` +
+      'provide the key in previous_encryption_key_file'
     )
   }
   if (!hasPeers) return undefined
@@ -111,7 +113,8 @@ export function changeProblem(running: RunningNode, next: NodeIdentity): string 
     return `the node is running with cluster.id ${id}, but the new settings specify another cluster.id`
   if (next.secrets.some((secret) => secrets.includes(secret))) return undefined
   return (
-    'the new settings are missing the secret that the other nodes still use: ' + 'provide the old secret in cluster.previous_secret_file'
+    'the new settings are missing the secret that the other nodes still use: ' +
+    'provide the old secret in cluster.previous_secret_file'
   )
 }
 
@@ -130,7 +133,10 @@ async function checkedBySuccessor({
     return ok(NodeIdentity.safeParse(parseJson(stdout)).data)
   } catch (cause) {
     const { killed, stderr = '', message } = cause as ExecFileException
-    if (killed) return err(`the settings check before the restart did not finish within ${CHECK_MS / 1_000} s`)
+    if (killed)
+      return err(
+        `the settings check before the restart did not finish within ${CHECK_MS / 1_000} s`,
+      )
     // Releases up to 0.4.0, to which an operator may go back, have no check.
     if (stderr.includes("unknown option '--check'")) return ok(undefined)
     const lastMessage = `${stderr}`.split(/^aether: /m).at(-1) ?? ''

@@ -78,7 +78,11 @@ async function checkSource(from: string): Promise<void> {
   // They would write while their files are copied, and keep their ports from the new node.
   if (await hasRunningInstances(from)) {
     const next = `Stop them first: aether stop --data ${shellWord(from)}`
-    throw new AetherError('data-directory-in-use', `instances are still running in the data directory ${from}`, next)
+    throw new AetherError(
+      'data-directory-in-use',
+      `instances are still running in the data directory ${from}`,
+      next,
+    )
   }
 }
 

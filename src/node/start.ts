@@ -166,7 +166,10 @@ function keep({ node, config, log }: Running, token: string, { keepToken }: Star
     // Commands without --server ask at loopback.
     for (const url of new Set([node.url, localUrl(config.host, node.url)])) keepToken?.(url, token)
   } catch (cause) {
-    log.logger.warn({ reason: errorMessage(cause) }, 'the token could not be saved for the current operating system user')
+    log.logger.warn(
+      { reason: errorMessage(cause) },
+      'the token could not be saved for the current operating system user',
+    )
   }
 }
 

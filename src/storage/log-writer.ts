@@ -154,7 +154,10 @@ export class LogWriter {
 
   #ran(): readonly LogEffect[] {
     const flight = this.#flight
-    assert(flight !== undefined, 'the log writer received a disk result, but had no disk operation in progress')
+    assert(
+      flight !== undefined,
+      'the log writer received a disk result, but had no disk operation in progress',
+    )
     this.#flight = undefined
     if (flight.next !== undefined) {
       if (flight.next.segment !== this.#place.segment) this.#endsSegment = false
@@ -171,7 +174,10 @@ export class LogWriter {
 
   #failed(cause: 'no-space' | 'broken'): readonly LogEffect[] {
     const flight = this.#flight
-    assert(flight !== undefined, 'the log writer received a disk error, but had no disk operation in progress')
+    assert(
+      flight !== undefined,
+      'the log writer received a disk error, but had no disk operation in progress',
+    )
     this.#flight = undefined
     if (cause === 'broken') {
       this.#stopped = true

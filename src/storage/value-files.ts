@@ -163,7 +163,10 @@ export class ValueFiles {
   async remove(numbers: Iterable<number>): Promise<void> {
     for (const number of numbers) {
       const found = this.#files.get(number)
-      assert(found !== undefined, 'cannot remove a data file for large values: the file is unknown or already removed')
+      assert(
+        found !== undefined,
+        'cannot remove a data file for large values: the file is unknown or already removed',
+      )
       this.#files.delete(number)
       await found.file.close()
       await this.#disk.unlink(found.path)

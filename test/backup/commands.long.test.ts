@@ -270,7 +270,7 @@ test('verify names damaged files, and the next backup replaces those that were d
 
   flipByte(join(directory, 'backups', `${id}.json`))
   expect((await node.run('backup', 'verify', directory)).stderr).toContain(`${id}.json is damaged`)
-  expect((await node.run('backup', 'list', directory)).stdout).toContain('contents is damaged')
+  expect((await node.run('backup', 'list', directory)).stdout).toContain('backup index is damaged')
 })
 
 test('backs up the rest when a file is damaged on the server, and says so', async () => {

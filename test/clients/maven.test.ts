@@ -315,7 +315,9 @@ describe.skipIf(missing !== undefined && !isRequired)('Maven', () => {
     })
     const refused = await maven.mvn(project, ['deploy', ...settingsWith('${env.UNSET_TOKEN}')])
     expect(refused.code).not.toBe(0)
-    expect(refused.output).toMatch(/401 Wrong credentials - the token variable is not set/)
+    expect(refused.output).toMatch(
+      /401 Wrong credentials - the environment variable for the token is not set/,
+    )
     const withToken = settingsWith(shut.token)
     succeeded(await maven.mvn(project, ['deploy', ...withToken]))
     const consumer = maven.project({

@@ -258,7 +258,8 @@ test.each([
 test('a new member of a group names the readers who would not get it', async () => {
   await admin.ok('grant group:partners read --repository releases')
   for (const name of ['one', 'two']) await admin.ok(`repo add ${name} --members releases`)
-  const warning = /group:partners cannot read staging, but can read the other repositories in the group \w+/
+  const warning =
+    /group:partners cannot read staging, but can read the other repositories in the group \w+/
   expect(await runOnTerminal(admin, 'repo set one --members releases,staging')).toMatch(warning)
   const page = await open('/repositories/two')
   await submit(page, 'Edit settings', { Members: 'staging' })

@@ -97,7 +97,7 @@ describe('three nodes', () => {
     rmSync(lost.data, { recursive: true })
     lost.launch()
     expect(await lost.ends()).toEqual({ code: 1, signal: null })
-    expect(lost.logTail()).toMatch(/aether: .*a different disk registered for n3/)
+    expect(lost.logTail()).toMatch(/aether: .*expects n3 to use a different data directory/)
     expect(lost.logTail()).toContain('aether cluster remove n3')
     expect(lost.logTail()).toContain('aether cluster add n3')
     expect(lost.logTail(Number.POSITIVE_INFINITY)).not.toMatch(/^\s+at /m)
@@ -261,7 +261,7 @@ test('a node that was alone grows', async () => {
   rmSync(first.data, { recursive: true })
   first.launch()
   expect(await first.ends()).toEqual({ code: 1, signal: null })
-  expect(first.logTail()).toMatch(/aether: .*a different disk registered for node-1/)
+  expect(first.logTail()).toMatch(/aether: .*expects node-1 to use a different data directory/)
   expect(first.logTail()).toContain('aether cluster remove node-1')
 })
 

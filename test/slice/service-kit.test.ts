@@ -94,9 +94,7 @@ test('a listener without the secret cannot have the caller make its proof', asyn
     })
   })
   const address = await addressOf(mirror)
-  await expect(connectToPeer(SECURE, { address })).rejects.toThrow(
-    'is not the expected peer',
-  )
+  await expect(connectToPeer(SECURE, { address })).rejects.toThrow('is not the expected peer')
 })
 
 test('an attempt ends with its signal, and says when nobody listens', async () => {

@@ -8,7 +8,8 @@ import type { Argument } from '../redis/index.ts'
 import { CACHE_NAME } from '../settings.ts'
 import type { LoopbackClients } from './loopback-clients.driver.ts'
 
-const NAME_RULE = 'must be a name such as "prices" (a lowercase letter, then up to 62 lowercase letters, digits, - or _), or a database number from 0 to 15'
+const NAME_RULE =
+  'must be a name such as "prices" (a lowercase letter, then up to 62 lowercase letters, digits, - or _), or a database number from 0 to 15'
 const TTL_RULE = 'must be a duration such as "5m" or "PT5M", or a number of milliseconds'
 
 const CacheName = z.string(NAME_RULE).check(z.regex(CACHE_NAME, NAME_RULE))

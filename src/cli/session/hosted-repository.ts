@@ -16,8 +16,5 @@ export async function warnUnlessHosted(session: Session): Promise<void> {
   const hosted = listed.value.repositories.filter(({ type }) => type === 'hosted')
   const names = hosted.map((repository) => repository.name)
   if (names.includes(name)) return
-  warn(
-    session,
-    `no results: ${name} is not a hosted repository. ${alternatives(name, names)}`,
-  )
+  warn(session, `no results: ${name} is not a hosted repository. ${alternatives(name, names)}`)
 }

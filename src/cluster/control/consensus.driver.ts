@@ -157,7 +157,9 @@ export class Consensus {
     const expected = incarnation ?? (records > 0 ? 'unknown' : found)
     if (found === expected) return
     await log.close()
-    throw logMissing(`the consensus log was written for data directory ID ${found}, but this data directory has the ID ${expected}`)
+    throw logMissing(
+      `the consensus log was written for data directory ID ${found}, but this data directory has the ID ${expected}`,
+    )
   }
 
   /** Throws an AetherError unless this node has the key in use, and that of every stored value. */

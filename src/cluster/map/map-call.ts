@@ -221,7 +221,8 @@ function checked<T>(field: Field<T>, isValid: (value: T) => boolean): Field<T> {
     pack: field.pack,
     unpack(packed) {
       const value = field.unpack(packed)
-      if (!isValid(value)) throw new MalformedError('a field of the map request is invalid or too large')
+      if (!isValid(value))
+        throw new MalformedError('a field of the map request is invalid or too large')
       return value
     },
   }

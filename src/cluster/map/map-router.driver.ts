@@ -310,7 +310,8 @@ const NO_ROW = err({
 
 const DATA_LOST = err({
   kind: 'unavailable',
-  reason: 'the requested data was lost: the cluster was recovered without a complete replica of its partition; see aether cluster status',
+  reason:
+    'the requested data was lost: the cluster was recovered without a complete replica of its partition; see aether cluster status',
 } as const)
 
 /** The primary, or after `misses` failed attempts one of the other replicas in turn. */

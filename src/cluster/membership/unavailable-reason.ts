@@ -18,7 +18,8 @@ export function unavailableReason(view: MemberView): string | undefined {
         : 'soon'
     return `was removed from the cluster, and stops ${when}`
   }
-  if (view.isRolledBack) return 'the node is stopping: its disk was rolled back to an earlier state, for example by restoring a snapshot'
+  if (view.isRolledBack)
+    return 'the node is stopping: its disk was rolled back to an earlier state, for example by restoring a snapshot'
   if (view.isWithdrawn) return WITHDRAWN
   if (committed.epoch === 0) return explainJoining(view)
   const { awaitedFounders: awaited = [] } = view

@@ -31,7 +31,10 @@ export function recoveredTable(
 ): PartitionTable {
   const rows = table.rows.map((row, partition) => {
     const copy = copies[partition]
-    assert(copy !== undefined, 'cannot recover a partition: the surviving node reported no replica status')
+    assert(
+      copy !== undefined,
+      'cannot recover a partition: the surviving node reported no replica status',
+    )
     const holder = isComplete(copy, row, survivor) ? survivor : LOST
     return rowOn(holder, Math.max(row.epoch, copy.epoch) + EPOCH_GAP, survivor)
   })

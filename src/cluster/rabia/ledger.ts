@@ -83,7 +83,10 @@ export class Ledger {
    * not know.
    */
   commit(batch: Batch | undefined): readonly Settled[] {
-    assert(this.#stalled === undefined, 'cannot apply the consensus log: an earlier entry requires a newer version of Aether')
+    assert(
+      this.#stalled === undefined,
+      'cannot apply the consensus log: an earlier entry requires a newer version of Aether',
+    )
     this.#history.add(batch)
     const settled: Settled[] = []
     let account = `${this.#digest} ${this.#slot} ${batch?.id}`

@@ -70,7 +70,10 @@ export class Reader {
     const round = this.#round
     if (!round) return []
     if (round.voterSet.epoch !== voterSet.epoch) {
-      assert(round.voterSet.epoch < voterSet.epoch, 'the voter list went back to an older version during a read')
+      assert(
+        round.voterSet.epoch < voterSet.epoch,
+        'the voter list went back to an older version during a read',
+      )
       this.#queued = [...round.reads, ...this.#queued]
       this.#round = undefined
       return []

@@ -71,7 +71,10 @@ export class Sequencer {
       return
     }
     const body = record.body ?? this.#agreement.body(record.batch)
-    assert(body?.id === record.batch, 'a committed batch of commands is missing from the consensus log')
+    assert(
+      body?.id === record.batch,
+      'a committed batch of commands is missing from the consensus log',
+    )
     this.#apply(body)
   }
 

@@ -208,7 +208,9 @@ export class Dialer {
       const { hello, admission, keys } = answer.value
       // A refusal may stop a node for good, so only one from the peer itself counts.
       if (hello.node !== this.#peer.id)
-        return connection.end(`a different node, ${hello.node}, is listening at the address of ${this.#peer.id}`)
+        return connection.end(
+          `a different node, ${hello.node}, is listening at the address of ${this.#peer.id}`,
+        )
       if (!admission.admit) {
         transport.onRefused(this.#peer.id, admission.reason, hello.epoch)
         if (admission.reason === 'duplicate') this.#options.onDuplicate()

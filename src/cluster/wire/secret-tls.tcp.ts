@@ -93,7 +93,8 @@ export function dialInvited(
   signal.addEventListener('abort', giveUp)
   const connection = new Connection(socket, {
     onPiece: (greeting) => {
-      if (!offersTls(greeting)) return connection.end('the contacted node does not support joining by invitation')
+      if (!offersTls(greeting))
+        return connection.end('the contacted node does not support joining by invitation')
       const options = preSharedClientOptions(keyOf(invitation))
       const secure = connectTls({ socket: connection.release(), ...options })
       secure.once('secureConnect', () => resolve(secure)).on('error', reject)

@@ -68,7 +68,11 @@ export class BundleKeys {
   async distrust(publicKey: string): Promise<Result<void, AdminRefusal>> {
     if (this.#parts.context.bundleKeys.trustedKeys.includes(publicKey)) {
       const detail = 'This key is listed in aether.toml, under [mirror] trusted_keys.'
-      return err({ kind: 'read-only', detail, next: 'Remove the key from aether.toml, and restart the nodes.' })
+      return err({
+        kind: 'read-only',
+        detail,
+        next: 'Remove the key from aether.toml, and restart the nodes.',
+      })
     }
     const trusted = await this.trusted()
     if (!trusted.ok) return trusted

@@ -209,7 +209,10 @@ export class PartImport {
     const wanted = file.origin === undefined ? 'hosted' : 'proxy'
     if (found.value.type !== wanted) {
       const is = `'${file.repository}' is a ${found.value.type} repository on this server`
-      return refuse('policy', `${is}, but was a ${wanted} repository on the server that exported the file.`)
+      return refuse(
+        'policy',
+        `${is}, but was a ${wanted} repository on the server that exported the file.`,
+      )
     }
     const layout = parseLayout(file.path)
     const allowed = admission.check(

@@ -30,10 +30,7 @@ export async function answerItem(
   const item = itemOf(kind, id)
   if (item === undefined) {
     const list = `GET /service/rest/v1/${kind}?repository=<name>`
-    return refuseAsNexus(
-      exchange,
-      `Invalid ID. Get a valid ID from ${list}`,
-    )
+    return refuseAsNexus(exchange, `Invalid ID. Get a valid ID from ${list}`)
   }
   if (exchange.request.method === 'DELETE') return deleteItem(parts, exchange, item)
   const files = await filesOfItem(parts, exchange, item)

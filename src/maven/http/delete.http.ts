@@ -33,7 +33,11 @@ export async function answerDelete(
   const repository = findDeletable(repositories, principal, name)
   if (!repository.ok) return repository.error
   if (isResolved) return refusal('invalid', NOT_EXACT)
-  if (path === '') return refusal('policy', 'Specify a path to delete inside the repository. To remove the repository itself, use aether repo remove.')
+  if (path === '')
+    return refusal(
+      'policy',
+      'Specify a path to delete inside the repository. To remove the repository itself, use aether repo remove.',
+    )
   const allowed = await checkDelete(store, principal, repository.value, path)
   if (!allowed.ok) return allowed.error
   const removed = await parts.remover.remove(

@@ -185,7 +185,10 @@ export class SharedBody {
         }
         if (piece === undefined) {
           if (this.#fault !== undefined) throw new Error(this.#fault)
-          if (!this.#has(reader.at)) throw new Error('cannot read the file from a shared upstream download: the start of the file is no longer in memory')
+          if (!this.#has(reader.at))
+            throw new Error(
+              'cannot read the file from a shared upstream download: the start of the file is no longer in memory',
+            )
           await change
           continue
         }

@@ -14,9 +14,9 @@ export function reasonNotToAsk(
   if (kind !== undefined && proxy.versions !== 'any' && proxy.versions !== kind) {
     return `it serves ${proxy.versions} versions only`
   }
-  if (isBelow(proxy.deny, layout)) return 'the groupId is on the proxy\'s deny list'
+  if (isBelow(proxy.deny, layout)) return "the groupId is on the proxy's deny list"
   const isAllowed = proxy.allow.length === 0 || isBelow(proxy.allow, layout)
-  return isAllowed ? undefined : 'the groupId is not on the proxy\'s allow list'
+  return isAllowed ? undefined : "the groupId is not on the proxy's allow list"
 }
 
 /** Undefined for what belongs to no version, or to all. */

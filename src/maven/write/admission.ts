@@ -283,7 +283,10 @@ function eventsOf(
   if (audit === undefined || isStage(repository)) return []
   const [action, each] = audit
   if (each === 'version') {
-    assert(summary !== undefined, `cannot write the audit log entry: the ${actor.entryPoint} request is missing its version summary`)
+    assert(
+      summary !== undefined,
+      `cannot write the audit log entry: the ${actor.entryPoint} request is missing its version summary`,
+    )
     if (write !== writes.at(-1) || summary.files === 0) return []
     return [versionEvent(actor, action, { ...summary, change: 'deployed' }, summary.note)]
   }

@@ -77,7 +77,10 @@ export function describeCluster(
   if (request.endpointType !== ENDPOINT_TYPE.broker) {
     const isKnown = request.endpointType === ENDPOINT_TYPE.controller
     const errorCode = isKnown ? ERROR.mismatchedEndpointType : ERROR.unsupportedEndpointType
-    return { errorCode, errorMessage: 'Aether does not support controller endpoints: use bootstrap.servers' }
+    return {
+      errorCode,
+      errorMessage: 'Aether does not support controller endpoints: use bootstrap.servers',
+    }
   }
   return {
     clusterId: clusterIdOf(broker),

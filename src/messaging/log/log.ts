@@ -346,4 +346,7 @@ const OVERLOADED = refuse(
   'overloaded',
   'Messages are arriving faster than they can be stored: slow down.',
 )
-const DELETED_MEANWHILE = refuse('unavailable', 'The records were deleted while the operation was in progress.')
+const DELETED_MEANWHILE = refuse(
+  'unavailable',
+  'The records were deleted while the operation was in progress.',
+)

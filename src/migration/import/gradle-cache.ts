@@ -95,7 +95,10 @@ async function filesOfVersion<At>(
     const { place } = file
     const path = resolved(base, urls.get(file.name) ?? file.name)
     if (isSnapshot(version)) {
-      found.push({ place, skipped: 'Gradle does not record which SNAPSHOT build the files belong to' })
+      found.push({
+        place,
+        skipped: 'Gradle does not record which SNAPSHOT build the files belong to',
+      })
     } else if (parseLayout(path).kind !== 'artifact') {
       found.push({ place, skipped: "they do not fit Maven's layout (for example, Ivy files)" })
     } else {

@@ -131,7 +131,10 @@ export class ListingTree implements FileTree<At> {
       leftOut.push({ place, why: errorMessage(error) })
     }
     if (at.depth === DEPTH_MAX) {
-      leftOut.push({ place, why: `subdirectories are skipped beyond the limit of ${DEPTH_MAX} directories deep` })
+      leftOut.push({
+        place,
+        why: `subdirectories are skipped beyond the limit of ${DEPTH_MAX} directories deep`,
+      })
       directories.clear()
     }
     return { directories: sorted(directories), files: sorted(files), leftOut }

@@ -90,7 +90,10 @@ async function blobOf<At>(
   const repository = known.get('@Bucket.repo-name')
   if (known.has('deleted') || (path !== undefined && checksumExtension(path) !== undefined)) return
   if (path === undefined || repository === undefined) {
-    return { place, why: 'the Nexus properties file is missing the repository name or the file path' }
+    return {
+      place,
+      why: 'the Nexus properties file is missing the repository name or the file path',
+    }
   }
   const bytes = files.get(name.replace(/properties$/, 'bytes'))
   if (bytes === undefined)

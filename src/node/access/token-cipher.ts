@@ -67,7 +67,10 @@ export class TokenCipher {
       requestId: newRequestId(),
     })
     const key = await this.#readKey()
-    if (key === undefined) throw new Error(`the encryption key ${this.#controlKey} could not be stored in the control state`)
+    if (key === undefined)
+      throw new Error(
+        `the encryption key ${this.#controlKey} could not be stored in the control state`,
+      )
     return key
   }
 }

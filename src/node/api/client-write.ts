@@ -21,7 +21,9 @@ export function conditionOf<V>(
   const version = tag === undefined ? undefined : parse(tag)
   if (noneMatch === undefined && version !== undefined) return ok(version)
   return err(
-    badRequest('Invalid precondition. Send either "If-None-Match: *" or an If-Match header with a single ETag of the key.'),
+    badRequest(
+      'Invalid precondition. Send either "If-None-Match: *" or an If-Match header with a single ETag of the key.',
+    ),
   )
 }
 

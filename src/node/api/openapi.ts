@@ -40,7 +40,11 @@ export function openApiDocument(endpoints: readonly Endpoint[], version: string)
       schemas,
       securitySchemes: {
         bearer: { type: 'http', scheme: 'bearer' },
-        basic: { type: 'http', scheme: 'basic', description: 'Send the token as the Basic authentication password.' },
+        basic: {
+          type: 'http',
+          scheme: 'basic',
+          description: 'Send the token as the Basic authentication password.',
+        },
       },
     },
   }

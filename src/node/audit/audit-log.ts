@@ -110,7 +110,8 @@ export class AuditLog {
         if (deletes.length === 0) break
         const written = await this.#space.write(month, deletes, { requestId })
         if (written.ok) count += deletes.length
-        else failure = err({ reason: `audit log entries could not be deleted: ${written.error.kind}` })
+        else
+          failure = err({ reason: `audit log entries could not be deleted: ${written.error.kind}` })
       }
     }
     return { count, failure }

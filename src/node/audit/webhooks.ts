@@ -115,7 +115,10 @@ export class Webhooks {
     const operation = { kind: 'delete', key: PREFIX + name } as const
     const written = await control.write([operation], { requestId: newRequestId() })
     if (written.ok) return ok(undefined)
-    assert(written.error.kind !== 'conflict', 'deleting a webhook failed with an unexpected write conflict')
+    assert(
+      written.error.kind !== 'conflict',
+      'deleting a webhook failed with an unexpected write conflict',
+    )
     return err(written.error)
   }
 

@@ -84,7 +84,9 @@ export class ClusterTarget implements RestoreTarget {
     await this.#requireRunning(backup)
     const entries = decodePage(page)
     if (entries === undefined || entries.some(({ space }) => internalSpaces.includes(space))) {
-      return unwrap(err({ kind: 'invalid', reason: 'the request body is not a valid batch of backup records' }))
+      return unwrap(
+        err({ kind: 'invalid', reason: 'the request body is not a valid batch of backup records' }),
+      )
     }
     await concurrently(
       byPartitionKey(entries.map(restoredEntry)),

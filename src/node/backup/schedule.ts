@@ -141,4 +141,5 @@ const NEW_KEY =
 const ARCHIVED =
   'backup files were found in archive storage such as Glacier; ' +
   'remove the rule that archives them, since it can make any backup unrestorable'
-const OLD_DAMAGE = 'an older backup is damaged, so unused backup data was not deleted and no space was freed; run aether backup verify'
+const OLD_DAMAGE =
+  'an older backup is damaged, so unused backup data was not deleted and no space was freed; run aether backup verify'

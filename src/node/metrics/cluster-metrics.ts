@@ -78,7 +78,8 @@ export function showCluster(registry: Registry, cluster: ShownCluster): void {
   new Gauge({
     name: 'aether_cluster_has_quorum',
     help:
-      'Whether this node has a quorum (1 or 0). Without a quorum, the node cannot accept writes ' + 'or give a definite "not found" response.',
+      'Whether this node has a quorum (1 or 0). Without a quorum, the node cannot accept writes ' +
+      'or give a definite "not found" response.',
     registers,
     collect() {
       this.set(cluster.status().hasQuorum ? 1 : 0)

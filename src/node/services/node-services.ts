@@ -211,4 +211,5 @@ export class NodeServices implements ServiceHost {
   }
 }
 
-const UNKNOWN_SETTINGS = 'the running version of a service does not support some of the configured settings'
+const UNKNOWN_SETTINGS =
+  'the running version of a service does not support some of the configured settings'

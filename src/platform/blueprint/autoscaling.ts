@@ -64,6 +64,7 @@ export function readAutoscaling(table: object, path: readonly string[]): Autosca
     return { path, detail: `in instances, ${read.issues.map(({ message }) => message).join('; ')}` }
   }
   const { min, max, cpu, requests, load, warmUp, coolDown } = read.value
-  if (min > max) return { path, detail: `instances.min (${min}) is greater than instances.max (${max})` }
+  if (min > max)
+    return { path, detail: `instances.min (${min}) is greater than instances.max (${max})` }
   return { min, max, cpuCores: cpu, requests, load, warmUpMs: warmUp, coolDownMs: coolDown }
 }

@@ -81,12 +81,14 @@ function faultIn(call: RoutedCall, { method, path }: Route) {
   if (odd !== undefined) return `"${text}" is not a valid method call: "${odd}" is not a valid name`
   const twice = parameters.find((name, at) => parameters.indexOf(name) !== at)
   if (twice !== undefined) return `${text} has the parameter ${twice} twice`
-  if (path.endsWith('/*')) return `a route to the method ${text} cannot use the wildcard path "${path}": use an exact path`
+  if (path.endsWith('/*'))
+    return `a route to the method ${text} cannot use the wildcard path "${path}": use an exact path`
   const parts = parametersIn(path)
   if (parts.includes('body'))
     return `rename the path parameter {body} in "${path}": the name "body" is reserved for the request body`
   const unused = parts.find((name) => !parameters.includes(name))
-  if (unused !== undefined) return `the path "${path}" contains {${unused}}, but the method ${text} has no parameter with that name`
+  if (unused !== undefined)
+    return `the path "${path}" contains {${unused}}, but the method ${text} has no parameter with that name`
   if (parameters.includes('body') && WITHOUT_BODY.has(method ?? '')) {
     return `a ${method} request has no body, but ${text} expects a body`
   }

@@ -82,11 +82,18 @@ const Settings = z.strictObject({
   args: z.array(Text).default([]),
   /** Files to write to the working directory before each start, keyed by path. */
   files: z
-    .record(FilePath, z.string('must be a string with the file content. Quote a file name that contains a dot, or TOML reads the name as a nested table'))
+    .record(
+      FilePath,
+      z.string(
+        'must be a string with the file content. Quote a file name that contains a dot, or TOML reads the name as a nested table',
+      ),
+    )
     .default({}),
   /** `false` for a worker that opens no port, and is healthy while it runs. */
   port: z
-    .boolean('must be true or false, because Aether assigns the port number. Set port = false if the program opens no port')
+    .boolean(
+      'must be true or false, because Aether assigns the port number. Set port = false if the program opens no port',
+    )
     .default(true),
   /** The names of up to eight additional ports. */
   ports: z.array(PortName).max(PORTS_MAX, `must list at most ${PORTS_MAX} names`).default([]),
@@ -116,7 +123,9 @@ function nameOf(key: string, artifact: string | undefined): string | Fault {
     if (artifact !== undefined) return { path: [...path, 'artifact'], detail }
     return {
       path,
-      detail: NAME.test(key) ? `${detail}; if "${key}" is the slice name, add artifact = "…"` : detail,
+      detail: NAME.test(key)
+        ? `${detail}; if "${key}" is the slice name, add artifact = "…"`
+        : detail,
     }
   }
   if (artifact === undefined) return derived

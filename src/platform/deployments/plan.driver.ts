@@ -105,7 +105,8 @@ async function missingMethods(
     if (!file?.ok) return []
     const missing = await lackedMethods(file.value, [...new Set(calls)])
     return missing.map(
-      (method) => `[routing] refers to the method ${method}, but that method was not found in ${name}`,
+      (method) =>
+        `[routing] refers to the method ${method}, but that method was not found in ${name}`,
     )
   })
   return (await Promise.all(notes)).flat()

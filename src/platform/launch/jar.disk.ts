@@ -26,7 +26,9 @@ export async function inspectJar(
     return await withJar(path, (zip, entries) => inspect(zip, entries, isThin))
   } catch (cause) {
     const reason = errorMessage(cause)
-    return err({ detail: `the file is damaged or is not a jar (${reason}): build or upload it again` })
+    return err({
+      detail: `the file is damaged or is not a jar (${reason}): build or upload it again`,
+    })
   }
 }
 

@@ -18,7 +18,10 @@ export function remainingOn(node: NodeId, records: Records): string | undefined 
   const detached = [...records.directories.keys()]
     .flatMap((blueprint) => listDirectories(blueprint, records))
     .filter((directory) => directory.node === node && directory.state === 'detached')
-    .map(({ id }) => `a data directory that no instance uses (aether blueprint delete-data ${shellWord(id)})`)
+    .map(
+      ({ id }) =>
+        `a data directory that no instance uses (aether blueprint delete-data ${shellWord(id)})`,
+    )
   const required = requiredBy(records)
   const services = [...records.placements].flatMap(([service, { record }]) =>
     required.has(service) && holdsRows(record, node) ? `the data of ${service}` : [],

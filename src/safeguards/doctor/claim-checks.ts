@@ -34,7 +34,9 @@ export function checkClaims(facts: Facts): Finding[] {
       )
     const findings = hiding.slice(0, NAMED_MAX)
     if (hiding.length > NAMED_MAX)
-      findings.push(warning('more claims than those listed hide upstream versions from builds', LIST))
+      findings.push(
+        warning('more claims than those listed hide upstream versions from builds', LIST),
+      )
     if (!isComplete) findings.push(notChecked('some claims were not checked', LIST))
     return orGood(
       findings,

@@ -13,7 +13,8 @@ export function describeClocks({ clocks, hasQuorum }: ClusterStatus): string[] {
   }
   if (jump !== undefined) {
     const jumped = `JUMPED ${roughDuration(Math.abs(jump.byMs))}`
-    const how = jump.byMs > 0 ? `${jumped} forward (or the machine was off for that long)` : `${jumped} back`
+    const how =
+      jump.byMs > 0 ? `${jumped} forward (or the machine was off for that long)` : `${jumped} back`
     const wait = `for another ${roughDuration(jump.waitMs)}`
     return [
       `clock: ${how}. Data is deleted by age using the clock from before or after the jump, whichever is earlier, ${wait}. Check the machine's date.`,

@@ -109,7 +109,12 @@ export function checkClocks({ cluster }: Facts): Finding[] {
     const { clocks, hasQuorum, members } = status
     if (clocks === undefined) return [OLD_SERVER]
     if (!hasQuorum || !clocks.isKnown)
-      return [notChecked('clocks were not compared, because too few nodes report their clock time', STATUS)]
+      return [
+        notChecked(
+          'clocks were not compared, because too few nodes report their clock time',
+          STATUS,
+        ),
+      ]
     const [fault] = describeClocks(status)
     if (fault !== undefined) {
       return [problem(fault.replace(/^clocks?: /, ''), 'on each machine: timedatectl set-ntp true')]

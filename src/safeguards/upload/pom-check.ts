@@ -89,7 +89,10 @@ async function checkReferences(
   const other = `specify a self-contained POM: aether deploy ${shellWord(pom.file)} --pom <file>`
   if (fault !== undefined && failure !== undefined) {
     const reason = `its parents and BOMs could not be checked (${failure.message})`
-    return { reason, next: `Make sure that the parent POMs and BOMs are deployed. Alternatively, ${other}` }
+    return {
+      reason,
+      next: `Make sure that the parent POMs and BOMs are deployed. Alternatively, ${other}`,
+    }
   }
   if (fault !== undefined && isAnyMissing) {
     const next = `Deploy the missing POM too (aether deploy <its pom.xml>), unless builds get it from another server. Alternatively, ${other}`

@@ -190,7 +190,7 @@ function faultsIn(descriptor: ServiceDescriptor): readonly Fault[] {
   const methods = { 'on_delete.method': onDelete.method, data_method: descriptor.dataMethod }
   for (const [path, method] of Object.entries(methods)) {
     if (method === undefined || admin.some(({ name }) => name === method)) continue
-    faults.push([path.split('.'), 'must be the name of one of the service\'s admin methods'])
+    faults.push([path.split('.'), "must be the name of one of the service's admin methods"])
   }
   return faults
 }
@@ -229,7 +229,12 @@ function faultsInReference(
   if (name === undefined) return []
   const found = Object.hasOwn(settings, name) ? settings[name] : undefined
   if (found !== undefined && (type ?? found.type) === found.type) return []
-  return [[path, `must name one of the service's settings${type === undefined ? '' : ` of type ${type}`}`]]
+  return [
+    [
+      path,
+      `must name one of the service's settings${type === undefined ? '' : ` of type ${type}`}`,
+    ],
+  ]
 }
 
 function faultsInListeners({ listeners, settings, upgrade }: ServiceDescriptor): readonly Fault[] {

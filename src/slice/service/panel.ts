@@ -118,7 +118,9 @@ function faultsInAction(
 ): readonly Fault[] {
   const method = methods.find(({ name }) => name === action.method)
   if (method === undefined) {
-    return [[[...path, 'method'], `must be one of the service's admin methods; ${choices(methods)}`]]
+    return [
+      [[...path, 'method'], `must be one of the service's admin methods; ${choices(methods)}`],
+    ]
   }
   const { properties } = method.input
   // Not every schema library describes its fields.

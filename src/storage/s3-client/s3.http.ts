@@ -213,7 +213,8 @@ async function collect(body: Readable, bytesMax: number): Promise<Uint8Array> {
   let sizeBytes = 0
   for await (const piece of body) {
     sizeBytes += piece.length
-    if (sizeBytes > bytesMax) throw new RangeError(`an object exceeds the size limit of ${bytesMax} bytes`)
+    if (sizeBytes > bytesMax)
+      throw new RangeError(`an object exceeds the size limit of ${bytesMax} bytes`)
     pieces.push(piece)
   }
   return Buffer.concat(pieces)

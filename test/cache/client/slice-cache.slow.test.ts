@@ -89,7 +89,9 @@ describe('partitioned', () => {
   it('is refused to a slice that wants it whole, to Redis clients, and for a database', async () => {
     await open('spread', { partitioned: true }).set('a', 1 as never)
     await expect(open('spread', {}, 'stock', 's1').get('a')).rejects.toThrow('partitioned true')
-    await expect(open('3', { partitioned: true }).get('a')).rejects.toThrow('numbered databases (0 to 15) cannot')
+    await expect(open('3', { partitioned: true }).get('a')).rejects.toThrow(
+      'numbered databases (0 to 15) cannot',
+    )
     const client = place.client()
     await client.ask('auth', 'shop', 'secret')
     await client.ask('select', 'spread')

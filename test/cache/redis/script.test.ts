@@ -89,7 +89,10 @@ test.each([
   ['return redis.status_reply("FINE")', '+FINE'],
   ['return cjson.decode(ARGV[1] or "[1,null]")', '*2 :1 $-1'],
   ['local a = {} a[1] = a return {1, a}', '-ERR stack overflow'],
-  ['while true do end', '-ERR the script exceeded its execution limit: the CPU time limit is 0.5 s'],
+  [
+    'while true do end',
+    '-ERR the script exceeded its execution limit: the CPU time limit is 0.5 s',
+  ],
   [
     'return "a',
     "-ERR Error compiling script (new function): user_script:1: unfinished string near '<eof>'",

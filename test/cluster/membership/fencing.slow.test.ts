@@ -82,7 +82,9 @@ test('a removed node stays until those that remain know it, however often it is 
   ]
   const disk = await diskAt(setting, { epoch: 7, members })
   const { member, said } = await start({ ...setting, disk })
-  await expect.poll(() => said).toContainEqual(expect.stringContaining('waiting for peers to learn of the removal'))
+  await expect
+    .poll(() => said)
+    .toContainEqual(expect.stringContaining('waiting for peers to learn of the removal'))
   expect(said.join()).toContain('{"peers":["n2"]}')
   expect(member.unavailableReason()).toContain(
     'stops once enough of the other nodes (n2) learn that this node was removed',
@@ -186,8 +188,7 @@ test('the only founder stops when its disk was emptied and one of those that it 
   const member = await dialedAt(5)
   expect(await member.failed).toMatchObject({
     code: 'membership-lost',
-    message:
-      'the cluster (reported by n2) expects n1 to use a different data directory',
+    message: 'the cluster (reported by n2) expects n1 to use a different data directory',
     next: expect.stringContaining('aether cluster remove n1'),
   })
 })

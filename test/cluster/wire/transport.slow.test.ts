@@ -175,7 +175,9 @@ test('a decision that fails ends the connection', async () => {
   a.transport.setPeers([b.peer()])
   b.transport.setPeers([a.peer()])
   await a.sees('b unreachable')
-  expect(await b.sees('a unreachable')).toContain('could not check whether the peer is allowed to connect')
+  expect(await b.sees('a unreachable')).toContain(
+    'could not check whether the peer is allowed to connect',
+  )
 })
 
 test('a node that is removed is cut off at once, both ways', async () => {

@@ -166,7 +166,9 @@ test.each([
       managed: many(1_000, (at) => `g:a${at}:\${v}`),
     },
   })
-  expect(faults).toEqual([expect.stringMatching(`^the POM of g:app:1 and .* more than \\d+ ${unit} in total$`)])
+  expect(faults).toEqual([
+    expect.stringMatching(`^the POM of g:app:1 and .* more than \\d+ ${unit} in total$`),
+  ])
 })
 
 test('appends no artifactId to the URLs of a parent that says so, at any depth', async () => {

@@ -62,8 +62,8 @@ test.each([
   ['secret', '--role deploy', /requires an expiry/],
   ['secret', '--expires 2y', /at most one year/],
   ['secret', '--role admin --expires 1d', /"read" or "deploy"/],
-  ['', '--expires 1d', /password is empty/],
-  ['aether_secret', '--expires 1d', /or already an Aether token/],
+  ['', '--expires 1d', /password must not be empty/],
+  ['aether_secret', '--expires 1d', /or an Aether token/],
 ])('the password %j with %s is refused', async (password, flags, why) => {
   const { exitCode, stderr } = await keep('refused', password, flags)
   expect([exitCode, stderr]).toEqual([2, expect.stringMatching(why)])

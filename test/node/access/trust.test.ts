@@ -119,7 +119,10 @@ test('a service account of Kubernetes is verified by the keys of its rule', asyn
 
 test.each([
   ['a --issuer https://ci.test', 'every job whose token has the specified OIDC claims'],
-  ['a --issuer https://ci.test --claim sub=*:*', 'every job whose token has the specified OIDC claims'],
+  [
+    'a --issuer https://ci.test --claim sub=*:*',
+    'every job whose token has the specified OIDC claims',
+  ],
   [
     'a --issuer https://ci.test --claim sub=repo:*:ref:refs/heads/main',
     'every job whose token has the specified OIDC claims',

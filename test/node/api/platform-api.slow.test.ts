@@ -45,7 +45,10 @@ const revisionsOf = async (name: string) => {
 test('without a blueprint that requires caches there are none, and it says how to get some', async () => {
   expect(await ask('GET', '/api/v1/caches')).toMatchObject({
     status: 404,
-    body: { detail: expect.stringContaining('no blueprint lists the service'), next: expect.any(String) },
+    body: {
+      detail: expect.stringContaining('no blueprint lists the service'),
+      next: expect.any(String),
+    },
   })
 })
 
@@ -94,7 +97,7 @@ test('one that is too large for its record is refused with what to do', async ()
     {
       line: 3,
       detail: expect.stringMatching(
-        /^its 60 slice definitions take \d+ KB.*split it into several blueprints$/,
+        /^the blueprint is too large\. Its 60 slice definitions total \d+ KB.*split it into several blueprints$/,
       ),
     },
   ])

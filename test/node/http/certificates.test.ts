@@ -80,7 +80,9 @@ test('a renewed certificate is in use once it fits its key; an expired one never
   const live = join(directory, 'live/shop.test')
   writeFileSync(join(live, 'privkey.pem'), text('shop-rsa.key'))
   await said(`${live}/fullchain.pem`)
-  expect(log.join()).toContain('its private key was not found in the certificate file or its directory')
+  expect(log.join()).toContain(
+    'its private key was not found in the certificate file or its directory',
+  )
   expect(certificates.current).toEqual(before)
   issue(directory, 'shop.test', 2, 'expired')
   await said('it has expired')

@@ -174,7 +174,12 @@ test.each([
   ['placeOrder(body)', 'placeOrder(body, body)', 9, /has the parameter body twice/],
   ['placeOrder(body)', 'placeOrder(the body)', 9, /"the body" is not a valid name/],
   ['placeOrder(body)', 'placeOrder(body,)', 9, /"" is not a valid name/],
-  ['Status(orderId)', 'Status(id)', 10, /contains \{orderId\}, but the method getOrderStatus\(id\) has no parameter/],
+  [
+    'Status(orderId)',
+    'Status(id)',
+    10,
+    /contains \{orderId\}, but the method getOrderStatus\(id\) has no parameter/,
+  ],
   ['Status(orderId)', 'Status(orderId, body)', 10, /a GET request has no body/],
   ['{orderId}"', '{orderId}.json"', 10, /not a valid path: write "\/orders\/\{id\}"/],
   ['{orderId}"', '{}"', 10, /not a valid path/],

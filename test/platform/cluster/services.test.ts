@@ -139,7 +139,9 @@ test('a node that has served another version without a quorum takes that of the 
   const survivor = site.arena.node('n3')
   rmSync(join(survivor.data, 'slices/artifact-repo.json'))
   await survivor.start()
-  await until(() => survivor.logTail().includes('complete releases that it already knows'))
+  await until(() =>
+    survivor.logTail().includes('releases that it already knows to be completely deployed'),
+  )
   await site.arena.start()
   expect(await running()).toEqual(['2.0.0', '2.0.0', '2.0.0'])
 })

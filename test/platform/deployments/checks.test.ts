@@ -78,7 +78,9 @@ test('a token that releases a blueprint changes neither files nor ports', () => 
   const shop = (change) => blueprint({ name: 'shop', slices: [slice({ files, ...change })] })
   const refusalOf = (change) => overreachOf(shop(change), ci, shop({}))
   expect(refusalOf({ artifact: 'com.acme:web:2.0:all' })).toBeUndefined()
-  expect(refusalOf({ files: { ...files, key: 'secret:root' } })).toMatch(/"files" or "ports" setting of web/)
+  expect(refusalOf({ files: { ...files, key: 'secret:root' } })).toMatch(
+    /"files" or "ports" setting of web/,
+  )
   expect(refusalOf({ ports: ['admin'] })).toMatch(/"files" or "ports" setting of web/)
 })
 

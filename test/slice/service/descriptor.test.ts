@@ -43,7 +43,10 @@ test('settings are checked by their declared types, and get their defaults', () 
 test.each([
   ['memmory = "1GB"', ':1: unknown key memmory'],
   ['\nmemory = "1MB"', ':2: memory: must be an amount of memory from "32MB"'],
-  ['memory_setting = "size"', "memory_setting: must name one of the service's settings of type bytes"],
+  [
+    'memory_setting = "size"',
+    "memory_setting: must name one of the service's settings of type bytes",
+  ],
   ['[settings.a_b]\ntype = "port"\ndefault = 0', ':3: settings.a_b.default: must be a valid port'],
   ['[settings.a]\ntype = "bytes"\nmin = "few"', 'settings.a.min: does not match the type bytes'],
   ['[blueprint_settings.a]\ntype = "certificates"', 'only be declared in the node-level'],

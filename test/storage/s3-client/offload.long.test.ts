@@ -182,7 +182,7 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     await world.untilOffloaded()
     await restartWith({ prefix: `new-${prefix}` })
     await world.put(fresh)
-    await expect.poll(() => status().failure).toMatch(/keeps its content in .* move_back/)
+    await expect.poll(() => status().failure).toMatch(/uses the object store .* move_back/)
     expect(await store.keys(`new-${prefix}`)).toEqual([])
 
     await restartWith({ prefix, isMovingBack: true })
@@ -280,7 +280,7 @@ describe.each(SERVERS)('chunks in %s', (server) => {
     await world.untilOffloaded()
     world.settings.prefix = 'elsewhere/'
     await world.restart('n2')
-    await expect(world.has('n2', blob)).rejects.toThrow(/unavailable.*keeps its content in/)
+    await expect(world.has('n2', blob)).rejects.toThrow(/unavailable.*uses the object store/)
     world.settings.prefix = undefined
     await world.restart('n3')
     await expect(world.has('n3', blob)).rejects.toThrow(/unavailable.*s3 is not set in \[storage\]/)

@@ -75,7 +75,9 @@ export const CONNECTION_COMMANDS: Commands = {
     isImmediate: true,
     run: (client) => {
       const most = `${Math.floor(client.service.valueBytesMax / 1_024 ** 2)} MB`
-      client.refuse(`ERR a value is limited to ${most}, and a request is limited to twice that size`)
+      client.refuse(
+        `ERR a value is limited to ${most}, and a request is limited to twice that size`,
+      )
     },
   },
 }

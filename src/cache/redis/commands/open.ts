@@ -30,7 +30,9 @@ export const OPEN_COMMANDS: Commands = {
       if (typeof wanted === 'string') return client.reply.error(`ERR ${wanted}`)
       const cache = `${client.space}/${name}`
       if (wanted.partitioned && isDatabase(cache)) {
-        return client.reply.error('ERR numbered databases (0 to 15) cannot be partitioned; use a named cache')
+        return client.reply.error(
+          'ERR numbered databases (0 to 15) cannot be partitioned; use a named cache',
+        )
       }
       const use = { slice: slice ?? '', digest: digest ?? '', settings: { ...PLAIN, ...wanted } }
       const refusal =

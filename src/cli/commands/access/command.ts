@@ -213,7 +213,10 @@ function defineUser(program: Command, run: Run): void {
 const ROLES: readonly Role[] = ['read', 'deploy', 'release', 'admin']
 
 function withRole(command: Command): Command {
-  const role = new Option('--role <role>', 'role to assign; higher roles include the permissions of lower roles')
+  const role = new Option(
+    '--role <role>',
+    'role to assign; higher roles include the permissions of lower roles',
+  )
   return command
     .addOption(role.choices(ROLES).default(ROLES[0]))
     .addOption(repositoriesOption())

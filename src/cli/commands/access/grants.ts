@@ -169,7 +169,10 @@ function grantOf(
     )
   }
   if (limit !== undefined && limit !== groupId) {
-    warnOfOption(session, `${group.length > 0 ? '--group' : '--artifact'} ${limit} has no effect when combined with ${what}`)
+    warnOfOption(
+      session,
+      `${group.length > 0 ? '--group' : '--artifact'} ${limit} has no effect when combined with ${what}`,
+    )
   }
   const named = action === 'admin' ? 'administer' : action
   return checkUsage(Grant, { subject, action: named, repository, groupId })

@@ -72,7 +72,12 @@ function parseClaims(texts: readonly string[]): Result<Record<string, string>, F
       return err(badUsage(`--claim ${text} is not name=value`, 'Example: repository=acme/shop'))
     }
     if (claims.has(name)) {
-      return err(badUsage(`the claim ${name} is given twice`, 'Create a separate trust rule for each value of the OIDC claim.'))
+      return err(
+        badUsage(
+          `the claim ${name} is given twice`,
+          'Create a separate trust rule for each value of the OIDC claim.',
+        ),
+      )
     }
     claims.set(name, value)
   }

@@ -77,7 +77,8 @@ export async function userRemove(
   const removed = await callApi(session.server, removeUser, { params: { name } })
   if (!removed.ok) return removed
   const done = `Removed ${name}, including their personal tokens and grants.`
-  const again = 'The user can still sign in again, unless you also remove their access in the identity provider.'
+  const again =
+    'The user can still sign in again, unless you also remove their access in the identity provider.'
   const text = removed.value.isLocal ? done : `${done}\n${again}`
   const { revokedTokens, exitCode } = await offerToRevoke(removed.value, flags, session)
   return ok({ data: { ...removed.value, revokedTokens }, text, exitCode })

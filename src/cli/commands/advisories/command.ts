@@ -14,9 +14,7 @@ type Run = (work: (session: Session) => Outcome) => Promise<void>
 export function defineAdvisories(program: Command, run: Run): void {
   const advisories = program
     .command('advisories')
-    .description(
-      'load vulnerability and malware advisories, and find affected artifacts',
-    )
+    .description('load vulnerability and malware advisories, and find affected artifacts')
   const updates = () => import('./update.ts')
   advisories
     .command('update [url-or-file]')
@@ -24,11 +22,11 @@ export function defineAdvisories(program: Command, run: Run): void {
       "replace the advisories with an OSV export (default: the last URL used, or OSV's URL)",
     )
     .option('--daily', 'also schedule a daily download on the nodes')
-    .option('--no-daily', 'disable the daily download; also skips this update unless you specify a source')
     .option(
-      '--force',
-      'update even if the number of advisories would drop by more than half',
+      '--no-daily',
+      'disable the daily download; also skips this update unless you specify a source',
     )
+    .option('--force', 'update even if the number of advisories would drop by more than half')
     .action((source: string | undefined, flags: UpdateFlags) =>
       run(async (session) => (await updates()).update(source, flags, session)),
     )
@@ -89,7 +87,10 @@ function defineDismissals(advisories: Command, run: Run): void {
   advisories
     .command('dismiss <advisory>')
     .description('temporarily stop reporting and enforcing an advisory for an artifact')
-    .requiredOption('--for <g:a[:v]>', 'coordinates of the affected library, or of your artifact that uses the library')
+    .requiredOption(
+      '--for <g:a[:v]>',
+      'coordinates of the affected library, or of your artifact that uses the library',
+    )
     .requiredOption('--reason <text>', 'reason to record in the audit log and the VEX document')
     .requiredOption(
       '--until <time>',

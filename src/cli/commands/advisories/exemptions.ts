@@ -84,7 +84,8 @@ async function versionsInUse(
 
 function describeExempted(exemptions: readonly Exemption[]): string {
   const [first] = exemptions
-  if (first === undefined) return 'Nothing to exempt: the proxy would not reject any version that builds use.'
+  if (first === undefined)
+    return 'Nothing to exempt: the proxy would not reject any version that builds use.'
   const names = firstOf(exemptions.map(({ component }) => component))
   const count = showCount(exemptions.length, 'version')
   return `Exempted ${count} until ${showTime(first.untilMs)} UTC: ${names}. All findings are still reported.`

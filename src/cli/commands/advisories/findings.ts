@@ -87,7 +87,9 @@ export async function check(target: string, flags: CheckFlags, session: Session)
     plain(`${counts} in ${showCount(components, 'known component')} of ${target}.`),
     ...doubts.slice(0, DOUBTS_SHOWN).map((doubt) => plain(`Not checked: ${doubt}`)),
     ...(doubts.length > DOUBTS_SHOWN
-      ? [`${showCount(doubts.length - DOUBTS_SHOWN, 'more item was', 'more items were')} not checked; --json lists them all`]
+      ? [
+          `${showCount(doubts.length - DOUBTS_SHOWN, 'more item was', 'more items were')} not checked; --json lists them all`,
+        ]
       : []),
     describeSet(advisories, Date.now()),
     ...failures.map((failure) => `Failed: ${failure}.`),
@@ -119,7 +121,8 @@ async function ask(target: string, { as }: CheckFlags, session: Session) {
   const path = resolve(environment.cwd, target)
   const [groupId, artifactId, version, ...rest] = target.split(':')
   if (existsSync(path) || /[\\/]|\.[jwe]ar$/.test(target) || artifactId === undefined) {
-    if (repository !== undefined) warn(session, '--repository is ignored when checking a local file')
+    if (repository !== undefined)
+      warn(session, '--repository is ignored when checking a local file')
     const inventory = await readLocalJar(path)
     if (!inventory.ok) return inventory
     const body = utf8(JSON.stringify({ ...inventory.value, as }))

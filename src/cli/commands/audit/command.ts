@@ -20,7 +20,10 @@ export function defineAudit(
     .option('-n, --count <number>', 'number of entries', numberFlag(1, COUNT_MAX), 50)
     .option('--by <name>', 'only changes by this token or user')
     .option('--action <verb>', 'only this action, such as deploy or delete')
-    .option('--subject <text>', 'only changes to items whose name contains this text, such as com.acme:app')
+    .option(
+      '--subject <text>',
+      'only changes to items whose name contains this text, such as com.acme:app',
+    )
     .option('--since <time>', 'start time: an age such as 7d, or a date or time in UTC', parseTime)
     .option('--until <time>', 'end time, in the same format as --since', parseTime)
     .action((flags: AuditFlags) =>

@@ -76,7 +76,7 @@ function describe(created: Created, directory: string, keyFile: string): string[
   if (archivedCount > 0) {
     lines.push(
       `${showCount(archivedCount, 'file was', 'files were')} in archive storage such as Glacier. Any archived files that this backup needs were copied again from the server.`,
-      'Remove the bucket's lifecycle rule that archives backup files. The rule can make any backup unrestorable, including the newest.',
+      "Remove the bucket's lifecycle rule that archives backup files. The rule can make any backup unrestorable, including the newest.",
     )
   }
   if (damage !== undefined) {

@@ -83,7 +83,10 @@ export async function restore(
     if (flags.withoutKey) lines.push(WITHOUT_KEY)
     if (damage.length > 0) lines.push('Skipped:', ...damageLines(damage))
     if (countUnreadable(backup) > 0) {
-      lines.push('These files were already damaged when the backup was created:', ...unreadableLines(backup))
+      lines.push(
+        'These files were already damaged when the backup was created:',
+        ...unreadableLines(backup),
+      )
     }
     return ok({ data: { ...data, ...access.data }, text: lines.join('\n') })
   })

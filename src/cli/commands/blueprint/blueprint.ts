@@ -72,7 +72,9 @@ function defineRun(program: Command, run: Run): void {
       // A second jar, as from target/*.jar, is no argument for the first.
       const typed: readonly string[] = Reflect.get(program, 'rawArgs')
       if (args.length > 0 && !typed.includes('--')) {
-        command.error(`run accepts only one jar. To pass arguments to the jar, use: -- ${args.join(' ')}`)
+        command.error(
+          `run accepts only one jar. To pass arguments to the jar, use: -- ${args.join(' ')}`,
+        )
       }
       return run(async (session) => (await import('../run/run.ts')).run(jar, args, flags, session))
     })

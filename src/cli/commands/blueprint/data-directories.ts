@@ -5,7 +5,8 @@ import { plain } from '../../../client/plain.ts'
 import { plainTable } from '../../output/table.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 
-const HOW_TO_DELETE = 'No instance uses a detached directory. To delete the directory: aether blueprint delete-data <directory>'
+const HOW_TO_DELETE =
+  'No instance uses a detached directory. To delete the directory: aether blueprint delete-data <directory>'
 
 /** `aether blueprint data [shop]` */
 export async function listData(blueprint: string | undefined, { server }: Session): Outcome {

@@ -17,7 +17,9 @@ export function defineClaim(program: Command, run: Run): void {
     )
   claim
     .command('share <group[:artifact]>')
-    .description('allow upstream versions of a claimed artifact or groupId, such as a library that you patched')
+    .description(
+      'allow upstream versions of a claimed artifact or groupId, such as a library that you patched',
+    )
     .requiredOption('--with <proxy>', 'the proxy repository')
     .action((target: string, flags: { with: string }) =>
       run(async (session) => (await commands()).share(target, flags.with, session)),
@@ -35,6 +37,8 @@ export function defineClaim(program: Command, run: Run): void {
     .action((target: string) => run(async (session) => (await commands()).remove(target, session)))
   claim
     .command('copies')
-    .description('list cached files that builds cannot download because of the private_groups setting')
+    .description(
+      'list cached files that builds cannot download because of the private_groups setting',
+    )
     .action(() => run(async (session) => (await commands()).copies(session)))
 }

@@ -16,9 +16,7 @@ export function describeCopies(status: ClusterStatus): string[] {
   if (damagedRecords > 0) lines.push(`damaged records: ${damagedRecords}; aether verify lists them`)
   if (unreferencedBytes > 0) {
     const size = showBytes(unreferencedBytes)
-    lines.push(
-      `old files: ${size} in an older storage format; deleting these files frees no space`,
-    )
+    lines.push(`old files: ${size} in an older storage format; deleting these files frees no space`)
   }
   return lines
 }

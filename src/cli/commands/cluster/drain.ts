@@ -63,7 +63,8 @@ async function untilRemoved(
       status = answer.value
       heardMs = performance.now()
     } else if (performance.now() - heardMs > SILENCE_MAX_MS) {
-      const next = 'The drain continues. Check its progress from another node: aether cluster status.'
+      const next =
+        'The drain continues. Check its progress from another node: aether cluster status.'
       return err({ ...answer.error, next })
     }
   }

@@ -62,7 +62,9 @@ export function clusterJoin(invitation: string, flags: SetUpFlags, session: Sess
     const lines = [
       `This node is ${id} at ${address}. Connections to and from ${inviter} work, and the clocks are in sync.`,
       ...(done.isReplacement
-        ? [`This node replaces the member ${id}. The old data directory of ${id} can no longer be used in the cluster.`]
+        ? [
+            `This node replaces the member ${id}. The old data directory of ${id} can no longer be used in the cluster.`,
+          ]
         : []),
       ...describeFiles(done),
       ...(copiedSettings.length > 0

@@ -32,7 +32,10 @@ export function describeDrain(status: ClusterStatus, member: Member): string {
 
 function describeRemains({ id, replicas, remaining = [] }: Member): string {
   const things = [...(replicas > 0 ? [`${replicas} partitions`] : []), ...remaining]
-  const state = things.length > 0 ? `it still has ${things.join(', ')}` : 'the node is about to leave the cluster'
+  const state =
+    things.length > 0
+      ? `it still has ${things.join(', ')}`
+      : 'the node is about to leave the cluster'
   return `draining ${id}: ${state}`
 }
 

@@ -20,7 +20,9 @@ import { describeServices } from './services.ts'
 /** The status for people: a summary, a table, and the next command. */
 export function formatStatus(status: ClusterStatus): string {
   const { cluster, self, epoch, slot, members, waiting, partitions } = status
-  const lines = [`cluster ${cluster} as seen by ${self}: membership version ${epoch}, control log position ${slot}`]
+  const lines = [
+    `cluster ${cluster} as seen by ${self}: membership version ${epoch}, control log position ${slot}`,
+  ]
   lines.push(quorumOf(status), partitionsOf(status))
   if (members.length > 0) lines.push(strengthOf(status), ...describeCopies(status))
   lines.push(...describeCauses(status), ...members.flatMap(describeSlowDisk))

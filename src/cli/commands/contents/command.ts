@@ -10,7 +10,9 @@ export function defineContents(program: Command, run: Run): void {
   program
     .command('affected')
     .addOption(repositoryOption())
-    .description('find where a library or advisory affects running applications, hosted artifacts and downloads')
+    .description(
+      'find where a library or advisory affects running applications, hosted artifacts and downloads',
+    )
     .argument('<library>', 'advisory ID, CVE, group:artifact[:version or range], or checksum')
     .option(
       '--limit <number>',

@@ -26,7 +26,9 @@ export function defineFiles(
     )
   files
     .command('rotate-key <blueprint>')
-    .description("rotate a blueprint's S3 key; the old key stays valid until you run aether files retire-key")
+    .description(
+      "rotate a blueprint's S3 key; the old key stays valid until you run aether files retire-key",
+    )
     .action((blueprint: string) =>
       run(async (session) => (await admin()).filesRotateKey(blueprint, session)),
     )

@@ -201,7 +201,10 @@ function some(names: readonly string[], count = names.length): readonly string[]
 function comparisonOf(compared: Compared | undefined): readonly string[] {
   if (compared === undefined) return []
   const { files, differentFiles, different, excusedFiles, extraFiles, extra } = compared
-  const but = excusedFiles === 0 ? '' : `, except ${excusedFiles} that were skipped or listed in --accept-leftovers`
+  const but =
+    excusedFiles === 0
+      ? ''
+      : `, except ${excusedFiles} that were skipped or listed in --accept-leftovers`
   const outcome = differentFiles === 0 ? `all are present${but}.` : `${differentFiles} differ.`
   const onlyHere = `Warning: ${showCount(extraFiles, 'file exists', 'files exist')} only on this server, and may have been deleted from the source:`
   return [

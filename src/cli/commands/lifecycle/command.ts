@@ -15,7 +15,9 @@ export function defineLifecycle(program: Command, run: Run): void {
   const block = program
     .command('block [target]')
     .addOption(repositoryOption())
-    .description("block a library (g:a, g:a:v, 'g:a:[1.0,1.5)') or a file (SHA-256, SHA-1) for all builds")
+    .description(
+      "block a library (g:a, g:a:v, 'g:a:[1.0,1.5)') or a file (SHA-256, SHA-1) for all builds",
+    )
     .option('--reason <text>', 'reason to show when the block fails a build, such as a CVE ID')
     .action((target: string | undefined, { reason }: { reason?: string }) =>
       run(async (session) => (await blocks()).block(target, reason, session)),
@@ -65,7 +67,10 @@ function defineTrash(program: Command, run: Run): void {
     )
     .option('--purge', 'delete permanently')
     .option('--dry-run', 'only show what would be deleted')
-    .option('--modules', 'also delete the modules of a parent POM (g:a:v), and all artifacts that inherit from the POM')
+    .option(
+      '--modules',
+      'also delete the modules of a parent POM (g:a:v), and all artifacts that inherit from the POM',
+    )
     .action((target: string, flags: DeleteFlags) =>
       run(async (session) => (await commands()).remove(target, flags, session)),
     )

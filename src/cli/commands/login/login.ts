@@ -54,7 +54,9 @@ export async function login(flags: LoginFlags, { server, environment }: Session)
   }
   const folder = userFile('', env)
   if (folder === undefined)
-    return err(refused('cannot store your token: no configuration directory was found', 'Set HOME.'))
+    return err(
+      refused('cannot store your token: no configuration directory was found', 'Set HOME.'),
+    )
   const anonymous = connect(url, undefined, environment)
   const signedIn = await (link === undefined
     ? signIn(anonymous, flags, environment)

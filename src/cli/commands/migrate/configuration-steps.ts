@@ -35,7 +35,8 @@ const TEXTS = {
     question:
       'Skip this step if the old server restricts deploys only for the migration. Apply the same restrictions to this server?',
     set: 'Deploys are restricted.',
-    waiting: 'The deploy restrictions of the old server were not applied. To apply them, run the command again and confirm the prompt.',
+    waiting:
+      'The deploy restrictions of the old server were not applied. To apply them, run the command again and confirm the prompt.',
   },
   cleanup: {
     heading: 'These changes are applied after the files are copied, and only if you confirm:',

@@ -102,7 +102,10 @@ function defineFilling(
   mirror
     .command('export')
     .description('export the content that a site is missing, as signed zip files')
-    .requiredOption('--for <site>', 'the site name that you used with aether mirror record or fetch')
+    .requiredOption(
+      '--for <site>',
+      'the site name that you used with aether mirror record or fetch',
+    )
     .requiredOption('-o, --output <directory>', 'output directory for the parts')
     .option('--again', 'export everything, including content already sent to the site')
     .option(

@@ -25,7 +25,10 @@ export async function status({ server }: Session): Outcome {
         ]
   if (silent.length > 0) {
     const names = silent.map(plain).join(', ')
-    lines.push('', `Statistics exclude ${names}, which did not respond. To check the nodes: aether cluster status`)
+    lines.push(
+      '',
+      `Statistics exclude ${names}, which did not respond. To check the nodes: aether cluster status`,
+    )
   }
   return ok({ data: read.value, text: lines.join('\n') })
 }

@@ -67,7 +67,10 @@ export function defineRepo(
   repo
     .command('evict <name>')
     .description('permanently delete the cached files of a removed proxy')
-    .option('--from <url>', 'delete only files cached from this upstream; also works if the proxy has not been removed')
+    .option(
+      '--from <url>',
+      'delete only files cached from this upstream; also works if the proxy has not been removed',
+    )
     .action((name: string, { from }: { from?: string }) =>
       run(async (session) => (await admin()).repoEvict(name, from, session)),
     )

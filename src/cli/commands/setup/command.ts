@@ -18,7 +18,7 @@ export function defineSetup(
     .command('setup')
     .description('print build tool settings for libraries, plugins, snapshots and the wrapper')
     .addArgument(new Argument('<tool>', 'the build tool').choices(BUILD_TOOLS))
-    .option('--write', 'add this server and your token to the build tool's user settings files')
+    .option('--write', "add this server and your token to the build tool's user settings files")
     .option('--parallel', `download dependencies in parallel (requires ${PARALLEL_REQUIREMENT})`)
     .addOption(
       new Option(

@@ -34,7 +34,9 @@ export async function gradleChanges(request: WriteRequest): Promise<Result<Chang
   const url = addressIn(oldScript.value) ?? stored.get(urlKey)
   const server = await serverOf(url, password, request)
   if (server === 'other' && !request.replaceMirror) {
-    return err(refused(`the server ID ${id} in ${dirname(path)} belongs to another server`, ID_IS_TAKEN))
+    return err(
+      refused(`the server ID ${id} in ${dirname(path)} belongs to another server`, ID_IS_TAKEN),
+    )
   }
   const takesToken = await mayStoreToken({ path, password, server }, request)
   if (!takesToken.ok) return takesToken

@@ -111,7 +111,9 @@ async function chooseSettings(
   if (!isReplaced && namesake !== undefined) {
     return err(
       refused(
-        plain(`${describe(namesake)} already uses the server ID ${plan.id}, so Maven would send your token to that mirror`),
+        plain(
+          `${describe(namesake)} already uses the server ID ${plan.id}, so Maven would send your token to that mirror`,
+        ),
         ID_IS_TAKEN,
       ),
     )

@@ -77,7 +77,8 @@ function checkFlags(tool: BuildTool, flags: SetupFlags): Failure | undefined {
     return badUsage('--parallel applies only to Maven', next)
   }
   if (flags.mirrorOf && tool === 'sbt') {
-    const next = 'To override the repositories that a build defines, run sbt -Dsbt.override.build.repos=true'
+    const next =
+      'To override the repositories that a build defines, run sbt -Dsbt.override.build.repos=true'
     return badUsage('--mirror-of applies only to Maven and Gradle', next)
   }
   return checkId(flags.id)

@@ -68,7 +68,10 @@ export async function testStage(
     if (used?.length === 0) warn(session, NOTHING_USED)
     const result = exitCode === 0 ? 'succeeded' : `failed (exit code ${exitCode})`
     const lines = used?.length
-      ? [`The build ${result}. It used these modules of stage ${id}:`, ...used.map((it) => `  ${it}`)]
+      ? [
+          `The build ${result}. It used these modules of stage ${id}:`,
+          ...used.map((it) => `  ${it}`),
+        ]
       : [`The build ${result}.`]
     return ok({ data: { id, exitCode, used }, text: lines.map(plain).join('\n'), exitCode })
   })

@@ -73,7 +73,10 @@ export class PartitionRemover {
     await this.#removeAll().catch(this.#options.failed)
     if (this.#queue.size === 0) return undefined
     this.#job.wake(RETRY_MS)
-    return err({ reason: 'cannot delete the local replica of a partition that moved to another node: the replica is still in use, or the disk is full' })
+    return err({
+      reason:
+        'cannot delete the local replica of a partition that moved to another node: the replica is still in use, or the disk is full',
+    })
   }
 
   async #removeAll(): Promise<void> {

@@ -66,7 +66,10 @@ export class Primary {
     this.#log = log
     this.#followers = [...others, ...options.learners]
     this.#committed = log.last
-    assert(log.last.epoch <= epoch, 'the new primary is stale: its log contains a write from a later epoch (leadership term)')
+    assert(
+      log.last.epoch <= epoch,
+      'the new primary is stale: its log contains a write from a later epoch (leadership term)',
+    )
     this.#isServing = this.isAlone
     this.#reads = new Reads({
       readQuorum,

@@ -38,7 +38,10 @@ function upgraded({ key, value }: EngineEntry): readonly EngineOperation[] {
   const reader = new BinaryReader(key.subarray(1))
   const partition = reader.uint16() as PartitionId
   const version = readVersion(reader)
-  assert(value[0] === OLD_FORMAT, 'cannot upgrade a record: the key is in the old format, but the value is not')
+  assert(
+    value[0] === OLD_FORMAT,
+    'cannot upgrade a record: the key is in the old format, but the value is not',
+  )
   const record = encodeBinary((writer) =>
     writeVersion(writer.uint8(RECORD_FORMAT), version).bytes(value.subarray(1)),
   )

@@ -119,7 +119,8 @@ export function UserActions({ user, onChange }: UserProps) {
         perform={remove}
       >
         The user's personal tokens are revoked and their grants are removed.{' '}
-        {!isLocal && 'The user can still sign in again, unless the identity provider denies access.'}
+        {!isLocal &&
+          'The user can still sign in again, unless the identity provider denies access.'}
       </EndAccessButton>
       <ProblemNotice problem={unlock.problem ?? enable.problem} />
     </>

@@ -59,7 +59,8 @@ export function Users() {
 
 const NO_USER = (
   <Empty title="There are no users">
-    Add a local user, or configure an OpenID Connect provider or an LDAP server in{' '}<code>aether.toml</code>. OpenID Connect and LDAP users appear after their first sign-in.
+    Add a local user, or configure an OpenID Connect provider or an LDAP server in{' '}
+    <code>aether.toml</code>. OpenID Connect and LDAP users appear after their first sign-in.
   </Empty>
 )
 

@@ -15,7 +15,10 @@ export function MovesCard({ status: { partitions, members } }: { readonly status
   })
   const remains = drains.map(({ id, replicas, remaining = [] }) => {
     const things = [replicas > 0 ? showCount(replicas, 'partition') : [], remaining].flat()
-    const state = things.length > 0 ? `it still has ${things.join(', ')}` : 'the node is about to leave the cluster'
+    const state =
+      things.length > 0
+        ? `it still has ${things.join(', ')}`
+        : 'the node is about to leave the cluster'
     return `${id} is being drained: ${state}`
   })
   return (

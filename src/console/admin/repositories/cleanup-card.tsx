@@ -139,7 +139,8 @@ function Done({ report }: { readonly report: Report }) {
   return (
     <Notice tone="good">
       <p>
-        Moved {amountOf(report)} to the trash, and kept {showNumber(keptVersions)}{' '}{keptVersions === 1 ? 'version' : 'versions'}.{' '}
+        Moved {amountOf(report)} to the trash, and kept {showNumber(keptVersions)}{' '}
+        {keptVersions === 1 ? 'version' : 'versions'}.{' '}
         {deletion && <Link href={href`/trash?deletion=${deletion}`}>Review or undo.</Link>}
       </p>
     </Notice>

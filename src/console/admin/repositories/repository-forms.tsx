@@ -77,7 +77,8 @@ export function AddRepositoryButton({ text = 'Add repository', kind = 'primary' 
             <Checkbox name="joinsPublic" label="Add it to the group public" defaultChecked />
             <small>
               Every build that uses the group “public” can then download files from this repository.
-              {type === 'hosted' && ' Clear the checkbox if releases need approval before builds may use them.'}
+              {type === 'hosted' &&
+                ' Clear the checkbox if releases need approval before builds may use them.'}
             </small>
           </div>
         )}

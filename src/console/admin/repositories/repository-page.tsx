@@ -157,7 +157,9 @@ function EvictButton({ upstream: { name, url }, onChange }: EvictProps) {
   }
   return (
     <ConfirmButton verb="Evict copies" subject={`of ${name}`} kind="plain" onConfirm={evict}>
-      All files cached from {url} will be deleted permanently. Builds will fetch the files again, and will fail if the upstream is unreachable or no longer has them. To delete a single cached file, use the artifact page.
+      All files cached from {url} will be deleted permanently. Builds will fetch the files again,
+      and will fail if the upstream is unreachable or no longer has them. To delete a single cached
+      file, use the artifact page.
     </ConfirmButton>
   )
 }

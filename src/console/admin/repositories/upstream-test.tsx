@@ -49,7 +49,8 @@ export function UpstreamTestCard({ name, onReset }: Props) {
         </Notice>
       )}
       <p class="faint small">
-        A test sends one request from this node. A reset clears cached failures and “not found” responses on all nodes, so the nodes query the upstream again.
+        A test sends one request from this node. A reset clears cached failures and “not found”
+        responses on all nodes, so the nodes query the upstream again.
       </p>
     </Card>
   )

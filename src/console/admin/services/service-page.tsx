@@ -74,7 +74,8 @@ function Panels({ service: { name, version, isInside } }: { readonly service: Se
     </Empty>
   ) : (
     <Empty title="This service has no panels">
-      Panels are console views that a service declares in <code>service.toml</code>. To manage the service from the command line, list its admin methods:{' '}
+      Panels are console views that a service declares in <code>service.toml</code>. To manage the
+      service from the command line, list its admin methods:{' '}
       <code>aether admin {shellWord(name)}</code>
     </Empty>
   )

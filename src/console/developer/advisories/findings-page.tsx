@@ -124,7 +124,8 @@ function Dismissals() {
           )
         }
       >
-        The finding will be reported again immediately. Repositories that reject advisories of this severity will deny the download.
+        The finding will be reported again immediately. Repositories that reject advisories of this
+        severity will deny the download.
       </ConfirmButton>
     ),
   }

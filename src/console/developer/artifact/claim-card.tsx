@@ -37,7 +37,10 @@ export function ClaimCard({ name }: { readonly name: string }) {
     >
       <p>
         Anyone who can publish under this name on the upstream can then supply versions to your
-        builds. </p><p>After sharing, run Maven with <code>-U</code>, because Maven caches failed lookups.
+        builds.{' '}
+      </p>
+      <p>
+        After sharing, run Maven with <code>-U</code>, because Maven caches failed lookups.
       </p>
       <Select
         name="upstream"
@@ -50,7 +53,8 @@ export function ClaimCard({ name }: { readonly name: string }) {
   return (
     <Card title="Upstreams" actions={mayShare && proxies.length > 0 && shareButton}>
       <p>
-        {claim.target} is claimed because it was deployed to this server. By default, Aether does not fetch claimed artifacts from upstreams.{' '}
+        {claim.target} is claimed because it was deployed to this server. By default, Aether does
+        not fetch claimed artifacts from upstreams.{' '}
         {shared.length > 0
           ? `Downloads from ${shared.join(', ')} are allowed.`
           : 'If this is a third-party library, an administrator can also allow downloads from an upstream.'}
@@ -59,7 +63,8 @@ export function ClaimCard({ name }: { readonly name: string }) {
         claims.flatMap(({ target, sharedWith }) =>
           sharedWith.map((upstream) => (
             <div key={`${target} ${upstream}`} class="row anywhere">
-              {target} is shared with {upstream} <ConfirmButton
+              {target} is shared with {upstream}{' '}
+              <ConfirmButton
                 verb="Stop sharing"
                 subject={`${target} with ${upstream}`}
                 onConfirm={() => unshare(target, upstream)}

@@ -54,7 +54,9 @@ async function checkedPom({
 }: PlannedUpload): Promise<NewPom | undefined> {
   const project = ownProject(source, gav)
   if (source?.isPom && project === undefined) {
-    throw new Error(`The coordinates in ${source.name} do not match the coordinates that you entered.`)
+    throw new Error(
+      `The coordinates in ${source.name} do not match the coordinates that you entered.`,
+    )
   }
   if (source === undefined || project === undefined) return undefined
   const mismatch = versionMismatch(project, gav.version, source.isPom ? 'the POM' : 'the jar')

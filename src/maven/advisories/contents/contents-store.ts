@@ -123,7 +123,10 @@ function fitting(list: Analysis): Analysis[] {
   const libraries = [...Map.groupBy(components, formatGav).values()]
   if ([libraries, unidentified, gaps, awaited, inputs].every(({ length }) => length <= 1)) {
     return [
-      { ...EMPTY, gaps: [{ text: 'the chain of dependencies that leads to a library is too long to store' }] },
+      {
+        ...EMPTY,
+        gaps: [{ text: 'the chain of dependencies that leads to a library is too long to store' }],
+      },
     ]
   }
   return [0, 1].flatMap((side) =>

@@ -39,7 +39,8 @@ export class PomFetcher {
     this.#job = parts.jobs.start({
       name: 'missing-poms',
       run: (signal) => this.#run(signal),
-      failure: 'dependency POMs cannot be fetched, so the index of the libraries that each artifact uses remains incomplete',
+      failure:
+        'dependency POMs cannot be fetched, so the index of the libraries that each artifact uses remains incomplete',
     })
   }
 

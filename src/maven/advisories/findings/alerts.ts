@@ -44,7 +44,10 @@ const SERVER = createPrincipal({
   permissions: [{ action: 'administer' }],
 })
 
-const NOT_MINE = refusal('precondition', 'Another node is already sending the alerts for the new advisories.')
+const NOT_MINE = refusal(
+  'precondition',
+  'Another node is already sending the alerts for the new advisories.',
+)
 
 /** An alert is sent at least once. The first set announces nothing, since all of it is new. */
 export class Alerts {

@@ -179,7 +179,9 @@ async function warningsOn(
     const has = await tree.has(member.name, artifactDirectory)
     if (!has.ok || has.value) return has.ok ? ok([]) : has
   }
-  return ok([`Check the spelling of ${name}. The artifact was not found in the advisory or in any repository.`])
+  return ok([
+    `Check the spelling of ${name}. The artifact was not found in the advisory or in any repository.`,
+  ])
 }
 
 /** A dismissal names an artifact and gives a reason, as a block does. */

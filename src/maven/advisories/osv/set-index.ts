@@ -69,7 +69,8 @@ export async function buildIndex(
     blocks.push(utf8(turn.lines))
     indexBytes += turn.lines.length
     turn = { lines: '', readBytes: 0 }
-    if (indexBytes > INDEX_BYTES_MAX) return err(refusal('invalid', 'The advisories in the OSV export are too large to index.'))
+    if (indexBytes > INDEX_BYTES_MAX)
+      return err(refusal('invalid', 'The advisories in the OSV export are too large to index.'))
     if (signal?.aborted) return err(refusal('unavailable', 'The update was interrupted.'))
     progress?.({ message: 'reading advisories', done, total })
     await sleep(0)

@@ -59,7 +59,8 @@ export class BuildListParser {
   write(piece: Uint8Array): void {
     this.#guarded(() => {
       this.#decoder ??= xmlDecoder(piece)
-      if (this.#decoder === undefined) throw new Error('The metadata does not use the encoding in its XML declaration')
+      if (this.#decoder === undefined)
+        throw new Error('The metadata does not use the encoding in its XML declaration')
       this.#parser.write(this.#decoder.decode(piece, { stream: true }))
       const gapLength = this.#parser.position - this.#lastTagPosition
       if (gapLength > GAP_LENGTH_MAX) throw new Error('A tag or text node is too long')
@@ -116,7 +117,8 @@ export class BuildListParser {
     const entries = [{ file, order: orderOf(file) }, ...(this.#entries.get(kind) ?? [])]
     entries.sort((a, b) => compareText(b.order, a.order))
     this.#entries.set(kind, entries.slice(0, BUILDS_MAX))
-    if (this.#entries.size > ENTRIES_MAX) throw new Error('The metadata lists too many combinations of classifier and extension')
+    if (this.#entries.size > ENTRIES_MAX)
+      throw new Error('The metadata lists too many combinations of classifier and extension')
   }
 }
 

@@ -20,7 +20,8 @@ export class FirstDownloads {
     this.#job = jobs.start({
       name: 'first-downloads',
       run: (signal) => this.flush(signal),
-      failure: 'could not record the first download of a release, which makes the release immutable; will retry',
+      failure:
+        'could not record the first download of a release, which makes the release immutable; will retry',
     })
   }
 

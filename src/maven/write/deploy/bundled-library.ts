@@ -93,7 +93,7 @@ export class BundledLibrary {
       by: publisher,
       action: 'deploy',
       subject: `${REPOSITORY}/${directory}/${this.#parts.library.version}`,
-      detail: 'Aether\'s aether-slice Java library was missing when a build requested it',
+      detail: "Aether's aether-slice Java library was missing when a build requested it",
     })
   }
 

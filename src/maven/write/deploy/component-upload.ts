@@ -188,7 +188,9 @@ export class ComponentUpload {
     for (const field of this.#fields.keys()) {
       const [, name] = OF_FILE.exec(field) ?? []
       if (name !== undefined && !this.#files.has(name)) {
-        return invalid(`The form field ${field} describes the file ${name}, but no file was uploaded as ${name}.`)
+        return invalid(
+          `The form field ${field} describes the file ${name}, but no file was uploaded as ${name}.`,
+        )
       }
     }
     const files: Asset[] = []

@@ -7,7 +7,8 @@ import type { UserRecord } from './user-store.ts'
 /** Longer than any outage that is being repaired, and short enough for someone who has left. */
 export const UNCONFIRMED_MS_MAX = 7 * 86_400_000
 
-const UNCONFIRMED = 'the identity provider has not confirmed for seven days that the account is still active'
+const UNCONFIRMED =
+  'the identity provider has not confirmed for seven days that the account is still active'
 
 /** Why the user is suspended, as a clause; undefined when they are not. */
 export function suspensionOf({ leftMs, suspendedBecause }: UserRecord): string | undefined {

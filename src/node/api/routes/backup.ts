@@ -70,7 +70,8 @@ function sourceRoutes(source: ClusterSource, partitionCount: number): Route[] {
 function requireWhole(page: SourcePage | undefined): void {
   const damaged = page?.unreadableRecords?.[0] ?? page?.unreadableBlobs?.[0]
   if (damaged === undefined) return
-  const next = 'This CLI version cannot skip damaged data. To back up all undamaged data, use the same CLI version as the server.'
+  const next =
+    'This CLI version cannot skip damaged data. To back up all undamaged data, use the same CLI version as the server.'
   throw new AetherError('data-damaged', `${damaged} is damaged`, next)
 }
 

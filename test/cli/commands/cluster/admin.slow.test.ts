@@ -73,10 +73,7 @@ test.each([
     { withoutMajority: 9 },
     '9 of 1024 WITHOUT A MAJORITY, table version 7; requests for these partitions get',
   ],
-  [
-    { withoutMajority: 9, stranded: 9 },
-    'after a node was removed, but a member still has a copy)',
-  ],
+  [{ withoutMajority: 9, stranded: 9 }, 'after a node was removed, but a member still has a copy)'],
 ])('status --check fails for the partitions %j, and calls none lost', async (counts, words) => {
   const { run } = await answering(200, {
     ...STATUS,

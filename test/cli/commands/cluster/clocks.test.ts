@@ -12,7 +12,7 @@ test('says nothing of clocks that agree, or of an older server', () => {
 
 test('names each clock that differs', () => {
   const [line] = linesOf({ isKnown: true, offsets: offsets(30 * DAY_MS, 0, -45_000) })
-  expect(line).toContain('DIFFER, n1 is 30 d ahead, n3 is 45 s behind;')
+  expect(line).toContain('out of sync (n1 is 30 d ahead, n3 is 45 s behind).')
 })
 
 test('says how long a single node waits after a jump', () => {
@@ -21,5 +21,5 @@ test('says how long a single node waits after a jump', () => {
 })
 
 test('says when the time is unknown', () => {
-  expect(linesOf({ isKnown: false, offsets: [] })[0]).toContain('deletion is paused')
+  expect(linesOf({ isKnown: false, offsets: [] })[0]).toContain('has paused deleting data by age')
 })

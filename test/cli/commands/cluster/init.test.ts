@@ -97,7 +97,7 @@ test('a node with data keeps its name, and cannot join another cluster', async (
   const { cwd, port, init } = await machine()
   const data = join(cwd, 'data')
   mkdirSync(join(data, 'engine'), { recursive: true })
-  expect((await init('--data', data, '--id', 'a')).stderr).toContain('whose name is node-1')
+  expect((await init('--data', data, '--id', 'a')).stderr).toContain('standalone node named node-1')
   const invitation = `127.0.0.1:${port}/${'0'.repeat(48)}`
   const joined = await aether(['cluster', 'join', invitation, '--data', data], { cwd })
   expect(joined.stderr).toContain('joining requires an empty data directory')

@@ -145,7 +145,7 @@ const WEAKNESSES: readonly [string, (cluster: Cluster, member: Member) => void][
   ['n1 cannot reach n2', (_, member) => Object.assign(member, { isConnected: false })],
   ['n2 is not ready', (_, { vitals }) => Object.assign(vitals, { isReady: false })],
   [
-    'n2 has not applied all cluster decisions',
+    'n2 has not caught up with the control state',
     (_, member) => Object.assign(member, { behindSlots: 101 }),
   ],
   [

@@ -159,7 +159,8 @@ test('shows that a repository joins public and leaves it, and who cannot read it
     await run(`grant anonymous read --repository ${name}`)
   const keptOut = `${STAGING}[repositories.public]\ntype = "group"\nmembers = ["releases", "snapshots"]`
   expect((await config('plan', keptOut)).stdout).not.toContain('public')
-  const unread = 'not staging. To allow that: aether grant anonymous read --repository staging'
+  const unread =
+    'cannot read staging, but can read the other repositories in the group public. To grant access: aether grant anonymous read --repository staging'
   for (const command of ['plan', 'apply']) {
     const { stdout } = await config(command, STAGING)
     expect(stdout).toContain('The repository is added to the public group before the proxies')

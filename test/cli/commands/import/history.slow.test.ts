@@ -171,7 +171,7 @@ test('only administrators can set a date', async () => {
   expect(await put(admin, { ...deployed, 'Aether-Deployed-By': '%0A' })).toBe(400)
   expect(await put(admin, { ...deployed, 'Aether-Last-Download': 'soon' })).toBe(400)
   const said = await deployer.ok(`import ${treeOf(poms('com.h:app:2'))}`)
-  expect(said).toContain('Only an administrator can set dates')
+  expect(said).toContain('Only an administrator can preserve file timestamps')
   expect(await dateOf(`releases/${pomPath('com.h:app:2')}`)).not.toBe(THEN)
 })
 

@@ -67,7 +67,7 @@ describe('the plan', () => {
     expect(unconfirmed.stdout).toMatch(
       /keep_versions is removed.*only if you confirm:\nchange repository snapshots\n/s,
     )
-    expect(unconfirmed.stdout).toContain('with the password in PARTNER_PASSWORD')
+    expect(unconfirmed.stdout).toContain('variable PARTNER_PASSWORD to the password')
     expect(unconfirmed.stdout).toContain('anybody may delete everything, via loopback')
     expect(unconfirmed.stdout).toContain('realm = "Sonatype Nexus Repository Manager"')
 
@@ -84,8 +84,10 @@ describe('the plan', () => {
     publish('releases', 'com.acme:app:1-SNAPSHOT')
     publish('snapshots', 'com.acme:app:1.0.SNAPSHOT')
     const plan = await migrate('--dry-run')
-    expect(plan).toMatch(/app-1-SNAPSHOT.pom: Nexus does not serve it/)
-    expect(plan.match(/\w+(?= accepts all versions here)/g)).toEqual(['snapshots'])
+    expect(plan).toMatch(/app-1-SNAPSHOT.pom: Nexus does not serve the file/)
+    expect(plan.match(/\w+(?= accepts both releases and snapshots in Aether)/g)).toEqual([
+      'snapshots',
+    ])
   })
 
   test('names a patched library and a dead upstream, and their commands mend them', async () => {

@@ -66,7 +66,9 @@ test('a role gets no more than it had, and the plan names what it loses', () => 
   expect(rightsOf('group:nx-admin')).toEqual(['administer'])
   expect(rightsOf('anonymous')).toContain('read com.acme.oss in releases')
   expect(remarks).toContain('The role dropbox may not deploy everything in third-party')
-  expect(remarks).toMatch(/selector no-sources .*\nIn Aether, it allows nothing\./)
+  expect(remarks).toMatch(
+    /selector no-sources .*\nIn Aether, the converted selector allows nothing\./,
+  )
   expect(tokenCommands).toContain('aether grant token:janitors delete --repository third-party')
   const closed = translated((nexus) => Object.assign(nexus.anonymous, { enabled: false }))
   expect(closed.rightsOf('anonymous')).toEqual([])
@@ -93,7 +95,7 @@ test("the plan names the wider rights on files outside of Maven's layout", () =>
     named('releases').maven.layoutPolicy = 'PERMISSIVE'
   })
   expect(remarks).toMatch(/^releases: .*anyone with deploy permission can replace/m)
-  expect(remarks).toMatch(/^releases: .*also covers Ivy's directory/m)
+  expect(remarks).toMatch(/^releases: .*covers both Maven's directory .* and Ivy's directory/m)
 })
 
 test('an offline repository stays out of groups and rights', () => {

@@ -50,7 +50,7 @@ test.each(['free', 'paid'] as const)(
     const ran = await migrate(artifactory.url)
     expect(ran.exitCode, ran.stdout + ran.stderr).toBe(0)
     expect(ran.stdout).toContain('realm = "Artifactory Realm"')
-    expect(ran.stdout).toContain("Compared both servers' responses for 1 list")
+    expect(ran.stdout).toContain('Compared 1 metadata file')
     const { repositories } = await node.json('repo', 'list')
     expect(repositories.filter(({ name }) => name.startsWith(edition))).toEqual(
       expect.arrayContaining([

@@ -119,7 +119,10 @@ test.skipIf(isSkipped)(
     const blind = await cli(`migrate ${nexus.url} --user developers`, {
       stdin: DEVELOPERS.password,
     })
-    expect(blind).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('administrators') })
+    expect(blind).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('Sign in as an administrator'),
+    })
 
     const migrate = `migrate ${nexus.url} --yes`
     const NETRC = join(directory, 'netrc')

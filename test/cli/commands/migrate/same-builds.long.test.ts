@@ -85,7 +85,7 @@ describe('the steps of one migration', {
     plan = await succeed(`migrate ${nexus.url} --dry-run`)
     expect(plan).toContain('aether claim share org.commons:commons-x --with maven-central')
     expect(plan).toMatch(/Requests to the upstream of vendor fail .* maven-public would return 503/)
-    expect(plan).toMatch(/once-mixed.*jar: Nexus does not serve it/)
+    expect(plan).toMatch(/once-mixed.*jar: Nexus does not serve the file/)
     expect(plan).toContain('challenge_anonymous = true')
     await startNodesWith(/realm = ".*"/.exec(plan)[0])
 

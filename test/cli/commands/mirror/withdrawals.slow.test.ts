@@ -89,7 +89,9 @@ test('a release that was deleted and deployed again between two exports is excha
   expect([await inside.get(jar), await inside.get(pom)]).toEqual(['rebuilt', 404])
   await outside.json('delete', 'com.acme:core:1')
   await inside.import(await outside.export('depot'))
-  expect(String((await inside.client.get(`public/${jar}`)).body)).toContain('withdrawn by a bundle')
+  expect(String((await inside.client.get(`public/${jar}`)).body)).toContain(
+    'a bundle that withdraws the version',
+  )
 })
 
 test('a shared patched library has the same versions inside, and a jar may follow its POM', async () => {

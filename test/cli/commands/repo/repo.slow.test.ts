@@ -239,7 +239,9 @@ describe('where an artifact comes from', () => {
     expect(own.stdout).toMatch(
       /comes from releases: deployed by.*central is not queried.*deployed/s,
     )
-    expect((await why('org.denied:lib:1.0')).stdout).toContain('its deny list includes this group')
+    expect((await why('org.denied:lib:1.0')).stdout).toContain(
+      "the groupId is on the proxy's deny list",
+    )
     expect((await why('org.why:lib')).exitCode).toBe(2)
     await repo('set', 'central', '--offline')
     expect((await why('org.why:lib:3.0')).stdout).toMatch(/not search any upstream.*it is offline/s)
@@ -275,7 +277,10 @@ test.each([
     'only the header name',
   ],
   [['add', 'other', '--url', 'http://127.0.0.1/', '--bearer'], 'no token was entered'],
-  [['add', 'other', '--url', 'http://127.0.0.1/', '--not-found-statuses', '500'], '401, 403'],
+  [
+    ['add', 'other', '--url', 'http://127.0.0.1/', '--not-found-statuses', '500'],
+    'only 401 and 403',
+  ],
   [['add', 'other', '--url', 'http://127.0.0.1/', '--checksum-overrides', 'a.pom'], 'SHA-256'],
   [
     [

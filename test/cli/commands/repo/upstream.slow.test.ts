@@ -119,7 +119,7 @@ test("a redirect obeys the other proxy's rules, and never gets its password", as
   upstream.answer(`target/${POM}`, file('<project/>'))
   expect(await reader.get(`portal/${POM}`)).toMatchObject({
     status: 403,
-    text: expect.stringContaining('its deny'),
+    text: expect.stringContaining("on the proxy's deny list"),
   })
   await admin.ok('repo set target --deny org.other')
   expect(await reader.status(`portal/${POM}`)).toBe(200)

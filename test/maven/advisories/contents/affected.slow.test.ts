@@ -203,7 +203,9 @@ describe('with advisories', () => {
     expect(answer).toEqual(await affected(admin, RANGE))
     const text = await admin.ok('affected CVE-2021-1')
     expect(text).toMatch(/^GHSA-aaaa, CVE-2021-1 \(critical\): Summary.*\n1 advisory from/s)
-    expect((await admin.run('affected CVE-1999-1')).stderr).toContain('Advisory CVE-1999-1 was not found')
+    expect((await admin.run('affected CVE-1999-1')).stderr).toContain(
+      'Advisory CVE-1999-1 was not found',
+    )
   })
 
   test('an SBOM has the findings, with the dismissals of its version', async () => {

@@ -265,7 +265,7 @@ test('the exemption that the preview offers keeps builds working, and hides no f
     (await node.run(...refuse, '--dry-run')).stdout,
   )
   expect((await node.run(...offer.match(/'.*'|\S+/g))).stderr).toContain(
-    `${evil} was not exempted because it is malicious`,
+    `${evil} is malicious, so it was not exempted`,
   )
   await node.json('advisories', 'exempt', evil, ...TERMS)
   await node.json(...refuse)

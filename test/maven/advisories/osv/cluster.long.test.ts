@@ -168,7 +168,7 @@ test('a site gets the advisories in a signed part, which older programs refuse b
   expect((await site.run('mirror', 'import', `${newer}.changed`)).stderr).toMatch(/damaged/)
   expect((await site.run('mirror', 'verify', `${newer}.changed`)).stderr).toMatch(/has changed/)
   const { stdout } = await site.run('mirror', 'import', files, newer, older, newer)
-  expect(stdout).toMatch(/now active.*has newer advisories.*already active/s)
+  expect(stdout).toMatch(/imported and activated.*has newer data.*already active/s)
   const { advisories: outside } = await n1.json('advisories', 'status')
   expect((await site.json('advisories', 'status')).advisories).toMatchObject({
     records: 2,

@@ -204,7 +204,9 @@ describe('a repository that refuses', () => {
       /not a valid expiry within/,
     )
     expect((await dismiss(`${LOG4J}:[2,3)`, '--until', '1d')).stderr).toMatch(/one version/)
-    expect((await dismiss('com.acme:shopp', '--until', '1d')).stderr).toMatch(/not found in the advisory or in any repository/)
+    expect((await dismiss('com.acme:shopp', '--until', '1d')).stderr).toMatch(
+      /not found in the advisory or in any repository/,
+    )
     expect((await get(OLD)).status).toBe(403)
     await dismiss(OLD, '--until', '30d', '--justification', 'inline_mitigations_already_exist')
     expect([(await get(OLD)).status, (await get(`${LOG4J}:2.13.0`)).status]).toEqual([200, 403])

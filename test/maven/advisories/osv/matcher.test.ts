@@ -171,7 +171,9 @@ test('aliases lead to all records of a flaw, which make one finding', () => {
     'B-1',
     'C-1',
   ])
-  expect(matcher.find('CVE-2').error.detail).toMatch(/Advisory CVE-2 was not found among the 3 loaded advisories/)
+  expect(matcher.find('CVE-2').error.detail).toMatch(
+    /Advisory CVE-2 was not found among the 3 loaded advisories/,
+  )
 })
 
 test('a withdrawn advisory finds nothing, and says so', () => {

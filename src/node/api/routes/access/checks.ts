@@ -74,7 +74,8 @@ export async function membersOf(
 export function openAccessWarning({ anonymous }: AccessControl): string | undefined {
   if (anonymous !== 'all') return undefined
   return (
-    'anyone who can reach this node can still read, deploy and delete without a token. ' + 'That includes clients of a reverse proxy that adds no forwarding headers. To require tokens: aether access require-tokens'
+    'anyone who can reach this node can still read, deploy and delete without a token. ' +
+    'That includes clients of a reverse proxy that adds no forwarding headers. To require tokens: aether access require-tokens'
   )
 }
 

@@ -74,5 +74,6 @@ export function trustRoutes(parts: AccessRouteParts): Route[] {
 const SEE_RULES = 'See the rules: aether trust list'
 
 const NOT_OF_ISSUER = badRequest(
-  'The token sent cannot be exchanged. Send the OIDC token that the CI job gets from its issuer, ' + 'not a token that Aether issued.',
+  'The token sent cannot be exchanged. Send the OIDC token that the CI job gets from its issuer, ' +
+    'not a token that Aether issued.',
 )
