@@ -124,7 +124,7 @@ function causeOf(reason: string): Cause {
   if (/tunnel with status 50[234]/.test(reason)) return 'connection'
   if (/HTTP proxy|https?_proxy /i.test(reason)) return 'proxy'
   if (/ENOTFOUND|EAI_|'lookup'/.test(reason)) return 'dns'
-  return /password|its token/.test(reason) ? 'password' : 'connection'
+  return /password|upstream token/.test(reason) ? 'password' : 'connection'
 }
 
 function failed({ name, url }: ProxyRepository, cause: Cause, detail: string): UpstreamTest {

@@ -57,6 +57,16 @@ test.each([
   await admin.ok(`repo remove ${name}`)
 })
 
+test('a token that cannot be sent in a header is reported as a credential problem', async () => {
+  const flags = `--url ${upstream.url}/token --bearer --password`
+  const added = await admin.run(`repo add bad-token --json ${flags}`, 'sécret')
+  expect(JSON.parse(added.stdout).upstreamTest).toMatchObject({
+    result: 'failed',
+    cause: 'password',
+  })
+  await admin.ok('repo remove bad-token')
+})
+
 test('an offline proxy is tested only once it is online', async () => {
   await add('closed', '--offline')
   expect((await admin.run('repo test closed')).stderr).toContain('--no-offline')
