@@ -52,7 +52,7 @@ export function defineCompletion(program: Command, write: (text: string) => void
     .action((shell: keyof typeof SCRIPTS) => write(SCRIPTS[shell]))
   program
     .command('complete [before...]', { hidden: true })
-    .option('--word <text>', 'the beginning of the word at the cursor', '')
+    .option('--word <text>', 'the part of the word that was typed so far', '')
     .action((before: string[], { word }: { word: string }) => {
       const fitting = candidates(program, before, word).filter(([it]) => it.startsWith(word))
       write(fitting.map((candidate) => `${candidate.join('\t')}\n`).join(''))

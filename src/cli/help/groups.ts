@@ -24,7 +24,7 @@ export const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> 
   },
   'Manage repositories': {
     repo: 'add and change hosted, proxy and group repositories',
-    config: 'use a configuration file to manage repositories and permissions',
+    config: 'manage repositories and permissions as code',
     migrate: 'migrate from Nexus, Artifactory or Reposilite',
     import: 'copy artifacts from a directory or another server',
     mirror: 'transfer dependencies to an air-gapped network',

@@ -127,7 +127,7 @@ const REFUSALS: Readonly<Record<RefusalReason, string>> = {
 
 const CONFLICTS: Readonly<Record<HistoryConflict, string>> = {
   'rolled-back': 'has a disk that was rolled back',
-  diverged: 'and this node have diverged',
+  diverged: 'and this node have diverged: their data histories conflict',
 }
 
 const WITHDRAWN =

@@ -133,7 +133,7 @@ export class ListingTree implements FileTree<At> {
     if (at.depth === DEPTH_MAX) {
       leftOut.push({
         place,
-        why: `subdirectories are skipped beyond the limit of ${DEPTH_MAX} directories deep`,
+        why: `subdirectories more than ${DEPTH_MAX} levels deep are skipped`,
       })
       directories.clear()
     }

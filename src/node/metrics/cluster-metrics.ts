@@ -8,7 +8,7 @@ export function consensusMeter(registry: Registry): ConsensusMeter {
   const registers = [registry]
   const slots = new Counter({
     name: 'aether_consensus_slots_total',
-    help: 'Consensus log slots that this node has applied.',
+    help: 'Number of entries in the consensus log that this node has applied.',
     registers,
   })
   const forfeited = new Counter({

@@ -18,13 +18,13 @@ export function describeEncryption(encryption: Keys['encryption']): string {
   if (nextKeyId !== undefined) {
     const change = `${now}, ${keyId === undefined ? 'will be enabled with' : 'will change to'} the key ${nextKeyId}`
     if (waitingFor.length === 0) return `${change} shortly`
-    return `${change} once every member has the key; waiting for ${listOf(waitingFor)}`
+    return `${change} once every member has the key; currently ${listOf(waitingFor)}`
   }
   if (keyId === undefined) {
     return 'OFF, secrets are stored unencrypted; give every node an encryption_key_file'
   }
   if (waitingFor.length > 0)
-    return `${now}, but some disks may still hold values that are not encrypted with this key; waiting for ${listOf(waitingFor)}`
+    return `${now}, but some disks may still hold values that are not encrypted with this key: ${listOf(waitingFor)}`
   if (withPreviousKey.length === 0) return now
   return `${now}; the previous key is no longer needed: remove it from ${withPreviousKey.join(', ')}`
 }

@@ -11,7 +11,7 @@ export function checkUpstreams({ upstreams }: Facts): Finding[] {
     const findings = [...remotes.flatMap(warningsOn), ...unanswered(silent)]
     const working = remotes.filter((it) => shownState(it) === 'ok').map(({ name }) => name)
     if (working.length === 0) return findings
-    return [good(`${working.join(', ')}: the latest request succeeded`), ...findings]
+    return [good(`${working.join(', ')}: responded to the latest request`), ...findings]
   })
 }
 

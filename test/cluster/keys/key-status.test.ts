@@ -22,23 +22,19 @@ test.each([
   [
     undefined,
     [{ encryptionKey: 'A' }, {}, 'old', 'down', { encryptionKey: 'B' }],
-    'OFF, will be enabled with the key A once every member has the key; waiting for n2 has no key, n3 runs an older version, n4 is down, n5 has the key B',
+    'OFF, will be enabled with the key A once every member has the key; currently n2 has no key, n3 runs an older version, n4 is down, n5 has the key B',
   ],
   [
     'A',
     [A, { encryptionKey: 'A' }],
-    'may still hold values that are not encrypted with this key; waiting for n2 is still re-encrypting its consensus log',
+    'may still hold values that are not encrypted with this key: n2 is still re-encrypting its consensus log',
   ],
   [
     'A',
     [A, TO_B],
-    'on with the key A, will change to the key B once every member has the key; waiting for n1 has the key A',
+    'on with the key A, will change to the key B once every member has the key; currently n1 has the key A',
   ],
-  [
-    'B',
-    [AT_B, 'down'],
-    'may still hold values that are not encrypted with this key; waiting for n2 is down',
-  ],
+  ['B', [AT_B, 'down'], 'may still hold values that are not encrypted with this key: n2 is down'],
   ['B', [AT_B, AT_B], 'the previous key is no longer needed: remove it from n1, n2'],
   [
     undefined,

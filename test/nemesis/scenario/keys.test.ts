@@ -87,11 +87,11 @@ test('encryption waits for a node of 0.3.0, and then leaves no clear text on any
       configure(['n1', 'n2'], withKey)
       for (const id of ['n1', 'n2']) await restart(id, () => install(id, THIS_VERSION))
       await status().toMatch(
-        /encryption: OFF, will be enabled .* has the key; waiting for n3 runs an older version$/m,
+        /encryption: OFF, will be enabled .* has the key; currently n3 runs an older version$/m,
       )
       await restart('n3', () => install('n3', THIS_VERSION))
       await status().toMatch(
-        /encryption: OFF, will be enabled .* has the key; waiting for n3 has no key$/m,
+        /encryption: OFF, will be enabled .* has the key; currently n3 has no key$/m,
       )
       configure(['n3'], withKey)
       await restart('n3', () => {

@@ -59,7 +59,7 @@ test('a slice whose directory is on a lost node starts empty only after the dele
   world.until(() => false, 20)
   expect(settle(world, store(1))).toEqual([])
   expect(world.blueprint.record.failure.reason).toMatch(
-    /on n1, which is down.*delete-data shop.web.1/,
+    /on n1, but n1 is down.*delete-data shop.web.1/,
   )
   world.directories = withDeleted(world.directories, world.directories, ['n1', 'n2'])
   expect(settle(world, store(1))).toEqual(['shop.web.2 n2'])

@@ -65,7 +65,7 @@ function defineFindings(advisories: Command, run: Run): void {
     .addOption(
       new Option(
         '--fail-on <severity>',
-        'exit with 1 on an undismissed finding of this severity or higher',
+        'exit with 1 if an open finding has this severity or higher',
       ).choices(REFUSABLE),
     )
     .option(

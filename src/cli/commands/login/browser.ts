@@ -57,7 +57,7 @@ export async function signInWithBrowser(
 }
 
 function paste(environment: CliEnvironment): Receiver {
-  const question = 'After signing in, paste the code shown in the browser: '
+  const question = 'After signing in, paste the line shown in the browser: '
   const receive = async () => (await askLine(question, environment)).trim()
   return { state: randomText(), receive, close: () => {} }
 }

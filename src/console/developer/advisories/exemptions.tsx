@@ -36,8 +36,8 @@ export function Exemptions() {
           callRepository<typeof unexemptVersion>('unexempt', { component }).then(listed.reload)
         }
       >
-        Without the exemption, repositories that reject vulnerable versions immediately stop serving
-        this version.
+        Without the exemption, repositories that reject vulnerable versions stop serving this
+        version immediately.
       </ConfirmButton>
     ),
   }

@@ -227,7 +227,9 @@ describe('where an artifact comes from', () => {
   test('is told, with those who are not asked and the reason', async () => {
     await client.put('releases/com/acme/own/1.0/own-1.0.pom', '<project/>')
     const added = await repo('add', 'central', '--url', upstream.url, '--deny', 'org.denied')
-    expect(added.stdout).toMatch(/^central will not be queried for .* deployed here.*com\.acme/ms)
+    expect(added.stdout).toMatch(
+      /^central will not be queried for .* deployed to this.*com\.acme/ms,
+    )
     upstream.answer(POM, file('<project/>'))
     expect((await why('org.why:lib:1.0')).stdout).toMatch(/is not in public; .*central/)
     await client.get(`public/${POM}`)
