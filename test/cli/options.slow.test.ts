@@ -78,7 +78,9 @@ test('an option that is given twice is collected, or gets a warning', async () =
   expect(await warningsOf(named('webhook add'), twice('--event', 'deploy', 'delete'))).toContain(
     'accepts --event only once; the last value is used',
   )
-  expect(await warningsOf(named('deploy'), twice('--classifier'))).toContain('one --classifier')
+  expect(await warningsOf(named('deploy'), twice('--classifier'))).toContain(
+    '--classifier only once',
+  )
   expect(await warningsOf(named('deploy'), twice('--classifier', 'a', 'a'))).toBe('')
   expect(await warningsOf(named('token create'), twice('--group'))).toBe('')
 })

@@ -114,7 +114,7 @@ function rejectUnlessOpen(stage: StageRecord): Refusal | undefined {
 }
 
 function secondRepository({ id, repository }: StageRecord, other: string): Refusal {
-  const summary = `stage ${id} is for '${repository}'; use a separate aether stage run for '${other}'`
+  const summary = `stage ${id} is for '${repository}'; deploy to '${other}' in a separate staged build`
   const detail = `Stage ${id} is for '${repository}', and this upload is for '${other}'. Release these modules separately: aether stage run --repository ${shellWord(other)} -- <build>`
   return { ...refusal('policy', detail), summary }
 }

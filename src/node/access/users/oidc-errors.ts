@@ -47,5 +47,5 @@ export function describe(cause: unknown): string {
   if (!hasCode) return reasonOf(cause)
   const said = [cause.error, cause.error_description].filter(Boolean).join(': ')
   const [line = ''] = said.slice(0, DESCRIPTION_LENGTH_MAX).split(/\p{C}| Trace ID:/u)
-  return `the provider says ${line.replace(/\.$/, '')}`
+  return `the provider returned ${line.replace(/\.$/, '')}`
 }

@@ -18,7 +18,7 @@ export function s3KeyRoutes({ clientKeys, state }: Platform): Route[] {
       const old = [current, next].find((it) => WITH_ONE_SECRET.test(it?.version ?? ''))
       if (old === undefined) return fromPlatform(await clientKeys.rotate(FILES, params.name))
       const detail =
-        `The service ${FILES} ${old.version} is too old for key rotation. ` +
+        `${FILES} ${old.version} is too old for key rotation. ` +
         'That version would reject the old key immediately, before clients can switch to the new key.'
       return err(conflict('policy', detail, `Upgrade it first: aether infra upgrade ${FILES}`))
     }),

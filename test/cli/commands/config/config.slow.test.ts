@@ -105,7 +105,7 @@ test('names all faults with their lines, and changes nothing', async () => {
   const expected = [
     /^7 .*did you mean keep_versions/,
     /^8 .*must be a size/,
-    /^9 .*member nowhere/,
+    /^9 .*includes nowhere, which does not exist/,
     /^14 .*without a username/,
     /^15 .*passwords are not allowed/,
     /^16 .*its type cannot be changed/,
@@ -135,7 +135,7 @@ test('shows what a rule would take, and deletes no artifact', async () => {
   for (const command of ['plan', 'apply']) {
     expect((await config(command, rule)).stdout).toMatch(/would move 1 version .*\n +g:a:1\n/)
   }
-  expect((await config('apply --prune', empty)).stderr).toContain('old has artifacts')
+  expect((await config('apply --prune', empty)).stderr).toMatch(/old .* has artifacts/)
   expect(await node.get('g/a/1/a-1.pom', 'old')).toBe('<project/>')
   await run('delete g:a --repository old --purge')
 })

@@ -117,6 +117,6 @@ test('a second run brings new users, roles and rights, and undoes nothing', asyn
     own: ['ours'],
   })
   expect(second.remarks.join('\n')).toMatch(/own already exists here.*\n.*aether user remove left/)
-  expect(second.remarks.at(-1)).toMatch(/^The token ann keeps .* aether token revoke ann$/)
+  expect(second.remarks.at(-1)).toMatch(/^The token ann still has .* aether token revoke ann$/)
   expect(await new Actor(admin.url, first.token).status('releases/')).toBe(200)
 })

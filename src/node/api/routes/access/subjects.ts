@@ -69,7 +69,7 @@ export async function rightsOf({ access, platform }: AccessRouteParts, subject: 
 }
 
 const WHILE_REQUIRED =
-  "A blueprint's grants apply only while the service artifact-repo is listed in the blueprint's `requires` setting."
+  "A blueprint's grants apply only while the repository service is listed in the blueprint's `requires` setting."
 const ONLY_ON_LOOPBACK =
   'If a reverse proxy adds no forwarding headers, Aether treats its requests as local (loopback) requests. ' +
   'To require tokens: aether access require-tokens'
