@@ -218,7 +218,7 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     .option('--classifier <classifier>', 'classifier of an attached file, such as sources')
     .option(
       '--packaging <packaging>',
-      'packaging of the generated POM; with --classifier, a POM is generated only if this is set',
+      'packaging of the generated POM; required to generate a POM for a file with a classifier',
     )
     .option('--pom <file>', 'use this POM')
     .action((jars: string[], flags: DeployFlags) =>
@@ -230,7 +230,7 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     .command('import <directory>')
     .addOption(
       repositoryOption(
-        'target repository (default: the repository named like the source repository, or else releases and snapshots)',
+        'target repository (default: same name as in the source; if that does not exist, releases and snapshots)',
       ),
     )
     .description(
@@ -239,7 +239,7 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     .option('--dry-run', 'only show which files would go to which repository')
     .option(
       '--as-cached',
-      'if a file also exists upstream, import it into the proxy cache instead of a hosted repository; queries the upstreams for each artifact',
+      'look up each artifact in the upstreams, and import the files found there into the proxy cache instead of a hosted repository',
     )
     .option(
       '--overwrite',
@@ -272,7 +272,9 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     )
   program
     .command('refresh <group:artifact>')
-    .description("query upstreams again for an artifact's versions and previously missing files")
+    .description(
+      "refresh an artifact's version list from the upstreams, and retry its missing files",
+    )
     .action((artifact: string) =>
       run(async (session) => (await import('./commands/repo/why.ts')).refresh(artifact, session)),
     )
@@ -280,7 +282,7 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
     .command('resolve <coordinates>')
     .addOption(repositoryOption('repository to query (default: public)'))
     .description(
-      'download and verify g:a:v, g:a:v:classifier@ext or g:a:ext:classifier:v; v may be RELEASE, LATEST or a range',
+      'download and verify a file, given as group:artifact:version[:classifier@extension] or group:artifact:extension:classifier:version. The version may be RELEASE, LATEST or a range',
     )
     .option('-o, --output <file>', 'file to write; - is stdout')
     .action((text: string, { output }: { output?: string }) =>

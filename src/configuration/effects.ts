@@ -72,8 +72,8 @@ export class RepositoryEffects {
       each.name === PUBLIC ? { ...each, members: [...(each.members ?? []), name] } : each,
     )
     return [
-      `The repository is added to the public group ${place}. Builds can get its files through the group${through.length > 0 ? 's' : ''} public${through.join('')}.`,
-      'To keep the repository out of the public group, list only the members that you want in [repositories.public].',
+      `The repository is added to the public group ${place}. Builds can get its files from the URL${through.length > 0 ? 's' : ''} of public${through.join('')}.`,
+      'To keep the repository out of the public group, set members in [repositories.public] to a list without this repository.',
       ...this.#unread(PUBLIC, withIt),
     ]
   }

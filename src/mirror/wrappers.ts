@@ -86,7 +86,7 @@ async function recordGradle(
     return `The Gradle distribution for gradlew was recorded for export. In the air-gapped network, set this in ${GRADLE}: ${setting}`
   }
   const add = `aether repo add gradle --url ${shellWord(plain.slice(0, plain.lastIndexOf('/')))}`
-  return `The Gradle distribution for gradlew was not recorded for export: no repository has ${plain}. Add a proxy, then repeat this command. To add the proxy: ${add}`
+  return `The Gradle distribution for gradlew was not recorded for export. The file ${plain} is not in any repository. Repeat this command after you add a proxy for it: ${add}`
 }
 
 /** Asking for a file notes it for the site. */

@@ -9,9 +9,10 @@ const ENVIRONMENT = `Commands read these variables. A flag overrides its variabl
   NODE_EXTRA_CA_CERTS  file with additional certificate authorities to trust
   XDG_CONFIG_HOME      where aether login stores its tokens, in aether/; ~/.config if unset
 
-With AETHER_USE_ENV_PROXY=1, commands, S3 and OpenID Connect use the HTTP proxy
-in HTTPS_PROXY or HTTP_PROXY, except for the hosts in NO_PROXY. Upstreams,
-advisories, webhooks and the source of a migration always use that proxy.
+HTTPS_PROXY or HTTP_PROXY sets an HTTP proxy. Hosts in NO_PROXY bypass it.
+Aether uses the proxy for upstreams, advisories, webhooks and the source of a
+migration. To also use it for commands, S3 and OpenID Connect, set
+AETHER_USE_ENV_PROXY=1.
 
 aether start also reads:
 

@@ -28,7 +28,7 @@ function defineToken(program: Command, run: Run): void {
     )
   const personal = [
     '--personal',
-    'for administrators: manage your personal tokens instead of cluster tokens',
+    'manage your personal tokens (without this option, administrators manage the tokens of the cluster)',
   ] as const
   const ofUser = () =>
     new Option('--user <name>', "manage this user's personal tokens").conflicts('personal')
@@ -63,7 +63,7 @@ function defineToken(program: Command, run: Run): void {
   token
     .command('exchange')
     .description(
-      "exchange a CI job's OIDC token in AETHER_TOKEN for a one-hour token, and print it",
+      "read a CI job's OIDC token from AETHER_TOKEN, and print an Aether token that is valid for one hour",
     )
     .action(() => run(async (session) => (await import('./trust.ts')).tokenExchange(session)))
 }

@@ -22,10 +22,7 @@ export function defineAdvisories(program: Command, run: Run): void {
       "replace the advisories with an OSV export (default: the last URL used, or OSV's URL)",
     )
     .option('--daily', 'also schedule a daily download on the nodes')
-    .option(
-      '--no-daily',
-      'disable the daily download; also skips this update unless you specify a source',
-    )
+    .option('--no-daily', 'disable the daily download; to also update now, specify a URL or file')
     .option('--force', 'update even if the number of advisories would drop by more than half')
     .action((source: string | undefined, flags: UpdateFlags) =>
       run(async (session) => (await updates()).update(source, flags, session)),
@@ -70,8 +67,8 @@ function defineFindings(advisories: Command, run: Run): void {
     )
     .option(
       '--strict',
-      'also exit with 1 on a probable finding (matched by file name only), ' +
-        'or if anything could not be checked',
+      'treat more results as failures (exit code 1): probable findings, which match only by file name, ' +
+        'and anything that could not be checked',
     )
     .option(
       '--as <g:a:v>',
@@ -131,14 +128,11 @@ function defineExemptions(advisories: Command, run: Run): void {
       'temporarily allow versions that a proxy would reject because of an advisory; ' +
         'findings are still reported',
     )
-    .option(
-      '--in-use <proxy>',
-      'exempt the versions that builds recently downloaded from this repository',
-    )
+    .option('--in-use <proxy>', 'select the versions that this proxy recently served to builds')
     .addOption(
       new Option(
         '--severity <severity>',
-        'make --in-use exempt the versions that the proxy would reject at this severity (default: critical)',
+        'with --in-use: select only versions that would be rejected at this severity (default: critical)',
       ).choices(REFUSABLE.filter((it) => it !== 'malicious')),
     )
     .requiredOption('--reason <text>', 'reason to record in the audit log')

@@ -40,7 +40,7 @@ export async function dismiss(advisory: string, flags: DismissFlags, session: Se
     `Dismissed ${dismissal.advisory} for ${artifact} until ${showTime(dismissal.untilMs)} UTC.`,
     isLibrary
       ? `${artifact} is the affected library itself, so the dismissal also applies to everything that uses it: the advisory is neither reported nor enforced.`
-      : 'The advisory is still reported for other artifacts, and repositories that reject the library continue to reject it.',
+      : 'The advisory is still reported for other artifacts. The dismissal does not unblock downloads of the affected library.',
   ]
   return ok({ data: done.value, text: lines.map(plain).join('\n') })
 }

@@ -75,7 +75,7 @@ function describe(created: Created, directory: string, keyFile: string): string[
   if (removed.length > 0) lines.push(`Removed: ${removed.join(', ')}.`)
   if (archivedCount > 0) {
     lines.push(
-      `${showCount(archivedCount, 'file was', 'files were')} in archive storage such as Glacier. Any archived files that this backup needs were copied again from the server.`,
+      `${showCount(archivedCount, 'file was', 'files were')} in archive storage such as Glacier, where Aether cannot read files. The archived files that this backup needs were copied again from the server to the bucket.`,
       "Remove the bucket's lifecycle rule that archives backup files. The rule can make any backup unrestorable, including the newest.",
     )
   }

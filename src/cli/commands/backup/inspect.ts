@@ -71,7 +71,7 @@ export function verify(
     if (damage.length > 0 || backups.some((backup) => countUnreadable(backup) > 0)) {
       const next =
         damage.length > 0
-          ? `Replace the damaged files from a copy. Alternatively, delete them and run aether backup create ${shellWord(directory.path)}, which downloads them again if the server still has them.`
+          ? `Replace the damaged files from a copy. If you have no copy, delete them and run aether backup create ${shellWord(directory.path)}. That command downloads the missing files that the server still has.`
           : 'Either redeploy the damaged files or delete them from the server. Then take another backup.'
       const failure = refused(
         `not all backups in ${directory.path} are intact`,

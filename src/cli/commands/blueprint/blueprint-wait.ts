@@ -91,7 +91,7 @@ function failed({ name, failure, revision, state }: BlueprintStatus): Failure {
 }
 
 const THIN_JAR =
-  'The jar is missing a class. If the class comes from a dependency in the POM, add --classpath pom to aether run, or set classpath = "pom" for the slice in the blueprint. For a Gradle build, include gradle.lockfile in the jar, and use --classpath gradle.lockfile or classpath = "gradle.lockfile".'
+  'The jar is missing a class. To load the dependencies in the POM, add --classpath pom to aether run. In a blueprint, set classpath = "pom" for the slice. For a Gradle build, include gradle.lockfile in the jar, and write gradle.lockfile instead of pom.'
 
 function stalled({ name, instances, waitingFor }: BlueprintStatus, revision: number): Failure {
   const troubled = instances.filter(({ state }) => state !== 'healthy')

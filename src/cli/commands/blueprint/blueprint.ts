@@ -32,7 +32,9 @@ export function definePlatform(program: Command, run: Run): void {
     )
   program
     .command('call <service> <method> [input]')
-    .description('call a method of a slice or <blueprint>/<service>; input is JSON, or - for stdin')
+    .description(
+      'call a method of a slice or <blueprint>/<service>; give the input as JSON (- reads stdin)',
+    )
     .action((service: string, method: string, input: string | undefined) =>
       run(async (session) => (await import('./call.ts')).call(service, method, input, session)),
     )
@@ -145,7 +147,7 @@ function defineData(blueprint: Command, run: Run): void {
     .action((name?: string) => run(async (session) => (await admin()).listData(name, session)))
   blueprint
     .command('delete-data <directory>')
-    .description('delete a data directory that no instance uses (detached), including its files')
+    .description('delete a data directory and its files; the directory must not be in use')
     .action((id: string) => run(async (session) => (await admin()).deleteData(id, session)))
 }
 

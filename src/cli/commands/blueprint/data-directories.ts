@@ -6,7 +6,7 @@ import { plainTable } from '../../output/table.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 
 const HOW_TO_DELETE =
-  'No instance uses a detached directory. To delete the directory: aether blueprint delete-data <directory>'
+  '"Detached" means that no instance uses the directory. To delete a detached directory: aether blueprint delete-data <directory>'
 
 /** `aether blueprint data [shop]` */
 export async function listData(blueprint: string | undefined, { server }: Session): Outcome {

@@ -25,7 +25,7 @@ export async function list(target: string | undefined, session: Session): Outcom
   if (!read.value.isComplete) {
     warn(
       session,
-      'the list may be incomplete, because earlier deploys are still being scanned; claims that are not listed yet are still enforced',
+      'the list may be incomplete, because earlier deploys are still being scanned. All claims are enforced, even those missing from the list',
     )
   }
   const rows = read.value.claims.map((it) => [
@@ -59,7 +59,7 @@ export async function share(target: string, upstream: string, { server }: Sessio
 export async function unshare(target: string, upstream: string, { server }: Session): Outcome {
   const done = await callRepository(server, api.unshareClaim, { target, upstream })
   if (!done.ok) return done
-  const text = `${upstream} may no longer supply versions of ${target}. Builds can still download versions that are already cached, unless you block those versions.`
+  const text = `Aether no longer fetches versions of ${target} from ${upstream}. Builds can still download versions that are already cached, unless you block those versions.`
   return ok({ data: done.value, text: plain(text) })
 }
 

@@ -75,11 +75,11 @@ export function defineCluster(
     )
   withoutServer(cluster.command('form'))
     .description(
-      'form a new cluster without waiting for a missing founding node; run this on a node that is waiting',
+      'form a new cluster although an initial member is missing; run this on one of the other initial members',
     )
     .requiredOption(
       '--without <node>',
-      'the initial member to leave out; this node must never have stored data',
+      'the missing member, which must never have stored data',
       collect,
     )
     .option('--config <file>', 'node settings file (default: aether.toml)')

@@ -51,7 +51,7 @@ function describe(plan: RecoveryPlan): string[] {
     `  ${lost}`,
     ...(missingChunks > 0 ? [`  ${chunks}`] : []),
     '  This node may have missed writes while it was down, or just before the other nodes failed.',
-    '  Deploys that this node missed are lost. Deletions and token revocations that it missed are undone.',
+    '  Deploys that this node missed are lost. If it missed a deletion, the deleted data returns. If it missed a token revocation, the token works again.',
   ]
 }
 

@@ -158,7 +158,7 @@ async function refusePorts({ nodes, plan }: Trial): Promise<Failure | undefined>
     const all = `${ports.sort((a, b) => a - b).join(', ')}`
     return refused(
       `the port ${port} ${reason}; ${plan.nodes} nodes need the ports ${all}`,
-      'Check whether this cluster is already running: aether cluster status. If not, either stop the program that uses the port, or start another cluster with --port and --data.',
+      'Check whether this cluster is already running: aether cluster status. If another program uses the port, stop that program. To start another cluster, use --port and --data.',
     )
   }
   return undefined

@@ -80,7 +80,7 @@ function adviseOnAbsent({ members, waiting, hasQuorum }: ClusterStatus): string[
   return [
     '',
     `Start ${absent.join(' and ')} again. In Kubernetes, scale the StatefulSet back up.`,
-    `To shrink the cluster, start ${last} first, then drain it: aether cluster drain ${shellWord(last)}`,
+    `A node must be running to hand over its data. To shrink the cluster, start ${last} first, then drain it: aether cluster drain ${shellWord(last)}`,
     ...(hasQuorum
       ? [`Remove the node only if its disk is lost: aether cluster remove ${shellWord(last)}`]
       : []),
@@ -182,7 +182,7 @@ function describeUnavailable(partitions: NonNullable<ClusterStatus['partitions']
   const { total, lost, stranded, withoutMajority } = partitions
   const accept = 'aether cluster accept-loss'
   const remains =
-    'WITHOUT A MAJORITY (too few replicas remain after a node was removed, but a member still has a copy)'
+    'WITHOUT A MAJORITY (too few replicas remain after a node was removed; the data still exists on a member)'
   if (lost !== undefined) {
     const others = stranded === undefined ? '' : `, and ${stranded} ${remains}`
     return {

@@ -69,7 +69,7 @@ async function cleanupPreview(plan: Plan, { name, calls }: Change, session: Sess
 }
 
 const NOT_PREVIEWED =
-  'Cached files, trash items and permissions may already exist under this repository name. This server cannot preview them.'
+  'If an earlier repository had this name, its cached files, trash items and permissions may still exist. This server cannot list them in the plan.'
 
 /** What a repository takes over or leaves behind, and settings that have no effect. */
 async function serverWarnings(plan: Plan, change: Change, { server }: Session): Sentences {

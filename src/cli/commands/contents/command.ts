@@ -11,7 +11,7 @@ export function defineContents(program: Command, run: Run): void {
     .command('affected')
     .addOption(repositoryOption())
     .description(
-      'find where a library or advisory affects running applications, hosted artifacts and downloads',
+      'list the running applications, hosted artifacts and downloads that contain a library or match an advisory',
     )
     .argument('<library>', 'advisory ID, CVE, group:artifact[:version or range], or checksum')
     .option(

@@ -353,7 +353,7 @@ function report(
 function pomMissing(coordinates: Coordinates): string {
   return [
     missingPomWarning(coordinates),
-    'Deploy the main artifact (the file without a classifier). If there is none, repeat this deploy with --packaging jar to generate a POM.',
+    'Deploy the main artifact (the file without a classifier), which adds the POM. If there is no main artifact, repeat this deploy with --packaging jar. That option makes Aether generate a POM.',
   ].join('\n')
 }
 

@@ -109,7 +109,7 @@ export async function importSource(
 }
 
 function elsewhere(named: string, others: readonly string[]): string {
-  return `Files are imported into ${others.join(', ')} instead of ${named}. This happens when a file comes from a source repository of that name, or when ${named} does not accept the file.`
+  return `Files are imported into ${others.join(', ')} instead of ${named}. A file goes to the repository that has the same name as its source repository. A file also goes elsewhere if ${named} does not accept it.`
 }
 
 function oldDatesIn(repository: string): string {

@@ -220,13 +220,13 @@ function comparisonOf(compared: Compared | undefined): readonly string[] {
 function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags): readonly string[] {
   const byUpstream = Map.groupBy(hidden.artifacts, ({ repository }) => repository)
   const lines = [...byUpstream].flatMap(([name, artifacts]) => [
-    `Warning: the upstream of ${name} has these artifacts too. After you import them into a hosted repository, builds cannot download their other versions from the upstream:`,
+    `Warning: the upstream of ${name} has these artifacts too. Importing an artifact into a hosted repository claims it, so builds cannot download its other versions from the upstream:`,
     ...some(artifacts.map(({ artifact }) => artifact)),
   ])
   if (asCached && lines.length > 0)
     lines.push(
       '--as-cached could not cache all files of these artifacts, ' +
-        'because some files are missing or different upstream.',
+        'because the upstream lacks some files or has different content for them.',
     )
   const { repositories, groups } = hidden.unchecked
   if (groups.length > 0) {
@@ -234,7 +234,7 @@ function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags):
       ? `Warning: ${repositories.join(' and ')} could not be queried.`
       : 'Upstreams were not checked for the groupIds below.'
     lines.push(
-      `${doubt} If an imported artifact with one of these groupIds also exists upstream, builds cannot download its other upstream versions:`,
+      `${doubt} Artifacts with these groupIds may also exist upstream. After the import, builds cannot download the upstream versions of an imported artifact:`,
       ...some(groups),
     )
   }
@@ -247,7 +247,7 @@ function warningsOf(hidden: Hidden, command: string, { asCached }: ImportFlags):
 }
 
 const ASKS_UPSTREAMS =
-  '--as-cached looks up every artifact in the upstreams, which reveals its name. First add your own groupIds to the private_groups setting.'
+  '--as-cached sends the name of every artifact to the upstreams. To keep your own names private, first add your own groupIds to the private_groups setting.'
 
 const ACCEPT =
   'To skip files, copy their lines from this report into a file, and add --accept-leftovers <file>'

@@ -43,7 +43,10 @@ export function defineLifecycle(program: Command, run: Run): void {
     .description('copy a release between hosted repositories; the artifact name may end in *')
     .requiredOption('--from <repository>', 'source repository')
     .requiredOption('--to <repository>', 'target repository')
-    .option('--modules', 'include its modules and all artifacts that inherit from it')
+    .option(
+      '--modules',
+      'also promote the modules of the artifact, and all artifacts that inherit from its POM',
+    )
     .option('--dry-run', 'only run the checks, and show what would be promoted')
     .action((artifact: string, flags: PromoteFlags) =>
       run(async (session) => (await import('./promote.ts')).promoteBuild(artifact, flags, session)),

@@ -48,7 +48,7 @@ export async function remove(target: string, flags: DeleteFlags, session: Sessio
   lines.push(...(deleted.value.warnings ?? []))
   if (!flags.purge && purgedFiles > 0) {
     lines.push(
-      `The disk is full, so ${showCount(purgedFiles, 'file')} could not be moved to the trash. ` +
+      `The disk is full, so ${showCount(purgedFiles, 'file')} ${purgedFiles === 1 ? 'was' : 'were'} deleted without going to the trash. ` +
         'The deletion is permanent.',
     )
   }
@@ -128,7 +128,7 @@ export async function purge(
   if (((target ?? flags.deletion) === undefined) !== (flags.all === true)) {
     return err(
       badUsage(
-        'specify what to purge: select items with a target or --deletion, or use --all on its own',
+        'specify what to purge. To purge some items, give a target or --deletion. To purge everything, give only --all',
       ),
     )
   }

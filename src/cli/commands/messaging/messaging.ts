@@ -14,7 +14,7 @@ export function defineMessaging(
   const named = (usage: string, description: string) => {
     const kind = new Option(
       '--kind <kind>',
-      'resource type; required if the name does not exist yet or is ambiguous',
+      'resource type; optional if exactly one existing resource has the name that you give',
     )
     const command = messaging.command(usage).description(description)
     return command.addOption(kind.choices(['queue', 'topic', 'stream']))

@@ -15,7 +15,7 @@ export function defineMigrate(
     )
     .option(
       '--user <name>',
-      'administrator on the source server; prompts for the password (without --user, credentials are read from ~/.netrc)',
+      'user name of an administrator on the source server; you are asked for the password (default: the credentials in ~/.netrc)',
     )
     .option('--file <path>', 'the configuration file to write and apply (default: <host>.toml)')
     .option('--dry-run', 'only write the configuration file and show the plan')
@@ -29,7 +29,7 @@ export function defineMigrate(
     )
     .option(
       '--replay <logs...>',
-      "instead of migrating, test this server by replaying the downloads in Nexus's request.log; usage statistics are not affected",
+      "test Aether by repeating the downloads in Nexus's request.log; migrates nothing, and does not change Aether's usage statistics",
       collectFiles,
     )
     .action((url: string, flags: MigrateFlags) =>

@@ -33,7 +33,7 @@ const TEXTS = {
   restrictions: {
     heading: 'These changes restrict deploys, and are applied only if you confirm:',
     question:
-      'Skip this step if the old server restricts deploys only for the migration. Apply the same restrictions to this server?',
+      'The old server restricts deploys. If that is a temporary measure for the migration, answer no. Apply the same restrictions to this server?',
     set: 'Deploys are restricted.',
     waiting:
       'The deploy restrictions of the old server were not applied. To apply them, run the command again and confirm the prompt.',

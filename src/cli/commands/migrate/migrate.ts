@@ -304,7 +304,7 @@ class Migration implements Disposable {
     const { product } = this.#translated
     const made = this.#other.remote.requests
     return [
-      `${product} has ${showCount(inventory.files, 'file')}. Planning the migration sent ${showCount(made, 'request')} to that server. Copying and comparing the files will take about ${requests} more.`,
+      `${product} has ${showCount(inventory.files, 'file')}. Planning the migration sent ${showCount(made, 'request')} to that server. Copying and comparing the files will send about ${requests} more requests.`,
       ...(product === 'Nexus' ? [DAILY_LIMIT] : []),
     ]
   }

@@ -61,4 +61,4 @@ export async function publicKeyIn(
 }
 
 const COMPARE =
-  'If you received the key together with the bundle, compare it with the output of aether mirror key on the exporting server.'
+  'If you received the key together with the bundle, verify the key. It must match the output of aether mirror key on the exporting server.'

@@ -30,7 +30,7 @@ export function defineRepo(
     .option('--all', 'apply --offline or --no-offline to all proxy repositories')
     .option(
       '--dry-run',
-      'only show what cleanup would remove, or who would be affected by --refuse',
+      'change nothing, and preview the effect of cleanup rules (what is removed) or --refuse (who is affected)',
     )
   withSettings(set).action((name: string | undefined, flags: RepoFlags) =>
     run(async (session) => (await admin()).repoSet(name, flags, session)),
@@ -69,7 +69,7 @@ export function defineRepo(
     .description('permanently delete the cached files of a removed proxy')
     .option(
       '--from <url>',
-      'delete only files cached from this upstream; also works if the proxy has not been removed',
+      'delete only files cached from this upstream; with this option, the proxy can still be in use',
     )
     .action((name: string, { from }: { from?: string }) =>
       run(async (session) => (await admin()).repoEvict(name, from, session)),

@@ -22,7 +22,7 @@ export async function list(blueprint: string | undefined, session: Session): Out
     const names = [...new Set(all.map((route) => route.blueprint))]
     const others =
       names.length === 0
-        ? 'no other blueprint has routes either'
+        ? 'this server has no routes at all'
         : `blueprints with routes: ${names.join(', ')}`
     return err(refused(`${blueprint} has no routes; ${others}`))
   }

@@ -34,7 +34,7 @@ export async function applyWithWorkingRoute(choice: RouteChoice, session: Sessio
   if (!found) return applied
   const moved = await apply(found)
   const note = moved.ok
-    ? `${name} has the context path ${found}/, which is now also its route. Requests are forwarded with their full path`
+    ? `${name} has the context path ${found}/, so its route is now ${found}/ too. Aether forwards requests without removing that prefix`
     : `${name} has the context path ${found}/, which cannot be used as its route. Route by host name instead: --route ${shellWord(name)}.example`
   if (!session.json) session.environment.stderr.write(`note: ${plain(note)}\n`)
   return moved.ok ? moved : applied

@@ -56,18 +56,18 @@ export function describeLosses(losses: Losses, linesMax: number): string {
 }
 
 const UNREADABLE =
-  'These parts of the data directory are unreadable. More data may be lost than is listed, and deletions and revocations recorded there may be undone:'
+  'These parts of the data directory are unreadable. This report may not list every loss. Deleted files may return, and revoked tokens may work again:'
 
 const CONTROL: Readonly<Record<Salvage['control'], readonly string[]>> = {
   intact: [],
   diverged: [
-    'The data of this node has diverged from the other members. The copy cannot rejoin them, and runs as a separate cluster. To bring its files into your cluster, start a node on the copy and import each repository: aether import <repository URL on that node>',
+    'The data of this node has diverged from the other members. The salvaged copy cannot rejoin them, and runs as a separate cluster. To bring its files into your cluster, first start a temporary node on the salvaged copy. Then import each repository: aether import <repository URL on the temporary node>',
   ],
   earlier: [
     'LOST: recent changes to tokens, grants, repositories and blueprints. Check them: revoked tokens may be valid again. If your token was lost, start the node with --new-admin-token.',
   ],
   lost: [
-    'LOST: all tokens, grants, blueprints, secrets and the settings of repositories that are not in aether.toml. The node prints a new token when it first starts. Add the lost repositories again to access their files.',
+    'LOST: all tokens, grants, blueprints and secrets. Repository settings are lost too, except those in aether.toml. The node prints a new token when it first starts. Add the lost repositories again to access their files.',
   ],
 }
 

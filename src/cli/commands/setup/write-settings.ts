@@ -121,7 +121,7 @@ export async function writeSettings(
 }
 
 const NO_CENTRAL =
-  'This server has no proxy named central that you can read. Builds may therefore download from other servers, which bypasses the blocks on this server.'
+  'This server has no proxy named central that you can read. Builds may therefore download public libraries directly from other servers. Aether cannot block those downloads.'
 
 /** It is not the token of the sign-in: builds run other people's code, which should at most deploy. */
 async function newBuildToken(server: Server): Promise<Result<BuildToken, Failure>> {

@@ -15,7 +15,7 @@ export function defineStage(program: Command, run: Run): void {
   withCheckOptions(
     withOpenOptions(
       stage.command('run <command...>'),
-      'the repository that the build deploys to, or "releases" if unknown',
+      'the repository that the build deploys to; "releases" if Aether cannot detect it',
     ),
   )
     .description(

@@ -34,7 +34,7 @@ type View = StageAccess & { readonly repository: string }
 const PROBE_PATH = '.meta/prefixes.txt'
 
 const NOTHING_USED =
-  'Neither Maven nor Gradle downloaded a module of the stage. Does the project depend on the staged version? If a script starts a Maven version older than 3.9, Maven cannot use the stage. Run mvn without the script.'
+  'Neither Maven nor Gradle downloaded a module of the stage. Check that the project depends on the staged version. If you use Maven older than 3.9, run mvn directly: those versions cannot use the stage when a script starts them.'
 
 /** `aether stage test 3fa9c1d07b52 -- mvn verify`: builds a consumer with temporary caches. */
 export async function testStage(
@@ -49,7 +49,7 @@ export async function testStage(
   if (!probe.ok) return probe
   if (probe.value === undefined) {
     const message = plain(
-      `there is no open stage ${id}, or the server cannot serve the stage together with the repository '${repository}'`,
+      `there is no open stage ${id}, or the server cannot combine its files with those of the repository '${repository}'`,
     )
     return err(
       refused(
@@ -99,7 +99,7 @@ async function consumerBuild(
     const namesHome = /^(?:-g|--gradle-user-home|-Dgradle\.user\.home)/
     if (!words.some((word) => namesHome.test(word))) return ok({ words, env })
     const message =
-      'the Gradle user home cannot be set on the command line, because the test must use a temporary home to keep staged files out of your Gradle cache'
+      'the Gradle user home cannot be set on the command line. The test uses a temporary one, so that staged files stay out of your cache'
     return err(badUsage(message, 'Set the environment variable GRADLE_USER_HOME instead.'))
   }
   const command = await readMavenCommand({ words, env: usual }, cwd)

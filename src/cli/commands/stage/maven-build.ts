@@ -43,7 +43,7 @@ export const SERVER_ID = 'aether-stage'
 /** Maven's resolver was once called Aether too. Maven 4 takes a user agent only from a server. */
 const USER_AGENT_PROPERTY = 'aether.connector.userAgent'
 
-const RUN_MAVEN_ITSELF = `Run mvn directly instead of from a script. To keep using a script, replace the token in settings.xml with \${env.AETHER_TOKEN}.`
+const RUN_MAVEN_ITSELF = `Run mvn directly instead of from a script. To keep using a script, replace the token in settings.xml with \${env.AETHER_TOKEN}. Maven then sends a token that identifies the stage.`
 
 /** The redirect's properties for each directory in which the project's own Maven may run. */
 type Redirects = ReadonlyMap<string, readonly string[]>
@@ -74,7 +74,7 @@ export async function stagedMavenBuild(
   const { isModern, isMaven4 } = command.launcher
   if (isScript && dropsMarker(command, modules)) {
     const message =
-      'the server cannot stage the uploads: when a script starts the installed Maven version, the uploads do not identify their stage'
+      'the server cannot stage the uploads: your command starts Maven through a script, and this version of Maven then does not tell the server which stage to use'
     if (url === undefined || !isModern) return err(refused(message, RUN_MAVEN_ITSELF))
     warn(
       session,

@@ -24,7 +24,7 @@ export type MavenPlan = {
 const NOT_HELD = 'which bypasses the stage'
 
 const UNKNOWN_DESTINATION =
-  'The POMs do not show where this build deploys. Uploads to this server are staged, but uploads to other servers are not. To redirect the build to the stage, add --repository.'
+  'The POMs do not show where this build deploys. If it deploys to another server, its uploads are not staged. To redirect the build to the stage, add --repository.'
 
 export function planMaven(
   target: StageTarget,

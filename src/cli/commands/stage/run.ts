@@ -88,7 +88,7 @@ async function reportOutsideReleases({ id }: Stage, session: Session) {
   if (releases.length === 0) return releases
   warn(
     session,
-    'These artifacts were released outside the stage, either by this build or by another build that uses your account:',
+    'These artifacts were released outside the stage. They came from your account, but possibly from another build:',
   )
   const lines = releases.map(({ artifact, repository }) => `${artifact} in ${repository}`)
   if (hasMore) lines.push('and more')
@@ -123,7 +123,7 @@ async function finish(stage: Stage, flags: RunFlags, session: Session): Outcome 
 
 const NOTHING_DEPLOYED = refused(
   'The build succeeded, but deployed nothing to the stage. Either the build has no release to deploy, or its uploads bypassed the stage',
-  'Use a goal such as deploy or publish, and a version that is not a SNAPSHOT. To reach the stage, tools other than Maven and Gradle must authenticate with $AETHER_TOKEN or upload to $AETHER_STAGE_URL.',
+  'Use a goal such as deploy or publish, and a version that is not a SNAPSHOT. Tools other than Maven and Gradle can reach the stage in two ways: send $AETHER_TOKEN as their token, or upload to $AETHER_STAGE_URL.',
 )
 
 function bypassed(stage: ShownStage, artifacts: readonly string[], checks: StageChecks): Failure {

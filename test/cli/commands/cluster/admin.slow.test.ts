@@ -73,7 +73,10 @@ test.each([
     { withoutMajority: 9 },
     '9 of 1024 WITHOUT A MAJORITY, table version 7; requests for these partitions get',
   ],
-  [{ withoutMajority: 9, stranded: 9 }, 'after a node was removed, but a member still has a copy)'],
+  [
+    { withoutMajority: 9, stranded: 9 },
+    'after a node was removed; the data still exists on a member)',
+  ],
 ])('status --check fails for the partitions %j, and calls none lost', async (counts, words) => {
   const { run } = await answering(200, {
     ...STATUS,
@@ -104,7 +107,7 @@ n2      voter    not ready  10.0.0.2:8090  yes        12            524    1024 
 node-3  learner  down       -              no         ?             0      0      0      ?              -       ?
 
 Start node-3 again. In Kubernetes, scale the StatefulSet back up.
-To shrink the cluster, start node-3 first, then drain it: aether cluster drain node-3
+A node must be running to hand over its data. To shrink the cluster, start node-3 first, then drain it: aether cluster drain node-3
 Remove the node only if its disk is lost: aether cluster remove node-3
 `,
   })
