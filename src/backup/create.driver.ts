@@ -154,7 +154,7 @@ async function newestBackup(directory: BackupDirectory): Promise<Backup | undefi
     if (backup.error.problem !== 'archived') continue
     throw backupFailure(
       `${backup.error.file} in ${directory.path} is archived in cold storage and cannot be read. The file is needed to check which server created these backups`,
-      'Either restore that file with aws s3api restore-object, or use a new directory. In both cases, remove the lifecycle rule that archives backup files.',
+      'First remove the lifecycle rule that archives backup files. Then restore that file with aws s3api restore-object, or back up to a new directory.',
     )
   }
   return undefined

@@ -50,7 +50,7 @@ export class Users {
     if (space !== NOBODY && !this.#blueprints.includes(space)) {
       const all = this.#blueprints.join(', ')
       const others = holder.kind === 'administrator' ? `; available: ${all}` : ''
-      return `Invalid username '${space}': expected the name of a blueprint with requires = ["caching"]${others}.`
+      return `Invalid username '${space}': expected the name of a blueprint that sets requires = ["caching"]${others}.`
     }
     return { name: holder.name, space, isRevoked: holder.isRevoked }
   }
@@ -61,4 +61,4 @@ export const NOBODY = 'default'
 
 const WANTS_TOKEN =
   'The password must be an administrator token or a token with the release role (aether token create). ' +
-  "With the release role, the username must be the name of the token's blueprint."
+  'A release token is created for a blueprint: use the name of that blueprint as the username.'

@@ -335,7 +335,7 @@ async function handOver({ roles }: ClusterMember, report: Report): Promise<void>
 const DAMAGED =
   'a stored record is damaged, and stays unreadable unless another node has a copy; check the disk of this node'
 const DAMAGED_ALONE =
-  'a stored record is damaged; check the disk, and run aether verify. ' +
+  'a stored record is damaged; check the disk. Then run aether verify. ' +
   'If the record cannot be repaired, restore a backup or run aether salvage'
 const REPAIRED =
   'damaged or missing records were repaired from other nodes; check the disk of this node'

@@ -64,7 +64,7 @@ export type TakeoverLogOptions = {
 
 const SERVED = 'this node has taken over partitions and is now serving them'
 const NOT_SERVED =
-  'this node cannot take over partitions yet: too few of their replicas are responding'
+  'this node cannot become the primary of some partitions yet: too few replicas are responding'
 
 const POLL_INTERVAL_MS = 20
 

@@ -31,8 +31,8 @@ const PUBLIC_HEADERS = {
 /** The same for a missing object, so that the answer tells nothing of private keys. */
 const NOT_PUBLIC = refuse(
   'AccessDenied',
-  'Unsigned requests can only read objects with the ACL public-read, and no such object ' +
-    'has this name. Upload the object with that ACL, or sign the request.',
+  'Unsigned requests can only read objects with the ACL public-read. This object is missing ' +
+    'or not public. Upload the object with that ACL, or sign the request.',
 )
 
 /** The bucket that has the public name in the request. */

@@ -46,7 +46,7 @@ export class Outages {
       const seconds = Math.round((nowMs - sinceMs) / 1_000)
       this.#log.info(
         { blueprint, seconds },
-        "a blueprint's queues, topics and streams are no longer reported as unavailable by this node",
+        "this node has stopped reporting an outage of a blueprint's queues, topics and streams",
       )
     }
     this.#outages = outages

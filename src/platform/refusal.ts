@@ -42,11 +42,11 @@ const LACKS = {
   'cache-settings': 'does not support [caches] yet',
   routes: 'does not support host-based routing yet',
   'route-options': 'supports neither keep_prefix nor sticky yet',
-  'program-settings': 'does not support the settings "files", "ports" and "port = false" yet',
+  'program-settings': 'does not yet support "files", "ports" or "port = false" in a blueprint',
   'class-paths': 'does not support thin jars yet',
   'config-secrets': 'does not support secrets in config yet',
   'data-directories': 'does not support managing the data directories of slices yet',
-  'client-keys': 'cannot rotate the keys that blueprints use to access services yet',
+  'client-keys': 'cannot yet rotate the keys that blueprints use to access services',
   'service-descriptors': 'does not support services defined by a service.toml file yet',
 }
 

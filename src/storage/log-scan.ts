@@ -295,8 +295,8 @@ function damaged(what: string, at?: Damage): AetherError {
   return new AetherError(
     'data-damaged',
     `consensus log: ${what}`,
-    'Remove this node from the cluster, empty its data directory and add it as a new member. A node must not vote with a damaged consensus log. ' +
-      'The consensus log was left unchanged. These steps are enough as long as the other members form a majority.',
+    'A node must not vote with a damaged consensus log. The consensus log was left unchanged. ' +
+      'If the other members form a majority, these steps are enough: Remove this node from the cluster, empty its data directory and add it as a new member.',
     at && new DamagedPlace(at),
   )
 }

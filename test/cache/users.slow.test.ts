@@ -54,13 +54,17 @@ test.each([
   [
     'shpo',
     'admin',
-    `'shpo': expected the name of a blueprint with requires = ["caching"]; available: shop.`,
+    `'shpo': expected the name of a blueprint that sets requires = ["caching"]; available: shop.`,
   ],
   ['shop/0', 'admin', "': expected the name of a blueprint"],
   ['', 'admin', "': expected the name of a blueprint"],
   ['other', 'release', "This token is for the blueprint 'shop'"],
   ['other', 'instance', "This token is for the blueprint 'shop'"],
-  ['default', 'stale', `'deleted': expected the name of a blueprint with requires = ["caching"].`],
+  [
+    'default',
+    'stale',
+    `'deleted': expected the name of a blueprint that sets requires = ["caching"].`,
+  ],
 ])('the user %j with the token %s is refused', async (name, token, reason) => {
   const answer = await place.client().ask('auth', name, `of ${token}`)
   expect(answer).toMatch(/^-WRONGPASS/)

@@ -388,7 +388,7 @@ async function fill(
     for (let offset = 0; offset < memory.length; ) {
       const piece = await reader.next()
       if (!piece.ok) return piece
-      assert(piece.value !== undefined, "the blob's chunks total less than its declared size")
+      assert(piece.value !== undefined, 'the blob is shorter than its declared size')
       memory.set(piece.value, offset)
       offset += piece.value.length
     }

@@ -28,7 +28,7 @@ export function excluded(
   if (reason === 'removed') {
     return new AetherError('membership-lost', `${who} has removed ${self}`, readdition(self))
   }
-  const what = `${who} expects ${self} to use a different data directory`
+  const what = `${who} expects ${self} to use a different data directory: the one that ${self} joined with`
   return new AetherError('membership-lost', what, replacement(self))
 }
 
@@ -56,8 +56,8 @@ export function replacement(self: NodeId): string {
 function readdition(self: NodeId): string {
   return [
     'On this machine, stop any remaining processes with `aether stop --data <directory>` and empty the data directory.',
-    'Then run `aether cluster invite` on another node, run the printed command on this machine, and start this node.',
-    'Or, instead of using an invitation, set `join = true` in [cluster] and start this node; then on another node run',
+    'Then run `aether cluster invite` on another node. It prints a command. Run that command on this machine, and start this node.',
+    'To join without an invitation, set `join = true` in [cluster] and start this node. Then, on another node, run',
     `\`aether cluster add ${shellWord(self)}\`. The other nodes copy the data to the added node.`,
     'If `auto_join` is set, you only need to empty the data directory and start this node.',
   ].join('\n')

@@ -254,7 +254,7 @@ const READS_MAX = 65_536
 
 const CUT_OFF: Unavailable = {
   kind: 'unavailable',
-  reason: 'too few cluster nodes are responding to read the latest state',
+  reason: 'too few cluster nodes are responding, so the latest state cannot be read',
 }
 
 const FULL: Unavailable = {

@@ -246,8 +246,8 @@ async function settleIdentity(
   const peers = members.map(({ id, address }) => `${id} = "${address}"`)
   throw new AetherError(
     'data-directory-foreign',
-    `this node started forming a cluster with different peers, and its configuration has changed since. The original nodes were: ${peers.join(', ')}`,
-    'List the original nodes in [cluster.peers], and do not set join = true. Or, if that cluster was never formed, start over: on each node, remove the directory `consensus` from the data directory.',
+    `this node started forming a cluster with different peers than its configuration now lists. The original nodes were: ${peers.join(', ')}`,
+    'List the original nodes in [cluster.peers], and do not set join = true. If those nodes never finished forming the cluster, you can start over instead: on each node, remove the directory `consensus` from the data directory.',
   )
 }
 
@@ -256,7 +256,7 @@ function wasClustered(): AetherError {
   return new AetherError(
     'data-directory-foreign',
     'this node is the only remaining member of a cluster, but its configuration has no [cluster] section',
-    'Restore the previous [cluster] section. In [cluster.peers], you only need to list this node.',
+    'Restore the previous [cluster] section. You can leave the former members out of [cluster.peers].',
   )
 }
 
@@ -322,6 +322,6 @@ function wasAlone(): AetherError {
   return new AetherError(
     'data-directory-foreign',
     'the data directory belongs to a standalone node, and cannot be used to join a cluster of other nodes',
-    'To grow this node into a cluster, set id = "node-1" and join = false in [cluster], and list only the node itself in [cluster.peers]. Then start it and add the other nodes. To join another cluster instead, specify an empty data directory with --data.',
+    'To keep its data, make this node the first member of a new cluster: set id = "node-1" and join = false in [cluster]. List only the node itself in [cluster.peers]. Then start it and add the other nodes. To join another cluster instead, specify an empty data directory with --data.',
   )
 }

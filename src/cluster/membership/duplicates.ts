@@ -48,4 +48,4 @@ const REMEMBERED_MS = 15_000
 const REFUSED =
   'two processes claim to be the same member: the clone (see the host field) is rejected as long as the original is responding; stop the clone'
 const DUPLICATED =
-  'a clone on the logged host claims to be this node and was rejected. Stop the clone, or it will take over when the original stops'
+  'a clone (see the host field) claims to be this node and was rejected. Stop the clone, or it will take over when the original stops'

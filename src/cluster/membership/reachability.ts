@@ -10,7 +10,7 @@ const MISTRUSTED_MAX = 64
 const ADDRESSES_MAX = 4
 
 const DUPLICATE =
-  'another process with the same id and a copy of this data directory is in the cluster: this process cannot join as long as that process responds'
+  'another process with the same id is already in the cluster. It is a clone that uses a copy of this data directory. This node cannot join while the clone is responding'
 
 const CLEAR =
   'rejected a node that does not support encryption, because all members use encrypted connections: upgrade that node'

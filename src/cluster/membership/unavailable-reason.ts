@@ -43,7 +43,7 @@ export function explainFormation(awaited: readonly NodeId[], founders: number): 
   const waits = `is waiting for ${listed(awaited)}: this node has an empty data directory, and forms a new cluster only after all founding nodes confirm that no cluster exists yet`
   if (founders - awaited.length < quorum(founders)) return waits
   const quotedFlags = awaited.map((id) => `--without ${shellWord(id)}`).join(' ')
-  return `${waits}. If this node had data before, stop the node and mount its disk. Skip the wait only if this cluster has never run. To skip it, run \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
+  return `${waits}. If this node had data before, stop the node and mount the disk with that data. Only if this cluster has never run, you can form it without waiting: run \`aether cluster form ${quotedFlags} --config <this node's settings>\` on this machine`
 }
 
 export type MemberView = Pick<Observations, 'self' | 'connected'> & {
@@ -75,8 +75,8 @@ function explainStranding(
   { node, epoch }: Latest,
   absent: readonly NodeId[],
 ): string {
-  const known = `this node has missed membership changes. Its member list is at version ${committed.epoch} and does not include ${node}, whose list is at version ${epoch}`
-  const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}; then empty this node's data directory and join with an invitation. To join without an invitation, set \`join = true\` in [cluster], start this node, and run \`aether cluster add ${shellWord(self)}\` on ${node}`
+  const known = `this node has missed membership changes. Its member list is at version ${committed.epoch} and does not include ${node}. The list on ${node} is at version ${epoch}`
+  const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}. Then empty this node's data directory and join with an invitation. To join without an invitation, set \`join = true\` in [cluster] and start this node. Then run \`aether cluster add ${shellWord(self)}\` on ${node}`
   return `${known}. If ${listed(absent, 'or')} does not come back with its original disk, ${way}`
 }
 
@@ -100,10 +100,10 @@ function explainJoining(view: MemberView): string {
   const { self, contacts, refusals, isAutoJoin } = view
   const reasons = [...refusals.values()]
   if (reasons.includes('other-incarnation') && isAutoJoin) {
-    return `this node (${self}) is already a cluster member, but joined with a different disk: mount the original disk. If the disk is permanently lost, run \`aether cluster remove ${shellWord(self)}\` on another member; this node then replaces the removed member`
+    return `this node (${self}) is already a cluster member, but joined with a different disk: mount the original disk. If the disk is permanently lost, run \`aether cluster remove ${shellWord(self)}\` on another member. This node then rejoins automatically with its current disk`
   }
   if (reasons.includes('other-incarnation')) {
-    return `the id ${self} belongs to a member that joined with a different disk: choose another id for this node. If the original disk is permanently lost, replace the member instead. On another member, run \`aether cluster remove ${shellWord(self)}\`, then \`aether cluster add ${shellWord(self)}\``
+    return `the id ${self} belongs to a member that joined with a different disk: choose another id for this node. If the original disk is permanently lost, you can keep the id and replace the member: on another member, run \`aether cluster remove ${shellWord(self)}\`, then \`aether cluster add ${shellWord(self)}\``
   }
   if (reasons.includes('not-a-member')) {
     if (isAutoJoin)

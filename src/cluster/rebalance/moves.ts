@@ -144,4 +144,4 @@ export class Moves {
 }
 
 const ABSENT =
-  'a member has been down for longer than the replace_after setting allows: rebuilding its replicas on other nodes, if enough nodes remain'
+  'a member has been down for longer than the replace_after setting allows. If enough nodes remain, the cluster rebuilds its replicas on them'

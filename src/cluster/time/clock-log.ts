@@ -4,9 +4,9 @@ import type { Report } from '../report.ts'
 import type { ClockStatus } from './cluster-clock.ts'
 
 const JUMPED =
-  'the clock has jumped, or this machine was off: check the date on this machine. To avoid deleting data too early, the skipped time temporarily does not count toward the age of data'
+  'the clock has jumped, or this machine was off: check the date on this machine. For now, Aether ignores the jump when it calculates how old data is, so that nothing is deleted too early'
 const DIFFERS =
-  'the clock of this node differs from the cluster time (the time on a majority of the voters): check time synchronization on all machines. Age-based deletions use the cluster time'
+  'the clock of this node differs from the cluster time: check time synchronization on all machines. The cluster time is the time on a majority of the voters. It decides when data is old enough to delete'
 const TRUSTED = 'the clock of this node is trusted again'
 
 /** Logs when this node's clock becomes doubtful, and when that ends. */

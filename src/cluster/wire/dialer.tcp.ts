@@ -164,7 +164,7 @@ export class Dialer {
       },
       onMessage: () => {
         transport.counts.malformed++
-        connection.end('the peer sent a message on a connection on which only this node may send')
+        connection.end('the peer sent a message in the wrong direction on a one-way connection')
       },
       onDropped: (reason) => transport.counts[reason]++,
       onDrain: () => this.#drain(),

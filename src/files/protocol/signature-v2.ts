@@ -37,7 +37,7 @@ export const SUBRESOURCES = [
 const WRONG_SIGNATURE = refuse(
   'SignatureDoesNotMatch',
   'The signature does not match. Check the secret key. Signature version 2 also signs ' +
-    'Content-Type, so send that header only if it was included when the URL was signed.',
+    'Content-Type. If the URL was signed without that header, do not send it.',
 )
 
 /** `request` has the `x-amz-` parameters of the URL among its headers. */

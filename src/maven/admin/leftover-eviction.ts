@@ -75,7 +75,7 @@ function proxyOf(
   }
   if (from !== undefined) return ok(found.value)
   const detail =
-    `'${name}' is still a configured proxy, so its cached files can only be evicted by upstream. Specify the upstream: ` +
+    `'${name}' is still a configured proxy, so you must name the upstream whose cached files you want to evict: ` +
     `aether repo evict ${shellWord(name)} --from <url>`
   return err(refusal('invalid', detail))
 }

@@ -93,7 +93,7 @@ function faultOf(
       `The repository '${name}' was removed, but its deployed files were kept, such as ${file.path}. ` +
       'A proxy with the same name would treat them as cached files.'
     const next =
-      'Choose another name, or recreate the repository to access the files: ' +
+      'Choose another name for the proxy. To access the deployed files, recreate the repository: ' +
       `aether repo add ${shellWord(name)} --type hosted --no-public`
     return { kind: 'exists', detail, next }
   }

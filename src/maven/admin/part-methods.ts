@@ -132,7 +132,7 @@ function untrusted(signers: readonly string[], trusted: readonly string[]): Admi
     signer === undefined
       ? 'Export the bundle again on the connected server: ' +
         'aether mirror export --for <site> --again -o <directory>'
-      : 'Run aether mirror key on the server that exported the bundle. If the printed key matches the signing key, trust the key on the importing server: ' +
+      : 'Run aether mirror key on the server that exported the bundle. If it prints the same key as this message, run on the importing server: ' +
         `aether mirror trust ${shellWord(signer)}`
   const next = `${remedy} (or import this part anyway with --allow-untrusted)`
   return { status: 403, title: 'Not signed by a trusted key', kind: 'untrusted', detail, next }

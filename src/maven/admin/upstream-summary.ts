@@ -146,7 +146,7 @@ const REMEDIES: readonly Remedy[] = [
   {
     reason: /answers 40[13]|\(403\)|password/,
     remedy: (set) =>
-      `Check the upstream's user and password: ${set} --username <name> --password. If "aether repo test" still gets 401 or 403, check whether the upstream returns 401 or 403 for missing files. Only if it does, run: ${set} --not-found-statuses <401 or 403>`,
+      `Check the upstream's user and password: ${set} --username <name> --password. Then run "aether repo test" again. Some upstreams return 401 or 403 for missing files. Only if yours does, run: ${set} --not-found-statuses <401 or 403>`,
   },
   {
     reason: /ENOTFOUND|EAI_AGAIN|ECONNREFUSED|EHOSTUNREACH|ENETUNREACH/,

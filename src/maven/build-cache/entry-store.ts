@@ -217,8 +217,8 @@ type Read<T> = { readonly value: T | undefined; readonly condition: Condition }
 
 const INCOMPLETE = refusal(
   'invalid',
-  'The cache entry is missing a file that this upload refers to, ' +
-    `or already has ${FILES_MAX} files.`,
+  'This upload refers to a file that is not in the cache entry, ' +
+    `or the entry already has ${FILES_MAX} files.`,
 )
 
 function entryOperations(

@@ -48,4 +48,4 @@ export class GradleMetadata implements PomSource {
 }
 
 const CONSEQUENCE =
-  'the jar may have been tested with other dependency versions than Maven resolves. The build\'s gradle.lockfile lists the tested versions. To use them, put that file into the jar, and set classpath = "gradle.lockfile"'
+  'Maven may resolve dependency versions that the jar was not tested with. To use the tested versions, put the build\'s gradle.lockfile into the jar and set classpath = "gradle.lockfile"'

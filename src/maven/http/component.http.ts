@@ -100,10 +100,10 @@ export class ComponentHttp {
 
 const ONLY_THIS =
   'Only these Nexus API endpoints are supported: ' +
-  'POST /service/rest/v1/components?repository=<name>, ' +
-  'GET and DELETE .../components/<id> and .../assets/<id>, and GET .../components, ' +
+  'POST /service/rest/v1/components?repository=<name>. ' +
+  'GET or DELETE: .../components/<id>, .../assets/<id>. GET: .../components, ' +
   '.../assets, .../search, .../search/assets, .../search/assets/download, ' +
-  '.../repositories and .../status.'
+  '.../repositories, .../status.'
 
 const ONE_REPOSITORY = 'The URL specifies several repositories. Specify only one.'
 

@@ -146,7 +146,7 @@ export class DownloadPolicy {
     if (target === undefined) return undefined
     return {
       target,
-      reason: `the file came from an upstream, but private_groups forbids upstream files for ${target}`,
+      reason: `the file came from an upstream, but ${target} is listed as private in the private_groups setting`,
     }
   }
 

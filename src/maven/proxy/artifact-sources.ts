@@ -62,7 +62,7 @@ export type Deployed = { readonly artifacts: readonly string[]; readonly isCompl
 /** Enough for most repositories, and read in a second. */
 const DIRECTORIES_MAX = 2_000
 
-const FROM_ELSEWHERE = 'another repository is the source for this artifact or its groupId'
+const FROM_ELSEWHERE = 'this artifact or its groupId comes from another repository'
 
 /** Reports where artifacts come from, and refreshes them. */
 export class ArtifactSources {

@@ -59,7 +59,7 @@ export class AwaitedVersions {
       const name = `${groupId}:${artifactId}:${version}`
       return refusal(
         'not-found',
-        `${name} was deleted, either directly or by importing a bundle that withdraws the version. See aether trash.`,
+        `${name} was deleted. Either someone deleted it here, or this server imported a bundle that withdraws the version. See aether trash.`,
       )
     }
     const detail = `${groupId}:${artifactId}:${version} has not been imported from a bundle yet.`

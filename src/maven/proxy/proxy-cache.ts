@@ -295,7 +295,7 @@ function excludedRefusal(
   // The reader may have no permission to see the other proxy.
   const isVisible = proxiesOf(repository).some(({ name }) => name === proxy.name)
   const target = isVisible ? `'${proxy.name}'` : 'another proxy'
-  const detail = `'${from.name}' redirects to the upstream of ${target}. The redirect is not followed, and that proxy is not queried because ${exclusion}.`
+  const detail = `'${from.name}' redirects to the upstream of ${target}. The redirect is not followed. ${isVisible ? target : 'The other proxy'} is not queried because ${exclusion}.`
   return refusal(repository.type === 'proxy' ? 'withheld' : 'not-found', detail)
 }
 
@@ -310,7 +310,7 @@ function sparedRefusal(
   const nor = others.map((it) => ` (nor is '${it.proxy.name}')`).join('')
   const choose =
     others.some((it) => it.remedy !== remedy) && remedy !== ''
-      ? ' Several proxies were skipped. Allow downloads only from the proxy whose upstream publishes this library.'
+      ? ' Find out which upstream publishes this library. Allow downloads only from the proxy for that upstream.'
       : ''
   const why = `'${proxy.name}' is not queried${nor} because ${reason}.${choose} ${remedy}`.trim()
   const refused =

@@ -43,8 +43,8 @@ export class LocationBackfill {
       intervalMs: INTERVAL_MS,
       run: (signal) => this.run(signal),
       failure:
-        'could not index which repositories have each file; ' +
-        'without the index, group repositories must query a majority of the nodes to find some files',
+        'could not build the index of file locations; ' +
+        'until it is built, some downloads from group repositories need a majority of the nodes',
     })
   }
 

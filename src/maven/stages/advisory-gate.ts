@@ -40,7 +40,7 @@ type Verdict = { readonly faults: readonly string[]; readonly warnings: readonly
 
 const HOW_TO_CHECK =
   '--fail-on rejects anything that could not be checked. ' +
-  "If dependencies are missing, run a build that uses the repository 'public' and an empty local cache, so that the server fetches them. " +
+  "If dependencies are missing, make the server fetch them: empty your local cache, then build against the repository 'public'. " +
   'If dependencies are private, use a token that can read them. To accept an incomplete check, add --allow-unchecked.'
 
 /** Without `failOn` findings are warnings, which neither fail a publication nor delay it long. */

@@ -52,12 +52,12 @@ async function warningFor(
     if (!isUsed.ok) return isUsed
     if (!isUsed.value) continue
     return ok(
-      `Builds currently download ${target.name} through the proxy '${name}'. Once the stage is published, they can no longer download its upstream versions. To keep those versions available, run after publishing: ${shareCommand(target.name, name)}`,
+      `Builds currently download ${target.name} through the proxy '${name}'. Once the stage is published, builds can no longer download the upstream versions of this library. To keep those versions available, publish and then run: ${shareCommand(target.name, name)}`,
     )
   }
   return ok(
     `Publishing adds new artifacts to ${ids.groupId}. If an upstream has artifacts with the same names, builds can no longer download the upstream versions. ` +
-      'Keep the upstream versions only if you patched a third-party library. To keep them, run after publishing: ' +
+      'You need those versions only if you patched a third-party library. In that case, publish and then run: ' +
       `${shareCommand(ids.groupId, visible[0]?.name)}`,
   )
 }

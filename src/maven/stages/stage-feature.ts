@@ -34,7 +34,8 @@ export function stageFeature(parts: Omit<StagesParts, 'onEnded'> & { readonly jo
     name: 'publication-recovery',
     intervalMs: RECOVERY_INTERVAL_MS,
     run: (signal) => new Completion(parts).recover(signal),
-    failure: 'a release that another node started publishing could not be completed; will retry',
+    failure:
+      'this node could not finish publishing a release that another node started; will retry',
     backOff: 'none',
   })
   return {

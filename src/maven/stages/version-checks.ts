@@ -99,7 +99,7 @@ function unresolvedVersion(module: SourceModule, pom: XmlElement): readonly stri
   if (resolved === module.version || mayBeDefinedElsewhere) return []
   return [
     `The POM of ${name} declares the version ${written}. ` +
-      `Builds that use this POM will not read that value as ${module.version}. ${FLATTEN}`,
+      `Builds will not read that value as ${module.version}, which is the version being published. ${FLATTEN}`,
   ]
 }
 

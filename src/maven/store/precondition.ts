@@ -57,8 +57,8 @@ export function checkPrecondition(
 export function notConditional(): Refusal {
   return refusal(
     'invalid',
-    'If-Match and If-None-Match apply only to single files, not to directories, metadata, ' +
-      'checksums or SNAPSHOT names (where every upload is a new build). ' +
+    'If-Match and If-None-Match apply only to single files. They do not apply to directories, metadata or ' +
+      'checksums. They also do not apply to SNAPSHOT names, because each SNAPSHOT upload is a new build. ' +
       'Send the request without these headers.',
   )
 }

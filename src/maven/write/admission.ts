@@ -285,7 +285,7 @@ function eventsOf(
   if (each === 'version') {
     assert(
       summary !== undefined,
-      `cannot write the audit log entry: the ${actor.entryPoint} request is missing its version summary`,
+      `cannot write the audit log entry: the ${actor.entryPoint} request has no summary of the files that it deployed`,
     )
     if (write !== writes.at(-1) || summary.files === 0) return []
     return [versionEvent(actor, action, { ...summary, change: 'deployed' }, summary.note)]

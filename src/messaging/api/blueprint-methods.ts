@@ -139,7 +139,7 @@ function splitConsumer<Input extends Consumer>(input: Input) {
   }
   throw new CallError(
     'refused-input',
-    'specify one of: queue; topic and subscription; stream and group',
+    'specify either a queue, or a topic and subscription, or a stream and group',
   )
 }
 

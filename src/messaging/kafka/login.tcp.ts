@@ -22,8 +22,8 @@ const REQUESTS_MAX = 8
 const MECHANISM = 'PLAIN'
 
 const NEEDS_SASL =
-  'the client has not logged in: set security.protocol=SASL_PLAINTEXT or SASL_SSL, and ' +
-  'sasl.mechanism=PLAIN with the blueprint as user and a token as password'
+  'the client has not logged in: set security.protocol=SASL_PLAINTEXT or SASL_SSL. Set ' +
+  'sasl.mechanism=PLAIN. Use the blueprint name as the username and a token as the password'
 
 /** `answer` tells the client of its success: send it when the connection can be served. */
 type Accepted = { readonly login: Login; readonly answer: Uint8Array }

@@ -168,7 +168,7 @@ export class Preparation {
 
 const OUTDATED_RUNNER = {
   detail:
-    'its node still uses the aether-runner process of an older Aether version, which does not support the settings "files", "ports" and "port = false": run aether stop on that node, then start the node again',
+    'its node still uses the aether-runner process of an older Aether version. That runner does not support "files", "ports" or "port = false". To update it, run aether stop on that node, then start the node again',
 }
 
 /** For its user alone. */

@@ -85,7 +85,7 @@ const Settings = z.strictObject({
     .record(
       FilePath,
       z.string(
-        'must be a string with the file content. Quote a file name that contains a dot, or TOML reads the name as a nested table',
+        'must be a string with the file content. Quote a file name that contains a dot. Without quotes, TOML reads the name as a nested table',
       ),
     )
     .default({}),
@@ -132,7 +132,7 @@ function nameOf(key: string, artifact: string | undefined): string | Fault {
   if (NAME.test(key)) return key
   return {
     path,
-    detail: `invalid slice name "${key}": a name must have ${NAME_RULE}. The table key is used as the name when artifact is set`,
+    detail: `invalid slice name "${key}": a name must have ${NAME_RULE}. A slice with the "artifact" setting takes its name from its TOML table header`,
   }
 }
 

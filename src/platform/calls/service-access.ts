@@ -29,7 +29,7 @@ export function blueprintOfCall(
   if (blueprint !== undefined && clients.includes(blueprint)) return ok(blueprint)
   if (blueprint === undefined) {
     const usage = `aether call <blueprint>/${shellWord(service)} <method>`
-    const detail = `specify the blueprint whose data to use: ${usage}. Blueprints that require ${service}: ${clients.join(', ') || 'none'}`
+    const detail = `specify which blueprint this call is for: ${usage}. Blueprints that require ${service}: ${clients.join(', ') || 'none'}`
     return err({ kind: 'refused-input', detail })
   }
   if (!records.blueprints.has(blueprint)) {

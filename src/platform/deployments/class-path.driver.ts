@@ -76,6 +76,6 @@ async function listOf(
   const list = await readDependencyList(path, classpath === undefined ? USUAL_LISTS : [classpath])
   if (!list.ok || list.value !== undefined || classpath === undefined) return list
   return err(
-    `classpath must be "pom" or a file in the jar, but the jar has no ${classpath}. To add a lockfile with Gradle: tasks.jar { from("gradle.lockfile") }`,
+    `classpath must be "pom" or a file in the jar, but the jar has no ${classpath}. If you meant the Gradle lockfile, add it to the jar: tasks.jar { from("gradle.lockfile") }`,
   )
 }

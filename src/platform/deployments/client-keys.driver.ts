@@ -87,7 +87,7 @@ export class ClientKeys {
       return err({
         kind: 'conflict',
         detail: `${holders.join(', ')} may still have the old key`,
-        next: `First restart the instances with the new key: aether blueprint apply <blueprint file>. Alternatively, repeat this command with --force; instances with the old key then lose access to ${service}.`,
+        next: `First restart the instances so that they get the new key: aether blueprint apply <blueprint file>. To skip the restart, repeat this command with --force. Instances with the old key then lose access to ${service}.`,
       })
     })
   }

@@ -232,7 +232,7 @@ export class Deployments {
       const stateful = found.desired.slices.find(({ hasData }) => hasData)
       if (stateful === undefined || withData) return ok(undefined)
       const detail = `${stateful.name} has data directories, so deleting ${name} requires --data`
-      const next = `To delete the directories too, run: aether blueprint delete ${shellWord(name)} --data. To keep the directories, first remove every slice that has data = true, and apply the blueprint.`
+      const next = `To delete the directories too, run: aether blueprint delete ${shellWord(name)} --data. To keep the directories on disk, remove every slice that has data = true from the blueprint file. Apply that file, then delete the blueprint.`
       return err({ kind: 'conflict', detail, next })
     }
     const written = await this.#store.change(name, remove, (records) =>

@@ -17,7 +17,7 @@ function moveWarnings({ name, environment }: Deployment, { blueprints }: RouteRe
   if (current === undefined || current.environment === environment) return []
   const from = current.environment ?? DEFAULT_ENVIRONMENT
   return [
-    `${name} moves from the environment ${from} to ${environment ?? DEFAULT_ENVIRONMENT}: calls between ${name} and the blueprints in ${from} will fail unless they use the full name <blueprint>/<slice>`,
+    `${name} moves from the environment ${from} to ${environment ?? DEFAULT_ENVIRONMENT}: calls between ${name} and the blueprints in ${from} will fail. To keep those calls working, use the full name <blueprint>/<slice>`,
   ]
 }
 
@@ -27,7 +27,7 @@ function nameWarnings(next: Deployment, { blueprints }: RouteRecords): string[] 
     const other = owners.find((owner) => owner !== next.name)
     if (other === undefined) return []
     const effect = owners.length > 1 ? 'fail' : `still go to ${other}/${name}`
-    return `the blueprint ${other} also has a slice ${name} in the same environment. Calls from other blueprints to "${name}" ${effect}. Either use the full name ${next.name}/${name} in calls, or change the "environment" setting in [blueprint]`
+    return `the blueprint ${other} also has a slice ${name} in the same environment. Calls from other blueprints to "${name}" ${effect}. To call your slice, use the full name ${next.name}/${name}. To avoid the conflict, change the "environment" setting in [blueprint]`
   })
 }
 
@@ -42,6 +42,6 @@ function routeWarnings(next: Deployment, records: RouteRecords): string[] {
       return builds.some((build) => sliceOf(record, build)?.jar.digest === jar.digest)
     })
     if (rival === undefined) return []
-    return `${rivalText(rival)}, which runs the same jar. If ${name} registers the same route, ${name} will not start: set another route_host in [blueprint]`
+    return `${rivalText(rival)}, which runs the same jar. ${name} will not start if it registers that route too. To avoid this, set another route_host in [blueprint]`
   })
 }

@@ -71,7 +71,7 @@ export function describeLibrary(names: Iterable<string>): string {
     return 'it is a war without a Main-Class, so it needs a servlet container: make it executable, for instance with spring-boot-maven-plugin'
   }
   if (has(/\.class$/)) {
-    return 'it is a library: its manifest has no Main-Class. Either set <mainClass> in maven-jar-plugin and set classpath = "pom", or build an executable jar with all dependencies, for example with spring-boot-maven-plugin or maven-shade-plugin. If the executable jar has a classifier, specify it: "groupId:artifactId:version:all"'
+    return 'it is a library: its manifest has no Main-Class. Set <mainClass> in maven-jar-plugin, and set classpath = "pom" in the blueprint. Alternatively, build an executable jar with all dependencies, for example with spring-boot-maven-plugin or maven-shade-plugin. If the executable jar has a classifier, specify it: "groupId:artifactId:version:all"'
   }
   if (has(/\.(java|kt|scala|groovy)$/)) {
     return 'it is a sources jar: use the main jar instead, whose name has no -sources suffix'

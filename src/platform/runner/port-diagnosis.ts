@@ -51,7 +51,7 @@ export class PortDiagnosis {
       return {
         ...closed,
         reason: `it listens on port ${others.join(', ')} instead of its assigned port ${expected}`,
-        advice: `make it read ${variable}, or pass it ${placeholder} in the "args", "env" or "files" setting`,
+        advice: `make the program read its port from ${variable}, or pass the port as ${placeholder} in the "args", "env" or "files" setting`,
         isHopeless: isIdle && !hasAgent,
       }
     }

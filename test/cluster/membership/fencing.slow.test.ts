@@ -162,7 +162,9 @@ test('a member that was away while all others were replaced says so, and how to 
   n2Node.transport.setPeers([{ id: n1, address: setting.address, incarnation: undefined }])
   await expect
     .poll(() => member.unavailableReason())
-    .toMatch(/member list is at version 3 and does not include \S+, whose list is at version 9/)
+    .toMatch(
+      /member list is at version 3 and does not include \S+\. The list on \S+ is at version 9/,
+    )
   expect(member.unavailableReason()).toContain(
     "run `aether cluster remove n1` on n2; then empty this node's data",
   )
@@ -188,7 +190,8 @@ test('the only founder stops when its disk was emptied and one of those that it 
   const member = await dialedAt(5)
   expect(await member.failed).toMatchObject({
     code: 'membership-lost',
-    message: 'the cluster (reported by n2) expects n1 to use a different data directory',
+    message:
+      'the cluster (reported by n2) expects n1 to use a different data directory: the one that n1 joined with',
     next: expect.stringContaining('aether cluster remove n1'),
   })
 })

@@ -77,7 +77,7 @@ function contradiction(
     names.every((name) => (table[name] ?? wanted[name]) === wanted[name])
   if (tables.some(allows)) return undefined
   const [own, theirs] = [wanted, ...tables].map(describeSettings)
-  return `the cache '${cache}' is opened with ${own}, but the [caches] section of its blueprint sets ${theirs}`
+  return `the client opens the cache '${cache}' with the settings ${own}, but the [caches] section of its blueprint sets ${theirs}`
 }
 
 /** Records a use in all processes, or returns why it is rejected. */

@@ -90,7 +90,7 @@ export class ChunkObjects {
     throw new AetherError(
       'object-store-failed',
       `this cluster uses the object store ${recorded}, but ${this.url} is configured`,
-      'Correct the s3 setting in [storage]. To switch stores, first set move_back = true with the old store still configured. Change s3 after all content has moved back to the nodes.',
+      'Set s3 in [storage] back to the store that the cluster uses. If you want to switch stores, also set move_back = true. Wait until all content has moved back to the nodes, then change s3.',
     )
   }
 

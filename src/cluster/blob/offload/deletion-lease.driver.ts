@@ -123,7 +123,7 @@ export class DeletionLease {
     }
     const own = leases.own.at(-1)
     if (own === undefined)
-      return `cannot confirm that only this cluster uses ${store.url}: the lease (a marker object) that this cluster wrote is missing from the object listing`
+      return `cannot confirm that only this cluster uses ${store.url}: this cluster wrote a marker object (its lease), but the store does not list that object`
     for (const { key } of leases.own.slice(0, -1)) await store.remove(key)
     // Both times are the store's, so the clock of no node ends a lease.
     const rival = leases.others.find(
@@ -132,7 +132,7 @@ export class DeletionLease {
     if (rival === undefined) return undefined
     const url = `${store.url}/${rival.key}`
     const time = new Date(rival.modifiedMs).toISOString()
-    return `another cluster with a copy of this data has used the same object store (lease dated ${time}). Stop that other cluster permanently. Then wait ${EXPIRY_DAYS} days for its lease to expire, or delete the lease now: aws s3 rm ${shellWord(url)}`
+    return `another cluster with a copy of this data has used the same object store. It left a marker object (lease dated ${time}). Stop that other cluster permanently. The lease then expires after ${EXPIRY_DAYS} days. To avoid the wait, delete the lease: aws s3 rm ${shellWord(url)}`
   }
 
   async #read(): Promise<Leases> {

@@ -82,5 +82,5 @@ export class MissingStore {
 export async function describeMissingStore(control: Control): Promise<string> {
   const found = await control.get(URL_KEY)
   const store = (found.ok ? found.value?.value : undefined) ?? 'an object store'
-  return `large files are stored in ${store}, but this node has no [storage] section. Restore the [storage] section, and do not delete the bucket. To stop using the object store, first set move_back = true in [storage].`
+  return `large files are stored in ${store}, but this node has no [storage] section. Restore the [storage] section, and do not delete the bucket. If you want to stop using the object store, set move_back = true in the restored section.`
 }

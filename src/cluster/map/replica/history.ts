@@ -44,7 +44,7 @@ export function recoverHistory(
   if (promised <= mark.epoch && compareWriteVersions(last, mark) < 0) {
     throw damaged(
       partition,
-      `writes are missing: the log ends at write ${format(last)}, but the later write ${format(mark)} had already been saved to disk`,
+      `writes are missing: the log ends at ${format(last)}, but it had already been saved to disk up to ${format(mark)}`,
     )
   }
   if (retained.length !== Math.min(last.seq, count)) {

@@ -172,7 +172,7 @@ class Scan {
     if (hasZip) {
       this.#gap(
         path,
-        'was only partly read: its format is unknown, so only the zip file inside it was scanned',
+        'was only partly read: it is a zip file preceded by data in an unknown format, and only the zip file was scanned',
       )
       return this.#orGap(path, () => this.#readZip(reader, path))
     }

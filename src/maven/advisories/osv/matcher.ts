@@ -49,7 +49,7 @@ export class Matcher {
     const detail =
       `Advisory ${name} was not found among the ${this.status.records} loaded advisories. ` +
       `The newest is dated ${day}. To get newer advisories: aether advisories update. ` +
-      'OSV does not include unreviewed CVEs, so search for the affected library instead.'
+      'OSV does not include unreviewed CVEs. To check such a CVE, search for the affected library.'
     return err(refusal('not-found', detail))
   }
 

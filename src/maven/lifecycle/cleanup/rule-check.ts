@@ -126,7 +126,7 @@ export class RuleCheck {
     if (this.#uncountedMs === 0 || untilMs <= this.#parts.store.nowMs()) return []
     const what = `On ${dayOf(this.#uncountedMs)}, a node could not save its download counts.`
     return [
-      `${what} Until the node saves them, the keep-used rule treats every version as downloaded on ${dayOf(this.#uncountedMs)}.`,
+      `${what} Until those counts are saved, the keep-used rule assumes that every version was downloaded on ${dayOf(this.#uncountedMs)}.`,
     ]
   }
 

@@ -122,7 +122,7 @@ async function run(
 function warningsOn({ version, unknownModules = [] }: Build, from: string): readonly string[] {
   return unknownModules.map(({ artifactDirectory, modules }) => {
     const which = `These modules of ${versionName(artifactDirectory, version)} were not found in '${from}'`
-    return `${which}: ${modules.join(', ')}. If a module's artifactId differs from the listed name, or its groupId or version differs from its parent's, promote the module separately by its coordinates.`
+    return `${which}: ${modules.join(', ')}. Aether looks for each module under the listed name, with the groupId and version of the parent. If a module has other coordinates, promote the module separately by its coordinates.`
   })
 }
 

@@ -66,7 +66,10 @@ async function unshare(parts: ClaimParts, sharing: Sharing) {
   if (!found.ok) return found
   const { target, own } = found.value
   if (!own?.sharedWith.some(({ name }) => name === upstream)) {
-    return notFound(target.name, `has no claim of its own that allows downloads from '${upstream}'`)
+    return notFound(
+      target.name,
+      `has no claim of its own with an exception for downloads from '${upstream}'`,
+    )
   }
   const written = await parts.claimStore
     .entry(target)

@@ -21,7 +21,7 @@ export class FirstDownloads {
       name: 'first-downloads',
       run: (signal) => this.flush(signal),
       failure:
-        'could not record the first download of a release, which makes the release immutable; will retry',
+        'could not record the first download of a release; will retry. That record is what makes a release immutable',
     })
   }
 

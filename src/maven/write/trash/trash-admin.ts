@@ -192,6 +192,6 @@ function subjectOf({ target, repository, deletion }: Filter): string {
 }
 
 function notInTrash(input: Filter): Refusal {
-  const detail = `Nothing in the trash matches ${subjectOf(input)}, or you do not have permission to change it. See aether trash.`
+  const detail = `Nothing in the trash matches ${subjectOf(input)}, or you do not have permission to change the matching files. See aether trash.`
   return refusal('not-found', detail)
 }

@@ -21,7 +21,10 @@ export class Namespace {
   space(name: string, isEventual: boolean): string {
     const service = this.#service
     const lengthMax = NAMES_LENGTH_MAX - service.length
-    assert(name.length <= lengthMax, `the space name exceeds ${lengthMax} characters`)
+    assert(
+      name.length <= lengthMax,
+      `the name of the storage space exceeds ${lengthMax} characters`,
+    )
     return `${isEventual ? 'e' : 's'}${service.length}-${service}-${name}`
   }
 
