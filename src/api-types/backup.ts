@@ -117,7 +117,7 @@ export const restoreReferences = endpoint({
   method: 'PUT',
   path: '/backup/restore/references',
   summary:
-    'Restore references to blobs that the server already has, and get the digests of missing blobs',
+    'Restore the references of each stored blob. The response lists the digests of blobs that the server does not have',
   query: Restore,
   body: z.object({
     blobs: z.array(

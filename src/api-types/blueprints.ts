@@ -256,7 +256,8 @@ export const restartBlueprint = endpoint({
   right: 'administer',
   audit: { action: 'restart' },
   body: z.strictObject({ slice: z.optional(z.string()) }),
-  usage: 'The request body must specify "slice". To restart all slices, send {}.',
+  usage:
+    'The request body must specify "slice" to restart one slice, or be {} to restart all slices.',
   status: 202,
   response: Revision,
 })
@@ -291,7 +292,7 @@ export const rollBackBlueprint = endpoint({
   audit: { action: 'rollback' },
   body: z.strictObject({ revision: z.optional(z.int().check(z.gte(1))) }),
   usage:
-    'The request body must specify "revision". To roll back to the previous revision, send {}.',
+    'The request body must specify "revision" to choose a revision, or be {} to roll back to the previous revision.',
   status: 202,
   response: z.extend(Revision, {
     /** Warnings, such as changed secrets and blocked versions. */

@@ -197,7 +197,7 @@ export const restartMember = endpoint({
   }),
   usage:
     'The request body must specify the node to restart: {"node":"n2"}. ' +
-    'To restart only a specific process, add its "boot" value from the cluster status.',
+    'Optional: add "boot" from the cluster status. The node then restarts only if it is still the same process.',
   status: 202,
   response: z.object({ node: z.string(), boot: z.string() }),
 })

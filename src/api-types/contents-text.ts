@@ -58,7 +58,7 @@ export function describeCoverage(
       `Only partly analysed: ${incomplete.toLocaleString('en')} of ${all}, ` +
         `for example ${incompleteArtifacts.slice(0, 3).join(', ')}` +
         (kinds.length > 0
-          ? `. By worst gap: ${kinds.join(', ')}. To list the gaps: aether advisories gaps`
+          ? `. Counted by the most serious gap in each: ${kinds.join(', ')}. To list the gaps: aether advisories gaps`
           : '.'),
     runningIncomplete.length > 0 &&
       `Running applications that were only partly analysed: ${runningIncomplete.join(', ')}.`,

@@ -204,7 +204,7 @@ export type Affected = Infer<typeof Affected>
 export const getAffected = adminSpec({
   name: 'affected',
   description:
-    'List the running applications, hosted versions and downloads that a library or advisory affects',
+    'Show where a library, or a library affected by an advisory, is used: in running applications, hosted versions and downloads',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({

@@ -39,8 +39,8 @@ export type PathDetails = z.output<typeof PathDetails>
 export const lookUpFiles = adminSpec({
   name: 'look-up-files',
   description:
-    'Get the SHA-1 of stored files for a migration, without querying upstreams. The request also saves the time when each file was last ' +
-    'downloaded from the source server',
+    'Look up stored files for a migration, without querying upstreams. Returns the SHA-1 of each file. Also saves its last download time, as ' +
+    'reported by the source server',
   right: 'administer',
   input: z.strictObject({
     files: z

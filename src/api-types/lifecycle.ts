@@ -79,7 +79,7 @@ export const listTrash = adminSpec({
 export const restoreFromTrash = adminSpec({
   name: 'restore',
   description:
-    'Restore files from the trash. Set `target` to restore its most recently deleted copy. Set `deletion` to the ID of a delete operation to restore everything that the operation removed',
+    'Restore files from the trash. Set `target` to restore the most recently deleted copy of that target. Set `deletion` to the ID of a delete operation to restore everything that the operation removed',
   right: 'delete:somewhere',
   audit: { action: 'restore' },
   input: z.strictObject(TrashFilter),

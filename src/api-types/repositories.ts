@@ -103,7 +103,7 @@ export const changeRepository = adminSpec({
 export const previewRepository = adminSpec({
   name: 'preview-repository',
   description:
-    'Preview a repository change. With `settings`, show which files already in storage would belong to the repository. Without `settings`, show which files would remain if the repository were removed',
+    'Preview adding, changing or removing a repository. Send `settings` to see which stored files the repository would contain. Omit `settings` to see which files a removal would leave behind',
   right: 'administer',
   readOnly: true,
   input: z.strictObject({
@@ -174,7 +174,8 @@ export const setOffline = adminSpec({
 
 export const listPublicProxies = adminSpec({
   name: 'public-proxies',
-  description: 'List the upstreams of the repository `public` that the caller can access',
+  description:
+    'List the upstreams of the repository `public`. Includes only upstreams that the caller can access',
   right: 'read:somewhere',
   readOnly: true,
   input: z.strictObject({}),

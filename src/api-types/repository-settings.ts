@@ -149,7 +149,7 @@ export const REPOSITORY_SETTINGS = {
     type: 'integer',
     of: ['proxy'],
     range: [0, MINUTES_OF_A_YEAR],
-    help: 'how long version lists are cached; 60 by default, 5 for SNAPSHOT versions',
+    help: 'how many minutes version lists are cached; 60 by default, 5 for SNAPSHOT versions',
     field: { label: 'Metadata age in minutes', form: 'edit', section: 'connection' },
   },
   offline: {
@@ -240,7 +240,7 @@ export const REPOSITORY_SETTINGS = {
       example: 'org/lib/lib/1.0/lib-1.0.pom=<SHA-256>',
     },
     argument: 'path=sha256',
-    help: 'accept a file with this checksum, regardless of the published checksum; the command-line option appends to the list',
+    help: 'accept a file that has the given checksum, even if the upstream publishes a different one; the command-line option keeps earlier entries',
     feature: 'upstream-settings',
   },
   minAge: {

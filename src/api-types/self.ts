@@ -45,7 +45,7 @@ export const putTraffic = endpoint({
   method: 'PUT',
   path: '/self/{port}/traffic',
   summary:
-    'Submit traffic statistics for all routes. The callers are services that subscribe to route changes',
+    'Report traffic statistics for all routes to the node. Services that subscribe to route changes use this endpoint',
   right: 'instance',
   audit: false,
   body: JSON_BODY,

@@ -115,8 +115,8 @@ const TokenList = z.object({ tokens: z.array(Token) })
 
 const CREATION_USAGE =
   'The request body must specify the token name and role: {"name":"ci","role":"deploy"}. ' +
-  `Roles are ${Role.options.join(', ')}; ` +
-  'a name may contain up to 63 lowercase letters, digits, - and _, and must not be "anonymous". ' +
+  `Roles are ${Role.options.join(', ')}. ` +
+  'A name may contain up to 63 lowercase letters, digits, - and _. It must not be "anonymous". ' +
   'Optional: "repositories":["releases"], "groupIds":["com.acme"] and "lifetimeMs".'
 
 export const listTokens = endpoint({

@@ -80,7 +80,8 @@ export const startSignIn = endpoint({
 export const signInCallback = endpoint({
   method: 'GET',
   path: '/sign-in/callback',
-  summary: "Forward the OpenID provider's response to the console or aether login",
+  summary:
+    "Forward the OpenID provider's response to the client that started the sign-in: the console or the CLI",
   right: 'anyone',
   query: z.object({ state: RandomText }),
   otherStatuses: {

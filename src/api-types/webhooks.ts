@@ -50,7 +50,7 @@ export const addWebhook = endpoint({
     groupId: z.optional(z.string().check(z.regex(/^[\w-]+(\.[\w-]+)*$/), z.maxLength(500))),
   }),
   usage:
-    'A webhook needs a name of lowercase letters, digits, - and _, and an http or https URL. ' +
+    'A webhook needs a name and an http or https URL. The name may contain lowercase letters, digits, - and _. ' +
     'Optional filters: events (deploy, delete or advisory), a repository, and a groupId like com.acme.',
   status: 201,
   response: z.extend(Webhook, { secret: Word }),

@@ -16,7 +16,7 @@ const Settings = z.object({
 type Settings = z.output<typeof Settings>
 
 const WITHOUT_MEMBERS =
-  'The members of some virtual repositories could not be read. Artifactory shows members only to administrators, and its free edition shows them only if they are in artifactory.config.xml.'
+  'The members of some virtual repositories could not be read. Artifactory shows members only to administrators. In the free edition, the members must also be listed in artifactory.config.xml.'
 
 /** Adds the version policies and the virtual repositories, as far as Artifactory tells them. */
 export async function withArtifactorySettings(

@@ -58,8 +58,8 @@ function remarksOnRemoteMirrors(serverUrl: string, mirrors: Mirrors): string[] {
     [
       ...(mirrors.size > 0 ? named : ["Listing Reposilite's mirrors requires a management token."]),
       'Add a proxy for each mirror: aether repo add <name> --url <its address>',
-      'Files that Reposilite cached from a mirror are imported as if you had deployed them. Aether claims deployed artifacts, so builds cannot get other versions of those artifacts from upstreams.',
-      `To import the mirrored files as cached files instead, first identify your own groupIds in the private_groups setting. Then run: aether import ${shellWord(serverUrl)} --as-cached`,
+      'Files that Reposilite cached from a mirror are imported as if you had deployed them. Aether then treats the artifacts as yours, so builds cannot get other versions of those artifacts from upstreams.',
+      `To avoid this, import those files as cached files. First add your own groupIds to the private_groups setting. Then run: aether import ${shellWord(serverUrl)} --as-cached`,
     ].join('\n'),
   ]
 }

@@ -109,7 +109,7 @@ class RunPlanner {
     for (const setting of conflicts) {
       const value = JSON.stringify(theirs[setting as keyof RepositoryEntry]) ?? 'removed'
       this.#remarks.push(
-        `${name}: ${snakeCase(setting)} keeps the value set in Aether. On the source server or in the configuration file, the setting is now ${value}. To change the setting in Aether: aether repo set`,
+        `${name}: ${snakeCase(setting)} keeps the value set in Aether. The migration did not apply a conflicting change from the source server or the configuration file, where the setting is now ${value}. To change the setting in Aether: aether repo set`,
       )
     }
     return entry

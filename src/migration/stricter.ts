@@ -81,10 +81,10 @@ export async function remarksOnClaims(
 }
 
 const HIDING =
-  'These artifacts are both hosted and available through a proxy, as with a patched library. In Aether, builds cannot get upstream versions of a hosted artifact. To allow the upstream versions of a third-party library, run its command below after the migration:'
+  'These artifacts are both hosted and available through a proxy, as with a patched library. In Aether, builds cannot get upstream versions of a hosted artifact. Each command below allows the upstream versions of one library. After the migration, run the commands for third-party libraries:'
 
 const CLAIMED =
-  'These groupIds and artifacts exist only in hosted repositories, so Aether never requests them from upstreams. If any of them belongs to a third party, let a proxy serve it too: aether claim share <name> --with <proxy repository>'
+  'These groupIds and artifacts were found only in hosted repositories, so Aether never requests them from upstreams. If any of them belongs to a third party, allow a proxy to fetch its upstream versions: aether claim share <name> --with <proxy repository>'
 
 function groupAt(directory: string): string {
   return artifactAt(directory).replace(/:.*/, '')

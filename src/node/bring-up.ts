@@ -205,10 +205,10 @@ const TOKEN_FILE_UNUSED =
   'the token in admin_token_file was not registered because the cluster already has an ' +
   'administrator; create a token with `aether token create`, and put it in the file'
 const SURVIVES =
-  'this node has no quorum: it serves only its status, its metrics, and releases that it already knows to be completely deployed'
+  'this node has no quorum: it serves only its status, its metrics and some releases. These are the releases that it already knows to be completely deployed'
 const SURVIVES_WITHOUT_RELEASES =
-  'this node has no quorum: it serves its status and metrics, but no releases, ' +
-  'because it has not had a quorum within the last day'
+  'this node has no quorum: it serves its status and metrics, but no releases. ' +
+  'Serving releases requires that the node had a quorum within the last day'
 
 /** Some conditions depend on time, or on connections that end. */
 const RECHECK_MS = 250

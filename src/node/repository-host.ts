@@ -80,7 +80,8 @@ function recordingsIn(
       if (created.error.kind !== 'name-taken') return retry(created.error)
       return retry({
         kind: 'unavailable',
-        reason: 'Other download recordings for air-gapped sites are starting at the same time',
+        reason:
+          'Other requests are starting to record downloads for air-gapped sites at the same time',
       })
     },
     async revokeToken(name) {
@@ -90,7 +91,7 @@ function recordingsIn(
       if (site === undefined)
         return err({
           kind: 'not-found',
-          detail: 'No download recording for an air-gapped site has that name.',
+          detail: 'There is no recording with that name.',
         })
       const revoked = await tokens.revoke(name)
       if (revoked.ok || revoked.error.kind === 'unknown-token') return ok(site)

@@ -69,7 +69,7 @@ export async function checkRestart(
   const program = (next.ok && next.value?.program) || (await earlierRelease(restart))
   // A downgrade comes first, since it also explains settings that the older version rejects.
   if (program !== undefined && usesFeatureAbove(program.level, cluster)) {
-    const problem = `after a restart, the node would run ${program.version}, which is too old for the data and features that this cluster already uses: install ${VERSION} or later`
+    const problem = `after a restart, the node would run ${program.version}. That version is too old for the data and features that this cluster already uses: install ${VERSION} or later`
     return { problem }
   }
   if (!next.ok) return { problem: next.error }

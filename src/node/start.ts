@@ -138,7 +138,7 @@ async function check(
     const path = resolve(config.given.path)
     const words = existsSync(path)
       ? `the settings in ${path}, and the files that they refer to, are valid`
-      : 'the settings from defaults, options and environment variables, and the files that they refer to, are valid ' +
+      : 'the settings and the files that they refer to are valid. The settings come from defaults, options and environment variables ' +
         `(no configuration file was found at ${path})`
     stdout.write(`${json ? JSON.stringify(identityOf(config)) : words}\n`)
     return 0

@@ -55,7 +55,7 @@ export function mavenCacheSnippets({ url, id }: Cache): readonly SetupSnippet[] 
     ),
     snippet(
       '.mvn/maven-build-cache-config.xml',
-      'for Maven, so that deploys always run, and tests are skipped only if they passed before',
+      'for Maven. With this file, the cache never skips a deploy. It skips tests only if they passed before',
       cacheConfigLines(),
     ),
     snippet(

@@ -127,7 +127,7 @@ function wrapperSettings({ baseUrl, mayRead }: BuildAccess): readonly SetupSnipp
   const address = {
     file: 'gradle/wrapper/gradle-wrapper.properties',
     purpose:
-      'to download Gradle through Aether. Fill in your Gradle version. First add a proxy repository named gradle, and set its URL to the current distributionUrl without the file name',
+      'to download Gradle through Aether. First add a proxy repository named gradle. As its URL, use the current distributionUrl without the file name. Then fill in your Gradle version below',
     text: `distributionUrl=${baseUrl}/repository/gradle/gradle-9.3.1-bin.zip`,
     kind: 'optional',
   } as const

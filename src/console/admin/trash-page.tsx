@@ -134,7 +134,7 @@ function Items({ trash: { items, total }, isFiltered, onRestore, onPurge }: Item
     <Empty title="Nothing in the trash matches">Change or clear the filter.</Empty>
   ) : (
     <Empty title="The trash is empty">
-      Versions appear here when they are deleted or removed by cleanup.
+      Versions appear here when someone deletes them or cleanup removes them.
     </Empty>
   )
   return (

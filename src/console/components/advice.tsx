@@ -64,9 +64,9 @@ export function RequireSignInButton({ onDone }: Pick<AdviceProps, 'onDone'>) {
       onSubmit={submit}
     >
       <p>
-        From now on, builds and scripts need a token, even on the server's own machine. Permissions
-        granted to anonymous users still apply. Afterwards, copy the build settings again, because
-        they will then include credentials.
+        Builds and scripts will need a token, even on the server's own machine, except for actions
+        that you have granted to anonymous users. After this change, copy the build settings again.
+        The new settings include credentials.
       </p>
     </DialogButton>
   )

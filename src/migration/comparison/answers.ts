@@ -169,8 +169,8 @@ export class AnswerComparison {
       : there.status !== 200 || (here.status === 200 && !isPart)
     if (isSame || whole.status !== 200 || this.#anonymousDifferences.has(endpoint.here)) return
     this.#anonymousDifferences.add(endpoint.here)
-    const got = isPart ? 'content that differs from what a signed-in user gets' : here.status
-    const why = `an anonymous build gets ${there.status} from the source server, and ${got} here`
+    const got = isPart ? 'different content than a signed-in user' : here.status
+    const why = `an anonymous build gets ${there.status} from the source server, but Aether gives it ${got}`
     const challenge = `aether repo set ${shellWord(endpoint.here)} --challenge-anonymous`
     const isGroup = endpoint.stores[0]?.here !== endpoint.here
     const next = isDenied && isGroup ? challenge : 'aether access check anonymous read'
@@ -187,13 +187,13 @@ export class AnswerComparison {
         return { why: `it is missing ${someNames(difference.versions)}`, next }
       }
       case 'adds': {
-        const next = `To keep builds from using a version that the source server does not list, block the version: aether block ${shellWord(withVersion(difference.versions.at(-1)))} --reason <why>`
+        const next = `If builds must not use one of these extra versions, block the version: aether block ${shellWord(withVersion(difference.versions.at(-1)))} --reason <why>`
         return { why: `it also lists ${someNames(difference.versions)}`, next }
       }
       case 'release':
         return {
           why: `RELEASE resolves to ${difference.there} on the source server, but to ${difference.here} in Aether, which uses the highest version`,
-          next: 'If a build requests RELEASE or omits a plugin version, specify an exact version.',
+          next: 'Builds that use the version RELEASE or omit a plugin version may get a different version. In those builds, specify an exact version.',
         }
       case 'lacks-plugins':
         return {

@@ -159,7 +159,7 @@ export class ListingTree implements FileTree<At> {
 }
 
 const LOGIN =
-  'If it requires a password, add it to ~/.netrc: machine <host> login <name> password <password>'
+  'If the server requires a password, add this line to ~/.netrc: machine <host> login <name> password <password>'
 
 const NEXUS_LISTING = /\/service\/rest\/repository\/browse\/[^/]+\/$/
 

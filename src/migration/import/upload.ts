@@ -47,7 +47,7 @@ export type Taken =
   | { readonly missing: string; readonly next?: string | undefined }
 
 const DELETED_HERE = 'they were previously imported, then deleted from this server'
-const CHANGED_HERE = 'the imported files were replaced by deploys to this server'
+const CHANGED_HERE = 'they were previously imported, then replaced on this server by a deploy'
 
 export const LOCAL_CHANGES: readonly string[] = [DELETED_HERE, CHANGED_HERE]
 

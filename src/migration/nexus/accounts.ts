@@ -101,7 +101,7 @@ export class NexusAccounts {
     const commands = this.#localUsers.flatMap(({ userId, roles }) => {
       const { isAdmin, permissions } = this.#rightsOf(`The user ${userId}`, roles)
       if (userId === BUILT_IN_ADMIN || permissions.length === 0) return []
-      const title = `# ${plain(userId)}${isAdmin ? ' is an administrator in Nexus, but this token gets only the deploy permission' : ''}`
+      const title = `# ${plain(userId)}${isAdmin ? ' is an administrator in Nexus, but the token created for this user below gets only the deploy permission' : ''}`
       const granted = isAdmin ? [{ action: 'deploy' } as const] : permissions
       return ['', title, ...commandsFor(tokenNameOf(userId, taken), granted)]
     })
@@ -127,7 +127,7 @@ export class NexusAccounts {
     const rights = this.#rights.of(roles, this.#anonymousRoles)
     if (rights.withheld.length > 0) {
       this.#remarks.push(
-        `${who} may not ${rights.withheld.join(', ')} in Aether, because that would give more access than in Nexus. In Aether, the deploy permission includes read, and the delete permission includes deploy and read. To grant the permissions anyway: aether grant`,
+        `${who} may not ${rights.withheld.join(', ')} in Aether. These permissions were not migrated, because they would give more access than in Nexus: in Aether, deploy includes read, and delete includes deploy and read. To grant the permissions anyway: aether grant`,
       )
     }
     if (rights.missesLater) this.#missingLater.push(who)
@@ -152,7 +152,7 @@ export class NexusAccounts {
       const effect =
         directories.length === 0 ? 'nothing' : `only ${directories.join(', ') || 'all'}`
       this.#remarks.push(
-        `The content selector ${name} cannot be converted exactly to a list of groupIds: ${expression}\nIn Aether, the converted selector allows ${effect}. Add grants for any groupIds or artifacts that are missing.`,
+        `The content selector ${name} cannot be converted exactly to a list of groupIds: ${expression}\nIn Aether, the converted selector allows ${effect}. If users need other groupIds or artifacts, add grants for them.`,
       )
     }
     const patterns = used.filter(({ pattern }) => pattern?.includes('content-selector'))
@@ -175,10 +175,10 @@ const ON_ALL =
   "A permission on all repositories also applies to future repositories, this server's existing repositories, and build caches. Anyone who can read all repositories can also read the metrics and the cluster status."
 
 const ON_TODAYS =
-  'The following users and roles get grants only on the repositories that exist now. In Nexus, their permissions are limited to a repository group or to Maven repositories. To grant access to a repository that you add later: aether grant <who> read --repository <name>'
+  'The following users and roles get grants only on the repositories that exist now. Their Nexus permissions cover a repository group or all Maven repositories. In Aether, these become one grant for each repository. To grant access to a repository that you add later: aether grant <who> read --repository <name>'
 
 const ROLES_ARE_GROUPS =
-  'The permissions of each Nexus role are granted to the user group with the same name. Once [sign_in] is configured, members of that group at the identity provider get these permissions, so first check that the group names match the intended roles.'
+  'The permissions of each Nexus role are granted to the user group with the same name. Before you configure [sign_in], check the groups with these names at your identity provider. Their members will get these permissions.'
 
 const MORE_USERS = `Nexus lists at most ${LISTED_USERS_MAX} LDAP users. Roles assigned directly to the remaining users are not migrated. To grant their permissions: aether grant user:<name>`
 

@@ -12,7 +12,7 @@ import { anyOf, matchOfRegex, ROOT } from './path-patterns.ts'
 const VERSIONS = { RELEASE: 'release', SNAPSHOT: 'snapshot' } as const
 
 const REPLACEABLE =
-  "Nexus does not allow replacing files. In Aether, anyone with deploy permission can replace files outside Maven's layout, such as Ivy files. To prevent that, set admin_only."
+  "Nexus does not allow replacing files. In Aether, anyone with deploy permission can replace files that do not follow Maven's layout, such as Ivy files. To prevent that, set admin_only on this repository."
 
 const SANDBOXED =
   "Aether serves this repository's HTML pages in a sandbox, so they cannot use browser storage or submit forms."
@@ -149,7 +149,7 @@ function routingOf(
   if (isAll) return { offline: true }
   if (fit === 'unknown') {
     remark(
-      `${difference}The proxy is set to offline. List the groupIds to block in the deny setting, then remove the offline setting.`,
+      `${difference}The proxy is set to offline, so that it cannot fetch blocked files. In the deny setting, list the groupIds to block. Then remove the offline setting.`,
     )
     return { deny: directories, offline: true }
   }

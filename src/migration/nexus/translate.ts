@@ -12,7 +12,7 @@ import { entryOfRepository, withheldByPolicy } from './repositories.ts'
 import { NexusRights } from './rights.ts'
 
 const OF_ALL_RIGHTS =
-  'Anyone who may read an artifact can also list and search for it, both in the repository that stores the artifact and in any group repository. Only administrators manage the server.'
+  'Anyone who may read an artifact can also list and search for it. This applies in the repository that stores the artifact, and in any group repository. Only administrators manage the server.'
 
 const UNKNOWN_ACCOUNT =
   'The permissions of the migration account could not be checked, because Nexus does not list that account. Make sure that the account may read and browse everything: files that it cannot see are neither copied nor reported as missing.'

@@ -28,8 +28,8 @@ const NOT_BOUND =
   '"blueprint":"shop". Other roles cannot specify a blueprint.'
 
 const ADMIN_IS_GLOBAL =
-  'Administrator permissions cannot be restricted. ' +
-  'To allow deleting in a repository or a group: ' +
+  'Administrator permissions cannot be restricted to a repository or groupId. ' +
+  'To allow deleting there, grant the delete permission instead: ' +
   'aether grant <who> delete --repository <name> --group <groupId>'
 
 const ONLY_PEOPLE =

@@ -16,7 +16,7 @@ export function addRefusal(id: NodeId, refusal: AddRefusal): ApiRefusal {
   switch (refusal.kind) {
     case 'not-waiting': {
       const waiting = refusal.waiting.join(', ') || 'none'
-      const next = `Start ${id} with join = true. Then run aether cluster add against a node that is listed in [cluster.peers] on the new node.`
+      const next = `Start ${id} with join = true. Then run aether cluster add against one of the nodes that ${id} lists in [cluster.peers].`
       return conflict(
         refusal.kind,
         `${id} has not sent a join request to this node. Nodes that are waiting: ${waiting}.`,
@@ -54,15 +54,15 @@ export function removeRefusal(id: NodeId, refusal: RemoveRefusal): ApiRefusal {
     case 'would-lose-chunks': {
       const detail = `${id} may have the last copy of ${showCount(refusal.chunks, 'chunk')}.`
       const next =
-        `Start ${id} if needed, ` +
-        'and keep it running until aether cluster status shows that the chunks have copies on other nodes. ' +
+        `Start ${id} if it is down. ` +
+        'Keep it running until aether cluster status shows that its chunks have copies on other nodes. ' +
         `If its disk is permanently lost: aether cluster remove ${shellWord(id)} --force.`
       return conflict(refusal.kind, detail, next)
     }
     case 'would-lose-data': {
       const detail = `Without ${id}, ${showCount(refusal.partitions, 'partition')} would have too few good copies to stay available or be rebuilt.`
       const next =
-        'Start the members that are down and let them catch up, or move the data first: ' +
+        'Start the members that are down and let them catch up. Or first move the data off the node that you want to remove: ' +
         `aether cluster drain ${shellWord(id)}. If the members that are down have permanently lost their disks: ` +
         `aether cluster remove ${shellWord(id)} --force.`
       return conflict(refusal.kind, detail, next)

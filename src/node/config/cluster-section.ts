@@ -120,8 +120,8 @@ export function readClusterConfig(
   const { name, advertise, join, autoJoin, zone, replaceAfter } = section
   if (section.peers === undefined && (advertise === undefined || autoJoin)) {
     return err(
-      'cluster.peers is missing: list the nodes there, ' +
-        'or remove [cluster] and run aether cluster init or aether cluster join',
+      'cluster.peers is missing: add it and list the nodes. ' +
+        'Alternatively, remove [cluster]. Then run aether cluster init or aether cluster join',
     )
   }
   const id = section.id as NodeId

@@ -157,7 +157,7 @@ export class SettingsFile {
     if (this.path.startsWith(data + sep)) {
       throw new AetherError(
         'settings-refused',
-        `the keys would be written next to ${this.path}, ` +
+        `${this.path} is inside the data directory. The cluster keys are written next to this file, ` +
           'so they would be in every copy of the data directory',
         'Use --config to specify a configuration file outside the data directory.',
       )

@@ -16,7 +16,7 @@ export function showClocks(registry: Registry, status: () => ClockStatus): void 
   })
   new Gauge({
     name: 'aether_clock_known',
-    help: 'Whether enough voters report their clock time (1 or 0). At 0, this node suspends age-based deletion.',
+    help: '1 if enough voters report their time for this node to check its clock, otherwise 0. While the value is 0, this node does not delete expired data.',
     registers,
     collect() {
       this.set(status().isKnown ? 1 : 0)

@@ -18,7 +18,7 @@ export function consensusMeter(registry: Registry): ConsensusMeter {
   })
   const phases = new Histogram({
     name: 'aether_consensus_phases_per_slot',
-    help: 'Voting phases needed to agree on a consensus log entry. Counts only entries whose vote this node completed itself.',
+    help: 'Voting phases needed to agree on a consensus log entry. Excludes entries whose result this node learned from another node.',
     buckets: [1, 2, 3, 4, 6, 8, 16],
     registers,
   })
@@ -132,7 +132,7 @@ function showPartitions(registry: Registry, { status, partitions }: ShownCluster
   })
   new Gauge({
     name: 'aether_partitions_underreplicated',
-    help: 'Partitions, cluster-wide, that have a replica on a down member. Absent (unknown) without a quorum.',
+    help: 'Partitions, cluster-wide, that have a replica on a down member. This metric is omitted while the node has no quorum.',
     registers,
     collect() {
       const { hasQuorum, partitions } = status()
@@ -202,7 +202,7 @@ function showMemberFaults(registry: Registry, status: () => ClusterStatus): void
   }
   show(
     'aether_cluster_member_disk_stalled',
-    'Whether the member in the label reports that its fsync calls take too long (1 or 0).',
+    '1 if the member reports that its disk is too slow to flush writes (fsync), otherwise 0.',
     ({ isDiskStalled }) => isDiskStalled === true,
   )
   show(

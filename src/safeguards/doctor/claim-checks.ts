@@ -35,12 +35,15 @@ export function checkClaims(facts: Facts): Finding[] {
     const findings = hiding.slice(0, NAMED_MAX)
     if (hiding.length > NAMED_MAX)
       findings.push(
-        warning('more claims than those listed hide upstream versions from builds', LIST),
+        warning(
+          'more claims hide upstream versions from builds; only the first ones are shown',
+          LIST,
+        ),
       )
     if (!isComplete) findings.push(notChecked('some claims were not checked', LIST))
     return orGood(
       findings,
-      'no claim keeps builds from getting upstream versions of a cached library; if you deploy a patched library, keep its upstream versions available with: aether claim share',
+      'no claim hides upstream versions of a cached library. If you deploy a patched library, keep its upstream versions available with: aether claim share',
     )
   })
 }

@@ -8,7 +8,7 @@ export function describeClocks({ clocks, hasQuorum }: ClusterStatus): string[] {
   const { isKnown, offsets, jump } = clocks
   if (!isKnown) {
     return [
-      'clocks: too few voters report their clock time, so this node has paused deleting data by age',
+      'clocks: too few voters report their clock time, so this node cannot check its own clock. It has paused deleting data by age',
     ]
   }
   if (jump !== undefined) {
@@ -17,7 +17,7 @@ export function describeClocks({ clocks, hasQuorum }: ClusterStatus): string[] {
       jump.byMs > 0 ? `${jumped} forward (or the machine was off for that long)` : `${jumped} back`
     const wait = `for another ${roughDuration(jump.waitMs)}`
     return [
-      `clock: ${how}. Data is deleted by age using the clock from before or after the jump, whichever is earlier, ${wait}. Check the machine's date.`,
+      `clock: ${how}. Aether tracks the time both with and without the jump ${wait}. It uses the earlier time to decide which data has expired. Check the machine's date.`,
     ]
   }
   const wrong = offsets

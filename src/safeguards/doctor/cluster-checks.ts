@@ -15,10 +15,7 @@ export function checkFounding(facts: Facts): Finding[] {
       `add advertise = "${address}" to the node's [cluster] section, leave auto_join unset, ${THEN_RESTART}`,
     )
   })
-  return orGood(
-    findings,
-    'all nodes are protected against creating a second cluster after a disk loss',
-  )
+  return orGood(findings, 'no node will start a second cluster if it loses its disk')
 }
 
 export function checkSharedSettings({ cluster }: Facts): Finding[] {

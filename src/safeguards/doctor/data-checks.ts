@@ -162,7 +162,7 @@ export function checkLimits(facts: Facts): Finding[] {
   const files = onEachNode(facts, ({ openFilesMax = Infinity }) => {
     if (openFilesMax >= OPEN_FILES_MIN) return []
     const next =
-      'under systemd, set LimitNOFILE=65536 with: systemctl edit aether; otherwise, before starting the node, run: ulimit -n 65536'
+      'under systemd, set LimitNOFILE=65536 with: systemctl edit aether. Without systemd, run this before you start the node: ulimit -n 65536'
     return warning(`the open file limit is only ${openFilesMax}, which limits connections`, next)
   })
   const growth = given(facts.repositories, ({ repositories }) => {

@@ -64,7 +64,7 @@ export function checkEncryption({ cluster }: Facts): Finding[] {
     }
     if (keyId === undefined) {
       const make = '(umask 077; openssl rand -hex 32 > encryption.key)'
-      const next = `create a key with ${make}, copy the file to every node, set encryption_key_file to its path, ${THEN_RESTART}`
+      const next = `create a key with ${make}. Copy encryption.key to every node. Set encryption_key_file to the path of that file, ${THEN_RESTART}`
       return [problem('secrets are stored unencrypted', next)]
     }
     if (waitingFor.length > 0) return [notChecked(summary, 'aether cluster status')]
@@ -115,7 +115,8 @@ export function checkAnonymousAccess(facts: Facts): Finding[] {
     if (open.length === 0) return []
     const actions = [...new Set(open.map(({ action }) => action))].join(', ')
     const judge = actions === 'read' ? warning : problem
-    const next = 'aether access list anonymous, then: aether access revoke anonymous <action>'
+    const next =
+      'list the grants: aether access list anonymous. Then revoke each action: aether access revoke anonymous <action>'
     return [judge(`grants allow these actions without a token: ${actions}`, next)]
   })
   return orGood([...bySettings, ...byGrants], 'every request needs a token')
@@ -133,7 +134,7 @@ export function checkTokens({ tokens }: Facts): Finding[] {
         good(`every token expires except ${names}; Aether requires one permanent admin token`),
       ]
     const next =
-      'keep one permanent admin token, and replace all the others: aether token create <new> --role <role> --expires 90d, then: aether token revoke <old>'
+      'keep one permanent admin token. For every other token, create a replacement that expires: aether token create <new> --role <role> --expires 90d. Then revoke the old token: aether token revoke <old>'
     return [warning(`these tokens never expire: ${names}`, next)]
   })
 }

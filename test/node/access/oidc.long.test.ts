@@ -81,7 +81,9 @@ test('nobody takes over a user by changing their own name', async () => {
 
 test('a local user and a user of the provider never share a name', async () => {
   await buildsOf('fred')
-  expect((await admin.run('user add fred')).stderr).toContain('provider user already has this name')
+  expect((await admin.run('user add fred')).stderr).toContain(
+    'user from the identity provider already has this name',
+  )
   for (const command of ['reset fred', 'set fred --member-of ops']) {
     expect((await admin.run(`user ${command}`)).stderr).toContain('managed by an identity provider')
   }

@@ -47,7 +47,7 @@ export function grantOf({ text, optional }: FormValues): Grant {
 const ROLES = [
   { value: 'read', label: 'read: resolve artifacts' },
   { value: 'deploy', label: 'deploy: resolve and upload artifacts' },
-  { value: 'release', label: 'release: deploy, and update one application' },
+  { value: 'release', label: 'release: upload artifacts and update one application' },
   { value: 'admin', label: 'admin: everything' },
 ]
 

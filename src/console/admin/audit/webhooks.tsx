@@ -83,7 +83,7 @@ export function Webhooks() {
       <Checkbox name="delete" label="Send deletes" defaultChecked />
       <Checkbox
         name="advisory"
-        label="Send new advisories that affect running or recently released artifacts"
+        label="Send new advisories for running applications or recent releases"
       />
     </DialogButton>
   )

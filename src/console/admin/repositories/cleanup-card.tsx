@@ -86,9 +86,10 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
     <>
       <Card title="Cleanup">
         <p class="faint">
-          Rules select the versions to keep. Once a rule is set, all other versions are moved to the
-          trash. Cleanup always keeps the newest version and newest final release of each artifact,
-          versions that applications run, and dependencies of kept versions.
+          Rules select the versions to keep. Once you set a rule, cleanup moves versions that no
+          rule selects to the trash. It always keeps the newest version and newest final release of
+          each artifact. It also keeps versions that applications run, and dependencies of kept
+          versions.
         </p>
         <div onInput={() => setOutcome(undefined)}>
           <Form submit="Preview" onSubmit={preview}>

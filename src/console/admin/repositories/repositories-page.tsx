@@ -131,8 +131,8 @@ const CACHES: readonly Column<Repository>[] = [
 
 const NO_UPSTREAM = (
   <Empty title="No upstreams yet" action={<AddRepositoryButton text="Add proxy" kind="plain" />}>
-    Add a proxy for Maven Central so that builds need only this server. To use the Maven Central URL
-    that is built into your Maven installation, run: <code>aether repo add central</code>
+    Add a proxy for Maven Central so that builds need only this server. This command adds the proxy,
+    and takes its URL from your Maven installation: <code>aether repo add central</code>
   </Empty>
 )
 

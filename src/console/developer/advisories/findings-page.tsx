@@ -124,7 +124,7 @@ function Dismissals() {
           )
         }
       >
-        The finding will be reported again immediately. Repositories that reject advisories of this
+        The finding will be reported again immediately. Repositories that block files at this
         severity will deny the download.
       </ConfirmButton>
     ),

@@ -138,7 +138,7 @@ function CheckFields({ checks, onChange }: FieldsProps) {
       {checks.failOn && (
         <Checkbox
           name="allowUnchecked"
-          label="Allow contents that could not be checked"
+          label="Allow contents that could not be checked for advisories"
           checked={checks.allowUnchecked ?? false}
           onChange={(event) => onChange({ ...checks, allowUnchecked: event.currentTarget.checked })}
         />

@@ -126,7 +126,7 @@ export function warningOn(rule: TrustRule): string | undefined {
   const reason = whyOpenToStrangers(rule)
   return (
     reason &&
-    `the rule ${rule.name} trusts ${reason}. To add the OIDC claim, remove the rule and create it again`
+    `the rule ${rule.name} trusts ${reason}. Rules cannot be edited, so remove the rule and create it again with that claim`
   )
 }
 

@@ -31,7 +31,7 @@ const WRONG_PASSWORD = { kind: 'rejected', reason: 'the name or the password is 
 
 /** A directory hides the entries that one may not read, so the three cannot be told apart. */
 const NOT_FOUND =
-  'the directory has no entry for this user that matches user_filter and is readable by bind_dn'
+  'the directory has no entry for this user, or the entry does not match user_filter, or bind_dn cannot read it'
 
 /** Signs people in at an LDAP directory or Active Directory, with a connection for each time. */
 export class LdapProvider implements IdentityProvider {

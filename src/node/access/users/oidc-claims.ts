@@ -68,8 +68,8 @@ function whyNoGroups(claims: Claims, groupsClaim: string): string | undefined {
 }
 
 const OVERAGE =
-  'the provider omitted the groups, as Entra ID does for users in more than 200 groups (overage); ' +
-  'configure it to send only the groups assigned to the application, ' +
+  'the provider omitted the groups. Entra ID does this for users in more than 200 groups (overage). ' +
+  'Configure the provider to send only the groups assigned to the application, ' +
   'or use app roles with groups_claim = "roles"'
 
 function namesOf(claims: Claims): string {

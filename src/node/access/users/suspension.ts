@@ -8,7 +8,7 @@ import type { UserRecord } from './user-store.ts'
 export const UNCONFIRMED_MS_MAX = 7 * 86_400_000
 
 const UNCONFIRMED =
-  'the identity provider has not confirmed for seven days that the account is still active'
+  'the identity provider has not confirmed the account as active in the last seven days'
 
 /** Why the user is suspended, as a clause; undefined when they are not. */
 export function suspensionOf({ leftMs, suspendedBecause }: UserRecord): string | undefined {

@@ -71,7 +71,7 @@ function requireWhole(page: SourcePage | undefined): void {
   const damaged = page?.unreadableRecords?.[0] ?? page?.unreadableBlobs?.[0]
   if (damaged === undefined) return
   const next =
-    'This CLI version cannot skip damaged data. To back up all undamaged data, use the same CLI version as the server.'
+    'This CLI version cannot skip damaged data. To skip it and back up everything else, use the same CLI version as the server.'
   throw new AetherError('data-damaged', `${damaged} is damaged`, next)
 }
 

@@ -29,7 +29,7 @@ function inviteRefusal(refusal: InviteRefusal): ApiRefusal {
         refusal.kind,
         'The nodes of this cluster use manually configured certificates, ' +
           'which an invitation cannot provide.',
-        'Start the new node with its own certificate, the cluster secret and join = true. Then: aether cluster add <node>.',
+        'Give the new node its own certificate and the cluster secret. Start it with join = true. Then: aether cluster add <node>.',
       )
     case 'older-members':
       return conflict(

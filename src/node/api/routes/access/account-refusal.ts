@@ -42,7 +42,7 @@ export function refusalOfAccount(refusal: AccountRefusal): ApiRefusal {
     case 'provider-has-name':
       return conflict(
         kind,
-        'An identity provider user already has this name.',
+        'A user from the identity provider already has this name.',
         'Choose another name, or remove that user with their grants and tokens: ' +
           'aether user remove <name>',
       )

@@ -88,7 +88,7 @@ async function requireFreeName(
     'name-has-grants',
     `Grants for ${subject} already exist. ` +
       'They may be meant for an identity provider user with the same name.',
-    `Choose another name. Or, to use this name, revoke those grants, add the user, and then recreate the grants. To list the grants: aether access list ${shellWord(subject)}`,
+    `Choose another name. Or revoke those grants first, so that the new user does not inherit them. After you add the user, recreate the grants that the user needs. To list the grants: aether access list ${shellWord(subject)}`,
   )
 }
 

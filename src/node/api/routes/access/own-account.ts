@@ -78,8 +78,8 @@ async function whyUseless(
     const isReadable = maySomewhere(owner, 'read', { repository })
     if (isReadable && (await checkRepositories(parts, [repository])) === undefined) continue
     return (
-      `there is no hosted or proxy repository ${repository} that you can read, ` +
-      'so a token restricted to it has no access'
+      `there is no hosted or proxy repository ${repository} that you can read. ` +
+      'A token restricted to that name would have no access'
     )
   }
   const groupId = groupIds.find((each) => !maySomewhere(owner, 'read', { groupId: each }))
