@@ -166,7 +166,7 @@ test('a member that was away while all others were replaced says so, and how to 
       /member list is at version 3 and does not include \S+\. The list on \S+ is at version 9/,
     )
   expect(member.unavailableReason()).toContain(
-    "run `aether cluster remove n1` on n2; then empty this node's data",
+    "run `aether cluster remove n1` on n2. Then empty this node's data",
   )
   const log = () => said.filter((line) => line.startsWith('this node has missed membership'))
   await expect.poll(log, { timeout: 10_000 }).toHaveLength(1)
