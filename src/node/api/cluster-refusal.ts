@@ -16,7 +16,7 @@ export function addRefusal(id: NodeId, refusal: AddRefusal): ApiRefusal {
   switch (refusal.kind) {
     case 'not-waiting': {
       const waiting = refusal.waiting.join(', ') || 'none'
-      const next = `Start ${id} with join = true. Then run aether cluster add against one of the nodes that ${id} lists in [cluster.peers].`
+      const next = `Start ${id} with join = true. Then choose a node that ${id} lists in [cluster.peers], and run aether cluster add against that node.`
       return conflict(
         refusal.kind,
         `${id} has not sent a join request to this node. Nodes that are waiting: ${waiting}.`,

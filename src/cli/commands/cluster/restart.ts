@@ -311,4 +311,4 @@ const POLL_MS = 250
 const NEXT = 'Check aether cluster status for problems, then run this command again.'
 
 const BACK_NEXT = (node: string) =>
-  `See the log of ${node} for the cause. Wait until aether cluster status shows that ${node} is up. Then repeat the restart command.`
+  `See the log of ${node} for the cause. Wait until ${node} is up in aether cluster status. Then repeat the restart command.`
