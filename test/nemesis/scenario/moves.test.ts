@@ -96,7 +96,10 @@ test('two nodes that are lost at once are removed only by force, and the rest go
     await arena.start()
     await arena.until('n3', ({ partitions }) => partitions?.awaitsUpgrade === undefined)
     await Promise.all(['n1', 'n2'].map((id) => arena.node(id).kill()))
-    await arena.until('n3', ({ members }) => members.filter(isDown).length === 2)
+    // A node is ready once it reaches a majority, so n3 may not have connected to n4 and n5 yet.
+    await arena.until('n3', ({ members }) =>
+      members.every((it) => (['n1', 'n2'].includes(it.id) ? isDown(it) : it.isConnected)),
+    )
     const refused = await cluster(arena, 'n3', 'remove', 'n1')
     expect(refused.stderr).toMatch(/\d+ partitions would have too few good copies.*--force/s)
     for (const id of ['n1', 'n2']) {
