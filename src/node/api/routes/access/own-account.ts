@@ -79,7 +79,7 @@ async function whyUseless(
     if (isReadable && (await checkRepositories(parts, [repository])) === undefined) continue
     return (
       `there is no hosted or proxy repository ${repository} that you can read. ` +
-      'A token restricted to that name would have no access'
+      'A token restricted to that name has no access'
     )
   }
   const groupId = groupIds.find((each) => !maySomewhere(owner, 'read', { groupId: each }))
