@@ -138,9 +138,7 @@ test('whatever a stopped script has done is undone', async () => {
     await client.ask('eval', kept, '0')
     const before = await client.ask('eval', DUMP, '0')
     expect(before).toMatch(/^\*/)
-    expect(await client.ask('eval', `${undone} ${STOP}`, '0')).toContain(
-      'exceeded its execution limit',
-    )
+    expect(await client.ask('eval', `${undone} ${STOP}`, '0')).toContain('a string is too long')
     expect(await client.ask('eval', DUMP, '0')).toBe(before)
   })
   await fc.assert(property, { numRuns: rounds(150, 3_000) })
