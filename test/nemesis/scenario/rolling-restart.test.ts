@@ -32,7 +32,7 @@ test('every node becomes a new one in the same process, and is asked while all o
   expect(NODES.flatMap((id) => cluster.node(id).crashes)).toEqual([])
   for (const id of NODES) {
     const log = logOf(id).slice(logged.get(id))
-    expect(log.match(/"msg":"restarting, /g)).toHaveLength(1)
+    expect(log.match(/"msg":"restarting at /g)).toHaveLength(1)
     expect(log).not.toContain('failover: ')
   }
 })
