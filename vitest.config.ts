@@ -31,8 +31,11 @@ const CLUSTER = 'test/nemesis/scenario'
 const PLATFORM = 'test/platform/cluster'
 const CONTAINERS = 'test/containers'
 
+/** Runs alone: its deploys succeed only if a node restarts before the client's retries end. */
+const CLUSTER_SERIAL = [`${CLUSTER}/rolling-restart.test.ts`]
+
 /** Each runs alone: its nodes keep their instances only if they restart within `TAKEOVER_MS`. */
-const SERIAL = [`${PLATFORM}/upgrade.test.ts`, `${PLATFORM}/visitors.test.ts`]
+const PLATFORM_SERIAL = [`${PLATFORM}/upgrade.test.ts`, `${PLATFORM}/visitors.test.ts`]
 
 const MINUTE = 60_000
 
@@ -42,6 +45,9 @@ const QUICK: Suite = {
   maxWorkers: 2 * availableParallelism(),
   sequence: { groupOrder: 1 },
 }
+
+/** The suites whose files run one at a time, after all other suites. */
+const SERIAL: Suite = { maxWorkers: 1, testTimeout: 10 * MINUTE, sequence: { groupOrder: 2 } }
 
 export default defineConfig({
   test: {
@@ -78,20 +84,20 @@ export default defineConfig({
       }),
       project({ name: 'long', include: [LONG], testTimeout: 5 * MINUTE }),
       project({ name: 'clients', include: [testsIn(CLIENTS)], testTimeout: 10 * MINUTE }),
-      project({ name: 'cluster', include: [testsIn(CLUSTER)], testTimeout: 5 * MINUTE }),
+      project({
+        name: 'cluster',
+        include: [testsIn(CLUSTER)],
+        exclude: CLUSTER_SERIAL,
+        testTimeout: 5 * MINUTE,
+      }),
+      project({ ...SERIAL, name: 'cluster-serial', include: CLUSTER_SERIAL }),
       project({
         name: 'platform',
         include: [testsIn(PLATFORM)],
-        exclude: SERIAL,
+        exclude: PLATFORM_SERIAL,
         testTimeout: 10 * MINUTE,
       }),
-      project({
-        name: 'serial',
-        include: SERIAL,
-        maxWorkers: 1,
-        testTimeout: 10 * MINUTE,
-        sequence: { groupOrder: 2 },
-      }),
+      project({ ...SERIAL, name: 'platform-serial', include: PLATFORM_SERIAL }),
       project({
         name: 'containers',
         include: [testsIn(CONTAINERS)],
