@@ -363,7 +363,9 @@ test('refuses wrong keys, directories and servers before it changes anything', a
     return forged.id
   }
   const altered = forge({ sections: { ...contents.sections, blobs: [] } })
-  expect(await refusal(next, 'restore', 'out', altered, '--key', 'right.key')).toContain('altered')
+  expect(await refusal(next, 'restore', 'out', altered, '--key', 'right.key')).toContain(
+    'was modified after it was created',
+  )
   expect(await refusal(next, 'restore', 'out', forge({ format: 2 }))).toContain('a later version')
 
   // As it comes back from an editor on Windows.

@@ -184,9 +184,7 @@ test('a site gets the advisories in a signed part, which older programs refuse b
     return spawnSync(process.execPath, [launcher, 'mirror', ...args], { env, encoding: 'utf8' })
   }
   const imported = oldCli(oldSite.url, oldSite.token, 'import', '--allow-untrusted', newer, files)
-  expect(imported.stderr).toMatch(
-    /format 2, which requires a newer version of Aether.*1 file, 1 of them new/s,
-  )
+  expect(imported.stderr).toMatch(/format 2, which a newer Aether writes.*1 files, 1 of them new/s)
   expect((await oldSite.run('mirror', 'import', '--allow-untrusted', newer)).stderr).toMatch(
     /format 2/,
   )
