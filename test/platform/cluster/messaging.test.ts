@@ -10,6 +10,9 @@ import { NODES, Site, until } from './site.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 
+/** Ownership moves after a process has started, and the metrics follow up to two seconds later. */
+const OWNER_STABLE_MS = 5_000
+
 class MessagingSite extends Site {
   readonly ports = new Map<string, number>()
 
@@ -33,16 +36,19 @@ class MessagingSite extends Site {
     }
   }
 
-  /** The node that reports the lag of `shop`. */
+  /** Waits until the same node has reported the lag of `shop` for a while, and returns that node. */
   async owner(): Promise<string> {
     let owners: string[] = []
+    let sinceMs = 0
     await until(async () => {
       const headers = this.arena.cluster.credentials
       const pages = await Promise.all(
         NODES.map((id) => sendRequest(`${this.arena.node(id).origin}/metrics`, { headers })),
       )
-      owners = NODES.filter((_, at) => pages[at].body.includes('"shop",figure="lag_messages"'))
-      return owners.length === 1
+      const found = NODES.filter((_, at) => pages[at].body.includes('"shop",figure="lag_messages"'))
+      if (found.join() !== owners.join()) sinceMs = performance.now()
+      owners = found
+      return owners.length === 1 && performance.now() - sinceMs > OWNER_STABLE_MS
     })
     return owners[0]
   }
@@ -156,7 +162,9 @@ test('an owner that cannot reach the map says so in the status, until it serves 
   expect((await append()).status).toBe(200)
   for (const id of NODES.filter((it) => it !== owner)) await site.arena.node(id).kill()
   const appending = append()
-  await until(async () => (await status()).includes(`on ${owner}: messages are delayed for shop: `))
+  await expect
+    .poll(status, { timeout: 120_000, interval: 200 })
+    .toContain(`on ${owner}: messages are delayed for shop: `)
   await site.restore()
   await appending
   await until(async () => (await append()).status === 200)
