@@ -18,6 +18,10 @@ export function outboxPrefix(source: string): string {
   return `${OUTBOX_PREFIX}${source}:`
 }
 
+export function sourceOfEntry(sortKey: string): string {
+  return sortKey.slice(OUTBOX_PREFIX.length, sortKey.lastIndexOf(':'))
+}
+
 /** The condition lets an entry without events rule out a write whose outcome is unknown. */
 export function putEvents(sortKey: string, events: readonly StampedEvent[]): MapOperation {
   return { kind: 'put', sortKey, value: utf8(JSON.stringify(events)), condition: 'absent' }

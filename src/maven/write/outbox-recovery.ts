@@ -9,7 +9,7 @@ import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { directoriesIn, forEachOf, pagesIn } from '../store/walk.ts'
 import { type Outbox, sourceOfServer } from './outbox.ts'
-import { decodeEvents, deleteEntries, OUTBOX_PREFIX, outboxPrefix } from './outbox-entry.ts'
+import { decodeEvents, deleteEntries, OUTBOX_PREFIX, sourceOfEntry } from './outbox-entry.ts'
 
 export type OutboxRecoveryParts = {
   readonly context: Pick<InlineContext, 'cluster' | 'hosting'>
@@ -21,6 +21,18 @@ export type OutboxRecoveryParts = {
   readonly jobs: Jobs
   readonly sleep: (ms: number) => Promise<void>
 }
+
+type Sources = {
+  /** The listed sources that no node has reported as its own. */
+  readonly ended: readonly string[]
+  readonly running: readonly string[]
+  /** A node did not respond, so a source in `ended` may still be running. */
+  readonly hasSilentNodes: boolean
+}
+
+type SourceFilter = (source: string) => boolean
+
+const NO_SOURCES: Sources = { ended: [], running: [], hasSilentNodes: false }
 
 /**
  * In the space `tree`: an entry for each source that runs, or has ended with events in the map. No
@@ -43,6 +55,11 @@ const NOT_STORED = err(refusal('unavailable', 'The audit log is temporarily unav
  */
 export class OutboxRecovery {
   readonly #parts: OutboxRecoveryParts
+  /**
+   * Sources whose events were published while a node did not respond. They may add more events, so
+   * they stay listed, and the search is repeated once when all nodes respond.
+   */
+  #presumedEnded: ReadonlySet<string> = new Set()
 
   constructor(parts: OutboxRecoveryParts) {
     this.#parts = parts
@@ -79,43 +96,48 @@ export class OutboxRecovery {
 
   async recover(signal: AbortSignal): Promise<Result<unknown, Refusal>> {
     const { outbox } = this.#parts
-    const ended = await this.#endedSources()
-    if (!ended.ok) return ended
+    const sources = await this.#findSources()
+    if (!sources.ok) return sources
+    const { ended, running, hasSilentNodes } = sources.value
+    const hasEnded = ended.some((it) => !(hasSilentNodes && this.#presumedEnded.has(it)))
     const { needsRecovery } = outbox
     outbox.needsRecovery = false
-    const sources = needsRecovery ? [outbox.source, ...ended.value] : ended.value
-    const published = sources.length > 0 ? await this.#publishAll(sources, signal) : ok(undefined)
+    // Unlisted sources count too: a backup reads the list of sources later than their events.
+    const isDue = (source: string) =>
+      source === outbox.source ? needsRecovery : hasEnded && !running.includes(source)
+    const published =
+      hasEnded || needsRecovery ? await this.#publishAll(isDue, signal) : ok(undefined)
     outbox.needsRecovery ||= needsRecovery && !published.ok
-    if (published.ok) await Promise.all(ended.value.map((it) => this.#setListed(it, false)))
+    if (!published.ok) return published
+    this.#presumedEnded = new Set(hasSilentNodes ? ended : [])
+    if (!hasSilentNodes) await Promise.all(ended.map((it) => this.#setListed(it, false)))
     return published
   }
 
-  async #endedSources(): Promise<Result<readonly string[], Refusal>> {
+  async #findSources(): Promise<Result<Sources, Refusal>> {
     const { store, outbox, context } = this.#parts
     const listed = await scanAll(store.tree, SOURCES)
     if (!listed.ok) return err(storeRefusal(listed.error))
-    const sources = new Set(listed.value.map(({ sortKey }) => sortKey))
-    // Another node may have taken this one for dead.
-    if (!sources.delete(outbox.source)) await this.#setListed(outbox.source, true)
+    const others = listed.value.map(({ sortKey }) => sortKey).filter((it) => it !== outbox.source)
+    // An older node may have taken this node for dead.
+    if (others.length === listed.value.length) await this.#setListed(outbox.source, true)
     // A node of release 0.2.0 cannot ask the others.
-    if (sources.size === 0 || context.hosting === undefined) return ok([...sources])
+    if (others.length === 0 || context.hosting === undefined) {
+      return ok({ ...NO_SOURCES, ended: others })
+    }
     const restore = await context.hosting.restoreState()
     if (!restore.ok) return err(storeRefusal(restore.error))
-    if (restore.value?.endsWith('running')) return ok([])
-    const { reports } = await context.cluster.indexerReports()
-    for (const { serverId } of reports) sources.delete(sourceOfServer(serverId))
-    return ok([...sources])
+    if (restore.value?.endsWith('running')) return ok(NO_SOURCES)
+    const { reports, hasSilentNodes } = await context.cluster.indexerReports()
+    const running = reports.map(({ serverId }) => sourceOfServer(serverId))
+    return ok({ ended: others.filter((it) => !running.includes(it)), running, hasSilentNodes })
   }
 
-  async #publishAll(
-    sources: readonly string[],
-    signal: AbortSignal,
-  ): Promise<Result<void, Refusal>> {
+  async #publishAll(isDue: SourceFilter, signal: AbortSignal): Promise<Result<void, Refusal>> {
     const { repositories, tree } = this.#parts
-    const prefixes = sources.map(outboxPrefix)
     for (const { name } of [...repositories.hosted(), ...repositories.proxies()]) {
       const done = await forEachOf(directoriesIn(tree, name, ''), (directory) =>
-        this.#publish(partitionKeyOf(name, directory), prefixes, signal),
+        this.#publish(partitionKeyOf(name, directory), isDue, signal),
       )
       if (!done.ok) return done
     }
@@ -124,15 +146,13 @@ export class OutboxRecovery {
 
   async #publish(
     partitionKey: PartitionKey,
-    prefixes: readonly string[],
+    isDue: SourceFilter,
     signal: AbortSignal,
   ): Promise<Result<void, Refusal>> {
     const { store, audit, outbox } = this.#parts
     for await (const page of pagesIn(store.artifacts, partitionKey, OUTBOX_PREFIX)) {
       if (!page.ok) return page
-      const entries = page.value.filter(({ sortKey }) =>
-        prefixes.some((it) => sortKey.startsWith(it)),
-      )
+      const entries = page.value.filter(({ sortKey }) => isDue(sourceOfEntry(sortKey)))
       if (entries.length === 0) continue
       for (const { event, stamp } of entries.flatMap(({ value }) => decodeEvents(value))) {
         audit.enqueue(event, stamp)

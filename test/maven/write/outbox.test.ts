@@ -77,6 +77,56 @@ test('another node publishes the events of one that has crashed', async () => {
   expect([audited(), await pending()]).toEqual([[`deploy r/${JAR}`], 0])
 })
 
+/** Starts another node. Its question to all nodes gets the result of `answers`. */
+function startPeer({ startCore }, answers = () => ({ reports: [], hasSilentNodes: false })) {
+  const core = startCore({
+    hosting: { restoreState: async () => ({ ok: true, value: undefined }) },
+    cluster: { indexerReports: async () => answers() },
+  })
+  return new OutboxRecovery(core)
+}
+
+test('the events of a node that was presumed dead are published when it really crashes', async () => {
+  const opened = await open()
+  const { put, loseAnswer, audited, pending } = opened
+  await new OutboxRecovery(opened).recover(signal)
+  let hasSilentNodes = true
+  const peer = startPeer(opened, () => ({ reports: [], hasSilentNodes }))
+  await peer.recover(signal)
+
+  loseAnswer('at once')
+  await put(JAR, 'jar')
+  // All artifacts are searched once, and not again and again while a node stays down.
+  await peer.recover(signal)
+  expect(await pending()).toBe(1)
+  hasSilentNodes = false
+  await peer.recover(signal)
+  expect([audited(), await pending()]).toEqual([[`deploy r/${JAR}`], 0])
+})
+
+test('a search publishes the events of a source that a backup no longer lists', async () => {
+  const opened = await open()
+  const { put, loseAnswer, audited, pending } = opened
+  loseAnswer('at once')
+  await put(JAR, 'jar')
+  const nodeOfBackup = startPeer(opened)
+  await nodeOfBackup.recover(signal)
+  await startPeer(opened).recover(signal)
+  expect([audited(), await pending()]).toEqual([[`deploy r/${JAR}`], 0])
+})
+
+test('a search leaves the events of running nodes alone', async () => {
+  const opened = await open()
+  const { put, loseAnswer, audited, pending, serverId } = opened
+  await new OutboxRecovery(opened).recover(signal)
+  loseAnswer('at once')
+  await put(JAR, 'jar')
+  const answers = () => ({ reports: [{ serverId }], hasSilentNodes: false })
+  await startPeer(opened, answers).recover(signal)
+  await startPeer(opened, answers).recover(signal)
+  expect([audited(), await pending()]).toEqual([[], 1])
+})
+
 test('an event stays until the audit log has it, and is published again if that drops it', async () => {
   const opened = await open()
   const { put, audit, outbox, audited, pending } = opened
