@@ -38,6 +38,7 @@ export const beginBackup = endpoint({
     aetherVersion: z.string(),
     nowMs: z.optional(z.number()),
     excluded: z.optional(z.array(z.string())),
+    lastPartitions: z.optional(z.array(z.number())),
   }),
 })
 

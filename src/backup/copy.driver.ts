@@ -28,6 +28,12 @@ const UNREADABLE_RECORDS_MAX = 10_000
 /** A chunk that the directory lacks, and a blob that has it. */
 type Wanted = Chunk & { readonly blob: Digest }
 
+type GroupOptions = {
+  readonly skips?: (partition: number) => boolean
+  /** Receives each section, and returns false if its pages turn out to be damaged. */
+  readonly accept?: (section: Section) => Promise<boolean>
+}
+
 /** Copies the pages and chunks of one backup that the directory does not have yet. */
 export class BackupCopy {
   /** Objects in the directory that this backup does not need, as far as it has run. */
@@ -51,13 +57,18 @@ export class BackupCopy {
 
   async run(
     previous: Contents | undefined,
+    lastPartitions: readonly number[] = [],
   ): Promise<Pick<Contents, 'sizeBytes' | 'sections'> & Unreadable> {
-    const records = await this.#copyGroup('records', previous)
+    const isLast = (partition: number) => lastPartitions.includes(partition)
+    const records = [
+      ...(await this.#copyGroup('records', previous, { skips: isLast })),
+      ...(await this.#copyGroup('records', previous, { skips: (it) => !isLast(it) })),
+    ].sort(byPartition)
     const directories = await this.#copyGroup('directories', previous)
     const wanted: Wanted[] = []
     const counted = new Set<Digest>()
     let sizeBytes = 0
-    const blobs = await this.#copyGroup('blobs', previous, async (section) => {
+    const accept = async (section: Section) => {
       const listed = await this.#directory.readBlobs(section)
       if (!listed.ok) return false
       for (const { digest: blob, chunks } of listed.value) {
@@ -68,7 +79,8 @@ export class BackupCopy {
         }
       }
       return true
-    })
+    }
+    const blobs = await this.#copyGroup('blobs', previous, { accept })
     await this.#copyChunks(wanted.filter(({ blob }) => !this.#unreadableBlobs.has(blob)))
     for (const digest of this.#archived) if (!this.#used.has(digest)) this.unused.add(digest)
     for (const section of [...records, ...directories, ...blobs]) sizeBytes += section.sizeBytes
@@ -80,11 +92,10 @@ export class BackupCopy {
     }
   }
 
-  /** `accept` gets each section, and returns false if its pages turn out to be damaged. */
   async #copyGroup(
     group: Group,
     previous: Contents | undefined,
-    accept: (section: Section) => Promise<boolean> = async () => true,
+    { skips, accept = async () => true }: GroupOptions = {},
   ): Promise<Section[]> {
     const { source, concurrency, signal } = this.#options
     const intact = (previous?.sections[group] ?? []).filter(({ pages }) =>
@@ -94,7 +105,7 @@ export class BackupCopy {
     const sections: Section[] = []
     const cursors = await source.cursors()
     await concurrently(cursors.entries(), concurrency, async ([partition, cursor]) => {
-      if (cursor === '') return
+      if (cursor === '' || skips?.(partition)) return
       signal?.throwIfAborted()
       const old = known.get(partition)
       let section = old?.cursor === cursor ? old : await this.#copySection(group, partition, old)
@@ -105,7 +116,7 @@ export class BackupCopy {
       for (const page of section.pages) this.#use(page)
       sections.push(section)
     })
-    return sections.sort((a, b) => a.partition - b.partition)
+    return sections.sort(byPartition)
   }
 
   async #copySection(
@@ -190,6 +201,10 @@ export class BackupCopy {
     if (this.unused.delete(digest)) this.#used.add(digest)
     return this.#used.has(digest)
   }
+}
+
+function byPartition(a: Section, b: Section): number {
+  return a.partition - b.partition
 }
 
 const NOT_WRITTEN = 'a backup file was found damaged immediately after it was written'

@@ -93,7 +93,7 @@ export async function createBackup(options: CreateOptions): Promise<Created> {
 async function write(
   directory: BackupDirectory,
   lock: DirectoryLock,
-  { lease, origin, aetherVersion, createdMs, control, excluded }: Beginning,
+  { lease, origin, aetherVersion, createdMs, control, excluded, lastPartitions }: Beginning,
   options: CreateOptions,
 ): Promise<Created> {
   const { source, keyFile, keep } = options
@@ -117,7 +117,7 @@ async function write(
   await directory.storage.removePartial()
   const present = await directory.listObjects()
   const copy = new BackupCopy(directory, present, options)
-  const copied = await copy.run(previous)
+  const copied = await copy.run(previous, lastPartitions)
   if (!(await source.renew(lease))) {
     throw backupFailure(
       'the backup lost contact with the server for several minutes, so the server may have deleted files that the backup still needed',

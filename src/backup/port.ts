@@ -32,6 +32,11 @@ export type BackupStart = {
   readonly nowMs?: number | undefined
   /** As in `Contents`. */
   readonly excluded?: readonly string[] | undefined
+  /**
+   * The partitions whose records are read after all other records, because entries move into them
+   * from other partitions. Absent from servers up to 0.5.0.
+   */
+  readonly lastPartitions?: readonly number[] | undefined
 }
 
 export type PageQuery = {

@@ -112,7 +112,7 @@ async function backUpUnderLoad(admin: Admin, load: Load, meanwhile = async () =>
   let groups = 0
   const slow = await through(admin, async (line) => {
     if (!line.includes('/cursors')) return
-    if (++groups === 2) await meanwhile()
+    if (++groups === 3) await meanwhile()
     await load.progress(2)
   })
   await slow.json('backup', 'create', 'out')

@@ -12,11 +12,13 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join, relative } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { encodeContents } from '../../src/backup/contents.ts'
 import { concurrently } from '../../src/base/concurrently.ts'
+import { partitionOf } from '../../src/cluster/map/index.ts'
 import { aether } from '../cli/fixture.ts'
 import { cleanEnvironment } from '../fixture/environment.ts'
 import { temporaryDirectory } from '../fixture/server.ts'
@@ -172,7 +174,7 @@ test('has the files that are deleted while it runs, whose space comes back after
   let groups = 0
   const slow = await through(node, async (line) => {
     // The records have been read, the directories and blobs have not.
-    if (!line.includes('/cursors') || ++groups !== 2) return
+    if (!line.includes('/cursors') || ++groups !== 3) return
     for (const name of ['jar0', 'jar1']) await node.json('delete', `com.acme:${name}`, '--purge')
     await node.deploy(jarPath('late'), late)
   })
@@ -183,6 +185,28 @@ test('has the files that are deleted while it runs, whose space comes back after
   expect(await next.digest(jarPath('late'))).toBe(404)
   const chunks = [...jars.values()].map((bytes) => fileOf(join(node.server.data, 'chunks'), bytes))
   await expect.poll(() => chunks.filter(existsSync)).toEqual([])
+})
+
+test('a deploy that gets into a running backup has its audit entry there', {
+  tags: ['ci'],
+}, async () => {
+  const node = await startNode()
+  await node.deploy(jarPath('app', '1'), bytesOf('first', 100))
+  const partition = partitionOf('artifacts', 'releases/com/acme/app')
+  const slow = await through(node, async (line) => {
+    const query = new URLSearchParams(line.split('?')[1])
+    if (query.get('group') !== 'records' || query.get('partition') !== `${partition}`) return
+    // The backup reads the other partitions meanwhile.
+    await sleep(1_000)
+    await node.deploy(jarPath('app', '2'), bytesOf('late', 100))
+    // The event moves from the artifact to the audit log.
+    await sleep(4_000)
+  })
+  await slow.json('backup', 'create', 'out')
+  const next = await startNode(node.home)
+  await next.json('backup', 'restore', 'out')
+  expect(await next.digest(jarPath('app', '2'))).toBe(sha256(bytesOf('late', 100)))
+  await expect.poll(async () => (await next.run('audit')).stdout).toContain('app-2.jar')
 })
 
 test('resumes a backup and a restore that were killed', async () => {

@@ -1,4 +1,4 @@
-import type { RequestId } from '../../base/ids.ts'
+import type { PartitionId, RequestId } from '../../base/ids.ts'
 import type { JobResult } from '../../base/jobs.ts'
 import {
   type DistributedMap,
@@ -8,6 +8,7 @@ import {
 } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import { scanAll, scanPages } from '../../base/scan.ts'
+import { partitionOf } from '../../cluster/map/index.ts'
 import {
   type AuditEntry,
   type AuditFilter,
@@ -42,6 +43,8 @@ export type AuditPage = { readonly entries: AuditEntry[]; readonly next?: string
 
 type Keyed = { readonly key: string; readonly entry: AuditEntry }
 
+const SPACE = 'audit'
+
 /** Bounds a query whose filter matches little to a fraction of a second. */
 const EXAMINED_MAX = 20_000
 
@@ -56,7 +59,7 @@ export class AuditLog {
 
   constructor(options: AuditLogOptions) {
     this.#options = options
-    this.#space = options.map.space('audit')
+    this.#space = options.map.space(SPACE)
     this.#releasedSpace = options.map.space('platform')
   }
 
@@ -149,6 +152,11 @@ export class AuditLog {
     if (!entries.ok) return entries
     return ok(entries.value.flatMap(({ sortKey, value }) => keyedOf(invertKey(sortKey), value)))
   }
+}
+
+/** Returns the partitions that receive new entries, including late entries of the previous month. */
+export function recentAuditPartitions(nowMs: number): readonly PartitionId[] {
+  return [0, 1].map((back) => partitionOf(SPACE, monthOf(nowMs, back)))
 }
 
 function keyedOf(key: string, value: Uint8Array): Keyed[] {

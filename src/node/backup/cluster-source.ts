@@ -11,6 +11,7 @@ import { utf8 } from '../../base/bytes.ts'
 import { concurrently } from '../../base/concurrently.ts'
 import { type Digest, isDigest, type PartitionId } from '../../base/ids.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { recentAuditPartitions } from '../audit/audit-log.ts'
 import {
   type BackupParts,
   BackupRefusal,
@@ -45,7 +46,10 @@ export class ClusterSource implements BackupSource {
     const origin = await this.#origin()
     const excluded = await this.#parts.localData()
     const lease = unwrap(await transfer.pause.acquire())
-    return { lease, origin, aetherVersion: version, nowMs: deletionClock.stampMs(), excluded }
+    const nowMs = deletionClock.stampMs()
+    // An audit event moves from its artifact to the audit log, so the log is read last.
+    const lastPartitions = recentAuditPartitions(nowMs)
+    return { lease, origin, aetherVersion: version, nowMs, excluded, lastPartitions }
   }
 
   async renew(lease: string): Promise<boolean> {
