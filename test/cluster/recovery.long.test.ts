@@ -122,11 +122,13 @@ test('partitions without a complete copy answer 503 until their loss is accepted
 
   // A new node under an old name does not stand in for what is lost.
   await addEmpty(cluster, admin, 'n1')
-  await untilStatus(admin, 'quorum: 2 of 2')
+  await untilStatus(admin, 'n1 receives ')
   await cluster.node('n1').ready(SLOW.timeout)
   for (const name of partial) expect(await at('n1').digest(jarPath(name))).toBe(503)
 
   await expect.poll(async () => (await at('n1').run('cluster', 'accept-loss')).exitCode).toBe(0)
+  // The second node votes once it has all data, and no data moves before the loss is accepted.
+  await untilStatus(admin, 'quorum: 2 of 2')
   await untilStatus(admin, 'none under-replicated')
   const kept = new Map<string, string>()
   for (const [path, digest] of small) {
