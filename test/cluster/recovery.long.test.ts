@@ -15,7 +15,7 @@ import { temporaryDirectory } from '../fixture/server.ts'
 const SLOW = { timeout: 200_000 }
 
 /** A cluster at full strength with files, which are returned with their digests. */
-async function startCluster(size: number) {
+async function startCluster(size: number, fileCount = 24) {
   const ids = Array.from({ length: size }, (_, at) => `n${at + 1}`)
   const cluster = await ClusterFixture.found(ids, { directory: temporaryDirectory() })
   onTestFinished(() => cluster.close())
@@ -25,7 +25,7 @@ async function startCluster(size: number) {
   const token = cluster.credentials['Authorization']!.replace('Bearer ', '')
   const at = (id: string) => new Admin(cluster.node(id).origin, token, '/')
   const files = new Map<string, string>()
-  for (let number = 0; number < 24; number++) {
+  for (let number = 0; number < fileCount; number++) {
     const bytes = bytesOf(`${number}`, number % 2 === 0 ? 500 : 100_000)
     await at('n1').deploy(jarPath(`app${number}`), bytes)
     files.set(jarPath(`app${number}`), sha256(bytes))
@@ -94,7 +94,8 @@ test('one survivor of three goes on with all files, refuses the others, and grow
 })
 
 test('partitions without a complete copy answer 503 until their loss is accepted', async () => {
-  const { cluster, at, files } = await startCluster(5)
+  // The survivor has the manifest but lacks the chunk of about one large file in four.
+  const { cluster, at, files } = await startCluster(5, 100)
   await cluster.close()
   const survivor = cluster.node('n4')
   // It was catching up in the partitions of these files, if it has them at all.
