@@ -104,6 +104,11 @@ const SEQUENCES = {
     { kind: 'record', artifact: 'org.lib:core', version: '1.2', extension: 'jar' },
     CARRY,
   ],
+  'a requested clean-up takes a version that has all files but no metadata': [
+    ...deploy().filter(({ kind }) => kind !== 'putMetadata'),
+    ...deploy('2.0'),
+    { kind: 'cleanUp', repository: 'staging' },
+  ],
   'a clean-up spares what a closed network needs': [
     ...DELIVERY,
     ...deploy('2.0'),

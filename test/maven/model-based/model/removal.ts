@@ -2,6 +2,7 @@
 import {
   ARTIFACTS,
   addressOf,
+  EXTENSIONS,
   groupOf,
   isAt,
   pathOf,
@@ -76,7 +77,8 @@ export const REMOVAL_RULES = {
     const nameOf = ([{ artifact, version }]) => `${artifact}:${version}`
     const taken = surplus.filter((files) => {
       if (files.some((file) => site.needed.get(pathOf(file)) === file)) return false
-      if (files.every(({ complete }) => complete === 'no')) return false
+      const lacksFiles = files.length < EXTENSIONS.length
+      if (lacksFiles && files.every(({ complete }) => complete === 'no')) return false
       const all = site.filesAt({ repository, artifact: files[0].artifact })
       const isPlain = all.every((file) => file.complete === 'yes' && !site.isBlocked(file))
       return (isPlain && !site.isRecorded(files[0])) || answer.includes(nameOf(files))
