@@ -17,6 +17,7 @@ import { accessFromElsewhere, accessSettingsOf, anonymousAccess } from './access
 import type { ApiParts } from './api/route-table.ts'
 import { createApplications } from './applications.ts'
 import { publicProxiesOf } from './artifacts.ts'
+import { recentAuditPartitions } from './audit/audit-log.ts'
 import { type Auditor, auditorOf } from './audit/auditor.ts'
 import type { BackupParts } from './backup/cluster-access.ts'
 import { NodeBackups } from './backup/node-backups.ts'
@@ -345,6 +346,7 @@ function backupPartsOf(
     version: VERSION,
     newRequestId,
     localData,
+    auditPartitions: recentAuditPartitions,
   }
 }
 

@@ -12,6 +12,8 @@ export type BackupParts = Pick<
 > & {
   readonly version: string
   readonly localData: () => Promise<readonly string[]>
+  /** The partitions that receive new audit log entries at this time. */
+  readonly auditPartitions: (nowMs: number) => readonly number[]
   readonly newRequestId: () => RequestId
 }
 

@@ -11,7 +11,6 @@ import { utf8 } from '../../base/bytes.ts'
 import { concurrently } from '../../base/concurrently.ts'
 import { type Digest, isDigest, type PartitionId } from '../../base/ids.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { recentAuditPartitions } from '../audit/audit-log.ts'
 import {
   type BackupParts,
   BackupRefusal,
@@ -48,7 +47,7 @@ export class ClusterSource implements BackupSource {
     const lease = unwrap(await transfer.pause.acquire())
     const nowMs = deletionClock.stampMs()
     // An audit event moves from its artifact to the audit log, so the log is read last.
-    const lastPartitions = recentAuditPartitions(nowMs)
+    const lastPartitions = this.#parts.auditPartitions(nowMs)
     return { lease, origin, aetherVersion: version, nowMs, excluded, lastPartitions }
   }
 
