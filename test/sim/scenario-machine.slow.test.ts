@@ -188,8 +188,10 @@ test('a node with a full disk persists nothing and catches up when space is free
       expect(play.checker.slots).toBeGreaterThan(before + 10)
       full = undefined
       disk.capacityBytes = Number.POSITIVE_INFINITY
-      play.run(1)
-      expect(appliedBy(play, [node])).toBeGreaterThan(before + 10)
+      const missed = play.checker.slots
+      // A refused snapshot is saved again after one second, and a peer keeps lending it for two.
+      play.run(4)
+      expect(appliedBy(play, [node])).toBeGreaterThan(missed)
     }
     expect(refusals).toBeGreaterThan(4)
     play.close()
