@@ -298,6 +298,8 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   await listen(http, vitals, parts, config)
   const url = urlOf(config, http.port)
   const ready = bringUp.run(newAdminToken)
+  const stopDelay = () =>
+    isReady() ? stopDelaySeconds(config, cluster.members.status().members.length) : 0
   return {
     url,
     publicUrl: publicUrlOf(config, url),
@@ -310,7 +312,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     restart: bringUp.restarts.granted,
     close: (endsInstances = false) =>
       closeInOrder([
-        () => drain({ http, platform, vitals }, isReady() ? stopDelaySeconds(config) : 0, logger),
+        () => drain({ http, platform, vitals }, stopDelay(), logger),
         () => parts.invitations.close(),
         () => cluster.handOver(),
         () => applications.disconnect(),

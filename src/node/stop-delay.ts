@@ -7,9 +7,13 @@ import type { Config } from './config/config.ts'
  */
 const DEFAULT_SECONDS = 7
 
-/** How long a stopping node still serves, so that load balancers notice that it is not ready. */
-export function stopDelaySeconds(config: Config): number {
-  return config.stopDelaySeconds ?? (isForThisMachine(config) ? 0 : DEFAULT_SECONDS)
+/**
+ * Returns how long a stopping node still serves, so that load balancers notice that it is not ready.
+ * With one member, they have no other node to send requests to.
+ */
+export function stopDelaySeconds(config: Config, memberCount: number): number {
+  const mayBeBalanced = memberCount > 1 && !isForThisMachine(config)
+  return config.stopDelaySeconds ?? (mayBeBalanced ? DEFAULT_SECONDS : 0)
 }
 
 /** Whether the node is only for this machine, and not reached through a proxy, for instance. */
