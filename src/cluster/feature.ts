@@ -142,6 +142,8 @@ export const FEATURES = {
   'disk-clocks': 8,
   /** The map call with which a node finds out whether it has caught up after a pause. */
   'partition-version': 8,
+  /** Proxies with `exclusive`, which older nodes would ignore. */
+  'exclusive-groups': 9,
 } as const
 
 export type Feature = keyof typeof FEATURES
