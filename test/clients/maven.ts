@@ -40,6 +40,9 @@ export function run(
   })
 }
 
+/** One release of each supported Maven line. Whatever depends on Maven's version runs on all. */
+export const MAVEN_VERSIONS = ['3.8.8', '3.9.16', '3.10.3', '4.0.0-rc-5']
+
 /** The group of everything that these tests deploy, and its directory. */
 export const GROUP = 'com.example.clients'
 export const GROUP_PATH = GROUP.replaceAll('.', '/')

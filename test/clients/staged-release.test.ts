@@ -12,7 +12,7 @@ import { pathOf } from '../maven/stages/release.ts'
 import { type Actor, startCompany } from '../node/access/fixture.ts'
 import { Developer } from './developer.ts'
 import { GRADLE_OPTS } from './gradle.ts'
-import { isInstalled, Maven, missingMaven, PLUGIN_CACHE } from './maven.ts'
+import { isInstalled, MAVEN_VERSIONS, Maven, missingMaven, PLUGIN_CACHE } from './maven.ts'
 
 const AETHER = join(import.meta.dirname, '../../bin/aether.mjs')
 const RELEASE_PLUGIN = 'org.apache.maven.plugins:maven-release-plugin:3.1.1'
@@ -134,7 +134,34 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
     expect([staged.code, stopped.code, await ci.status('payroll/com/old/')]).toEqual([0, 1, 404])
   })
 
-  test('Maven 4 is staged', async () => expectHeld('com.four', await deployWith('4.0.0-rc-4')))
+  test.each(MAVEN_VERSIONS)('Maven %s is staged', { tags: ['ci'] }, async (version) =>
+    expectHeld(`com.v${version.replace(/\W/g, '')}`, await deployWith(version)),
+  )
+
+  test("a script's Maven 3.10 is staged", async () =>
+    expectHeld('com.script', `sh -c '${await deployWith('3.10.3')}'`))
+
+  test("a script's Wagon transport gets a warning if its own headers would replace the marker", async () => {
+    const build = `sh -c '${await deployWith('3.10.3')}'`
+    const { output } = await withPlugins(
+      mavenProject('com.wagon'),
+      `MAVEN_ARGS=-Dmaven.resolver.transport=wagon ${AETHER} stage run --hold -- ${build}`,
+    )
+    expect(output).toContain('Run mvn directly instead of from a script')
+  })
+
+  test.each(MAVEN_VERSIONS)('the Nexus plugin is staged in Maven %s', async (version) => {
+    const name = `nexus${version.replace(/\W/g, '')}`
+    const plugin = `<groupId>org.sonatype.plugins</groupId><artifactId>nexus-staging-maven-plugin</artifactId>
+      <version>1.7.0</version><extensions>true</extensions>
+      <configuration><serverId>login</serverId><nexusUrl>${ci.url}/</nexusUrl></configuration>`
+    const xml = `${deployingTo(`${ci.url}/repository/payroll`)}<build><plugins><plugin>${plugin}</plugin></plugins></build>`
+    const { code, output } = await withPlugins(
+      maven.project({ 'pom.xml': pomFor(`com.${name}:app:1`, xml) }),
+      `${AETHER} stage run --hold -- ${await deployWith(version)} -DskipStaging`,
+    )
+    expect([code, await ci.status(`payroll/com/${name}/`)], output).toEqual([0, 404])
+  })
 
   test('a nested build keeps its destination', { tags: ['ci'] }, async () => {
     const mvn = await deployWith('3.9.16')

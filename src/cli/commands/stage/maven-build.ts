@@ -40,8 +40,11 @@ import { planMaven } from './maven-plan.ts'
 /** The id of the stage in Maven's settings. No other server gets the token. */
 export const SERVER_ID = 'aether-stage'
 
-/** Maven's resolver was once called Aether too. Maven 4 takes a user agent only from a server. */
-const USER_AGENT_PROPERTY = 'aether.connector.userAgent'
+/**
+ * Maven reads the first property up to 3.9, and the second in 3.10. Maven 4 takes a user agent only
+ * from a server's headers. (Maven's resolver was once called Aether too.)
+ */
+const USER_AGENT_PROPERTIES = ['aether.connector.userAgent', 'aether.transport.http.userAgent']
 
 const RUN_MAVEN_ITSELF = `Run mvn directly instead of from a script. To keep using a script, replace the token in settings.xml with \${env.AETHER_TOKEN}. Maven then sends a token that identifies the stage.`
 
@@ -56,7 +59,7 @@ export async function stagedMavenBuild(
 ): Promise<Result<BuildCommand, Failure>> {
   const cwd = realpathSync(session.environment.cwd)
   const userAgent = `Apache-Maven/${stageMarker(target.id)}`
-  const marker = [`-D${USER_AGENT_PROPERTY}=${userAgent}`]
+  const marker = USER_AGENT_PROPERTIES.map((name) => `-D${name}=${userAgent}`)
   const marked = { words: build.words, env: withMavenProperties(build.env, marker) }
   const isScript = !isMavenProgram(build.words[0] ?? '')
   const nearby = isScript ? pomFilesNear(cwd) : []
@@ -101,16 +104,18 @@ export async function stagedMavenBuild(
 
 /** Checks for a server whose requests get the marker only from a copy of the user's settings. */
 function dropsMarker(
-  { launcher, userSettings }: MavenCommand,
+  { launcher, userSettings, properties }: MavenCommand,
   modules: readonly DeployTargets[],
 ): boolean {
+  // With the Wagon transport, a server's own headers replace the user agent.
+  const usesWagon = !launcher.isModern || properties.get('maven.resolver.transport') === 'wagon'
   const ids = new Set(modules.flatMap((module) => module.serverIds()))
   return elementsAt([userSettings.root], 'servers/server').some((server) => {
     if (!ids.has(textOf(server, 'id') ?? '')) return false
     const headers = textsAt([server], 'configuration/httpHeaders/property/value')
     const secrets = [...headers, ...textsAt([server], 'password')]
     if (secrets.some((secret) => secret.includes('env.AETHER_TOKEN'))) return false
-    return launcher.isMaven4 || (!launcher.isModern && headers.length > 0)
+    return launcher.isMaven4 || (usesWagon && headers.length > 0)
   })
 }
 
