@@ -1,9 +1,11 @@
 import type { Job, Jobs } from '../../../base/jobs.ts'
 import type { Pace } from '../../../base/pace.ts'
+import type { DistributedMap } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import type { Hosting } from '../../../slice/index.ts'
 import { parseLayout } from '../../model/layout.ts'
 import { type Refusal, storeRefusal } from '../../model/refusal.ts'
+import { JsonEntry } from '../../store/json-entry.ts'
 import type { ArtifactKey } from '../../store/partition-key.ts'
 import { directoriesIn } from '../../store/walk.ts'
 import { causeOf, type EvidenceParts, firstFile } from './claim-evidence.ts'
@@ -11,11 +13,15 @@ import type { Claims } from './claims.ts'
 
 type DerivationParts = EvidenceParts & {
   readonly claims: Claims
+  readonly map: DistributedMap
   readonly hosting: Hosting | undefined
   readonly jobs: Jobs
   readonly pace: Pace
   readonly sleep: (ms: number) => Promise<void>
 }
+
+/** The first `artifact-repo` that stores claims. */
+const WITH_CLAIMS = '0.5.0'
 
 /** How soon the end of a restore is noticed, unless a list asks first. */
 const INTERVAL_MS = 60_000
@@ -29,13 +35,13 @@ const WAIT_MS_MAX = 3_000
 
 /**
  * Stores the claims of files that a 0.4.0 has taken, so that they are listed and outlast their
- * files. It runs after a restore, and at each start: in a rolling upgrade, the last node to start
- * sees all that the older ones have stored.
+ * files. One node walks the repositories once in each `Hosting.generation`, that is, after an
+ * upgrade or a restore. While a 0.4.0 may still store files, each node walks them at its start.
  */
 export class ClaimDerivation {
   readonly #parts: DerivationParts
   readonly #job: Job
-  /** The state of the restore at the last complete run. */
+  /** The result of `#state` at the last complete run. */
   #doneFor: string | undefined
 
   constructor(parts: DerivationParts) {
@@ -56,7 +62,7 @@ export class ClaimDerivation {
 
   /** Resolves with whether all claims are stored. */
   async catchUp(mayWait: boolean): Promise<boolean> {
-    const state = await this.#restoreState()
+    const state = await this.#state()
     if (!state.ok) return false
     if (!mayWait) return state.value === this.#doneFor
     if (state.value !== this.#doneFor) this.#job.wake(0)
@@ -67,9 +73,24 @@ export class ClaimDerivation {
   }
 
   async run(signal: AbortSignal): Promise<Result<unknown, Refusal>> {
-    const { repositories, tree, sleep, pace } = this.#parts
-    const state = await this.#restoreState()
+    const { store, map } = this.#parts
+    const state = await this.#state()
     if (!state.ok || state.value === this.#doneFor || state.value.endsWith('running')) return state
+    const generation = new JsonEntry<string>(store, map.space('claims'), 'derivation', 'generation')
+    const stored = await generation.read()
+    if (!stored.ok) return stored
+    if (stored.value !== state.value) {
+      const walked = await this.#walk(signal)
+      if (!walked.ok || signal.aborted) return walked
+      // If this write fails, as on a full disk, the next start only walks again.
+      if (state.value === this.#generation) await generation.update(() => state.value)
+    }
+    this.#doneFor = state.value
+    return state
+  }
+
+  async #walk(signal: AbortSignal): Promise<Result<unknown, Refusal>> {
+    const { repositories, tree, sleep, pace } = this.#parts
     let count = 0
     for (const { name: repository } of repositories.hosted()) {
       for await (const directory of directoriesIn(tree, repository, '')) {
@@ -80,8 +101,7 @@ export class ClaimDerivation {
         await pace.pause()
       }
     }
-    this.#doneFor = state.value
-    return state
+    return ok(undefined)
   }
 
   async #derive(key: ArtifactKey): Promise<Result<unknown, Refusal>> {
@@ -95,7 +115,14 @@ export class ClaimDerivation {
     return ok(undefined)
   }
 
-  async #restoreState(): Promise<Result<string, Refusal>> {
+  get #generation(): string | undefined {
+    return this.#parts.hosting?.generation?.(WITH_CLAIMS)
+  }
+
+  /** Returns the generation, or without one the state of the restore. */
+  async #state(): Promise<Result<string, Refusal>> {
+    const generation = this.#generation
+    if (generation !== undefined) return ok(generation)
     const state = (await this.#parts.hosting?.restoreState()) ?? ok(undefined)
     return state.ok ? ok(state.value ?? 'none') : err(storeRefusal(state.error))
   }

@@ -93,6 +93,23 @@ test('a derivation stores all claims, but only a deploy revives an ended one', a
   expect(await fetched(pom('com/acme/app', '10'))).toBe('not-found')
 })
 
+test('a restart repeats the derivation only in a new generation, or without one', async () => {
+  const start = (generation) => {
+    const hosting = { generation: () => generation, restoreState: async () => ({ ok: true }) }
+    return new ClaimDerivation({ ...proxy, hosting, pace }).run(new AbortController().signal)
+  }
+  await start('first')
+  await storeAsOld('r', pom('com/acme/app', '1'))
+  await start('first')
+  expect(await stored()).toEqual({})
+  await start('second')
+  expect(await stored()).toHaveProperty(['com.acme:app'])
+  await start(undefined)
+  await storeAsOld('r', pom('com/acme/lib', '1'))
+  await start(undefined)
+  expect(await stored()).toHaveProperty(['com.acme:lib'])
+})
+
 test('private_groups stops the copies that 0.4.0 fetched, not those that were brought', async () => {
   const checked = { fetched: 5, refreshed: 6, imported: 0, bundled: 4 }
   const answers = []
