@@ -124,6 +124,12 @@ export interface MapSpace {
    */
   version(partitionKey: string): Promise<Result<Version, Unavailable>>
   /**
+   * The sort keys that were written or deleted between two results of `version`, without asking
+   * other nodes. Undefined when this node does not know all of these writes. Absent in processes
+   * that hold no replica.
+   */
+  writtenBetween?(partitionKey: string, from: Version, to: Version): readonly string[] | undefined
+  /**
    * Applies all operations atomically, or none. Durable on a write quorum when it resolves with ok.
    * Ownership of the values passes to the map.
    */

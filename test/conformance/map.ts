@@ -93,6 +93,17 @@ function testEntries(open: () => Promise<Harness<DistributedMap>>): void {
     }
   })
 
+  test('the keys written between two versions are unknown, or complete', async () => {
+    const { space } = context
+    const from = await written(space, 'p', [put('before', '1'), put('gone', '1')])
+    await written(space, 'p', [put('new', '1'), { kind: 'delete', sortKey: 'gone' }])
+    await written(space, 'other', [put('elsewhere', '1')])
+    const to = await written(space, 'p', [put('new', '2')])
+    await written(space, 'p', [put('after', '1')])
+    const keys = space.writtenBetween?.('p', from, to)
+    expect([undefined, ['gone', 'new']]).toContainEqual(keys?.toSorted())
+  })
+
   test('a deleted entry is absent and can be written again', async () => {
     const { space } = context
     await written(space, 'p', [put('k', '1')])

@@ -158,6 +158,13 @@ export class LocalMap {
     return this.#parts.host.opened(partition)?.committed ?? VERSION_NONE
   }
 
+  /** As `MapSpace.writtenBetween`. */
+  writtenBetween(location: KeyLocation, from: Version, to: Version): readonly string[] | undefined {
+    const { space, partitionKey } = location
+    const sortKeys = this.#open(location)?.writtenBetween(space, partitionKey, from, to)
+    return sortKeys && [...new Set(sortKeys)]
+  }
+
   /** As `MapSpace.peek`. Opens the replica if necessary; until then the answer is undefined. */
   peek(location: KeyLocation, sortKey: string): Versioned | undefined {
     const replica = this.#open(location)

@@ -84,6 +84,12 @@ export class Space implements MapSpace {
     return readResult(await this.#route(location, call, () => local.version(location)))
   }
 
+  writtenBetween(partitionKey: string, from: Version, to: Version): readonly string[] | undefined {
+    // A failover may take back the writes of an eventual space.
+    if (this.consistency !== 'strong') return undefined
+    return this.#parts.local.writtenBetween(this.#locationOf(partitionKey), from, to)
+  }
+
   async write(
     partitionKey: string,
     operations: readonly MapOperation[],

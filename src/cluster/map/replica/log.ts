@@ -177,6 +177,22 @@ export class Log {
     return { epoch: oldest.epoch, seq: Math.ceil((oldest.seq - 1) / step) * step }
   }
 
+  /**
+   * Returns the writes after `from` and up to `to` that may concern a partition key. Undefined
+   * unless all writes between these committed versions are kept.
+   */
+  writesBetween(
+    space: string,
+    partitionKey: string,
+    from: Version,
+    to: Version,
+  ): readonly Version[] | undefined {
+    if (from.seq >= to.seq || !this.has(to) || !this.#isKept(from.seq + 1)) return undefined
+    const digest = digestText(partitionKey, digestText(space))
+    const isOfKey = ({ seq }: Version) => this.#keys[seq % this.#retained] === digest
+    return this.#versions(from.seq + 1, to.seq).filter(isOfKey)
+  }
+
   get #oldest(): Version | undefined {
     return this.#isKept(this.#first) ? this.#version(this.#first) : this.#ordered[0]?.version
   }

@@ -85,6 +85,19 @@ export function keysWrittenBy(
   return keys
 }
 
+/** Returns the records of these writes; undefined when a record is gone or damaged. */
+export function readRecords(
+  view: View,
+  partition: PartitionId,
+  versions: readonly Version[],
+  retained: number,
+): WriteRecord[] | undefined {
+  const found = versions.map((version) =>
+    findRecord((key) => readOrEmpty(view, key), partition, version, retained),
+  )
+  return found.every((record) => record !== undefined) ? found.map(decodeRecord) : undefined
+}
+
 /** The record of a write in the engine, unless a later one has overwritten it. */
 export function findRecord(
   view: View,

@@ -28,6 +28,7 @@ import { endOf } from './log.ts'
 import type { ReplicaMessage } from './message.ts'
 import type { ReplicaOptions } from './options.ts'
 import { Primary } from './primary.ts'
+import { readRecords } from './record.ts'
 import { Takeover } from './takeover.ts'
 
 /** The rules are at the head of this file. */
@@ -127,6 +128,16 @@ export class Replica {
   /** The same once all ordered writes are committed. */
   orderedVersionOf(space: string, partitionKey: string): Version {
     return this.#copy.log.lastWrite(space, partitionKey, Number.POSITIVE_INFINITY)
+  }
+
+  /** As `MapSpace.writtenBetween`. */
+  writtenBetween(space: string, partitionKey: string, from: Version, to: Version) {
+    const { view, partition } = this.#options
+    const versions = this.#copy.log.writesBetween(space, partitionKey, from, to)
+    const records = versions && readRecords(view, partition, versions, this.#bounds.retained)
+    return records
+      ?.filter((record) => record.space === space && record.partitionKey === partitionKey)
+      .flatMap(({ sortKeys }) => sortKeys)
   }
 
   /** Whether a write in flight puts or deletes the entry of this `entryName`. */
