@@ -185,6 +185,11 @@ export class DownloadPolicy {
     return ok(withoutVersions(metadata, isBlocked))
   }
 
+  hasBlockedBuild(artifactDirectory: string, { files }: ArtifactFacts): boolean {
+    if (!this.#parts.blocks.mayConcern(artifactDirectory)) return false
+    return files.some((file) => this.blockOnVersion(artifactDirectory, file.fileVersion, [file]))
+  }
+
   /**
    * The facts without blocked builds, so that a SNAPSHOT means the newest one that is served. A
    * file that no other build has stays, so that a client learns why it is refused.

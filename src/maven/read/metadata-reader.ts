@@ -1,4 +1,5 @@
 import { err, ok, type Result } from '../../base/result.ts'
+import type { Coordinates } from '../model/coordinates.ts'
 import type { ArtifactFacts, FileFact } from '../model/file-fact.ts'
 import { type LayoutPath, METADATA_FILE, type MetadataPath, parseLayout } from '../model/layout.ts'
 import {
@@ -6,19 +7,21 @@ import {
   groupMetadata,
   type Metadata,
   mergeMetadata,
+  metadataOfVersions,
   parseTime,
-  storedMetadata,
 } from '../model/metadata/metadata.ts'
 import { renderMetadata } from '../model/metadata/metadata-xml.ts'
 import { SnapshotBuilds, type SnapshotDirectory } from '../model/metadata/snapshot-builds.ts'
 import { fitsXml, fittingXml } from '../model/metadata/xml-characters.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
+import { isSnapshot } from '../model/version.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import type { ProxyCache } from '../proxy/index.ts'
 import { hostedOf, membersOf, type Repository } from '../repositories/repository.ts'
 import { Derived } from '../store/derived.ts'
 import type { FactSource } from '../store/facts.ts'
 import type { LocationIndex } from '../store/location-index.ts'
+import type { ArtifactKey } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import type { BundledLibrary } from '../write/deploy/bundled-library.ts'
@@ -101,13 +104,15 @@ export class MetadataReader {
     const listed: Metadata[] = []
     const incomplete: Metadata[] = []
     for (const member of hostedOf(repository)) {
-      const facts = await this.#parts.facts.of(member.name, directory)
-      if (!facts.ok) return facts
-      const { files, marks } = facts.value
-      const derive = () => artifactMetadata(artifact, files, marks)
-      const metadata = this.#artifacts.of(facts.value, directory, derive)
+      const versions = await this.#parts.facts.versions(member.name, directory)
+      if (!versions.ok) return versions
+      const derive = () => artifactMetadata(artifact, versions.value.values())
+      const metadata = this.#artifacts.of(versions.value, directory, derive)
       if (metadata !== undefined) listed.push(metadata)
-      else if (which === 'stored' || which === 'any') incomplete.push(storedMetadata(files, marks))
+      else if (which === 'stored' || which === 'any') {
+        const stored = [...versions.value.values()].filter(({ isStored }) => isStored)
+        incomplete.push(metadataOfVersions(stored.map(({ version }) => version)))
+      }
     }
     const copies =
       layout.kind === 'metadata' && (listed.length > 0 || which === 'complete' || which === 'any')
@@ -130,6 +135,10 @@ export class MetadataReader {
     return policy.listedVersions(artifactDirectory, metadata, async () => {
       const files: (readonly FileFact[])[] = []
       for (const { name } of membersOf(repository)) {
+        // Only a release is blocked by the checksum of a file.
+        const versions = await facts.versions(name, artifactDirectory)
+        if (!versions.ok) return versions
+        if ([...versions.value.keys()].every(isSnapshot)) continue
         const known = await facts.of(name, artifactDirectory)
         if (!known.ok) return known
         files.push(known.value.files)
@@ -155,31 +164,44 @@ export class MetadataReader {
   }
 
   /**
-   * The builds of a `-SNAPSHOT` version in all members, and `others`. Cached if only one of them
-   * has some, as usual.
+   * Returns the builds of a `-SNAPSHOT` version in all members, and `others`. Old builds may be
+   * omitted, unless the coordinates of a file name them. Cached if only one source has builds.
    */
   async buildsOf(
     repository: Repository,
     artifactDirectory: string,
-    version: SnapshotDirectory,
+    version: SnapshotDirectory & Partial<Pick<Coordinates, 'version'>>,
     others: readonly ArtifactFacts[],
   ): Promise<Result<SnapshotBuilds, Refusal>> {
-    const hasVersion = ({ files }: ArtifactFacts) =>
-      files.some((file) => file.baseVersion === version.baseVersion)
-    const stored = [...others]
-    for (const member of hostedOf(repository)) {
-      const facts = await this.#parts.facts.of(member.name, artifactDirectory)
-      if (!facts.ok) return facts
-      if (hasVersion(facts.value)) stored.push(facts.value)
+    const { facts, policy } = this.#parts
+    const { baseVersion, version: build } = version
+    const holders: { readonly key: ArtifactKey; readonly known: ArtifactFacts }[] = []
+    for (const { name } of hostedOf(repository)) {
+      const key = { repository: name, artifactDirectory }
+      const known = await facts.including(key, baseVersion, build)
+      if (!known.ok) return known
+      if (known.value.files.length > 0) holders.push({ key, known: known.value })
     }
-    const parts = stored.map((facts) => this.#parts.policy.listedBuilds(artifactDirectory, facts))
+    const isShared = others.length + holders.length > 1
+    const stored = [...others]
+    for (const { key, known } of holders) {
+      // An omitted build may have to replace a blocked build, or complete one of another source.
+      const needsAll = isShared || policy.hasBlockedBuild(artifactDirectory, known)
+      const own = needsAll
+        ? await facts.ofVersion(key.repository, artifactDirectory, baseVersion)
+        : ok(known)
+      const withKinds = own.ok ? await facts.withStatedKinds(key, own.value) : own
+      if (!withKinds.ok) return withKinds
+      stored.push(withKinds.value)
+    }
+    const parts = stored.map((each) => policy.listedBuilds(artifactDirectory, each))
     const [only] = parts
     if (only !== undefined && parts.length === 1) {
       const derive = () => new SnapshotBuilds(only, version)
-      return ok(this.#builds.of(only, version.baseVersion, derive))
+      return ok(this.#builds.of(only, baseVersion, derive))
     }
-    const files = parts.flatMap((facts) => facts.files)
-    const marks = parts.flatMap((facts) => facts.marks)
+    const files = parts.flatMap((each) => each.files)
+    const marks = parts.flatMap((each) => each.marks)
     return ok(new SnapshotBuilds({ files, marks }, version))
   }
 
@@ -191,12 +213,11 @@ export class MetadataReader {
     const { artifactDirectory, directory } = layout
     const parts: (Metadata | undefined)[] = []
     for (const member of hostedOf(repository)) {
-      const facts = await this.#parts.facts.of(member.name, artifactDirectory)
-      if (!facts.ok) return facts
-      const { files, marks } = facts.value
-      if (artifact !== undefined && files.length > 0) {
-        const derive = () => artifactMetadata(artifact, files, marks)
-        parts.push(this.#artifacts.of(facts.value, directory, derive))
+      const versions = await this.#parts.facts.versions(member.name, artifactDirectory)
+      if (!versions.ok) return versions
+      if (artifact !== undefined && versions.value.size > 0) {
+        const derive = () => artifactMetadata(artifact, versions.value.values())
+        parts.push(this.#artifacts.of(versions.value, directory, derive))
       }
       if (repository.type === 'group' && repository.hidesPlugins) continue
       const plugins = await this.#parts.tree.plugins(member.name, directory)

@@ -12,14 +12,26 @@ export class FileKinds {
   readonly #said = new Map<string, FileKind>()
 
   constructor(files: readonly FileFact[]) {
-    const withKind = files.filter(({ kind }) => kind !== undefined).sort(compareAge)
-    for (const { kind } of withKind) if (kind !== undefined) this.#said.set(endingOf(kind), kind)
+    for (const { kind } of statedKinds(files))
+      if (kind !== undefined) this.#said.set(endingOf(kind), kind)
   }
 
   of({ kind, classifier, extension }: FileFact): FileKind {
     const read = { classifier, extension }
     return kind ?? this.#said.get(endingOf(read)) ?? read
   }
+}
+
+/** Returns, for each ending, the latest file whose publisher has named its kind. */
+export function statedKinds(files: readonly FileFact[]): readonly FileFact[] {
+  const withKind = files.filter(({ kind }) => kind !== undefined).sort(compareAge)
+  return [...new Map(withKind.map((file) => [endingOf(file), file])).values()]
+}
+
+/** Tells whether other files decide the kind of this file. A signature adds no ambiguity. */
+export function mayInheritKind({ kind, classifier, extension }: FileFact): boolean {
+  const signed = extension.replace(/\.asc$/, '')
+  return kind === undefined && isAmbiguous({ classifier, extension: signed })
 }
 
 /** Whether the name of such a file can be split in other ways. */

@@ -6,40 +6,71 @@
  */
 import { compareText } from '../../../base/text.ts'
 import type { FileKind } from '../coordinates.ts'
-import { type FileFact, isMainFile, type PluginPrefix, type VersionMark } from '../file-fact.ts'
+import {
+  type ArtifactFacts,
+  type FileFact,
+  isMainFile,
+  type PluginPrefix,
+  type VersionMark,
+} from '../file-fact.ts'
 import { isSnapshot, sortVersions } from '../version.ts'
+import { statedKinds } from './file-kind.ts'
+
+/** What the list of an artifact's versions needs to know of one version. */
+export type VersionSummary = {
+  readonly version: string
+  readonly isListed: boolean
+  /** It has a readable file, and is not reserved. */
+  readonly isStored: boolean
+  /** A client's metadata has named it since its first file came. */
+  readonly isNamed: boolean
+  readonly updatedMs: number
+  /** As `statedKinds`, if there are any. */
+  readonly statedKinds: readonly FileFact[] | undefined
+}
+
+/** Summarizes a version from its own files and marks. */
+export function summarizeVersion(version: string, { files, marks }: ArtifactFacts): VersionSummary {
+  const own = marks.filter((mark) => mark.version === version)
+  const mark = own.find(({ isReservation }) => !isReservation)
+  const stated = statedKinds(files)
+  return {
+    version,
+    isListed: listedVersions(files, own).length > 0,
+    isStored: listableFiles(files, own).length > 0,
+    isNamed: isNamed(files, mark),
+    updatedMs: newestTimeMs([...files.filter(({ quarantined }) => !quarantined), ...own]),
+    statedKinds: stated.length > 0 ? stated : undefined,
+  }
+}
 
 /** Metadata of an artifact's directory; undefined when no version is listed. */
 export function artifactMetadata(
   { groupId, artifactId }: { readonly groupId: string; readonly artifactId: string },
-  facts: readonly FileFact[],
-  marks: readonly VersionMark[],
+  summaries: Iterable<VersionSummary>,
 ): Metadata | undefined {
-  const versions = listedVersions(facts, marks)
-  if (versions.length === 0) return undefined
-  const isListed = new Set(versions)
-  const records = [
-    ...facts.filter((fact) => !fact.quarantined && isListed.has(fact.baseVersion)),
-    ...marks.filter((mark) => isListed.has(mark.version)),
-  ]
+  const listed = [...summaries].filter(({ isListed }) => isListed)
+  if (listed.length === 0) return undefined
+  const versions = sortVersions(listed.map(({ version }) => version))
+  const updatedMs = listed.reduce((newest, each) => Math.max(newest, each.updatedMs), 0)
   return {
     groupId,
     artifactId,
     ...highestOf(versions),
     versions,
     snapshotVersions: [],
-    lastUpdated: formatTime(newestTimeMs(records)),
+    lastUpdated: formatTime(updatedMs),
     plugins: [],
   }
 }
 
 /** Metadata with every version that has a readable file, such as a report without a POM. */
-export function storedMetadata(
-  facts: readonly FileFact[],
-  marks: readonly VersionMark[] = [],
-): Metadata {
-  const versions = listableFiles(facts, marks).map(({ baseVersion }) => baseVersion)
-  return { versions: sortVersions([...new Set(versions)]), snapshotVersions: [], plugins: [] }
+export function storedMetadata(facts: readonly FileFact[]): Metadata {
+  return metadataOfVersions(listableFiles(facts, []).map(({ baseVersion }) => baseVersion))
+}
+
+export function metadataOfVersions(versions: readonly string[]): Metadata {
+  return { versions: sortVersions(versions), snapshotVersions: [], plugins: [] }
 }
 
 /**

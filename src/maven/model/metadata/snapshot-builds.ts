@@ -76,6 +76,11 @@ export class SnapshotBuilds {
     return this.#metadata
   }
 
+  /** All builds and the complete builds, the oldest first, and the build that the metadata names. */
+  get order(): { builds: readonly Build[]; offered: readonly Build[]; newest: Build | undefined } {
+    return { builds: this.#builds, offered: this.#offered, newest: this.#newest }
+  }
+
   /**
    * The file that a literal name refers to: the one in the metadata, or one stored under that very
    * name if its record is newer.
@@ -105,9 +110,9 @@ export class SnapshotBuilds {
     const [oldest] = kept
     if (oldest === undefined) return []
     const inherited = currentOf(this.#offered.slice(0, this.#offered.indexOf(oldest) + kept.length))
-    const used = [...this.#current.values(), ...inherited.values()].map(({ fact }) => fact)
+    const used = new Set([...this.#current.values(), ...inherited.values()].map(({ fact }) => fact))
     const older = this.#builds.slice(0, this.#builds.indexOf(oldest))
-    return older.flatMap(({ files }) => files).filter((fact) => !used.includes(fact))
+    return older.flatMap(({ files }) => files).filter((fact) => !used.has(fact))
   }
 
   #describe({ timestamp, buildNumber }: Build): Metadata {
@@ -131,7 +136,10 @@ export class SnapshotBuilds {
   }
 }
 
-/** The uploads of one file under its literal name, the newest first; those in quarantine too. */
+/** The most uploads that `literalUploads` returns. Each may need a checksum to be computed. */
+export const LITERAL_UPLOADS_MAX = 8
+
+/** The latest uploads of a file under its literal name, the newest first; quarantined ones too. */
 export function literalUploads(
   facts: readonly FileFact[],
   { baseVersion, coordinates: file }: ArtifactPath,
@@ -141,6 +149,7 @@ export function literalUploads(
     .flatMap(({ files }) =>
       files.filter((fact) => fact.assigned && endingOf(fact) === endingOf(file)),
     )
+    .slice(0, LITERAL_UPLOADS_MAX)
 }
 
 /**
@@ -180,7 +189,7 @@ export type SnapshotDirectory = {
   readonly baseVersion: string
 }
 
-type Build = Extract<SnapshotName, { readonly kind: 'timestamped' }> & {
+export type Build = Extract<SnapshotName, { readonly kind: 'timestamped' }> & {
   /** The version in the names of its files. */
   readonly version: string
   readonly files: readonly FileFact[]
@@ -192,7 +201,7 @@ type Build = Extract<SnapshotName, { readonly kind: 'timestamped' }> & {
 type CurrentFile = { readonly fact: FileFact; readonly build: Build }
 
 /** The builds of one version's files, the oldest first. */
-function buildsOf(facts: readonly FileFact[]): readonly Build[] {
+export function buildsOf(facts: readonly FileFact[]): readonly Build[] {
   return [...Map.groupBy(facts, ({ fileVersion }) => fileVersion)]
     .flatMap(([version, files]): Build[] => {
       const snapshot = files[0]?.snapshot

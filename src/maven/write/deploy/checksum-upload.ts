@@ -17,12 +17,6 @@ import { readBody } from './request-body.ts'
 import type { DeployerParts, Stored, Upload, UploadOf } from './upload.ts'
 
 /**
- * The most uploads of one literal SNAPSHOT name that are compared; each may need a checksum to be
- * computed.
- */
-const BUILDS_MAX = 8
-
-/**
  * The upload of a checksum file. It is never stored as a file: checksums are served from what was
  * computed. An uploaded checksum is compared, and a mismatch hides the artifact from readers,
  * because Maven ignores a refused checksum.
@@ -145,13 +139,14 @@ export class ChecksumUpload implements Upload {
       return mark.ok ? ok(isNamed([record], mark.value)) : mark
     }
     if (target.snapshot !== undefined) return ok(false)
-    const facts = await this.#parts.facts.of(
+    const facts = await this.#parts.facts.ofVersion(
       this.#request.repository.name,
       target.artifactDirectory,
+      target.baseVersion,
     )
     if (!facts.ok) return facts
     const mark = facts.value.marks.find(({ version }) => version === target.baseVersion)
-    const files = facts.value.files.filter((file) => file.baseVersion === target.baseVersion)
+    const { files } = facts.value
     return ok(isNamed([record], mark) || isInUse(files) || !isRecent(record, files, nowMs))
   }
 
@@ -204,9 +199,9 @@ export class ChecksumUpload implements Upload {
     if (target.kind !== 'artifact' || target.snapshot?.kind !== 'literal') {
       return ok([placeOf(target.path)])
     }
-    const facts = await this.#parts.facts.of(name, target.artifactDirectory)
+    const facts = await this.#parts.facts.recent(name, target.artifactDirectory, target.baseVersion)
     if (!facts.ok) return facts
-    const [newest, ...earlier] = literalUploads(facts.value.files, target).slice(0, BUILDS_MAX)
+    const [newest, ...earlier] = literalUploads(facts.value.files, target)
     return ok([
       placeOf(newest?.path ?? target.path),
       ...earlier.map((build) => placeOf(build.path)),

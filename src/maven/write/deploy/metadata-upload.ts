@@ -2,10 +2,10 @@ import { utf8 } from '../../../base/bytes.ts'
 import { type MapOperation, OPERATIONS_MAX } from '../../../base/port.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { endingOf } from '../../model/coordinates.ts'
-import type { ArtifactFacts, FileFact, PluginPrefix } from '../../model/file-fact.ts'
+import type { FileFact, PluginPrefix } from '../../model/file-fact.ts'
 import type { MetadataPath } from '../../model/layout.ts'
 import { FileKinds } from '../../model/metadata/file-kind.ts'
-import { isNamed, marksByVersion, newestTimeMs } from '../../model/metadata/metadata.ts'
+import { newestTimeMs } from '../../model/metadata/metadata.ts'
 import { type MetadataHint, parseMetadataHint } from '../../model/metadata/metadata-hint.ts'
 import { isFinished, timestampedVersion } from '../../model/metadata/snapshot-builds.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
@@ -44,10 +44,9 @@ export class MetadataUpload implements Upload {
   async receive(body: AsyncIterable<Uint8Array>): Promise<Result<Stored, Refusal>> {
     const { repository, layout, path } = this.#request
     const { level, artifactDirectory } = layout
-    const facts = await this.#parts.facts.of(repository.name, artifactDirectory)
-    if (!facts.ok) return facts
-    const unnamed = level.kind === 'version' ? undefined : unnamedVersions(facts.value)
-    const isNews = (version: string) => unnamed?.has(version) ?? true
+    const unnamed = level.kind === 'version' ? ok(undefined) : await this.#unnamedVersions()
+    if (!unnamed.ok) return unnamed
+    const isNews = (version: string) => unnamed.value?.has(version) ?? true
     const bytes = await readMetadataBody(body, isNews, this.#parts.uploadBytesMax)
     if (!bytes.ok) return bytes
     const hint = bytes.value && parseMetadataHint(bytes.value)
@@ -67,11 +66,7 @@ export class MetadataUpload implements Upload {
 
   async #take(hint: MetadataHint): Promise<Result<void, Refusal>> {
     const { repository, layout } = this.#request
-    const facts = await this.#parts.facts.of(repository.name, layout.artifactDirectory)
-    if (!facts.ok) return facts
-    if (layout.level.kind === 'version') {
-      return this.#finish(facts.value, layout.level.baseVersion, hint)
-    }
+    if (layout.level.kind === 'version') return this.#finish(layout.level.baseVersion, hint)
     const { principal } = this.#request.actor
     const limitedTo = principal && metadataLimitOf(principal, repository, layout.path)
     for (const named of limitedTo === 'artifact' ? [] : hint.plugins) {
@@ -82,23 +77,26 @@ export class MetadataUpload implements Upload {
       const added = await this.#parts.tree.addPlugin(repository.name, layout.directory, plugin)
       if (!added.ok) return added
     }
-    return limitedTo === 'group' ? ok(undefined) : this.#complete(facts.value, hint)
+    return limitedTo === 'group' ? ok(undefined) : this.#complete(hint)
   }
 
   /**
    * Marks the build that the metadata of a `-SNAPSHOT` directory names, unless its files tell that
    * it is finished.
    */
-  async #finish(
-    { files, marks }: ArtifactFacts,
-    baseVersion: string,
-    hint: MetadataHint,
-  ): Promise<Result<void, Refusal>> {
+  async #finish(baseVersion: string, hint: MetadataHint): Promise<Result<void, Refusal>> {
+    const { facts } = this.#parts
+    const { repository, layout } = this.#request
+    const key = { repository: repository.name, artifactDirectory: layout.artifactDirectory }
+    const version = hint.snapshot && timestampedVersion(baseVersion, hint.snapshot)
+    const own = await facts.including(key, baseVersion, version)
+    const known = own.ok ? await facts.withStatedKinds(key, own.value) : own
+    if (!known.ok) return known
+    const { files, marks } = known.value
     const sound = refuseQuarantined(filesOfBuild(files, baseVersion, hint))
     if (!sound.ok) return sound
     const called = await this.#call(files, hint)
-    if (!called.ok || hint.snapshot === undefined) return called
-    const version = timestampedVersion(baseVersion, hint.snapshot)
+    if (!called.ok || version === undefined) return called
     const ofBuild = files.filter(({ fileVersion }) => fileVersion === version)
     const mark = marks.find((one) => one.version === version)
     if (ofBuild.length === 0 || isFinished(ofBuild, mark)) return sound
@@ -130,14 +128,32 @@ export class MetadataUpload implements Upload {
   }
 
   /** Marks the named versions that have files and are not marked yet. */
-  async #complete(facts: ArtifactFacts, hint: MetadataHint): Promise<Result<void, Refusal>> {
-    const unnamed = unnamedVersions(facts)
-    const fresh = [...new Set(hint.versions)].filter((version) => unnamed.has(version))
-    const files = fresh.flatMap((version) =>
-      filesOfBuild(unnamed.get(version) ?? [], version, hint),
-    )
+  async #complete(hint: MetadataHint): Promise<Result<void, Refusal>> {
+    const { repository, layout } = this.#request
+    const unnamed = await this.#unnamedVersions()
+    if (!unnamed.ok) return unnamed
+    const fresh = [...new Set(hint.versions)].filter((version) => unnamed.value.has(version))
+    const files: FileFact[] = []
+    for (const version of fresh) {
+      const known = await this.#parts.facts.recent(
+        repository.name,
+        layout.artifactDirectory,
+        version,
+      )
+      if (!known.ok) return known
+      files.push(...filesOfBuild(known.value.files, version, hint))
+    }
     const sound = refuseQuarantined(files)
     return sound.ok ? this.#mark(fresh, files) : sound
+  }
+
+  /** Returns the versions that have files and are not marked yet. */
+  async #unnamedVersions(): Promise<Result<ReadonlySet<string>, Refusal>> {
+    const { repository, layout } = this.#request
+    const versions = await this.#parts.facts.versions(repository.name, layout.artifactDirectory)
+    if (!versions.ok) return versions
+    const unnamed = [...versions.value.values()].filter(({ isNamed }) => !isNamed)
+    return ok(new Set(unnamed.map(({ version }) => version)))
   }
 
   /** Never earlier than its files, which may have the clock of another node. */
@@ -195,13 +211,6 @@ export class MetadataUpload implements Upload {
 
 function isKeepable(plugin: PluginPrefix): boolean {
   return utf8(JSON.stringify(plugin)).length <= PLUGIN_BYTES_MAX
-}
-
-/** The versions that have files and are not marked yet, with these. */
-function unnamedVersions({ files, marks }: ArtifactFacts): ReadonlyMap<string, FileFact[]> {
-  const markOf = marksByVersion(marks)
-  const present = Map.groupBy(files, (file) => file.baseVersion)
-  return new Map([...present].filter(([version, some]) => !isNamed(some, markOf.get(version))))
 }
 
 /**

@@ -200,10 +200,10 @@ export class PendingFile {
     if (layout.kind !== 'artifact' || layout.snapshot?.kind !== 'literal') {
       return ok({ path, timeMs })
     }
-    const known = await facts.of(repository.name, layout.artifactDirectory)
+    const { artifactDirectory, baseVersion, coordinates } = layout
+    const known = await facts.recent(repository.name, artifactDirectory, baseVersion)
     if (!known.ok) return known
-    const { baseVersion, coordinates } = layout
-    const files = known.value.files.filter((file) => file.baseVersion === baseVersion)
+    const { files } = known.value
     const version = build ?? timestampedVersion(baseVersion, nextSnapshotBuild(files, timeMs))
     return ok({
       path: artifactPath({ ...coordinates, version }),

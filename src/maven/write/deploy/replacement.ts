@@ -78,9 +78,9 @@ export async function checkReplacement(
     baseVersion,
   )
   if (!marked.ok) return marked
-  const known = await facts.of(repository.name, artifactDirectory)
+  const known = await facts.ofVersion(repository.name, artifactDirectory, baseVersion)
   if (!known.ok) return known
-  const files = known.value.files.filter((file) => file.baseVersion === baseVersion)
+  const { files } = known.value
   const { mark, condition } = marked.value
   const isUnderWay =
     isRecent(existing, files, store.nowMs()) && !isNamed(files, mark) && !isInUse(files)

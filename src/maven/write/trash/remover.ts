@@ -148,7 +148,7 @@ export class Remover {
     const { name, snapshotBuildsMax } = repository
     if (snapshotBuildsMax === undefined) return
     const { facts, store } = this.#parts
-    const known = await facts.of(name, artifactDirectory)
+    const known = await facts.ofVersion(name, artifactDirectory, of.baseVersion)
     if (!known.ok) return
     const surplus = new SnapshotBuilds(known.value, of).surplus(snapshotBuildsMax)
     const paths = surplus.map(({ path }) => path)
@@ -231,7 +231,10 @@ export class Remover {
     { version, files }: VersionFiles,
     options: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
-    const facts = await this.#parts.facts.of(repository.name, artifactDirectory)
+    const facts =
+      version === undefined
+        ? ok({ files: [], marks: [] })
+        : await this.#parts.facts.ofVersion(repository.name, artifactDirectory, version)
     if (!facts.ok) return facts
     const gone = new Set(files.map(({ sortKey }) => sortKey))
     const named = version === undefined ? [] : [version, ...fileVersionsOf(files)]

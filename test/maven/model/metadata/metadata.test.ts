@@ -2,14 +2,21 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { FileFact } from '../../../../src/maven/model/file-fact.ts'
 import {
-  artifactMetadata,
   groupMetadata,
   listedVersions,
   type Metadata,
   mergeMetadata,
+  artifactMetadata as ofSummaries,
+  summarizeVersion,
 } from '../../../../src/maven/model/metadata/metadata.ts'
 import { APP, anyFacts, anyFactVersion, fact, release, T0 } from '../../fact-fixture.ts'
 import { anyMetadata } from '../../fixture.ts'
+
+function artifactMetadata(artifact, facts: readonly FileFact[], marks) {
+  const byVersion = [...Map.groupBy(facts, ({ baseVersion }) => baseVersion)]
+  const summaries = byVersion.map(([version, files]) => summarizeVersion(version, { files, marks }))
+  return ofSummaries(artifact, summaries)
+}
 
 describe('listedVersions', () => {
   it.each<[string, FileFact[], string[]]>([

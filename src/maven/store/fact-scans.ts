@@ -1,0 +1,134 @@
+/** Fills the views of `fact-views.ts` from the map, a page at a time. */
+import type { Version } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { summarizeVersion, type VersionSummary } from '../model/metadata/metadata.ts'
+import type { RecentFacts } from '../model/metadata/recent-builds.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { isSnapshot } from '../model/version.ts'
+import { factEntryOf, versionOfKey } from './fact-entry.ts'
+import { FilesView, RecentView, type VersionList } from './fact-views.ts'
+import type { ArtifactKey } from './partition-key.ts'
+import { completeKey, isFileKey, reservationKey } from './record.ts'
+import type { ArtifactStore, Entry } from './store.ts'
+import { partitionKeyOfArtifact, type ReadView } from './view-cache.ts'
+
+type Scanned = Promise<Result<ReadView<RecentFacts>, Refusal>>
+
+export async function scanArtifact(store: ArtifactStore, artifact: ArtifactKey): Scanned {
+  const { artifactDirectory } = artifact
+  const view = new FilesView(artifactDirectory)
+  const scanned = await store.scan(
+    partitionKeyOfArtifact(artifact),
+    `${artifactDirectory}/`,
+    (entry) => view.apply(factEntryOf(artifactDirectory, entry)),
+  )
+  return scanned.ok ? ok({ view, version: scanned.value.version }) : scanned
+}
+
+/** Reads the marks and files of one version into an empty view. */
+export async function scanVersion(
+  store: ArtifactStore,
+  artifact: ArtifactKey,
+  version: string,
+  view: FilesView,
+): Scanned {
+  const { artifactDirectory } = artifact
+  const partitionKey = partitionKeyOfArtifact(artifact)
+  const add = (entry: Pick<Entry, 'sortKey' | 'value'>) =>
+    view.dependsOn(entry.sortKey) && view.apply(factEntryOf(artifactDirectory, entry))
+  const since = await store.artifacts.version(partitionKey)
+  if (!since.ok) return err(storeRefusal(since.error))
+  if (isSnapshot(version)) {
+    const stem = completeKey(artifactDirectory, version.slice(0, -'SNAPSHOT'.length))
+    const marks = await store.scan(partitionKey, stem, add)
+    if (!marks.ok) return marks
+  }
+  const markKeys = isSnapshot(version) ? [] : [completeKey(artifactDirectory, version)]
+  for (const sortKey of [...markKeys, reservationKey({ artifactDirectory, version })]) {
+    const found = await store.artifacts.get(partitionKey, sortKey)
+    if (!found.ok) return err(storeRefusal(found.error))
+    if (found.value !== undefined) add({ sortKey, value: found.value.value })
+  }
+  const files = await store.scan(partitionKey, `${artifactDirectory}/${version}/`, add)
+  return files.ok ? ok({ view, version: since.value }) : files
+}
+
+type ScannedVersions = {
+  readonly versions: VersionList
+  readonly entries: number
+  readonly version: Version
+}
+
+/** Summarizes all versions of an artifact, with a few builds in memory at a time. */
+export async function scanVersions(
+  store: ArtifactStore,
+  artifact: ArtifactKey,
+): Promise<Result<ScannedVersions, Refusal>> {
+  const { artifactDirectory } = artifact
+  const partitionKey = partitionKeyOfArtifact(artifact)
+  const prefix = `${artifactDirectory}/`
+  const first = await store.artifacts.scan(partitionKey, prefix)
+  if (!first.ok) return err(storeRefusal(first.error))
+  const { entries, next, version } = first.value
+  const marks =
+    next === undefined
+      ? ok(entries.filter(({ sortKey }) => !isFileKey(sortKey)))
+      : await scanMarks(store, artifact)
+  if (!marks.ok) return marks
+  const summaries = new Summaries(artifactDirectory, marks.value)
+  if (next === undefined) for (const entry of entries) summaries.add(entry)
+  else {
+    const scanned = await store.scan(partitionKey, prefix, (entry) => summaries.add(entry))
+    if (!scanned.ok) return scanned
+  }
+  return ok({ versions: summaries.finish(), entries: summaries.entries, version })
+}
+
+async function scanMarks(
+  store: ArtifactStore,
+  artifact: ArtifactKey,
+): Promise<Result<readonly Entry[], Refusal>> {
+  const { artifactDirectory } = artifact
+  const scan = (prefix: string) => store.scan(partitionKeyOfArtifact(artifact), prefix, (it) => it)
+  const complete = await scan(completeKey(artifactDirectory, ''))
+  if (!complete.ok) return complete
+  const reserved = await scan(reservationKey({ artifactDirectory, version: undefined }))
+  return reserved.ok ? ok([...complete.value.entries, ...reserved.value.entries]) : reserved
+}
+
+/** Takes an artifact's entries in the order of their keys, in which a version's files are adjacent. */
+class Summaries {
+  entries = 0
+  readonly #artifactDirectory: string
+  readonly #marks: ReadonlyMap<string | undefined, readonly Entry[]>
+  readonly #versions = new Map<string, VersionSummary>()
+  #open: { readonly version: string; readonly view: RecentView } | undefined
+
+  constructor(artifactDirectory: string, marks: readonly Entry[]) {
+    this.#artifactDirectory = artifactDirectory
+    this.#marks = Map.groupBy(marks, ({ sortKey }) => versionOfKey(artifactDirectory, sortKey))
+  }
+
+  add(entry: Entry): void {
+    const directory = this.#artifactDirectory
+    this.entries++
+    const version = isFileKey(entry.sortKey) ? versionOfKey(directory, entry.sortKey) : undefined
+    if (version === undefined) return
+    if (this.#open?.version !== version) {
+      this.finish()
+      const view = new RecentView(directory, version)
+      for (const mark of this.#marks.get(version) ?? []) view.apply(factEntryOf(directory, mark))
+      this.#open = { version, view }
+    }
+    this.#open.view.apply(factEntryOf(directory, entry))
+  }
+
+  finish(): VersionList {
+    if (this.#open !== undefined) {
+      const { version, view } = this.#open
+      const { value } = view
+      if (value.files.length > 0) this.#versions.set(version, summarizeVersion(version, value))
+    }
+    return this.#versions
+  }
+}

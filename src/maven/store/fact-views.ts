@@ -1,0 +1,188 @@
+/** The views in which `FactSource` caches an artifact's entries. */
+import { ok, type Result } from '../../base/result.ts'
+import type { Weight } from '../../base/sampled-cache.ts'
+import type { FileFact, VersionMark } from '../model/file-fact.ts'
+import { summarizeVersion, type VersionSummary } from '../model/metadata/metadata.ts'
+import {
+  isNamedAfter,
+  type RecentFacts,
+  withoutOldBuilds,
+} from '../model/metadata/recent-builds.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { type FactEntry, versionOfKey } from './fact-entry.ts'
+import type { View } from './view-cache.ts'
+
+/** An artifact's versions that have files, by name. */
+export type VersionList = ReadonlyMap<string, VersionSummary>
+
+/** An empty view takes memory too, so that requests for unknown artifacts cannot fill a cache. */
+const EMPTY_SIZE = 1
+
+/** A scan that finds nothing takes as long as reading this many entries. */
+const SCAN_COST = 10
+
+/** Fewer files are not worth reducing. */
+const REDUCED_FILES_MIN = 64
+
+/** A version's summary takes a quarter of the memory of a file's facts. */
+const SUMMARY_SIZE = 0.25
+
+/** With more changed versions, one scan of the artifact is faster than a scan of each. */
+const CHANGED_VERSIONS_MAX = 64
+
+/** All files and marks of an artifact, or of `only` one version. */
+export class FilesView implements View<RecentFacts> {
+  protected readonly artifactDirectory: string
+  protected readonly files = new Map<string, FileFact>()
+  protected readonly marks = new Map<string, VersionMark>()
+  protected omittedUpTo: string | undefined
+  protected omittedFiles = 0
+  readonly #only: string | undefined
+  #facts: RecentFacts | undefined
+
+  constructor(artifactDirectory: string, only?: string) {
+    this.artifactDirectory = artifactDirectory
+    this.#only = only
+  }
+
+  get weight(): Weight {
+    const { size } = this.files
+    return { size: EMPTY_SIZE + size, cost: SCAN_COST + size + this.omittedFiles }
+  }
+
+  get value(): RecentFacts {
+    this.#facts ??= {
+      files: [...this.files.values()],
+      marks: [...this.marks.values()],
+      omittedUpTo: this.omittedUpTo,
+    }
+    return this.#facts
+  }
+
+  dependsOn(sortKey: string): boolean {
+    if (!sortKey.startsWith(`${this.artifactDirectory}/`)) return false
+    return this.#only === undefined || versionOfKey(this.artifactDirectory, sortKey) === this.#only
+  }
+
+  apply({ sortKey, file, mark }: FactEntry): boolean {
+    if (file === undefined) this.files.delete(sortKey)
+    else this.files.set(sortKey, file)
+    if (mark === undefined) this.marks.delete(sortKey)
+    else this.marks.set(sortKey, mark)
+    this.changed()
+    return true
+  }
+
+  async complete(): Promise<Result<RecentFacts, Refusal>> {
+    return ok(this.value)
+  }
+
+  protected changed(): void {
+    this.#facts = undefined
+  }
+}
+
+/**
+ * The files and marks of one version, without the old builds of a SNAPSHOT. When it is filled from
+ * a scan, the marks must come first.
+ */
+export class RecentView extends FilesView {
+  readonly #version: string
+  #reduceAt = REDUCED_FILES_MIN
+
+  constructor(artifactDirectory: string, version: string) {
+    super(artifactDirectory, version)
+    this.#version = version
+  }
+
+  override apply(change: FactEntry): boolean {
+    const { omittedUpTo } = this
+    if (omittedUpTo !== undefined && !this.#isAdditionAfter(omittedUpTo, change)) return false
+    super.apply(change)
+    if (this.files.size >= this.#reduceAt) this.#reduce()
+    return true
+  }
+
+  /** Any other change may bring an omitted build back into the metadata. */
+  #isAdditionAfter(timestamp: string, { sortKey, file, mark }: FactEntry): boolean {
+    const build = file?.fileVersion ?? mark?.version
+    const isHidden = file?.quarantined && this.files.get(sortKey)?.quarantined === false
+    return build !== undefined && !isHidden && isNamedAfter(build, timestamp)
+  }
+
+  #reduce(): void {
+    const reduced = withoutOldBuilds(this.value, this.#version)
+    const kept = new Set([...reduced.files, ...reduced.marks])
+    this.omittedFiles += this.files.size - reduced.files.length
+    this.omittedUpTo = reduced.omittedUpTo
+    for (const [sortKey, file] of this.files) if (!kept.has(file)) this.files.delete(sortKey)
+    for (const [sortKey, mark] of this.marks) if (!kept.has(mark)) this.marks.delete(sortKey)
+    this.#reduceAt = Math.max(REDUCED_FILES_MIN, 2 * this.files.size)
+    this.changed()
+  }
+}
+
+type ReadVersion = (version: string) => Promise<Result<RecentFacts, Refusal>>
+
+/** A summary of each version. After a change it reads only the versions concerned. */
+export class VersionsView implements View<VersionList> {
+  readonly #artifactDirectory: string
+  readonly #readVersion: ReadVersion
+  readonly #changed = new Set<string>()
+  #versions: VersionList
+  #isReading = false
+  #entries: number
+
+  constructor(
+    artifactDirectory: string,
+    scanned: { readonly versions: VersionList; readonly entries: number },
+    readVersion: ReadVersion,
+  ) {
+    this.#artifactDirectory = artifactDirectory
+    this.#versions = scanned.versions
+    this.#entries = scanned.entries
+    this.#readVersion = readVersion
+  }
+
+  get weight(): Weight {
+    const size = EMPTY_SIZE + SUMMARY_SIZE * this.#versions.size
+    return { size, cost: SCAN_COST + this.#entries }
+  }
+
+  get value(): VersionList | undefined {
+    return this.#changed.size === 0 && !this.#isReading ? this.#versions : undefined
+  }
+
+  dependsOn(sortKey: string): boolean {
+    return sortKey.startsWith(`${this.#artifactDirectory}/`)
+  }
+
+  apply({ sortKey, file }: FactEntry): boolean {
+    const version = versionOfKey(this.#artifactDirectory, sortKey)
+    if (version !== undefined) this.#changed.add(version)
+    this.#entries = Math.max(0, this.#entries + (file === undefined ? -1 : 1))
+    return this.#changed.size <= CHANGED_VERSIONS_MAX
+  }
+
+  async complete(): Promise<Result<VersionList, Refusal>> {
+    const changed = [...this.#changed]
+    if (changed.length === 0) return ok(this.#versions)
+    const before = this.#versions
+    this.#changed.clear()
+    this.#isReading = true
+    try {
+      const versions = new Map(before)
+      for (const version of changed) {
+        const facts = await this.#readVersion(version)
+        if (!facts.ok) return facts
+        if (facts.value.files.length === 0) versions.delete(version)
+        else versions.set(version, summarizeVersion(version, facts.value))
+      }
+      this.#versions = versions
+      return ok(versions)
+    } finally {
+      if (this.#versions === before) for (const version of changed) this.#changed.add(version)
+      this.#isReading = false
+    }
+  }
+}

@@ -1,0 +1,145 @@
+import type { MapOperation, Version, Written } from '../../base/port.ts'
+import { err, ok, type Result } from '../../base/result.ts'
+import { SampledCache, type Weight } from '../../base/sampled-cache.ts'
+import { SingleFlight } from '../../base/single-flight.ts'
+import { isSameVersion } from '../../base/write-version.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { type FactEntry, factEntryOf } from './fact-entry.ts'
+import { type ArtifactKey, type PartitionKey, partitionKeyOf } from './partition-key.ts'
+import type { ArtifactStore } from './store.ts'
+
+/** A value that is derived from some entries of one artifact, and follows their changes. */
+export interface View<Value> {
+  /** Its size in facts, and the number of entries that were read for it. */
+  readonly weight: Weight
+  /** The same object while nothing has changed. Undefined if the view must `complete` it first. */
+  readonly value: Value | undefined
+  dependsOn(sortKey: string): boolean
+  /** Returns false if the view cannot follow this change, and must be read again. */
+  apply(change: FactEntry): boolean
+  /** Reads whatever the changes so far have made necessary. Calls never overlap. */
+  complete(): Promise<Result<Value, Refusal>>
+}
+
+/** A view, and a version of its partition key up to which it has seen every write. */
+export type ReadView<Value> = { readonly view: View<Value>; readonly version: Version }
+
+type Cached<Value> = ArtifactKey & {
+  readonly key: string
+  readonly view: View<Value>
+  version: Version
+}
+
+/**
+ * Caches views of artifacts while it knows of every write to them. An unchanged version proves that
+ * there was no write. A write of this node that reports the cached version as the previous one was
+ * the only write. The local replica names the entries that other nodes have written.
+ */
+export class ViewCache<Value> {
+  readonly #store: ArtifactStore
+  readonly #cache: SampledCache<Cached<Value>>
+  readonly #byArtifact = new Map<PartitionKey, Set<Cached<Value>>>()
+  readonly #refreshes = new SingleFlight<Result<Value, Refusal>>()
+
+  constructor(store: ArtifactStore, factsMax: number) {
+    this.#store = store
+    this.#cache = new SampledCache({ sizeMax: factsMax, onRemoved: (it) => this.#unlist(it) })
+  }
+
+  /** Returns the current value of the artifact's view that has this `name`. */
+  async get(
+    artifact: ArtifactKey,
+    name: string,
+    read: () => Promise<Result<ReadView<Value>, Refusal>>,
+  ): Promise<Result<Value, Refusal>> {
+    const partitionKey = partitionKeyOfArtifact(artifact)
+    const key = `${partitionKey}:${name}`
+    const cached = this.#cache.get(key)
+    const value = cached?.view.value
+    if (cached !== undefined && value !== undefined) {
+      const { version } = cached
+      const current = await this.#store.artifacts.version(partitionKey)
+      if (!current.ok) return err(storeRefusal(current.error))
+      if (isSameVersion(current.value, version)) return ok(value)
+    }
+    return this.#refreshes.of(key, () => this.#refresh(artifact, key, read))
+  }
+
+  /** Applies a write of this node. */
+  follow(partitionKey: PartitionKey, operations: readonly MapOperation[], written: Written): void {
+    for (const cached of this.#byArtifact.get(partitionKey) ?? []) {
+      if (!isSameVersion(cached.version, written.previous)) continue
+      const changes = operations
+        .filter(({ kind, sortKey }) => kind !== 'check' && cached.view.dependsOn(sortKey))
+        .map((operation) => factEntryOf(cached.artifactDirectory, operation))
+      this.#advance(cached, changes, written.version)
+    }
+  }
+
+  async #refresh(
+    artifact: ArtifactKey,
+    key: string,
+    read: () => Promise<Result<ReadView<Value>, Refusal>>,
+  ): Promise<Result<Value, Refusal>> {
+    const cached = this.#cache.get(key)
+    const isCurrent = cached === undefined ? ok(false) : await this.#catchUp(cached)
+    if (!isCurrent.ok) return isCurrent
+    if (cached !== undefined && isCurrent.value) return cached.view.complete()
+    const fresh = await read()
+    if (!fresh.ok) return fresh
+    this.#add({ ...artifact, key, ...fresh.value })
+    return fresh.value.view.complete()
+  }
+
+  /** Applies the writes that `follow` has not seen. Resolves with false if they are unknown. */
+  async #catchUp(cached: Cached<Value>): Promise<Result<boolean, Refusal>> {
+    const { artifacts } = this.#store
+    const partitionKey = partitionKeyOfArtifact(cached)
+    const from = cached.version
+    const to = await artifacts.version(partitionKey)
+    if (!to.ok) return err(storeRefusal(to.error))
+    if (isSameVersion(to.value, cached.version)) return ok(true)
+    const keys = artifacts.writtenBetween?.(partitionKey, from, to.value)
+    if (keys === undefined) return ok(false)
+    const wanted = keys.filter((sortKey) => cached.view.dependsOn(sortKey))
+    const found = await Promise.all(wanted.map((sortKey) => artifacts.get(partitionKey, sortKey)))
+    const changes: FactEntry[] = []
+    for (const [at, entry] of found.entries()) {
+      if (!entry.ok) return err(storeRefusal(entry.error))
+      const sortKey = wanted[at] ?? ''
+      changes.push(factEntryOf(cached.artifactDirectory, { sortKey, value: entry.value?.value }))
+    }
+    // This may undo later writes that `follow` has applied meanwhile, and so the version goes back.
+    return ok(this.#advance(cached, changes, to.value))
+  }
+
+  #advance(cached: Cached<Value>, changes: readonly FactEntry[], version: Version): boolean {
+    const isCached = this.#byArtifact.get(partitionKeyOfArtifact(cached))?.has(cached) ?? false
+    if (!isCached) return false
+    if (!changes.every((change) => cached.view.apply(change))) {
+      this.#cache.delete(cached.key)
+      return false
+    }
+    cached.version = version
+    if (changes.length > 0) this.#cache.set(cached.key, cached, cached.view.weight)
+    return true
+  }
+
+  #add(cached: Cached<Value>): void {
+    this.#cache.set(cached.key, cached, cached.view.weight)
+    const partitionKey = partitionKeyOfArtifact(cached)
+    const views = this.#byArtifact.get(partitionKey) ?? new Set()
+    this.#byArtifact.set(partitionKey, views.add(cached))
+  }
+
+  #unlist(cached: Cached<Value>): void {
+    const partitionKey = partitionKeyOfArtifact(cached)
+    const views = this.#byArtifact.get(partitionKey)
+    views?.delete(cached)
+    if (views?.size === 0) this.#byArtifact.delete(partitionKey)
+  }
+}
+
+export function partitionKeyOfArtifact(artifact: ArtifactKey): PartitionKey {
+  return partitionKeyOf(artifact.repository, artifact.artifactDirectory)
+}
