@@ -19,6 +19,15 @@ export function defineSetup(
     .description('print build tool settings for libraries, plugins, snapshots and the wrapper')
     .addArgument(new Argument('<tool>', 'the build tool').choices(BUILD_TOOLS))
     .option('--write', "add this server and your token to the build tool's user settings files")
+    .addOption(
+      new Option('--undo', 'remove what --write added, and restore what it replaced').conflicts([
+        'write',
+        'parallel',
+        'mirrorOf',
+        'replaceMirror',
+        'replacePassword',
+      ]),
+    )
     .option('--parallel', `download dependencies in parallel (requires ${PARALLEL_REQUIREMENT})`)
     .addOption(
       new Option(

@@ -15,6 +15,7 @@ import {
   type Mirror,
   type MirrorPlan,
   olderMirrors,
+  REPLACED_NOTE,
   winningMirrors,
   withMirror,
   withoutOlderMirrors,
@@ -91,7 +92,7 @@ function withoutForeignProfile(
 ): Result<SettingsFile, Failure> {
   const profile = foreignProfile(file, access)
   if (profile === undefined) return ok(file)
-  if (replaceMirror) return ok(file.edit((xml) => commentOut(xml, profile, 'Replaced by aether')))
+  if (replaceMirror) return ok(file.edit((xml) => commentOut(xml, profile, REPLACED_NOTE)))
   const message = `the profile ${access.id} in settings.xml points to another server, which would receive your token`
   return err(refused(message, ID_IS_TAKEN))
 }

@@ -28,6 +28,9 @@ export type MirrorPlan = MavenServer & {
   readonly global: SettingsFile | undefined
 }
 
+/** Begins the comment that a replaced mirror or profile becomes. `--undo` searches for it. */
+export const REPLACED_NOTE = 'Replaced by aether'
+
 /** The mirrors of other servers that take, or could take, requests that are meant for this one. */
 export function olderMirrors(file: SettingsFile, plan: MirrorPlan): readonly Mirror[] {
   return mirrorsOf(file, plan).filter((mirror) => isOlder(mirror, plan))
@@ -57,7 +60,7 @@ export function withoutOlderMirrors(file: SettingsFile, plan: MirrorPlan): Setti
     older.reduceRight((text, entry) => {
       const { id, mirrorOf } = read(entry)
       const stays = wantedBy(plan) === undefined && id !== plan.id
-      if (!stays) return commentOut(text, entry, 'Replaced by aether')
+      if (!stays) return commentOut(text, entry, REPLACED_NOTE)
       return setChild(text, entry, 'mirrorOf', escapeXml(`!${plan.id},${mirrorOf}`))
     }, xml),
   )

@@ -85,7 +85,7 @@ export function isActivated(file: SettingsFile, id: string): boolean {
   return file.entries('activeProfiles').some(({ text }) => text.trim() === id)
 }
 
-function repositoriesIn({ children }: XmlElement): readonly XmlElement[] {
+export function repositoriesIn({ children }: XmlElement): readonly XmlElement[] {
   return children
     .filter(({ name }) => name === 'repositories' || name === 'pluginRepositories')
     .flatMap((list) => list.children)

@@ -60,6 +60,9 @@ export async function sbtChanges(request: WriteRequest): Promise<Result<Changes,
 
 const HEAD = '[repositories]'
 
+/** The lines that stand for what sbt uses without the file. */
+export const DEFAULT_REPOSITORIES = [HEAD, 'local', SBT_CENTRAL]
+
 /** The server comes before all other remote ones. Central becomes a comment, if the server has it. */
 function withRepository(text: string, access: BuildAccess): string {
   const { id, proxies } = access
@@ -68,7 +71,7 @@ function withRepository(text: string, access: BuildAccess): string {
   const present = text === '' ? [] : text.replace(/\r?\n$/, '').split(/\r?\n/)
   if (present.some((line) => line.trim() === own) && !proxies.hasCentral) return text
   const isHead = (line: string) => line.trim().endsWith(HEAD) && !line.trim().startsWith('#')
-  const all = present.some(isHead) ? present : [...present, HEAD, 'local', SBT_CENTRAL]
+  const all = present.some(isHead) ? present : [...present, ...DEFAULT_REPOSITORIES]
   const isReplaced = (line: string) =>
     line.split(':')[0]?.trim() === id || (proxies.hasCentral && line.trim() === SBT_CENTRAL)
   const lines = all

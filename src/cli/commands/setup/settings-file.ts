@@ -1,7 +1,7 @@
 import { assert } from '../../../base/assert.ts'
 import { element } from '../../../base/build-settings/snippet.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { append, childOf, insertBefore, parseXml, type XmlElement } from './xml-edit.ts'
+import { append, childOf, insertBefore, parseXml, remove, type XmlElement } from './xml-edit.ts'
 
 const EMPTY = '<settings xmlns="http://maven.apache.org/SETTINGS/1.0.0">\n</settings>\n'
 
@@ -43,6 +43,20 @@ export class SettingsFile {
   addFirst(section: string, lines: readonly string[]): SettingsFile {
     const [first] = this.entries(section)
     return first ? this.edit((xml) => insertBefore(xml, first, lines)) : this.add(section, lines)
+  }
+
+  /** Removes an entry, and its section if that has nothing else, not even a comment. */
+  remove(section: string, entry: XmlElement): SettingsFile {
+    const changed = this.edit((xml) => remove(xml, entry))
+    const parent = childOf(changed.root, section)
+    const isEmpty =
+      parent && /^<[^>]*>\s*<[^>]*>$/.test(changed.text.slice(parent.start, parent.end))
+    return isEmpty ? changed.edit((xml) => remove(xml, parent)) : changed
+  }
+
+  /** Whether the file has only what a new file begins with. */
+  get isBlank(): boolean {
+    return this.text === EMPTY
   }
 
   /** An edit moves what follows it, so the elements of this file do not fit the new one. */

@@ -16,15 +16,17 @@ import { warn } from '../../output/warn.ts'
 import { keptToken } from '../../session/kept-tokens.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { checkMavenVersion, PARALLEL_OFFER } from './maven-parallel.ts'
+import { undoSetup } from './undo/undo.ts'
 import { NEW_TOKEN, type WriteRequest } from './user-files.ts'
 import { accessTo, type BuildFlags, checkId, writeSettings } from './write-settings.ts'
 
-export type SetupFlags = BuildFlags & { readonly write?: true }
+export type SetupFlags = BuildFlags & { readonly write?: true; readonly undo?: true }
 
 /** `aether setup maven`: it never prints a token. */
 export async function setup(tool: BuildTool, flags: SetupFlags, session: Session): Outcome {
   const wrong = checkFlags(tool, flags)
   if (wrong !== undefined) return err(wrong)
+  if (flags.undo) return undoSetup(tool, flags.id, session.environment.env)
   const access = await accessTo(session.server, flags)
   if (!access.ok) return access
   const snippets = setupSnippets(tool, access.value)

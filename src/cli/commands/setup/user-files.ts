@@ -1,8 +1,9 @@
 /** Reads and writes the settings of build tools, in whatever encoding they are. */
 import { existsSync } from 'node:fs'
-import { lchown, mkdir, readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { lchown, lstat, mkdir, readFile, realpath, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { BuildAccess } from '../../../base/build-settings/snippet.ts'
+import { writeDurably } from '../../../base/durable-file.disk.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { type Failure, fileFailure } from '../../../client/failure.ts'
 import type { CliEnvironment } from '../../session/session.ts'
@@ -70,7 +71,7 @@ export async function writeUserFile({
     if (before.equals(bytes)) return ok(undefined)
     const owner = await stat(path)
     // The first copy is never overwritten.
-    const first = `${path}.aether-backup`
+    const first = firstBackupOf(path)
     const backup = existsSync(first) ? `${first}-latest` : first
     await writePrivately(backup, before, owner)
     await writePrivately(await realpath(path), bytes, owner)
@@ -80,20 +81,32 @@ export async function writeUserFile({
   }
 }
 
+/** Like `writeUserFile`, but deletes a file that would be empty, unless it is a symbolic link. */
+export async function writeOrDelete(file: UserFile): Promise<Result<string | undefined, Failure>> {
+  const backup = await writeUserFile(file)
+  if (!backup.ok || file.text !== '') return backup
+  try {
+    if ((await lstat(file.path)).isFile()) await rm(file.path)
+    return backup
+  } catch (cause) {
+    return err(fileFailure(file.path, cause))
+  }
+}
+
+export function firstBackupOf(path: string): string {
+  return `${path}.aether-backup`
+}
+
 /** Writes atomically, readable by the owner only. */
 async function writePrivately(
   path: string,
   bytes: Uint8Array,
   owner: Owner | undefined,
 ): Promise<void> {
-  const part = `${path}.${process.pid}`
-  try {
-    await writeFile(part, bytes, { mode: 0o600, flag: 'wx', flush: true })
-    await giveTo(owner, part)
-    await rename(part, path)
-  } finally {
-    await rm(part, { force: true })
-  }
+  await writeDurably(path, bytes, {
+    mode: 0o600,
+    owner: process.getuid?.() === 0 ? owner : undefined,
+  })
 }
 
 /** Returns the owner of new files there: for root, the owner of the nearest existing directory. */

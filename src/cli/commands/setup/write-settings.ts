@@ -6,10 +6,12 @@ import { signInMethod, whoAmI } from '../../../api-types/users.ts'
 import {
   type BuildAccess,
   type BuildTool,
+  DEFAULT_ID,
   NO_PROXIES,
   type PublicProxies,
 } from '../../../base/build-settings/snippet.ts'
 import { ok, type Result } from '../../../base/result.ts'
+import { shellWord } from '../../../base/shell-word.ts'
 import { callApi, callRepository } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { publicUrlOf } from '../../../client/public-url.ts'
@@ -116,8 +118,14 @@ export async function writeSettings(
     ...(files.length === 0 ? ['Your settings files are already up to date.'] : []),
     ...changes.flatMap(({ notes }) => notes),
     ...(request.access.proxies.hasCentral ? [] : [NO_CENTRAL]),
+    ...tools.map((tool) => `To undo, run: ${undoCommand(tool, request.access.id)}`),
   ]
   return ok({ files: files.map(({ path }) => path), text: lines.join('\n') })
+}
+
+function undoCommand(tool: BuildTool, id: string): string {
+  const command = `aether setup ${shellWord(tool)} --undo`
+  return id === DEFAULT_ID ? command : `${command} --id ${shellWord(id)}`
 }
 
 const NO_CENTRAL =

@@ -67,7 +67,7 @@ export function setChild(xml: string, parent: XmlElement, name: string, content:
   const line = `<${name}>${content}</${name}>`
   const child = childOf(parent, name)
   if (child === undefined) return append(xml, parent, [line])
-  return xml.slice(0, child.start) + line + xml.slice(child.end)
+  return replace(xml, child, line)
 }
 
 /** Adds lines of XML before an element, at its level. */
@@ -80,6 +80,30 @@ export function insertBefore(xml: string, { start }: XmlElement, lines: readonly
 export function commentOut(xml: string, { start, end }: XmlElement, note: string): string {
   const text = `${note}: ${xml.slice(start, end)}`.replace(/-(?=-)/g, '- ')
   return `${xml.slice(0, start)}<!-- ${text} -->${xml.slice(end)}`
+}
+
+type Span = Pick<XmlElement, 'start' | 'end'>
+
+type CommentedOut = Span & { readonly xml: string; readonly element: XmlElement }
+
+/** Finds the comments that `commentOut` has made with this note, unless they were damaged since. */
+export function commentedOut(xml: string, note: string): readonly CommentedOut[] {
+  const comments = xml.matchAll(new RegExp(`<!-- ${note}: (.*?) -->`, 'gs'))
+  return [...comments].flatMap(({ 0: comment, 1: content = '', index: start }) => {
+    const original = content.replace(/- (?=-)/g, '-')
+    const element = parseXml(original)
+    if (!element.ok) return []
+    return { start, end: start + comment.length, xml: original, element: element.value }
+  })
+}
+
+export function replace(xml: string, { start, end }: Span, replacement: string): string {
+  return xml.slice(0, start) + replacement + xml.slice(end)
+}
+
+/** Removes an element, with the line break and the indentation before it. */
+export function remove(xml: string, { start, end }: XmlElement): string {
+  return xml.slice(0, start).replace(/(?:\r?\n)?[ \t]*$/, '') + xml.slice(end)
 }
 
 function lineEndOf(xml: string): string {

@@ -1,0 +1,116 @@
+/** Removes from a `settings.xml` what `--write` has added, and restores what it has replaced. */
+import { TOKEN_FROM_VARIABLE } from '../../../../base/build-settings/maven.ts'
+import { PARALLEL_PROFILE } from '../../../../base/build-settings/maven-parallel.ts'
+import { ok, type Result } from '../../../../base/result.ts'
+import { escapeXml } from '../../../../maven/index.ts'
+import { REPLACED_NOTE } from '../maven-mirrors.ts'
+import { isActivated, repositoriesIn } from '../maven-settings.ts'
+import { SettingsFile, textIn } from '../settings-file.ts'
+import { commentedOut, replace, setChild, type XmlElement } from '../xml-edit.ts'
+import { PUBLIC_PATH, TOKEN_USER, type Undone, type Versions } from './undone.ts'
+
+/** An error is a clause. */
+export function undoMavenSettings(
+  { text, original }: Versions,
+  id: string,
+): Result<Undone, string> {
+  const parsed = SettingsFile.parse(text)
+  if (!parsed.ok) return parsed
+  const backup = SettingsFile.parse(original)
+  return ok(new MavenUndo(parsed.value, backup.ok ? backup.value : undefined, id).run())
+}
+
+class MavenUndo {
+  #file: SettingsFile
+  readonly #original: SettingsFile | undefined
+  readonly #id: string
+  readonly #steps: string[] = []
+
+  constructor(file: SettingsFile, original: SettingsFile | undefined, id: string) {
+    this.#file = file
+    this.#original = original
+    this.#id = id
+  }
+
+  run(): Undone {
+    const hadToken = this.#undoLogin()
+    const profile = this.#file.entry('profiles', this.#id)
+    if (profile !== undefined && isAetherProfile(profile)) this.#removeProfile(this.#id)
+    const mirror = this.#file.entry('mirrors', this.#id)
+    if (mirror !== undefined && isAetherSource(mirror)) this.#remove('mirrors', mirror)
+    if (this.#steps.length > 0) {
+      if (!this.#file.entries('profiles').some(isAetherProfile)) {
+        this.#removeProfile(PARALLEL_PROFILE)
+      }
+      this.#restoreReplaced()
+      this.#restoreMirrorOf()
+    }
+    return { text: this.#file.isBlank ? '' : this.#file.text, steps: this.#steps, hadToken }
+  }
+
+  /** Returns whether the login had a token. */
+  #undoLogin(): boolean {
+    const server = this.#file.entry('servers', this.#id)
+    if (server === undefined || textIn(server, 'username') !== TOKEN_USER) return false
+    const earlier = this.#original?.entry('servers', this.#id)
+    if (earlier === undefined || textIn(earlier, 'username') === TOKEN_USER) {
+      this.#remove('servers', server)
+    } else {
+      const xml = this.#original?.text.slice(earlier.start, earlier.end) ?? ''
+      this.#file = this.#file.edit((text) => replace(text, server, xml))
+      this.#steps.push(`restored your earlier login for the server ${this.#id}`)
+    }
+    return textIn(server, 'password') !== TOKEN_FROM_VARIABLE
+  }
+
+  #removeProfile(id: string): void {
+    const profile = this.#file.entry('profiles', id)
+    if (profile === undefined) return
+    this.#remove('profiles', profile)
+    const usersProfile = id === this.#id ? this.#original?.entry('profiles', id) : undefined
+    const wasActive = this.#original !== undefined && isActivated(this.#original, id)
+    if (usersProfile !== undefined && !isAetherProfile(usersProfile) && wasActive) return
+    const line = this.#file.entries('activeProfiles').find(({ text }) => text.trim() === id)
+    if (line !== undefined) this.#file = this.#file.remove('activeProfiles', line)
+  }
+
+  #remove(section: string, entry: XmlElement): void {
+    this.#file = this.#file.remove(section, entry)
+    this.#steps.push(`removed the ${entry.name} ${textIn(entry, 'id')}`)
+  }
+
+  /** Leaves the comments that the mirror or profile of another Aether server has replaced. */
+  #restoreReplaced(): void {
+    const hasOtherMirror = this.#file.entries('mirrors').some(isAetherSource)
+    // The last comment first, so that the offsets of the others stay valid.
+    for (const comment of commentedOut(this.#file.text, REPLACED_NOTE).toReversed()) {
+      const { element, xml } = comment
+      const id = textIn(element, 'id')
+      const isTaken = this.#file.entry(`${element.name}s`, id) !== undefined
+      const isDue = element.name === 'mirror' ? !hasOtherMirror : id === this.#id
+      if (isTaken || !isDue) continue
+      this.#file = this.#file.edit((text) => replace(text, comment, xml))
+      this.#steps.push(`restored the ${element.name} ${id}`)
+    }
+  }
+
+  #restoreMirrorOf(): void {
+    const exception = `!${this.#id},`
+    for (const mirror of this.#file.entries('mirrors').toReversed()) {
+      const mirrorOf = textIn(mirror, 'mirrorOf')
+      if (!mirrorOf.startsWith(exception)) continue
+      const earlier = escapeXml(mirrorOf.slice(exception.length))
+      this.#file = this.#file.edit((text) => setChild(text, mirror, 'mirrorOf', earlier))
+      this.#steps.push(`restored <mirrorOf> of the mirror ${textIn(mirror, 'id')}`)
+    }
+  }
+}
+
+function isAetherProfile(profile: XmlElement): boolean {
+  const id = textIn(profile, 'id')
+  return repositoriesIn(profile).some((it) => textIn(it, 'id') === id && isAetherSource(it))
+}
+
+function isAetherSource(source: XmlElement): boolean {
+  return textIn(source, 'url').endsWith(PUBLIC_PATH)
+}
