@@ -3,7 +3,7 @@
 replicas: 1
 
 image:
-  # `npm run image` builds the image. Push it to your registry, and name it here.
+  # `docker build .` builds the image. Push it to your registry, and name it here.
   repository: aether
   # The chart's appVersion if empty.
   tag: ""
@@ -18,12 +18,17 @@ existingSecret: ""
 # While cluster-secret or encryption-key changes: the Secret that has the old ones.
 previousSecret: ""
 
-# Further DNS names under which clients reach the repository. Those of the Service and the Ingress
-# are known.
+# Further DNS names under which clients reach the repository. The names of the Service, the Ingress
+# and the HTTPRoute are added automatically.
 hosts: []
 
 # Any other setting of aether.toml, such as `anonymous_read: true`. Put no secret here.
 settings: {}
+
+# Before `helm upgrade` changes anything, a Job checks the new settings with the new image. "auto"
+# runs the Job if Helm finds a running release. Argo CD cannot look that up: set true there, after
+# the first sync. Set false for an upgrade that itself creates a Secret or file that the pods need.
+checkSettings: auto
 
 # After `helm upgrade`, a Job runs `aether infra upgrade` with admin-token.
 upgradeServices: true
@@ -49,6 +54,17 @@ ingress:
   # A Secret of the type kubernetes.io/tls for the host.
   tlsSecret: ""
   # Many controllers refuse large uploads unless they are told not to. The chart tells ingress-nginx.
+  annotations: {}
+
+# A route of the Gateway API, instead of an Ingress.
+httpRoute:
+  enabled: false
+  # The Gateway's listeners, such as [{ name: public, namespace: gateways, sectionName: https }].
+  parentRefs: []
+  hostnames: []
+  # The limit for a whole upload or download. Envoy's default is 15 seconds. Leave it empty if your
+  # Gateway does not support timeouts.
+  timeout: 1h
   annotations: {}
 
 tls:

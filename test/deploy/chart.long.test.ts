@@ -1,6 +1,6 @@
 /** What Helm renders from values, and which values it refuses. */
-import { spawnSync } from 'node:child_process'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { readConfig } from '../../src/node/config/config.ts'
@@ -21,6 +21,13 @@ describe.skipIf(lacks('helm'))('the chart', { tags: ['ci'] }, () => {
     [{ signIn: { oidc: { issuer: 'https://login.example.com' } } }, 'client_id'],
     [{ signIn: { existingSecret: 'login' } }, 'has no effect'],
     [{ ingress: { enabled: true } }, 'needs ingress.host'],
+    [
+      { httpRoute: { enabled: true, hostnames: ['repo.example.com'] } },
+      'needs httpRoute.parentRefs',
+    ],
+    [{ httpRoute: { hostnames: ['*.example.com'] } }, '/httpRoute/hostnames/0'],
+    [{ httpRoute: { timeout: '1 hour' } }, '/httpRoute/timeout'],
+    [{ enabled: false }, 'condition: aether.enabled'],
     [{ backup: { directory: 's3://bucket' } }, 'need backup.existingSecret'],
     [{ backup: { directory: '/tmp', existingSecret: 'key' } }, '/backup/directory'],
     [{ monitoring: { podMonitor: true } }, 'aether token create'],
@@ -61,6 +68,44 @@ describe.skipIf(lacks('helm'))('the chart', { tags: ['ci'] }, () => {
   test('has the Ingress wait longer than a download can queue for an upstream', () => {
     const { stdout } = render({ ingress: { enabled: true, host: 'repo.example.com' } })
     expect(stdout).toContain('nginx.ingress.kubernetes.io/proxy-read-timeout: "180"')
+  })
+
+  test('renders an HTTPRoute, whose host names the nodes accept', () => {
+    const route = {
+      enabled: true,
+      parentRefs: [{ name: 'public' }],
+      hostnames: ['repo.example.com'],
+    }
+    const values = { httpRoute: route, service: { port: 80 }, settings: { path_prefix: '/maven' } }
+    expect(render(values, '--show-only', 'templates/httproute.yaml').stdout).toMatch(
+      /kind: HTTPRoute.*name: public.*repo.example.com.*"\/maven".*port: 80\n.*request: "1h"/s,
+    )
+    expect(configOf(values).hosts).toContain('repo.example.com')
+    expect(render({ httpRoute: { ...route, timeout: '' } }).stdout).not.toContain('timeouts')
+  })
+
+  test('works as a subchart with a condition', () => {
+    const parent = temporaryDirectory()
+    cpSync(CHART, join(parent, 'charts/aether'), { recursive: true })
+    const dependencies = [{ name: 'aether', version: '*', condition: 'aether.enabled' }]
+    const manifest = { apiVersion: 'v2', name: 'tools', version: '1.0.0', dependencies }
+    writeFileSync(join(parent, 'Chart.yaml'), JSON.stringify(manifest))
+    const renderParent = (values: string) =>
+      execFileSync('helm', ['template', 'ci', parent, '--set', values], { encoding: 'utf8' })
+    expect(renderParent('aether.enabled=true,global.team=a')).toContain('name: ci-aether\n')
+    expect(renderParent('aether.enabled=false').trim()).toBe('')
+  })
+
+  test('renders with the values of 0.6.0, as `helm upgrade --reuse-values` does', () => {
+    expect(render({ httpRoute: null, checkSettings: null })).toMatchObject({ status: 0 })
+  })
+
+  test('checks the settings before an upgrade only if told to, when no release is running', () => {
+    expect(render({}).stdout).not.toContain('pre-upgrade')
+    const values = { checkSettings: true, settings: { anonymous_read: true } }
+    expect(render(values, '--show-only', 'templates/check-job.yaml').stdout).toMatch(
+      /hook: pre-upgrade.*anonymous_read = true.*args: \[start, --check]/s,
+    )
   })
 
   test('renders the alerts with links to the given copy of the manual', () => {

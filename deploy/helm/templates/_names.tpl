@@ -16,7 +16,7 @@
 {{ .Values.existingSecret | default (include "aether.name" .) }}
 {{- end }}
 
-{{/* Selects the pods of the nodes, and not that of the Job. */}}
+{{/* Selects the pods of the nodes, and not those of the Jobs. */}}
 {{- define "aether.selector" -}}
 app.kubernetes.io/name: aether
 app.kubernetes.io/instance: {{ .Release.Name | quote }}

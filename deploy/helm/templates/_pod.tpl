@@ -1,4 +1,4 @@
-{{/* What the pods of the nodes and of the Job have in common. */}}
+{{/* What the pods of the nodes and of the Jobs have in common. */}}
 {{- define "aether.pod" -}}
 serviceAccountName: {{ include "aether.name" . }}
 automountServiceAccountToken: false
@@ -55,5 +55,21 @@ securityContext:
 {{- if $secret }}
 {{ $folder }}: {{ quote $secret }}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The mounts of a node, and of the Job that checks its settings. */}}
+{{- define "aether.volumeMounts" -}}
+- { name: data, mountPath: /var/lib/aether }
+- { name: settings, mountPath: /etc/aether, readOnly: true }
+- { name: tmp, mountPath: /tmp }
+{{- range $folder, $_ := include "aether.secretVolumes" . | fromYaml }}
+- { name: {{ $folder }}, mountPath: /run/aether/{{ $folder }}, readOnly: true }
+{{- end }}
+{{- if .Values.backup.existingClaim }}
+- { name: backup, mountPath: /var/backups/aether }
+{{- end }}
+{{- with .Values.extraVolumeMounts }}
+{{ toYaml . }}
 {{- end }}
 {{- end }}

@@ -3,6 +3,9 @@
 {{- $name := include "aether.name" . -}}
 {{- $service := include "aether.serviceHost" . -}}
 {{- $public := ternary (list .Values.ingress.host) (list) .Values.ingress.enabled -}}
+{{- if (.Values.httpRoute).enabled -}}
+  {{- $public = concat $public .Values.httpRoute.hostnames -}}
+{{- end -}}
 {{- $inside := list $service (printf "%s.cluster.local" $service) (printf "%s.%s" $name .Release.Namespace) $name -}}
 {{- $cluster := dict
   "auto_join" true
@@ -62,11 +65,28 @@
 {{- mergeOverwrite $defaults (deepCopy .Values.settings) $own | toToml -}}
 {{- end }}
 
+{{/* The value of AETHER_CLUSTER_PEERS. */}}
+{{- define "aether.peers" -}}
+{{- $name := include "aether.name" . -}}
+{{- $peers := list -}}
+{{- range until (int .Values.replicas) -}}
+  {{- $pod := printf "%s-%d" $name . -}}
+  {{- $peers = append $peers (printf "%s=%s.%s-peers.%s.svc:8090" $pod $pod $name $.Release.Namespace) -}}
+{{- end -}}
+{{- join "," $peers -}}
+{{- end }}
+
 {{/* What the schema cannot say in words that help. */}}
 {{- define "aether.check" -}}
 {{- $hasBackup := or .Values.backup.directory .Values.backup.existingClaim -}}
 {{- if and .Values.ingress.enabled (not .Values.ingress.host) -}}
   {{- fail "ingress.enabled needs ingress.host, the name under which clients reach the repository" -}}
+{{- end -}}
+{{- if and (.Values.httpRoute).enabled (not (and .Values.httpRoute.parentRefs .Values.httpRoute.hostnames)) -}}
+  {{- fail "httpRoute.enabled needs httpRoute.parentRefs, such as [{name: my-gateway}], and httpRoute.hostnames" -}}
+{{- end -}}
+{{- if eq (toString .Values.enabled) "false" -}}
+  {{- fail "enabled=false has an effect only in a parent chart, whose dependency needs `condition: aether.enabled`" -}}
 {{- end -}}
 {{- if and .Values.backup.directory .Values.backup.existingClaim -}}
   {{- fail "backups go to backup.directory or to backup.existingClaim: set only one of them" -}}

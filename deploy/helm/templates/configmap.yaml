@@ -1,10 +1,5 @@
 {{- include "aether.check" . -}}
 {{- $name := include "aether.name" . -}}
-{{- $peers := list -}}
-{{- range until (int .Values.replicas) -}}
-  {{- $pod := printf "%s-%d" $name . -}}
-  {{- $peers = append $peers (printf "%s=%s.%s-peers.%s.svc:8090" $pod $pod $name $.Release.Namespace) -}}
-{{- end -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -13,4 +8,4 @@ metadata:
 data:
   aether.toml: {{ include "aether.settings" . | toYaml | indent 2 | trim }}
   # Apart from aether.toml, so that another number of replicas restarts no pod.
-  peers: {{ join "," $peers | quote }}
+  peers: {{ include "aether.peers" . | quote }}

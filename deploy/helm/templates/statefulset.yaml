@@ -102,19 +102,7 @@ spec:
             timeoutSeconds: 2
             failureThreshold: 2
           resources: {{- toYaml .Values.resources | nindent 12 }}
-          volumeMounts:
-            - { name: data, mountPath: /var/lib/aether }
-            - { name: settings, mountPath: /etc/aether, readOnly: true }
-            - { name: tmp, mountPath: /tmp }
-            {{- range $folder, $_ := $secrets }}
-            - { name: {{ $folder }}, mountPath: /run/aether/{{ $folder }}, readOnly: true }
-            {{- end }}
-            {{- if .Values.backup.existingClaim }}
-            - { name: backup, mountPath: /var/backups/aether }
-            {{- end }}
-            {{- with .Values.extraVolumeMounts }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
+          volumeMounts: {{- include "aether.volumeMounts" . | nindent 12 }}
       volumes:
         - name: settings
           configMap:

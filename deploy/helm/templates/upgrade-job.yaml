@@ -8,6 +8,7 @@ metadata:
   annotations:
     helm.sh/hook: post-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
 spec:
   # The command waits and repeats by itself; a version that does not start is not tried again.
   backoffLimit: 0

@@ -10,7 +10,7 @@ import { text } from 'node:stream/consumers'
 import { ROOT } from '../tools.ts'
 import type { PodLink } from './pod-network.ts'
 
-/** What `scripts/image.ts` sets. */
+/** What the Dockerfile sets. */
 const IMAGE_VARIABLES = { AETHER_HOST: '0.0.0.0', AETHER_DATA: '/var/lib/aether' }
 
 export type PodSurroundings = {
@@ -94,26 +94,35 @@ async function variablesOf({ metadata, spec }, { read }: PodSurroundings) {
       variables[name] = data[reference.key]
     } else if (fieldRef === undefined) variables[name] = value
     else if (fieldRef.fieldPath === 'metadata.name') variables[name] = metadata.name
-    else variables[name] = metadata.labels[/\['(.+)'\]/.exec(fieldRef.fieldPath)[1]] ?? ''
+    else variables[name] = metadata.labels[keyIn(fieldRef)] ?? ''
   }
   return variables
 }
 
+/** Returns `key` for a path like `metadata.labels['key']`. */
+function keyIn({ fieldPath }): string {
+  return /\['(.+)'\]/.exec(fieldPath)[1]
+}
+
 /** As in Kubernetes, volumes belong to root and to the group `fsGroup`. */
-async function mountsOf({ spec }, around: PodSurroundings): Promise<string[]> {
+async function mountsOf({ metadata, spec }, around: PodSurroundings): Promise<string[]> {
   const own = (path: string, mode: number) => {
     chownSync(path, 0, spec.securityContext.fsGroup)
     chmodSync(path, mode)
   }
   const mounts: string[] = []
   for (const { name, mountPath, readOnly } of spec.containers[0].volumeMounts ?? []) {
-    const { secret, configMap, persistentVolumeClaim } = spec.volumes.find((it) => it.name === name)
+    const volume = spec.volumes.find((it) => it.name === name)
+    const { secret, configMap, downwardAPI, persistentVolumeClaim } = volume
     const directory = persistentVolumeClaim
       ? join(around.volumes, persistentVolumeClaim.claimName)
       : join(around.directory, name)
     mkdirSync(directory, { recursive: true })
     own(directory, 0o2775)
     mounts.push(readOnly ? '--ro-bind' : '--bind', directory, mountPath)
+    for (const { path, fieldRef } of downwardAPI?.items ?? []) {
+      writeFileSync(join(directory, path), metadata.annotations[keyIn(fieldRef)])
+    }
     const source = secret ?? configMap
     if (source === undefined) continue
     const kind = secret ? 'secrets' : 'configmaps'
