@@ -6,6 +6,8 @@
 #
 # That is one node, on port 8080. For three, on ports 8080 to 8082, add COMPOSE_PROFILES=cluster to
 # .env, at the beginning or later. HOSTS names the DNS names under which clients reach the nodes.
+# BACKUPS names a folder for backups. Turn them on in settings/aether.toml, which has all other
+# settings.
 name: aether
 
 x-settings: &settings
@@ -22,6 +24,8 @@ x-node: &node
   restart: unless-stopped
   # Load balancers get 7 seconds to notice the stop, and requests in flight 30.
   stop_grace_period: 45s
+  # Docker's default driver never rotates the request log. This one keeps 100 MB.
+  logging: { driver: local }
   cap_drop: [ALL]
   security_opt: [no-new-privileges:true]
   # The secrets belong to root: some engines fail to give them another owner.
@@ -31,12 +35,15 @@ x-node: &node
     - { source: cluster-secret, mode: 0440 }
     - { source: encryption-key, mode: 0440 }
   healthcheck:
-    # The image has neither a shell nor curl.
+    # The image has neither a shell nor curl. The settings may have turned TLS on.
     test:
       - CMD
       - node
       - --eval
-      - "fetch('http://127.0.0.1:8080/health/ready').then(({ ok }) => process.exit(ok ? 0 : 1))"
+      - |
+        process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'
+        const probe = (scheme) => fetch(scheme + '://127.0.0.1:8080/health/ready')
+        probe('http').catch(() => probe('https')).then(({ ok }) => process.exit(ok ? 0 : 1))
     interval: 10s
     start_period: 5m
 
@@ -45,24 +52,38 @@ services:
     <<: *node
     environment: { <<: *settings, AETHER_CLUSTER_ID: n1 }
     ports: ["8080:8080"]
-    volumes: [n1:/var/lib/aether]
+    volumes:
+      - n1:/var/lib/aether
+      - ./settings:/etc/aether
+      - ${BACKUPS:-backups}:/var/backups/aether
+      - backup-key:/var/lib/aether-backup-key
   n2:
     <<: *node
     profiles: [cluster]
     environment: { <<: *settings, AETHER_CLUSTER_ID: n2 }
     ports: ["8081:8080"]
-    volumes: [n2:/var/lib/aether]
+    volumes:
+      - n2:/var/lib/aether
+      - ./settings:/etc/aether
+      - ${BACKUPS:-backups}:/var/backups/aether
+      - backup-key:/var/lib/aether-backup-key
   n3:
     <<: *node
     profiles: [cluster]
     environment: { <<: *settings, AETHER_CLUSTER_ID: n3 }
     ports: ["8082:8080"]
-    volumes: [n3:/var/lib/aether]
+    volumes:
+      - n3:/var/lib/aether
+      - ./settings:/etc/aether
+      - ${BACKUPS:-backups}:/var/backups/aether
+      - backup-key:/var/lib/aether-backup-key
 
 volumes:
   n1:
   n2:
   n3:
+  backups:
+  backup-key:
 
 secrets:
   admin-token: { environment: ADMIN_TOKEN }

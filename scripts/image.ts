@@ -1,11 +1,13 @@
 /**
- * Builds the container image `aether:<version>` from what is on this machine and from nothing else:
- * the Node that runs this with the libraries that it loads, the packages that `npm ci` has brought,
- * and what `npm run compile` has made.
+ * Builds the container image `aether:<version>` only from files on this machine: the Node that runs
+ * this script with its libraries, the packages from `npm ci`, and the output of `npm run compile`.
+ * With `--files`, it only writes the image's layers, for the build stage of the Dockerfile.
  *
  *     node scripts/image.ts [--quiet] [file that gets a copy of the image's SBOM]
+ *     node scripts/image.ts --files <directory>
  */
 import { execFileSync, spawnSync } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import {
   chmodSync,
   copyFileSync,
@@ -21,11 +23,12 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { parseArgs } from 'node:util'
 import { neededPackages, ROOT, UNUSED, VERSION } from './packages.ts'
 import { SBOM } from './sbom.ts'
 import { describeSystemLibraries } from './system-libraries.ts'
 
-/** Of the one user of the image; any number that is nobody's on the machines that run it. */
+/** The uid of the image's only user, as in the Dockerfile. Hosts are unlikely to use it. */
 const USER = 10_001
 
 /** Where the program is in the image. */
@@ -37,26 +40,19 @@ const HOME = 'opt/aether'
  */
 const NAME_SERVICE = ['libnss_files.so.2', 'libnss_dns.so.2', 'libresolv.so.2']
 
-/** Layers from the one that changes least to the one that changes most. */
-const DOCKERFILE = `FROM scratch
-COPY runtime /
-COPY packages /
-COPY program /
-COPY --chown=${USER}:${USER} data /var/lib/aether
-ENV PATH=/usr/bin AETHER_HOST=0.0.0.0 AETHER_DATA=/var/lib/aether
-USER ${USER}:${USER}
-WORKDIR /etc/aether
-VOLUME /var/lib/aether
-EXPOSE 8080 8090
-ENTRYPOINT ["aether"]
-CMD ["start"]
-`
+const { values: flags, positionals } = parseArgs({
+  options: { quiet: { type: 'boolean' }, files: { type: 'string' } },
+  allowPositionals: true,
+})
+const [sbomCopy] = positionals
 
-const quiet = process.argv.includes('--quiet')
-const sbomCopy = process.argv.slice(2).find((arg) => !arg.startsWith('--'))
+// The image's user must be able to enter its directories, whatever the caller's umask is.
+process.umask(0o022)
 
 if (process.platform !== 'linux') {
   refuse('the image runs the Node of this machine, which has to be Linux.')
+} else if (flags.files !== undefined) {
+  placeLayers(flags.files)
 } else if (spawnSync('docker', ['version'], { stdio: 'ignore' }).status !== 0) {
   refuse(
     'no Docker engine is reachable: `docker version` says why. Debian has one in the package\n' +
@@ -69,12 +65,8 @@ if (process.platform !== 'linux') {
 function buildImage(image: string): void {
   const context = mkdtempSync(join(tmpdir(), 'aether-image-'))
   try {
-    const packages = placePackages(join(context, 'packages', HOME))
-    const libraries = placeRuntime(join(context, 'runtime'), packages)
-    placeProgram(join(context, 'program'))
-    placeSbom(join(context, 'program'), libraries)
-    mkdirSync(join(context, 'data'))
-    writeFileSync(join(context, 'Dockerfile'), DOCKERFILE)
+    placeLayers(join(context, 'image'))
+    writeFileSync(join(context, 'Dockerfile'), finalStage())
     // Piped, so that its standard error is seen when it fails, and then only.
     execFileSync('docker', ['build', '--quiet', ...labelFlags(), '--tag', image, context], {
       stdio: 'pipe',
@@ -82,17 +74,28 @@ function buildImage(image: string): void {
   } finally {
     rmSync(context, { recursive: true })
   }
-  if (!quiet) process.stdout.write(`${image}\n`)
+  if (!flags.quiet) process.stdout.write(`${image}\n`)
 }
 
+/** Returns the Dockerfile's last stage, changed to copy the layers from the build context. */
+function finalStage(): string {
+  const dockerfile = readFileSync(join(ROOT, 'Dockerfile'), 'utf8')
+  return dockerfile.slice(dockerfile.indexOf('FROM scratch')).replaceAll('--from=build ', '')
+}
+
+/** Writes a directory for each `COPY` of the Dockerfile's last stage. */
+function placeLayers(to: string): void {
+  const nativeModules = placePackages(join(to, 'packages', HOME))
+  const libraries = placeRuntime(join(to, 'runtime'), nativeModules)
+  placeProgram(join(to, 'program'))
+  placeSbom(join(to, 'program'), libraries)
+  mkdirSync(join(to, 'volume'))
+}
+
+/** Returns the labels that differ between builds. The Dockerfile has the others. */
 function labelFlags(): string[] {
-  const { description, license } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
   const commit = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: ROOT, encoding: 'utf8' })
   const labels = {
-    title: 'Aether',
-    description,
-    version: VERSION,
-    licenses: license,
     created: new Date().toISOString(),
     ...(commit.status === 0 && { revision: commit.stdout.trim() }),
   }
@@ -109,7 +112,9 @@ function placeSbom(to: string, libraries: readonly string[]): void {
   const packages = sbom.components.filter(
     ({ name }: { name: string }) => !/^@?esbuild\b/.test(name),
   )
-  const text = JSON.stringify({ ...sbom, components: [...packages, ...components] }, null, 2)
+  const serialNumber = `urn:uuid:${randomUUID()}`
+  const ofImage = { ...sbom, serialNumber, components: [...packages, ...components] }
+  const text = JSON.stringify(ofImage, null, 2)
   write(join(to, HOME, SBOM.directory, SBOM.name), text)
   if (sbomCopy !== undefined) write(sbomCopy, text)
 }
@@ -144,6 +149,8 @@ function placeRuntime(to: string, nativeModules: readonly string[]): string[] {
   write(join(to, 'etc/passwd'), `aether:x:${USER}:${USER}::/var/lib/aether:\n`)
   write(join(to, 'etc/group'), `aether:x:${USER}:\n`)
   write(join(to, 'etc/nsswitch.conf'), 'hosts: files dns\n')
+  mkdirSync(join(to, 'tmp'))
+  chmodSync(join(to, 'tmp'), 0o1777)
   return libraries
 }
 

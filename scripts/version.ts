@@ -10,6 +10,7 @@ const OF_JAVA_LIBRARY = /(?<=<artifactId>aether-slice<\/artifactId>\s*<version>)
 
 /** Where each file has the version. */
 export const COPIES: Readonly<Record<string, RegExp>> = {
+  Dockerfile: /(?<=image\.version=)\S+/g,
   'deploy/compose.yaml': /(?<=IMAGE:-aether:)[^}]+/g,
   'deploy/helm/Chart.yaml': /(?<=^(?:version|appVersion): ).+/gm,
   'examples/order-system/place-order/pom.xml': OF_JAVA_LIBRARY,

@@ -1,3 +1,4 @@
+import { chmodSync } from 'node:fs'
 import {
   GenericContainer,
   Network,
@@ -7,7 +8,9 @@ import {
 } from 'testcontainers'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { sendRequest } from '../fixture/cluster.ts'
+import { temporaryDirectory } from '../fixture/server.ts'
 import { IMAGE } from './cluster.ts'
+import { docker } from './docker.ts'
 
 let network: StartedNetwork
 let container: StartedTestContainer
@@ -28,20 +31,32 @@ afterAll(async () => {
   await network?.stop()
 })
 
-test('runs as a user without rights, who owns the data directory alone', async () => {
+test('runs as a user without rights, who can write only to the data directory and /tmp', async () => {
   const program = `
     const { accessSync, constants, statSync } = require('node:fs')
     const mayWrite = (path) => { try { accessSync(path, constants.W_OK); return true } catch { return false } }
-    const paths = ['/var/lib/aether', '/etc/aether', '/opt/aether', '/usr/bin/node']
+    const paths = ['/var/lib/aether', '/etc/aether', '/opt/aether', '/usr/bin/node', '/tmp']
     console.log(JSON.stringify({ user: process.getuid(), writable: paths.filter(mayWrite) }))`
   const { output } = await container.exec(['node', '-e', program])
-  expect(JSON.parse(output)).toEqual({ user: 10_001, writable: ['/var/lib/aether'] })
+  expect(JSON.parse(output)).toEqual({ user: 10_001, writable: ['/var/lib/aether', '/tmp'] })
 })
 
 test('has the command line, on the Node that it brings', async () => {
   const { output, exitCode } = await container.exec(['aether', 'version'])
   expect(output).toMatch(/^aether \d+\.\d+\.\d+ \(Node 26\./)
   expect(exitCode).toBe(0)
+})
+
+test('passes the check that precedes a rolling restart', async () => {
+  expect(await container.exec(['aether', 'start', '--check'])).toMatchObject({ exitCode: 0 })
+})
+
+test('names its uid when it cannot write to a volume', async () => {
+  const folder = temporaryDirectory()
+  chmodSync(folder, 0o755)
+  const start = (flags: string) => docker(`run --rm --network none ${flags} ${IMAGE}`)
+  await expect(start(`--volume ${folder}:/var/lib/aether`)).rejects.toThrow('uid 10001')
+  await expect(start('--user 1234')).rejects.toThrow('uid 1234')
 })
 
 test('has OCI labels, and an SBOM with its system libraries', async () => {

@@ -1,0 +1,39 @@
+# One Aether node on port 8080, built from this clone:
+#
+#   docker compose up
+#
+# The first start prints the administrator's token. Settings and backups are configured in
+# deploy/settings/aether.toml. For an encryption key or a cluster, use deploy/compose.yaml.
+services:
+  aether:
+    build: .
+    restart: unless-stopped
+    # Requests in flight get 30 seconds to finish.
+    stop_grace_period: 45s
+    # Docker's default driver never rotates the request log. This one keeps 100 MB.
+    logging: { driver: local }
+    cap_drop: [ALL]
+    security_opt: [no-new-privileges:true]
+    ports: ["8080:8080"]
+    volumes:
+      - data:/var/lib/aether
+      - ./deploy/settings:/etc/aether
+      - ${BACKUPS:-backups}:/var/backups/aether
+      - backup-key:/var/lib/aether-backup-key
+    healthcheck:
+      # The image has neither a shell nor curl. The settings may have turned TLS on.
+      test:
+        - CMD
+        - node
+        - --eval
+        - |
+          process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0'
+          const probe = (scheme) => fetch(scheme + '://127.0.0.1:8080/health/ready')
+          probe('http').catch(() => probe('https')).then(({ ok }) => process.exit(ok ? 0 : 1))
+      interval: 10s
+      start_period: 5m
+
+volumes:
+  data:
+  backups:
+  backup-key:
