@@ -125,7 +125,10 @@ export async function bringUsers(
     serverUrl = added.value.publicUrl ?? server.url
     const link = passwordLink({ serverUrl, username: name, code: added.value.code })
     try {
-      await appendFile(resolve(environment.cwd, linksPath), `${name} ${link}\n`, { mode: 0o600 })
+      await appendFile(resolve(environment.cwd, linksPath), `${name} ${link}\n`, {
+        mode: 0o600,
+        flush: true,
+      })
     } catch (cause) {
       const next = `For a new link: aether user reset ${shellWord(name)}`
       return err({ ...fileFailure(linksPath, cause), next })

@@ -75,8 +75,8 @@ async function writeUnlessEdited(
         : ''
       return ok(`${path} was modified locally and was not overwritten. ${effect}`.trim())
     }
-    await writeFile(resolve(cwd, path), stamped(body))
-    if (copy) await writeFile(resolve(cwd, copy), `${ORIGINAL}\n${body}`)
+    await writeFile(resolve(cwd, path), stamped(body), { flush: true })
+    if (copy) await writeFile(resolve(cwd, copy), `${ORIGINAL}\n${body}`, { flush: true })
     return ok(`Wrote ${path}.`)
   } catch (error) {
     return err(fileFailure(path, error))

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
-import { type FileHandle, open, rename, rm } from 'node:fs/promises'
+import { type FileHandle, open, rm } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
+import { renameDurably } from '../base/durable-file.disk.ts'
 import { centralDirectory, localHeader, type ZipEntry } from '../bundle-format/index.ts'
 
 /** Small writes are joined: a medium takes few large ones much faster. */
@@ -54,7 +55,7 @@ export class PartWriter {
     await this.#flush()
     await this.#file.sync()
     await this.#file.close()
-    await rename(partial(this.#path), this.#path)
+    await renameDurably(partial(this.#path), this.#path)
   }
 
   /** Removes what was written. */

@@ -44,7 +44,7 @@ export class SliceVersions {
     const record = loaded.isPinned ? undefined : await this.#read(slice.name)
     if (record === undefined) {
       if (slice.state !== 'ACTIVE') await slice.start(platform)
-      this.#keepInMind(slice)
+      await this.#keepInMind(slice)
       return
     }
     const { next, failure, current } = record
@@ -88,7 +88,7 @@ export class SliceVersions {
       if (count >= TRIALS_MAX)
         throw new Error(`the node exited ${count} times while starting this version`)
       // A version may end the whole process, or hang until somebody kills it.
-      loaded.remember(name, { good, trial: { digest, count: count + 1 } })
+      await loaded.remember(name, { good, trial: { digest, count: count + 1 } })
       await this.#run(slice, digest, platform)
       await this.#note(name, (record) => taken(record, self))
       return true
@@ -96,7 +96,7 @@ export class SliceVersions {
       const reason = errorMessage(cause)
       log.error({ slice: name, reason }, TAKEN_BACK)
       await this.#note(name, (record) => takenBack(record, self, reason))
-      loaded.remember(name, { good })
+      await loaded.remember(name, { good })
       return false
     }
   }
@@ -111,14 +111,14 @@ export class SliceVersions {
       await this.#parts.loaded.configure([slice])
     }
     await slice.start(platform)
-    this.#keepInMind(slice)
+    await this.#keepInMind(slice)
   }
 
-  #keepInMind({ name, digest }: HostedSlice): void {
+  async #keepInMind({ name, digest }: HostedSlice): Promise<void> {
     const { loaded } = this.#parts
     const { good, trial } = loaded.recall(name)
     if (loaded.isPinned || (good === digest && trial === undefined)) return
-    loaded.remember(name, { good: digest })
+    await loaded.remember(name, { good: digest })
   }
 
   /** The path of the jar. The nodes that have it may still be starting. */

@@ -1,7 +1,8 @@
-import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Logger } from 'pino'
+import { writeDurably } from '../base/durable-file.disk.ts'
 import { AetherError } from '../base/fault.ts'
 import { HostedSlice, type SliceSources } from '../bootstrap/hosted-slice.driver.ts'
 import { HostedSlices } from '../bootstrap/hosted-slices.driver.ts'
@@ -91,10 +92,8 @@ export class LoadedSlices {
     }
   }
 
-  remember(name: string, memory: SliceMemory): void {
-    const path = this.#memoryOf(name)
-    writeFileSync(`${path}.part`, JSON.stringify(memory))
-    renameSync(`${path}.part`, path)
+  remember(name: string, memory: SliceMemory): Promise<void> {
+    return writeDurably(this.#memoryOf(name), JSON.stringify(memory))
   }
 
   #memoryOf(name: string): string {

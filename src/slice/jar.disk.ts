@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto'
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
+import { mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { crc32 } from 'node:zlib'
 import { type Entry, fromBufferPromise, type ZipFile } from 'yauzl'
+import { writeDurably } from '../base/durable-file.disk.ts'
 import { AetherError } from '../base/fault.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { errorMessage } from '../base/text.ts'
@@ -98,8 +99,8 @@ export async function loadSlice(jar: SliceJar, directory: string): Promise<Slice
   const home = join(directory, jar.digest)
   await mkdir(home, { recursive: true })
   const file = join(home, 'main.mjs')
-  await writeFile(`${file}.part`, jar.module)
-  await rename(`${file}.part`, file)
+  const found = await readFile(file).catch(() => undefined)
+  if (!found?.equals(jar.module)) await writeDurably(file, jar.module)
   const loaded = await importModule(file, jar.manifest)
   if (!exportsSlice(loaded)) {
     throw new AetherError(

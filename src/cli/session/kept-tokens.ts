@@ -1,5 +1,6 @@
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { writeDurablySync } from '../../base/durable-file.disk.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
@@ -37,9 +38,7 @@ function keep(key: string, token: string | undefined, env: Environment): void {
   if (file === undefined) return
   const tokens = { ...read(file), [key]: token }
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
-  const part = `${file}.${process.pid}`
-  writeFileSync(part, `${JSON.stringify(tokens, null, 2)}\n`, { mode: 0o600 })
-  renameSync(part, file)
+  writeDurablySync(file, `${JSON.stringify(tokens, null, 2)}\n`, { mode: 0o600 })
 }
 
 /**

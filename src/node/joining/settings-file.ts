@@ -1,7 +1,16 @@
 /** Writes the settings, keys and enrollment with which a node becomes part of a cluster. */
-import { accessSync, constants, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  accessSync,
+  constants,
+  existsSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+} from 'node:fs'
 import { devNull } from 'node:os'
 import { dirname, join, parse, resolve, sep } from 'node:path'
+import { writeDurablySync } from '../../base/durable-file.disk.ts'
 import { AetherError } from '../../base/fault.ts'
 import { formatToml, TomlFile } from '../../base/toml.ts'
 import { type Enrollment, enroll } from '../../cluster/membership/enrollment.disk.ts'
@@ -10,7 +19,7 @@ import { isSameName } from '../../slice/index.ts'
 import { localDisk } from '../../storage/disk.ts'
 import { isLoopback } from '../access/guard.ts'
 import { type Config, readConfig } from '../config/config.ts'
-import { asOwner, handOver, makeOwnedDirectory, type Owner, ownerOf } from '../config/file-owner.ts'
+import { asOwner, makeOwnedDirectory, type Owner, ownerOf } from '../config/file-owner.ts'
 import { isTable, type SettingValues } from '../config/shared-settings.ts'
 import { type LocalNode, settingsPathOf } from '../config/systemd-unit.ts'
 import type { Keys } from './messages.ts'
@@ -101,9 +110,8 @@ export class SettingsFile {
     const made: string[] = []
     const keyFiles: string[] = []
     const create = (path: string, content: string | Buffer) => {
-      writeFileSync(path, content, { mode: 0o600, flag: 'wx', flush: true })
+      writeDurablySync(path, content, { mode: 0o600, owner: ifRoot(this.#owner) })
       made.push(path)
-      handOver(path, this.#owner)
     }
     const keyFile: KeyFile = (name, key) => {
       if (key === undefined) return undefined
@@ -117,7 +125,7 @@ export class SettingsFile {
     try {
       const text = this.#textFor(place, isOpened, keyFile)
       if (this.#before === undefined) create(this.path, text)
-      else writeFileSync(this.path, text, { flush: true })
+      else replaceContent(this.path, text)
       const { data } = this.read()
       // Last, since a waiting node starts as soon as it finds the enrollment.
       makeOwnedDirectory(data, this.#owner)
@@ -126,7 +134,7 @@ export class SettingsFile {
       return { config: this.path, data, keyFiles, isOpened, isUnit }
     } catch (cause) {
       for (const path of made) rmSync(path)
-      if (this.#before !== undefined) writeFileSync(this.path, this.#before)
+      if (this.#before !== undefined) replaceContent(this.path, this.#before)
       throw cause
     }
   }
@@ -215,6 +223,17 @@ export class SettingsFile {
 
 function isAmong(names: readonly string[], key: string): boolean {
   return names.some((name) => isSameName(name, key))
+}
+
+/** Keeps the file's mode and owner, and a symbolic link to it. */
+function replaceContent(path: string, content: string | Buffer): void {
+  const file = statSync(path)
+  writeDurablySync(realpathSync(path), content, { mode: file.mode, owner: ifRoot(file) })
+}
+
+/** Only root may give a file away. */
+function ifRoot(owner: Owner | undefined): Owner | undefined {
+  return process.getuid?.() === 0 ? owner : undefined
 }
 
 /** Checks the nearest existing parent of a path that is missing. */

@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto'
-import { access, chmod, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { access, mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { concurrently } from '../../base/concurrently.ts'
+import { UNFINISHED, writeDurably } from '../../base/durable-file.disk.ts'
+import { digestOfFile } from '../../base/file-digest.disk.ts'
 import type { Digest } from '../../base/ids.ts'
 import type { BlobStore } from '../../base/port.ts'
 import { err, ok, type Result } from '../../base/result.ts'
@@ -13,12 +15,16 @@ import type { Jar } from '../state/records.ts'
 
 /**
  * The jars that this node runs, as files named by their digests; each comes from the blob store
- * once.
+ * once. A file from before this process is checked before its first use, and fetched again if it is
+ * damaged.
  */
 export class JarFiles {
   readonly #blobs: BlobStore
   readonly #directory: string
   readonly #fetches = new SingleFlight<Result<string, { readonly detail: string }>>()
+
+  /** The digests of the files that this process has written or checked. */
+  readonly #verified = new Set<string>()
 
   /**
    * By digest, when each was needed last; of those before this process nothing is known but that
@@ -35,7 +41,7 @@ export class JarFiles {
   async path(digest: Digest): Promise<Result<string, { readonly detail: string }>> {
     this.#neededMs.set(digest, performance.now())
     const path = this.#pathOf(digest)
-    if (await exists(path)) return ok(path)
+    if (this.#verified.has(digest) && (await exists(path))) return ok(path)
     return this.#fetches.of(digest, () => this.#fetch(digest, path))
   }
 
@@ -54,7 +60,7 @@ export class JarFiles {
     return ok(jars.map(({ artifact, digest }) => ({ artifact, path: this.#pathOf(digest) })))
   }
 
-  /** Undefined when this node does not have the list. */
+  /** Undefined when this node does not have the list, or it is damaged. */
   #listedIn(list: Digest): Promise<readonly Jar[] | undefined> {
     return readFile(this.#pathOf(list))
       .then(decodeClassPathList)
@@ -78,24 +84,31 @@ export class JarFiles {
     for (const name of await readdir(this.#directory).catch(() => [])) {
       const digest = name.slice(0, DIGEST_LENGTH)
       if (now - (this.#neededMs.get(digest) ?? 0) < KEPT_MS) continue
+      this.#verified.delete(digest)
       await rm(join(this.#directory, name), { recursive: true, force: true })
     }
   }
 
   async #fetch(digest: Digest, path: string): Promise<Result<string, { readonly detail: string }>> {
-    if (await exists(path)) return ok(path)
-    const part = `${path}.part`
     try {
-      await mkdir(this.#directory, { recursive: true })
-      // Writes each piece before it asks for the next, for which the reader uses the same memory.
-      await writeFile(part, this.#read(digest))
-      // Whatever the umask of the node: the users of instances read it.
-      await chmod(part, 0o644)
-      await rename(part, path)
+      if ((await digestOfFile(path).catch(() => undefined)) !== digest) {
+        await mkdir(this.#directory, { recursive: true })
+        await this.#removeUnfinished(digest)
+        // The users of instances read it.
+        await writeDurably(path, this.#read(digest), { mode: 0o644 })
+      }
+      this.#verified.add(digest)
       return ok(path)
     } catch (cause) {
-      await rm(part, { force: true })
       return err({ detail: `its jar cannot be fetched: ${errorMessage(cause)}` })
+    }
+  }
+
+  /** Removes what a killed process has left of its fetch. */
+  async #removeUnfinished(digest: Digest): Promise<void> {
+    for (const name of await readdir(this.#directory)) {
+      const isUnfinished = name.startsWith(`${digest}.jar.`) && name.endsWith(UNFINISHED)
+      if (isUnfinished) await rm(join(this.#directory, name), { force: true })
     }
   }
 

@@ -50,7 +50,7 @@ export class Preparation {
 
   constructor(options: PreparationOptions) {
     this.#options = options
-    this.#users = new SliceUsers(join(options.directory, 'instances'))
+    this.#users = new SliceUsers(options.directory)
   }
 
   /** Lets instances pass through the data directory to their own files, without seeing others. */
@@ -86,7 +86,7 @@ export class Preparation {
     if (!setup.ok) return setup
     const { env, config, listen, extraBytes = 0 } = setup.value
     const owner = service ? serviceOwner(slice.name) : blueprint
-    const user = this.#options.hasUsers ? this.#users.of(`${owner}.${slice.name}`) : undefined
+    const user = this.#options.hasUsers ? await this.#users.of(`${owner}.${slice.name}`) : undefined
     const data = slice.hasData ? dataPath(directory, id) : undefined
     if (data !== undefined) makeDataDirectory(data, user)
     const launch = await prepareLaunch({

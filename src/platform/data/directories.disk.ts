@@ -29,7 +29,7 @@ export function directoryDisk(root: string): DirectoryDisk {
 }
 
 /** A directory that cannot be read must not count as missing. */
-function ignoreMissing(cause: NodeJS.ErrnoException): undefined {
+export function ignoreMissing(cause: NodeJS.ErrnoException): undefined {
   if (cause.code === 'ENOENT' || cause.code === 'ENOTDIR') return undefined
   throw cause
 }

@@ -1,11 +1,13 @@
-import { createWriteStream } from 'node:fs'
-import { access, chmod, copyFile, link, mkdir, open, rename, rm } from 'node:fs/promises'
+import { createReadStream, createWriteStream } from 'node:fs'
+import { access, chmod, link, mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { crc32 } from 'node:zlib'
 import type { Entry, ZipFile } from 'yauzl'
 import { ZipFile as NewZipFile } from 'yazl'
+import { renameDurably, syncDirectory } from '../../base/durable-file.disk.ts'
+import { digestOfFile } from '../../base/file-digest.disk.ts'
 import { discardedBuffer } from '../../base/garbage-collector.process.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 import { foldLine, MANIFEST_PATH, parseAttributes } from '../../slice/index.ts'
@@ -38,25 +40,54 @@ export async function linkClassPath(
   { name, libraries }: ClassPath,
   directory: string,
 ): Promise<string> {
-  await fill(directory, jar, async (part, zip, entries) => {
-    const named = libraries.map(({ artifact, path }) => ({ name: fileNameOf(artifact), path }))
-    const paths: string[] = []
-    for (const [at, { name: file, path }] of [
-      { name: `${name}.jar`, path: jar },
-      ...named,
-    ].entries()) {
-      // Each has a folder of its own, so that no Class-Path in its manifest changes the order.
-      const folder = join(part, `${at}`)
-      await makeOpenDirectory(folder)
-      await link(path, join(folder, file)).catch(() => copyFile(path, join(folder, file)))
-      paths.push(`${at}/${file}`)
+  const named = libraries.map(({ artifact, path }) => ({ file: fileNameOf(artifact), path }))
+  // Each has a folder of its own, so that no Class-Path in its manifest changes the order.
+  const links = [{ file: `${name}.jar`, path: jar }, ...named].map(({ file, path }, at) => ({
+    source: path,
+    target: `${at}/${file}`,
+  }))
+  const isIntact = async () => {
+    for (const { source, target } of links) {
+      if (!(await hasSameContent(source, join(directory, target)))) return false
     }
+    return true
+  }
+  const writeLinks: WriteFiles = async (part, zip, entries) => {
+    for (const { source, target } of links) {
+      const path = join(part, target)
+      await makeOpenDirectory(dirname(path))
+      await link(source, path).catch(() => write(path, createReadStream(source)))
+    }
+    const paths = links.map(({ target }) => target)
     const attributes = parseAttributes(await readManifest(zip, entries))
     const application = newJar(manifestOfExtracted(attributes, mainClass, paths))
     application.end()
     await write(join(part, APPLICATION), application.outputStream)
-  })
+  }
+  await fill(directory, jar, writeLinks, isIntact)
   return join(directory, APPLICATION)
+}
+
+/** Gives a jar a second name. Resolves with the jar's own path where that is impossible. */
+export function linkJar(jar: string, path: string): Promise<string> {
+  return jarLinks.of(path, async () => {
+    if (await hasSameContent(jar, path)) return path
+    await rm(path, { force: true })
+    return link(jar, path).then(
+      () => path,
+      () => jar,
+    )
+  })
+}
+
+const jarLinks = new SingleFlight<string>()
+
+/** A link keeps the content of a damaged jar after that jar was fetched again. */
+async function hasSameContent(source: string, target: string): Promise<boolean> {
+  if (!(await exists(target))) return false
+  const [a, b] = [await stat(source, { bigint: true }), await stat(target, { bigint: true })]
+  if (a.dev === b.dev && a.ino === b.ino) return true
+  return a.size === b.size && (await digestOfFile(source)) === (await digestOfFile(target))
 }
 
 /** Writes all files of a jar into `directory`. Rejects like `extractNested`. */
@@ -82,17 +113,20 @@ function foldersOf(root: string, file: string): string[] {
   return folder === root ? [] : [...foldersOf(root, folder), folder]
 }
 
+type WriteFiles = (part: string, zip: ZipFile, entries: ReadonlyMap<string, Entry>) => Promise<void>
+
 /**
- * Creates `directory` with `write`, unless it exists. It appears as a whole and durable. Every user
- * may read it, only the node's may change it.
+ * Creates `directory` with `write`, unless it is intact. It appears as a whole and durable. Every
+ * user may read it, only the node's may change it.
  */
 function fill(
   directory: string,
   jar: string,
-  write: (part: string, zip: ZipFile, entries: ReadonlyMap<string, Entry>) => Promise<void>,
+  write: WriteFiles,
+  isIntact = () => exists(directory),
 ): Promise<void> {
   return fills.of(directory, async () => {
-    if (await exists(directory)) return
+    if (await isIntact()) return
     const part = `${directory}.part`
     // Left by a process that was killed.
     await rm(part, { recursive: true, force: true })
@@ -102,9 +136,9 @@ function fill(
         refuseBomb(zip, entries)
         return write(part, zip, entries)
       })
-      await sync(part)
-      await rename(part, directory)
-      await sync(dirname(directory))
+      await syncDirectories(part)
+      await rm(directory, { recursive: true, force: true })
+      await renameDurably(part, directory)
     } catch (cause) {
       await rm(part, { recursive: true, force: true })
       throw cause
@@ -186,9 +220,11 @@ async function makeOpenDirectory(path: string): Promise<void> {
   await chmod(path, 0o755)
 }
 
-async function sync(directory: string): Promise<void> {
-  const handle = await open(directory)
-  await handle.sync().finally(() => handle.close())
+async function syncDirectories(root: string): Promise<void> {
+  for (const entry of await readdir(root, { recursive: true, withFileTypes: true })) {
+    if (entry.isDirectory()) await syncDirectory(join(entry.parentPath, entry.name))
+  }
+  await syncDirectory(root)
 }
 
 function exists(path: string): Promise<boolean> {

@@ -1,11 +1,11 @@
-import { chmod, link, realpath } from 'node:fs/promises'
+import { chmod, realpath } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { err, ok, type Result } from '../../base/result.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 import { errorMessage } from '../../base/text.ts'
-import { extractAll, extractNested, linkClassPath } from './extraction.disk.ts'
+import { extractAll, extractNested, linkClassPath, linkJar } from './extraction.disk.ts'
 import { inspectJar } from './jar.disk.ts'
 import { findJavas, type Java } from './javas.process.ts'
 import { jvmOptions, ownOptions, sharesClassesItself } from './jvm-options.ts'
@@ -157,11 +157,7 @@ async function jarToRun(
   if (nested !== undefined) return extractNested(jar, nested, paths.files).catch(() => jar)
   if (!isWar) return jar
   // Spring Boot serves the pages of a war only if it is named so. Java resolves symbolic links.
-  const war = join(paths.home, 'application.war')
-  return link(jar, war).then(
-    () => war,
-    ({ code }: NodeJS.ErrnoException) => (code === 'EEXIST' ? war : jar),
-  )
+  return linkJar(jar, join(paths.home, 'application.war'))
 }
 
 /** The newest Java that can load its classes, or the wanted version; `javas` are sorted. */

@@ -1,10 +1,11 @@
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
-import { chmod, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { constants as flags, open, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { constants, setPriority } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { writeDurably } from '../../base/durable-file.disk.ts'
 import { Semaphore } from '../../base/semaphore.ts'
 import { SingleFlight } from '../../base/single-flight.ts'
 import type { Java } from './javas.process.ts'
@@ -97,7 +98,11 @@ async function makeArchive(
     return code === 0
   })
   await Promise.all((await listsIn(work, key)).map((name) => rm(join(work, name), { force: true })))
-  return isDone === true
+  if (isDone !== true) return false
+  // Java does not sync the archive. The directory is the program's, which could leave a pipe there.
+  await using made = await open(archive, flags.O_RDONLY | flags.O_NOFOLLOW | flags.O_NONBLOCK)
+  await made.sync()
+  return true
 }
 
 /**
@@ -138,11 +143,8 @@ function isThere(path: string): Promise<boolean> {
 }
 
 /** Replaced atomically, since programs may start at any moment; readable for every user. */
-async function write(file: string, text: string): Promise<void> {
-  await rm(`${file}.part`, { force: true })
-  await writeFile(`${file}.part`, text)
-  await chmod(`${file}.part`, 0o644)
-  await rename(`${file}.part`, file)
+function write(file: string, text: string): Promise<void> {
+  return writeDurably(file, text, { mode: 0o644 })
 }
 
 /** As files of options want it. */

@@ -28,11 +28,17 @@ export async function makeWorkingDirectory(
   user: User | undefined,
 ): Promise<string> {
   for (const name of await readdir(home)) {
-    if (!name.startsWith(PREFIX) || isAssigned(name.slice(PREFIX.length))) continue
+    const instance = instanceOfWorkingDirectory(name)
+    if (instance === undefined || isAssigned(instance)) continue
     // What cannot be removed now goes with the jar.
     await rm(join(home, name), { recursive: true, force: true }).catch(() => undefined)
   }
   return makePrivateDirectory(join(home, PREFIX + id), user)
+}
+
+/** Returns the id of the instance whose working directory has this name, if it is one. */
+export function instanceOfWorkingDirectory(name: string): string | undefined {
+  return name.startsWith(PREFIX) ? name.slice(PREFIX.length) : undefined
 }
 
 const PREFIX = 'instance-'

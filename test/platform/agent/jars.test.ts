@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { afterEach, expect, it, vi } from 'vitest'
@@ -38,5 +38,21 @@ it('removes a jar with all that was made of it ten minutes after it was needed l
   )
   expect(left).toEqual(['.jar', '/files'])
   expect(existsSync(join(directory, `${current}.jar`))).toBe(true)
+  await close()
+})
+
+it.each([
+  ['empty', ''],
+  ['cut off', 'a j'],
+  ['partly zeros', 'a j\0\0'],
+])('fetches a jar again that is %s, and removes an unfinished copy', async (_, damaged) => {
+  const { store, close } = await openBlobs()
+  const { digest } = (await store.put(Readable.from([Buffer.from('a jar')]), {})).value
+  const directory = temporaryDirectory()
+  writeFileSync(join(directory, `${digest}.jar`), damaged)
+  writeFileSync(join(directory, `${digest}.jar.0123abcd.part`), 'a')
+  const path = await new JarFiles(store, directory).path(digest)
+  expect(readFileSync(path.value, 'utf8')).toBe('a jar')
+  expect(readdirSync(directory)).toEqual([`${digest}.jar`])
   await close()
 })

@@ -1,8 +1,13 @@
-import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { fromBufferPromise } from 'yauzl'
-import { extractAll, extractNested } from '../../../src/platform/launch/extraction.disk.ts'
+import {
+  extractAll,
+  extractNested,
+  linkClassPath,
+  linkJar,
+} from '../../../src/platform/launch/extraction.disk.ts'
 import { inspectJar } from '../../../src/platform/launch/jar.disk.ts'
 import { findJavas } from '../../../src/platform/launch/javas.process.ts'
 import { type Files, jarOf } from '../../fixture/jar.ts'
@@ -67,6 +72,25 @@ it('takes a Spring Boot jar apart, and keeps the order of its class path', async
     '',
   ])
   expect(readFileSync(join(directory, 'lib/a second.jar'), 'utf8')).toBe('a')
+})
+
+it('renews the links to a damaged jar that was fetched again, and keeps intact links', async () => {
+  const root = temporaryDirectory()
+  const [library, war, files] = ['library.jar', 'a.war', 'files'].map((name) => join(root, name))
+  const jar = await writeJar(['Main-Class: com.example.Main'], [])
+  const classPath = { name: 'app', libraries: [{ artifact: 'com.acme:lib:1', path: library }] }
+  const link = async () => {
+    await linkJar(library, war)
+    return statSync(await linkClassPath(jar, 'com.example.Main', classPath, files)).ctimeMs
+  }
+  writeFileSync(library, '\0\0\0\0\0')
+  await link()
+  rmSync(library)
+  writeFileSync(library, 'whole')
+  const renewedMs = await link()
+  expect(readFileSync(join(files, '1/lib-1.jar'), 'utf8')).toBe('whole')
+  expect(readFileSync(war, 'utf8')).toBe('whole')
+  expect(await link()).toBe(renewedMs)
 })
 
 it('extracts once for all who ask at once, readable for everybody, and after a crash', async () => {

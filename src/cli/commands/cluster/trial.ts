@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto'
-import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { makeDirectory } from '../../../base/directory.disk.ts'
+import { writeDurablySync } from '../../../base/durable-file.disk.ts'
 import { parseJsonObject } from '../../../base/json.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
@@ -113,7 +114,7 @@ function makePlan(directory: string, plan: Plan): Result<Plan, Failure> {
   // Nodes that root starts run each application as a user of its own, which has to reach its files.
   chmodSync(directory, 0o711)
   const placed = { ...plan, directory: resolve(directory) }
-  writeFileSync(join(directory, PLAN), planText(placed), { flag: 'wx' })
+  writeDurablySync(join(directory, PLAN), planText(placed))
   return ok(placed)
 }
 
@@ -131,10 +132,11 @@ function followMove(directory: string, plan: Plan, nodes: readonly TrialNode[]):
   for (const { id, config } of nodes) {
     const [before, now] = [dataLine(join(former, id)), dataLine(dataOf(config))]
     const lines = readFileSync(config, 'utf8').split('\n')
-    writeFileSync(config, lines.map((line) => (line === before ? now : line)).join('\n'))
+    const text = lines.map((line) => (line === before ? now : line)).join('\n')
+    writeDurablySync(config, text, { mode: statSync(config).mode })
   }
   // Last, so that the next start continues after an interruption.
-  writeFileSync(join(directory, PLAN), planText({ ...plan, directory }))
+  writeDurablySync(join(directory, PLAN), planText({ ...plan, directory }))
 }
 
 /** A node must not start empty elsewhere when its data is here. */
@@ -188,5 +190,5 @@ function dataLine(path: string): string {
 }
 
 function writeMissing(path: string, text: string): void {
-  if (!existsSync(path)) writeFileSync(path, text, { mode: 0o600, flag: 'wx' })
+  if (!existsSync(path)) writeDurablySync(path, text, { mode: 0o600 })
 }

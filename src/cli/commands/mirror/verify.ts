@@ -73,7 +73,7 @@ export async function key(path: string, session: Session): Outcome {
   const pair = generateKeyPairSync('ed25519')
   const pem = pair.privateKey.export({ type: 'pkcs8', format: 'pem' })
   // Only its owner may read it; one that exists stays.
-  const made = await writeFile(path, pem, { flag: 'wx', mode: 0o600 }).then(
+  const made = await writeFile(path, pem, { flag: 'wx', mode: 0o600, flush: true }).then(
     () => true,
     (cause: NodeJS.ErrnoException) => (cause.code === 'EEXIST' ? false : cause),
   )

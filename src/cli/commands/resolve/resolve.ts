@@ -1,10 +1,11 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { createWriteStream, rmSync } from 'node:fs'
-import { realpath, rename, rm, stat } from 'node:fs/promises'
+import { realpath, rm, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve as resolvePath } from 'node:path'
 import { Transform, type Writable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { RequestError } from 'got'
+import { renameDurably } from '../../../base/durable-file.disk.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { badUsage, type Failure, fileFailure, refused } from '../../../client/failure.ts'
 import type { Download } from '../../../client/server.ts'
@@ -92,9 +93,9 @@ async function receive(
   const temporary = join(dirname(path), `.${basename(path)}.${randomBytes(4).toString('hex')}.part`)
   const forget = removeOnSignal(temporary)
   try {
-    const file = createWriteStream(temporary, { flags: 'wx' })
+    const file = createWriteStream(temporary, { flags: 'wx', flush: true })
     const received = await transfer(download, url, session, file, target)
-    if (received.ok) await rename(temporary, path)
+    if (received.ok) await renameDurably(temporary, path)
     return received
   } catch (error) {
     return err(fileFailure(target, error))

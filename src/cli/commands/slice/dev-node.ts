@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { listBlueprints } from '../../../api-types/blueprints.ts'
+import { writeDurablySync } from '../../../base/durable-file.disk.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { callApi } from '../../../client/api.ts'
 import { type Failure, fileFailure, refused } from '../../../client/failure.ts'
@@ -86,7 +87,7 @@ async function startNode(
 /** A node shows the administrator's token at its first start only. */
 function tokenOf(folder: string, fresh: string | undefined): string | undefined {
   const file = join(folder, 'token')
-  if (fresh !== undefined) writeFileSync(file, fresh, { mode: 0o600 })
+  if (fresh !== undefined) writeDurablySync(file, fresh, { mode: 0o600 })
   return existsSync(file) ? readFileSync(file, 'utf8') : undefined
 }
 
