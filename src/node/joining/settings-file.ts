@@ -92,9 +92,10 @@ export class SettingsFile {
     return Object.keys(this.config.given.pick([name])).length > 0
   }
 
-  /** Whether the encryption key is that of an earlier membership, which a join replaces. */
+  /** Whether a join replaces the encryption key: that of an earlier membership, or of the package. */
   get hasReplaceableKey(): boolean {
-    return this.config.cluster !== undefined && 'encryption_key_file' in this.#file.table
+    const isGenerated = this.config.cluster !== undefined || this.#node.unitUser !== undefined
+    return isGenerated && 'encryption_key_file' in this.#file.table
   }
 
   /** Reads the settings as they are now. */
@@ -196,6 +197,8 @@ export class SettingsFile {
       }),
     })
     const replaced = ['cluster', ...(replacesKey ? ENCRYPTION_KEY_FILES : [])]
+    // The cluster has its administrator, so the token that the package generated has no effect.
+    if (replacesKey && this.config.cluster === undefined) replaced.push('admin_token_file')
     const own = this.#file.textWithout((key) => isAmong(replaced, key)).trim()
     const sections = formatToml({
       ...Object.fromEntries(copied.filter(([, value]) => isTable(value))),
