@@ -63,6 +63,10 @@ test.each([
   ["local s = 'x' while true do s = s .. s end", 'a string is too long'],
   ['local function f() return 1 + f() end f()', 'stack overflow'],
   ["redis.call('set', ('k'):rep(40000), 1)", 'larger than the cache'],
+  ["redis.call('rename', 'a', ('k'):rep(40000))", 'to rename the key'],
+  ["redis.call('copy', 'a', ('k'):rep(40000))", 'OOM'],
+  ["redis.call('setrange', 'a', 2^29, 'x')", 'exceeds maximum allowed size'],
+  ["error(redis.pcall('set', ('k'):rep(40000), 1))", 'larger than the cache'],
   ["while true do redis.call('rpush', 'list', ('x'):rep(1e5)) end", 'OOM'],
 ])('a script is undone with its messages when it is stopped: %s', async (end, error) => {
   const cpuMs = error.startsWith('takes') ? 50 : SCRIPT_LIMITS.cpuMs
@@ -80,6 +84,12 @@ test.each([
   expect(await client.ask('mget', 'a', 'b', 'list')).toBe('*3 $1 1 $1 2 $-1')
   await client.ask('publish', 'news', 'first')
   expect(await listener.reply()).toContain('first')
+})
+
+test("a script's own error keeps its writes, whatever its text", async () => {
+  const client = await start({})
+  await client.ask('eval', "redis.call('set', 'a', 1) error({ err = 'OOM in the warehouse' })", '0')
+  expect(await client.ask('exists', 'a')).toBe(':1')
 })
 
 test('a script that keeps too much is stopped and undone', async () => {

@@ -34,7 +34,7 @@ export function replyRandom(client: Client, { count, send, width }: Choice): und
     send(place)
     if (wanted < 0 && reply.size - start > REPEATED_BYTES_MAX) {
       reply.remove(start, reply.size)
-      return reply.error('ERR the requested items would exceed 64 MB')
+      return reply.limitError('ERR the requested items would exceed 64 MB')
     }
   }
 }

@@ -173,7 +173,8 @@ function rename(client: Client): boolean {
   const entry = cache.engine.peek(client.arg(1))
   if (entry === 0) client.reply.error(NO_KEY)
   else if (cache.rename(client.arg(1), entry, client.arg(2))) return true
-  else client.reply.error(`ERR not enough memory in the cache '${cache.name}' to rename the key`)
+  else
+    client.reply.limitError(`ERR not enough memory in the cache '${cache.name}' to rename the key`)
   return false
 }
 
@@ -183,7 +184,7 @@ function copy(client: Client, key: Span, target: NamedCache, next: Span): boolea
   if (target.engine.peek(next) !== 0) client.service.beginUndoable()
   if (copyEntry(client.cache, key, target, next)) return true
   target.failForMemory()
-  client.reply.error(`OOM not enough memory in the cache '${target.name}' to copy the key`)
+  client.reply.limitError(`OOM not enough memory in the cache '${target.name}' to copy the key`)
   return false
 }
 

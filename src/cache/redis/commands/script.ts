@@ -216,28 +216,31 @@ function request(client: Client, reply: Reply, run: Run, args: readonly string[]
   for (const arg of args) run.size(arg.length)
   if (reply.size > KEPT_REPLY_BYTES) reply.renew()
   reply.size = 0
+  reply.hasReachedLimit = false
   reply.version = run.protocol
   client.serveInScript(
     args.map((arg) => spanOf(bytesOfText(arg))),
     reply,
   )
   run.checkTime()
-  return new ReplyReader(run, reply.bytes).value()
+  const value = new ReplyReader(run, reply.bytes).value()
+  if (reply.hasReachedLimit && value instanceof Table) LIMIT_ERRORS.add(value)
+  return value
 }
+
+/** The errors that scripts got from commands that reached a limit. A script may rethrow them. */
+const LIMIT_ERRORS = new WeakSet<Table>()
 
 /** For the texts and lists that a command leaves to the collector. */
 const COMMAND_STEPS = 20
 /** Each client that runs scripts may hold on to so much. */
 const KEPT_REPLY_BYTES = 64 * 1_024
 
-/** Whether the script has ended at a limit of ours, its own or that of a command. */
+/** Checks whether a limit stopped the script: a limit of scripts, or a limit of a command. */
 function isAtLimit(fault: ScriptFault): boolean {
-  const error = fault.value instanceof Table ? fault.value.get('err') : undefined
-  return fault instanceof LimitFault || (typeof error === 'string' && LIMIT_ERROR.test(error))
+  if (fault instanceof LimitFault) return true
+  return fault.value instanceof Table && LIMIT_ERRORS.has(fault.value)
 }
-
-const LIMIT_ERROR =
-  /^OOM |larger than the cache|has no room for|its reply exceeds|exceeds maximum allowed/
 
 /** As Redis words it. */
 function describe({ value, line }: ScriptFault, digest: string, isUndone: boolean): string {

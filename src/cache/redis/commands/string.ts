@@ -259,7 +259,7 @@ function setrange(client: Client): undefined {
   const { bytes, start, end } = client.arg(3)
   const needed = Number(offset) + end - start
   if (needed > client.service.valueBytesMax && end > start) {
-    return client.reply.error('ERR string exceeds maximum allowed size (proto-max-bulk-len)')
+    return client.reply.limitError('ERR string exceeds maximum allowed size (proto-max-bulk-len)')
   }
   if (end === start) return STRING_COMMANDS['strlen']?.run(client)
   change(client, (value) => {

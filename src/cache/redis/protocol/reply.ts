@@ -11,6 +11,8 @@ export class Reply {
   /** What was written: the first `size` bytes. */
   bytes = new Uint8Array(BYTES_MIN)
   size = 0
+  /** Set by `limitError`, and reset by the caller that reads it. */
+  hasReachedLimit = false
   /** Where the reply to the current request begins; -1 between requests. */
   #start = -1
   #isTooLarge = false
@@ -24,7 +26,7 @@ export class Reply {
   finish(): undefined {
     if (this.#isTooLarge) {
       this.size = this.#start
-      this.error(TOO_LARGE)
+      this.limitError(TOO_LARGE)
     }
     this.#start = -1
     this.#isTooLarge = false
@@ -38,6 +40,12 @@ export class Reply {
   /** Begins with a code in capitals. Users' text in it stays on its line. */
   error(text: string): undefined {
     this.#line(MINUS, text.replace(/[\r\n]/g, ' '))
+  }
+
+  /** Reports a memory or size limit. Unlike other errors, it rolls back the script that it stops. */
+  limitError(text: string): undefined {
+    this.hasReachedLimit = true
+    this.error(text)
   }
 
   integer(value: number | bigint): undefined {

@@ -237,7 +237,7 @@ export class Client {
     const room = this.cache.engine.roomFor(key, count, sizeBytes)
     if (room === 'likely') this.service.beginUndoable()
     if (room !== 'none') return true
-    this.reply.error(
+    this.reply.limitError(
       `OOM this would exceed the per-key memory limit of the cache '${this.cache.name}'`,
     )
     return false
@@ -280,7 +280,9 @@ export class Client {
   /** False, and answered, when it is too large. */
   put(key: Span, value: Span, kind: number, expiryMs: number): boolean {
     if (this.cache.put(key, value, kind, expiryMs)) return true
-    this.reply.error(`ERR the key or value is larger than the cache '${this.cache.name}' allows`)
+    this.reply.limitError(
+      `ERR the key or value is larger than the cache '${this.cache.name}' allows`,
+    )
     return false
   }
 

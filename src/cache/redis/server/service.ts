@@ -164,15 +164,17 @@ export class Service implements ServerState<Client> {
    * Answers a command of a script, which has to be about keys, or is one of the others that scripts
    * use.
    */
-  serveInScript(client: Client): void {
+  serveInScript(client: Client): undefined {
     const command = commandOf(client)
     const isPossible = command?.keys !== undefined || command?.isForScripts === true
     let fault = command === undefined ? unknown(client) : refusalOf(client, command)
     if (client.mayOnlyRead && (command?.isWrite || command?.isForAll)) fault ??= READ_ONLY
-    if (command !== undefined && !client.hasWritten) fault ??= refusalWhileFull(client, command)
-    if (fault === undefined && command?.isWrite) client.hasWritten = true
-    if (fault !== undefined) client.reply.error(fault)
-    else if (isPossible) runInScript(client, command)
+    if (fault !== undefined) return client.reply.error(fault)
+    const isFirstWrite = command?.isWrite === true && !client.hasWritten
+    const outOfMemory = isFirstWrite ? refusalWhileFull(client, command) : undefined
+    if (outOfMemory !== undefined) return client.reply.limitError(outOfMemory)
+    if (isFirstWrite) client.hasWritten = true
+    if (isPossible) runInScript(client, command)
     else client.reply.error('ERR This Redis command is not allowed from script')
   }
 
