@@ -13,6 +13,7 @@ import { basename, dirname, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { type BuildOptions, build } from 'esbuild'
 import { stringify } from 'smol-toml'
+import { packModules, RETAINED_MODULES } from '../src/base/retained-modules.disk.ts'
 import { packJar } from '../src/cli/commands/slice/jar.ts'
 import { UNBUNDLED } from '../src/cli/own-package.ts'
 import {
@@ -75,10 +76,8 @@ if (java === undefined && (isRelease || !quiet)) process.stderr.write(`${NO_JDK}
 await fill('dist/runner', (await bundle('src/platform/runner/main.driver.ts')).slice(-1))
 
 // What only requests need is a part of its own here as well: most instances wait most of the time.
-await fill(
-  'dist/launch',
-  await bundle('src/platform/launch/module-host.driver.ts', { splitting: true }),
-)
+const host = await bundle('src/platform/launch/module-host.driver.ts', { splitting: true })
+await fill('dist/launch', [retainedCopyOf(host), ...host])
 
 const web = await buildConsole(root)
 await fill('dist/console', [await licencesOf(web.inputs), ...web.files])
@@ -92,7 +91,14 @@ await fill('dist/manual', [await licencesOf(manual.inputs), ...manual.files])
 const program = await bundle('src/cli/main.ts', { splitting: true, external: [...UNBUNDLED] })
 const sbom = JSON.stringify(describeProgram(root, bundledPackages), null, 2)
 await fill(SBOM.directory, [{ name: SBOM.name, contents: Buffer.from(sbom) }])
-await fill('dist/cli', program)
+await fill('dist/cli', [retainedCopyOf(program), ...program])
+
+/** Packs the modules that a running process may still need after an upgrade has deleted them. */
+function retainedCopyOf(files: readonly File[]): File {
+  const modules = files.filter(({ name }) => name.endsWith('.js'))
+  const sources = modules.map(({ name, contents }) => [name, Buffer.from(contents).toString()])
+  return { name: RETAINED_MODULES, contents: packModules(Object.fromEntries(sources)) }
+}
 
 /** The entry comes last, after all that it imports. */
 async function bundle(entry: string, options: BuildOptions = {}): Promise<File[]> {

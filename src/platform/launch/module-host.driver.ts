@@ -22,6 +22,7 @@ import type { HttpRoutes, Slice } from 'aether/slice'
 import type { RouteRegistry } from '#route-registry'
 import { releaseMemoryWhenIdle } from '../../base/garbage-collector.process.ts'
 import { keepNextTickFast } from '../../base/next-tick.driver.ts'
+import { retainModules } from '../../base/retained-modules.disk.ts'
 import { errorStack } from '../../base/text.ts'
 import type { CallServer } from '../../slice/calls/call-server.http.ts'
 import type { MultiplexerServer } from '../../slice/calls/multiplexer-server.http.ts'
@@ -79,6 +80,8 @@ subscribe('tracing:net.server.listen:asyncStart', (message) => {
 })
 
 keepNextTickFast()
+// An instance outlives upgrades of Aether.
+retainModules(import.meta.url)
 const module: Exports = await import(pathToFileURL(main).href)
 const handler = handlerIn(module)
 const methods = module.slice?.methods
