@@ -3,6 +3,7 @@ import { DEFAULT_SERVER } from '../base/default-server.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { shellWord } from '../base/shell-word.ts'
 import { badUsage, exitCodeOf, type Failure } from '../client/failure.ts'
+import { readLocalAccess } from '../node/access/local-access.ts'
 import { defineAccess } from './commands/access/command.ts'
 import { defineAdmin } from './commands/admin/command.ts'
 import { defineAdvisories } from './commands/advisories/command.ts'
@@ -297,7 +298,7 @@ async function openSession(
   environment: CliEnvironment,
 ): Promise<Result<Session, Failure>> {
   const { env, stderr } = environment
-  const url = parseServer(flags.server ?? (env['AETHER_SERVER'] || DEFAULT_SERVER))
+  const url = parseServer(flags.server ?? (env['AETHER_SERVER'] || defaultServer()))
   if (!url.ok) return url
   // Secrets that were written with an editor or echo end with a line break.
   const given = flags.token ?? (env['AETHER_TOKEN']?.trim() || undefined)
@@ -324,6 +325,11 @@ async function openSession(
   }
   const repository = repositories.at(-1)
   return ok({ server, repository, repositories, environment, json: flags.json === true })
+}
+
+/** For root that is the node of the systemd unit, whatever its port and scheme are. */
+function defaultServer(): string {
+  return readLocalAccess()?.url ?? DEFAULT_SERVER
 }
 
 function parseServer(text: string): Result<string, Failure> {

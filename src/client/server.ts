@@ -8,10 +8,10 @@ import { JSON_LINES } from '../api-types/endpoint.ts'
 import { backOffMs } from '../base/back-off.ts'
 import { err, ok, type Result } from '../base/result.ts'
 import { encodePath } from '../maven/index.ts'
-import { Transport } from '../outbound/transport.ts'
 import type { AdminProgress, HttpMethod } from '../slice/index.ts'
 import { type Failure, fileFailure } from './failure.ts'
 import { connectionFailure, refusal } from './server-failure.ts'
+import { serverTransport } from './server-transport.ts'
 import { SmallUploads } from './small-uploads.ts'
 
 /** A body that is opened for each attempt to send it. `file` names its source to the user. */
@@ -76,7 +76,7 @@ export class Server {
   readonly url: string
   /** The headers of every request, the token among them. */
   readonly headers: Readonly<Record<string, string>>
-  readonly transport = new Transport('command-line', { pool: { timeout: KEEP_ALIVE_MS } })
+  readonly transport = serverTransport({ timeout: KEEP_ALIVE_MS })
   readonly #client: Got
   readonly token: string | undefined
 

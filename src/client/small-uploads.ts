@@ -2,9 +2,10 @@ import type { IncomingMessage } from 'node:http'
 import { setTimeout } from 'node:timers/promises'
 import { backOffMs } from '../base/back-off.ts'
 import { err, ok, type Result } from '../base/result.ts'
-import { Transport } from '../outbound/transport.ts'
+import type { Transport } from '../outbound/transport.ts'
 import type { Failure } from './failure.ts'
 import { connectionFailure, refusal } from './server-failure.ts'
+import { serverTransport } from './server-transport.ts'
 
 /** Attempts in all. With these pauses a cluster has time to replace a node that is lost. */
 const ATTEMPTS_MAX = 6
@@ -41,7 +42,7 @@ export class SmallUploads {
   constructor(url: string, token: string | undefined, connectionsMax: number) {
     this.#url = url
     this.#token = token
-    this.#transport = new Transport('command-line', { pool: { maxSockets: connectionsMax } })
+    this.#transport = serverTransport({ maxSockets: connectionsMax })
   }
 
   /** True when the file is new, false when the server had it already. */

@@ -1,6 +1,8 @@
 /** The connections of every HTTP request that leaves a node or the command line. */
+import { lookup } from 'node:dns'
 import http, { type AgentOptions, type ClientRequest, type RequestOptions } from 'node:http'
 import https from 'node:https'
+import type { LookupFunction } from 'node:net'
 import type { SecureContext } from 'node:tls'
 import { isUnknownAuthority } from './authority.ts'
 import { type Client, type ProxyRules, selectProxy, type Variables } from './proxy-selection.ts'
@@ -19,6 +21,11 @@ export type TransportOptions = {
   readonly tunnelTimeoutMs?: number
   /** Without it, each request has a connection of its own. */
   readonly pool?: Pick<AgentOptions, 'maxSockets' | 'timeout'>
+  /**
+   * A server on this machine. Its requests go to `address`, without a proxy. They never leave the
+   * machine, so any certificate is accepted.
+   */
+  readonly ownServer?: { readonly origin: string; readonly address: string } | undefined
 }
 
 export type Agents = { readonly http: http.Agent; readonly https: https.Agent }
@@ -29,6 +36,7 @@ export class Transport {
   readonly rules: ProxyRules
   readonly #options: TransportOptions
   readonly #agentsByProxy = new Map<string | undefined, Agents>()
+  #ownAgents: Agents | undefined
 
   constructor(client: Client, options: TransportOptions = {}) {
     this.rules = { client, env: options.env ?? process.env, httpProxy: options.httpProxy }
@@ -43,6 +51,11 @@ export class Transport {
   }
 
   agentsFor(target: URL): Agents {
+    const { ownServer } = this.#options
+    if (target.origin === ownServer?.origin) {
+      this.#ownAgents ??= this.#createOwnAgents(ownServer.address)
+      return this.#ownAgents
+    }
     const proxy = this.proxyFor(target)
     const agents = this.#agentsByProxy.get(proxy) ?? this.#createAgents(proxy)
     this.#agentsByProxy.set(proxy, agents)
@@ -83,7 +96,18 @@ export class Transport {
   }
 
   #allAgents(): http.Agent[] {
-    return [...this.#agentsByProxy.values()].flatMap((agents) => [agents.http, agents.https])
+    const all = [...this.#agentsByProxy.values(), this.#ownAgents]
+    return all.flatMap((agents) => (agents === undefined ? [] : [agents.http, agents.https]))
+  }
+
+  #createOwnAgents(address: string): Agents {
+    const { pool } = this.#options
+    const toAddress: LookupFunction = (_name, options, done) => lookup(address, options, done)
+    const plain = { ...pool, keepAlive: pool !== undefined, lookup: toAddress }
+    return {
+      http: new http.Agent(plain),
+      https: new https.Agent({ ...plain, rejectUnauthorized: false }),
+    }
   }
 
   #createAgents(proxy: string | undefined): Agents {

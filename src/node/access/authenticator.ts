@@ -58,6 +58,7 @@ export class Authenticator {
   #anonymous: Readonly<Record<'direct' | 'forwarded', Principal>>
   #tokens: ReadonlyMap<string, TokenRecord> = new Map()
   #instances: Instances | undefined
+  #localToken: TokenRecord | undefined
   #isOutdated = () => false
   /** Both caches are replaced with the state, so a verification under way cannot fill the new. */
   #byDigest = boundedMap<string, Credential>(CACHED_MAX)
@@ -95,6 +96,11 @@ export class Authenticator {
   /** Recognises the instances on this node from now on. */
   useInstances(instances: Instances): void {
     this.#instances = instances
+  }
+
+  /** Accepts one more administrator's token, which the cluster does not know. */
+  useLocalToken(token: string, name: string): void {
+    this.#localToken = { name, role: 'admin', createdMs: Date.now(), sha256: digestOf(token) }
   }
 
   /** While `isOutdated` holds, a token that is unknown here may be new, and is not called wrong. */
@@ -198,6 +204,9 @@ export class Authenticator {
   #lookUpDigest(sha256: string, nowMs: number): Credential | undefined {
     const cached = this.#byDigest.get(sha256)
     if (cached !== undefined && nowMs < cached.validUntilMs) return cached
+    if (sha256 === this.#localToken?.sha256 && this.isReady) {
+      return { principal: tokenPrincipal(this.#localToken, this.#policy), validUntilMs: Infinity }
+    }
     const token = this.#tokens.get(sha256)
     if (token === undefined || isExpired(token, nowMs)) return undefined
     const validUntilMs = Math.min(token.expiresMs ?? Infinity, nowMs + LOOKUP_INTERVAL_MS)

@@ -1,0 +1,10 @@
+/** How commands reach the node of this machine's systemd unit, if their user may administer it. */
+import { readLocalAccess } from '../node/access/local-access.ts'
+import { Transport, type TransportOptions } from '../outbound/transport.ts'
+
+/** Creates the transport for a command's requests to its server. */
+export function serverTransport(pool: NonNullable<TransportOptions['pool']>): Transport {
+  const access = readLocalAccess()
+  const ownServer = access && { origin: new URL(access.url).origin, address: access.address }
+  return new Transport('command-line', { pool, ownServer })
+}

@@ -1,0 +1,44 @@
+/**
+ * Lets `sudo aether` administer the node of the systemd unit. The node leaves its URL and a token in
+ * the unit's runtime directory, which only root and the node's user can read. No other node accepts
+ * that token, and it is deleted when the unit stops.
+ */
+import { readFileSync } from 'node:fs'
+import { hostname } from 'node:os'
+import { join } from 'node:path'
+import { writeDurably } from '../../base/durable-file.disk.ts'
+import { parseJson } from '../../base/json.ts'
+
+/** `RuntimeDirectory` in the unit. */
+export const RUNTIME_DIRECTORY = '/run/aether'
+
+const FILE = 'access.json'
+
+export type LocalAccess = {
+  /** The node's own URL. */
+  readonly url: string
+  /** Where the node listens. The name in `url` may lead to a proxy, or not resolve at all. */
+  readonly address: string
+  readonly token: string
+}
+
+/** Returns undefined if the unit's node is not running, or this user may not administer it. */
+export function readLocalAccess(directory = RUNTIME_DIRECTORY): LocalAccess | undefined {
+  try {
+    const { url, address, token } = parseJson(readFileSync(join(directory, FILE), 'utf8')) as never
+    const isValid = [url, address, token].every((it) => typeof it === 'string') && URL.canParse(url)
+    return isValid ? { url, address, token } : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** Rejects with the system's error. */
+export function writeLocalAccess(directory: string, access: LocalAccess): Promise<void> {
+  return writeDurably(join(directory, FILE), JSON.stringify(access), { mode: 0o600 })
+}
+
+/** The user of the token in logs and in the audit log. */
+export function localUserName(): string {
+  return `root@${hostname()}`
+}
