@@ -26,6 +26,7 @@ import { type Invitation, parseInvitation } from './invitation.ts'
 import { INVITE_AGAIN } from './invitation-list.ts'
 import { Conversation, JoinAnswer, Offer, ProbeResult } from './messages.ts'
 import { answerProbes, portTaken, probe } from './ports.ts'
+import { setDataAside } from './set-aside.ts'
 import { SettingsFile } from './settings-file.ts'
 
 export type JoinOptions = SetUpOptions & {
@@ -33,6 +34,11 @@ export type JoinOptions = SetUpOptions & {
   readonly version: string
   /** The ports at which the services of a node with these settings are reached by other nodes. */
   readonly servicePorts: (config: Config) => Promise<ReadonlyMap<number, string>>
+  /**
+   * Stops the standalone node that uses the data directory. Present only if that node has stored
+   * nothing, so that its data may be set aside.
+   */
+  readonly stopUnusedNode?: (() => Promise<void>) | undefined
 }
 
 export type Joined = SetUp & {
@@ -42,6 +48,8 @@ export type Joined = SetUp & {
   readonly isSecond: boolean
   /** Whether the member that this machine was before has been removed. */
   readonly isReplacement: boolean
+  /** Where the data directory of an unused node was moved. */
+  readonly previousData?: string | undefined
   readonly copiedSettings: readonly string[]
   /** The inviter's settings that this node does not have. */
   readonly missingSettings: readonly string[]
@@ -52,7 +60,7 @@ const CONNECT_MS = 10_000
 
 /** Settings that differ from node to node, or that `SettingsFile` writes. */
 const OWN_SETTINGS =
-  /^(data|hosts?|port|public_url|trusted_proxies|cluster|admin_token_file|(previous_)?encryption_key.*)$/
+  /^(data|hosts?|port|public_url|trusted_proxies|cluster|require_tokens|admin_token_file|(previous_)?encryption_key.*)$/
 
 /** Rejects with an AetherError or the system's error. A failed check leaves the invitation good. */
 export async function joinCluster(options: JoinOptions): Promise<Joined> {
@@ -63,7 +71,8 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   }
   const file = new SettingsFile(options)
   const { config } = file
-  if (holdsData(config)) {
+  const { stopUnusedNode } = options
+  if (holdsData(config) && stopUnusedNode === undefined) {
     throw refusal(
       `${config.data} holds the data of a node, but joining requires an empty data directory`,
       `To join, stop the node and move ${config.data} elsewhere. To create a new cluster from this data, ` +
@@ -83,10 +92,10 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
       checkOwnPorts({ conversation, offer, candidates, config, services, warn: options.warn }),
       checkMembers(offer, candidates),
     ])
-    await checkHttpPort({
-      host: file.has('host') ? config.host : own.listen.host,
-      port: config.port,
-    })
+    if (stopUnusedNode === undefined) {
+      const host = file.has('host') ? config.host : own.listen.host
+      await checkHttpPort({ host, port: config.port })
+    }
     const address = formatAddress(own.address)
     conversation.send({ address, id: options.id ?? config.cluster?.id })
     const answer = await receive(conversation, JoinAnswer)
@@ -98,6 +107,8 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
     const hosts = hostsFor(own.address, invitation, offer)
     const settings = settingsToCopy(offer, shared)
     const enrollment = { kind: 'join', contacts } as const
+    await stopUnusedNode?.()
+    const previousData = stopUnusedNode && (await setDataAside(config.data))
     const written = await file.write({ ...own, cluster, id, keys, hosts, settings, enrollment })
     for (const warning of settingWarnings(file.read(), offer, shared)) options.warn(warning)
     return {
@@ -108,6 +119,7 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
       inviter,
       isSecond: offer.members.length === 1,
       isReplacement,
+      previousData,
       copiedSettings: Object.keys(settings).filter((name) => !file.has(name)),
       missingSettings: offer.settings
         .map(snakeCase)

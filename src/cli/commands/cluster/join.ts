@@ -16,6 +16,7 @@ import { warn } from '../../output/warn.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { checkNodeId } from './admin.ts'
 import { localFailure } from './local-failure.ts'
+import { stopperOfUnusedNode } from './unused-node.ts'
 
 export type SetUpFlags = SetUpOptions['flags'] & {
   readonly advertise?: string
@@ -54,10 +55,11 @@ export function clusterJoin(invitation: string, flags: SetUpFlags, session: Sess
     const done = await joinCluster({
       ...options,
       invitation,
+      stopUnusedNode: await stopperOfUnusedNode(options),
       version: VERSION,
       servicePorts: (config) => peerPortsOf(config, BUNDLED_SLICES),
     })
-    const { id, address, inviter, copiedSettings, missingSettings } = done
+    const { id, address, inviter, previousData, copiedSettings, missingSettings } = done
     const missing = `${inviter} also has these settings, which are not copied to this node: ${missingSettings.join(', ')}.`
     const lines = [
       `This node is ${id} at ${address}. Connections to and from ${inviter} work, and the clocks are in sync.`,
@@ -66,6 +68,9 @@ export function clusterJoin(invitation: string, flags: SetUpFlags, session: Sess
             `This node replaces the member ${id}. The old data directory of ${id} can no longer be used in the cluster.`,
           ]
         : []),
+      ...(previousData === undefined
+        ? []
+        : [`The unused node was stopped. Its tokens and repositories are now in ${previousData}.`]),
       ...describeFiles(done),
       ...(copiedSettings.length > 0
         ? [`Copied from ${inviter}: ${copiedSettings.join(', ')}`]

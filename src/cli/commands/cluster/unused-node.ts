@@ -1,0 +1,83 @@
+/**
+ * The package starts a node as soon as it is installed. `cluster join` replaces that node as long as
+ * nobody has stored anything on it.
+ */
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import { listBlueprints } from '../../../api-types/blueprints.ts'
+import { browse } from '../../../api-types/catalog.ts'
+import { listRepositories } from '../../../api-types/repositories.ts'
+import { listUsers } from '../../../api-types/users.ts'
+import { AetherError } from '../../../base/fault.ts'
+import { ok, type Result } from '../../../base/result.ts'
+import { errorMessage } from '../../../base/text.ts'
+import { callApi, callRepository } from '../../../client/api.ts'
+import type { Failure } from '../../../client/failure.ts'
+import { Server } from '../../../client/server.ts'
+import { readLocalAccess } from '../../../node/access/local-access.ts'
+import { holdsData, type SetUpOptions } from '../../../node/joining/init.ts'
+import { SettingsFile } from '../../../node/joining/settings-file.ts'
+
+/** Every node deploys its own services to this repository. */
+const SERVICES_REPOSITORY = 'infra'
+
+/**
+ * Resolves with a function that stops the node of the systemd unit, if that is a standalone node
+ * without artifacts, applications or users. A stopped node is started briefly to find that out.
+ * Rejects with an AetherError if the node cannot be queried.
+ */
+export async function stopperOfUnusedNode(
+  node: SetUpOptions,
+): Promise<(() => Promise<void>) | undefined> {
+  const { config } = new SettingsFile(node)
+  const isStandalone = node.unitUser !== undefined && config.cluster === undefined
+  if (!isStandalone || !holdsData(config)) return undefined
+  const stop = () => systemctl('stop')
+  const wasActive = await systemctl('is-active').then(
+    () => true,
+    () => false,
+  )
+  try {
+    await systemctl('start')
+    // The unit of an earlier release offers no access.
+    const access = readLocalAccess()
+    if (access === undefined) return undefined
+    const isUnused = await checkUnused(new Server(access.url, access.token, () => {}))
+    if (!isUnused.ok) throw unknownState(isUnused.error.message)
+    return isUnused.value ? stop : undefined
+  } finally {
+    if (!wasActive) await stop()
+  }
+}
+
+async function checkUnused(server: Server): Promise<Result<boolean, Failure>> {
+  const blueprints = await callApi(server, listBlueprints)
+  if (!blueprints.ok) return blueprints
+  const users = await callApi(server, listUsers)
+  if (!users.ok) return users
+  if (blueprints.value.blueprints.length > 0 || users.value.users.length > 0) return ok(false)
+  const listed = await callRepository(server, listRepositories, {})
+  if (!listed.ok) return listed
+  for (const { name, type } of listed.value.repositories) {
+    if (type !== 'hosted' || name === SERVICES_REPOSITORY) continue
+    const root = await callRepository(server, browse, { repository: name })
+    if (!root.ok) return root
+    if (root.value.total > 0) return ok(false)
+    if (root.value.isIndexing) throw unknownState('it is still indexing its artifacts')
+  }
+  return ok(true)
+}
+
+async function systemctl(verb: 'is-active' | 'start' | 'stop'): Promise<void> {
+  try {
+    await promisify(execFile)('systemctl', [verb, 'aether'])
+  } catch (cause) {
+    const next = 'To see why, run: systemctl status aether'
+    throw new AetherError('join-refused', errorMessage(cause).trim(), next, cause)
+  }
+}
+
+function unknownState(reason: string): AetherError {
+  const message = `cannot tell whether the node on this machine has stored anything: ${reason}`
+  return new AetherError('join-refused', message, 'Try again. The invitation is still valid.')
+}
