@@ -1,10 +1,19 @@
 /**
  * Builds all files of a release into `release`, with their checksums in `SHA256SUMS`: the package
- * for npm, the offline archives, the Java library, the Helm chart, the container image and SBOMs.
+ * for npm, the .deb and .rpm packages, the offline archives, the Java library, the Helm chart, the
+ * container image and SBOMs.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { cpSync, createReadStream, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  createReadStream,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { JAVA_OUTPUT } from './build-java.ts'
@@ -16,6 +25,7 @@ const OUTPUT = join(ROOT, 'release')
 /** What a release needs beside Node, and a command that succeeds where it is ready. */
 const TOOLS: Readonly<Record<string, readonly [string, string]>> = {
   'a JDK 17': ['javac', '-version'],
+  nfpm: ['nfpm', '--version'],
   Helm: ['helm', 'version'],
   'a running Docker engine': ['docker', 'version'],
 }
@@ -33,13 +43,13 @@ async function release(): Promise<void> {
   rmSync(OUTPUT, { recursive: true, force: true })
   mkdirSync(OUTPUT)
   runScript('build.ts', '--quiet', '--release')
+  packChart()
   runScript('pack.ts', '--silent', '--pack-destination', OUTPUT)
   runScript('pack-offline.ts')
+  runScript('pack-linux.ts')
   for (const name of readdirSync(join(ROOT, JAVA_OUTPUT)).filter((it) => it.includes(VERSION))) {
     cpSync(join(ROOT, JAVA_OUTPUT, name), join(OUTPUT, name))
   }
-  // Helm names the chart as npm names the package, so it gets a directory of its own.
-  run('helm', 'package', join(ROOT, 'deploy/helm'), '--destination', 'chart')
   cpSync(join(ROOT, SBOM.directory, SBOM.name), join(OUTPUT, `aether-${VERSION}.cdx.json`))
   runScript('image.ts', `aether-${VERSION}-image.cdx.json`)
   run('docker', 'save', '--output', `aether-${VERSION}-image.tar`, `aether:${VERSION}`)
@@ -47,16 +57,19 @@ async function release(): Promise<void> {
   process.stdout.write(`Aether ${VERSION} is in ${OUTPUT}\n`)
 }
 
+/** Helm gives the chart the name of the npm package, so this runs before that is packed. */
+function packChart(): void {
+  run('helm', 'package', join(ROOT, 'deploy/helm'))
+  renameSync(join(OUTPUT, `aether-${VERSION}.tgz`), join(OUTPUT, `aether-${VERSION}-chart.tgz`))
+}
+
 /** In the format that `sha256sum --check` reads. */
 async function writeChecksums(): Promise<void> {
-  const files = readdirSync(OUTPUT, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map((entry) => join(entry.parentPath, entry.name))
   const lines: string[] = []
-  for (const path of files.sort()) {
+  for (const name of readdirSync(OUTPUT).sort()) {
     const hash = createHash('sha256')
-    await pipeline(createReadStream(path), hash)
-    lines.push(`${hash.digest('hex')}  ${path.slice(OUTPUT.length + 1)}\n`)
+    await pipeline(createReadStream(join(OUTPUT, name)), hash)
+    lines.push(`${hash.digest('hex')}  ${name}\n`)
   }
   writeFileSync(join(OUTPUT, 'SHA256SUMS'), lines.join(''))
 }

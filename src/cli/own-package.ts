@@ -30,8 +30,10 @@ const FILES = [
   'bin',
   // Not the whole folder, where a user may have put the secrets of Compose.
   'deploy/aether.service',
+  'deploy/aether-applications.service',
   'deploy/compose.yaml',
   'deploy/helm',
+  'deploy/settings/aether.toml',
   'dist',
   'docs',
   'lib',

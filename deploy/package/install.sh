@@ -1,0 +1,142 @@
+#!/bin/sh
+# Runs after an installation or upgrade: as postinst of the .deb, and as %posttrans of the .rpm.
+# A node that does not start is reported, but does not leave the package half installed.
+set -eu
+
+SETTINGS=/etc/aether
+DATA=/var/lib/aether
+LOCAL_UNIT=/etc/systemd/system/aether.service
+
+# Tells an upgrade from an installation, which dpkg's arguments do not after a removal.
+INSTALLED=/usr/lib/aether/.installed
+
+# Longer than a start on a slow machine. After this time the start continues in the background.
+START_SECONDS=120
+
+has_systemd() { [ -d /run/systemd/system ]; }
+
+# Debian's way to forbid starts, as image builders and configuration management use it.
+may_run() {
+  has_systemd || return 1
+  [ ! -x /usr/sbin/policy-rc.d ] || /usr/sbin/policy-rc.d aether "$1" 2>/dev/null || [ $? = 104 ]
+}
+
+create_user() {
+  getent group aether >/dev/null || groupadd --system aether
+  getent passwd aether >/dev/null ||
+    useradd --system --gid aether --home-dir $DATA --no-create-home --shell /usr/sbin/nologin aether
+}
+
+create_directories() {
+  [ -d $SETTINGS ] || install -d -m 755 -o aether -g aether $SETTINGS
+  [ -d $DATA ] || install -d -m 700 -o aether -g aether $DATA
+}
+
+# Settings, data or a unit that were there before the package are never changed.
+is_first_installation() {
+  [ ! -e $SETTINGS/aether.toml ] && [ ! -e $DATA/engine ] && [ ! -e $DATA/consensus ] &&
+    [ ! -e $LOCAL_UNIT ] && ! grep -qsr '^Environment' $LOCAL_UNIT.d
+}
+
+# create_secret FILE PREFIX
+create_secret() {
+  [ ! -s "$1" ] || return 0
+  random=$(od -An -N32 -tx1 /dev/urandom | tr -d ' \n')
+  install -m 600 -o aether -g aether /dev/null "$1"
+  echo "$2$random" >"$1"
+}
+
+create_settings() {
+  create_secret $SETTINGS/encryption.key ''
+  create_secret $SETTINGS/admin.token aether_
+  install -m 640 -g aether /dev/null $SETTINGS/aether.toml
+  cat >$SETTINGS/aether.toml <<END
+# All settings: /usr/lib/aether/docs/reference/settings.md
+# After a change, run: sudo aether start --check && sudo systemctl restart aether
+require_tokens = true
+admin_token_file = "$SETTINGS/admin.token"
+encryption_key_file = "$SETTINGS/encryption.key"
+
+# To accept requests from other machines:
+# host = "0.0.0.0"
+# hosts = ["repo.example.com"]
+# tls_certificate = "$SETTINGS/fullchain.pem"
+# tls_key = "$SETTINGS/privkey.pem"
+END
+  sync $SETTINGS/encryption.key $SETTINGS/admin.token $SETTINGS/aether.toml $SETTINGS
+}
+
+# run_unit start|try-restart
+run_unit() {
+  timeout $START_SECONDS systemctl "$1" aether && return
+  echo 'Aether is not running. To see why, run: sudo systemctl status aether'
+  return 1
+}
+
+start_node() {
+  ! command -v systemctl >/dev/null || systemctl --quiet enable aether || true
+  if ! may_run start; then
+    echo 'Aether was not started. To start it, run: sudo systemctl start aether'
+  elif run_unit start; then
+    echo 'Aether is running.'
+  fi
+}
+
+upgrade_node() {
+  has_systemd && systemctl --quiet is-active aether || return 0
+  if ! identity=$(cd / && env -i PATH="$PATH" /usr/bin/aether start --check --json); then
+    echo 'Aether still runs the previous version, because the new version would not start.'
+    echo 'Fix the error above, then run: sudo aether cluster rolling-restart'
+  elif echo "$identity" | grep -q '"id":'; then
+    echo 'This node is a cluster member, so it was not restarted and still runs the previous version.'
+    echo 'Upgrade the package on all members, then run these commands on one member:'
+    echo '    sudo aether cluster rolling-restart'
+    echo '    sudo aether infra upgrade'
+  elif ! may_run restart; then
+    echo 'Aether still runs the previous version. To switch, run: sudo systemctl restart aether'
+  elif run_unit try-restart; then
+    echo 'Aether was restarted. To upgrade its services too, run: sudo aether infra upgrade'
+  fi
+}
+
+explain_sign_in() {
+  cat <<END
+The console is at http://127.0.0.1:8080, for this machine only. Every request needs a token.
+To sign in, use the administrator's token: sudo cat $SETTINGS/admin.token
+Commands need no token with sudo, for example: sudo aether repo add central
+The settings are in $SETTINGS/aether.toml. Keep a copy of $SETTINGS/encryption.key elsewhere.
+END
+}
+
+explain_move() {
+  cat <<END
+$LOCAL_UNIT overrides the package's unit, and still runs Aether from /opt/aether.
+To switch to the package and keep your settings and data, run:
+    sudo mv $LOCAL_UNIT $SETTINGS/aether.service.old
+    sudo systemctl reenable aether
+    sudo systemctl restart aether
+If you edited that unit, repeat your changes with sudo systemctl edit aether before the restart.
+In a cluster, restart one member at a time. Delete /opt/aether only after the next reboot.
+END
+}
+
+[ "${1:-}" != abort-upgrade ] || exit 0
+create_user
+create_directories
+! has_systemd || systemctl daemon-reload || true
+
+if grep -qs '^ExecStart=.*/opt/aether' $LOCAL_UNIT; then
+  explain_move
+elif [ -e $INSTALLED ]; then
+  upgrade_node
+elif is_first_installation; then
+  create_settings
+  start_node
+  explain_sign_in
+elif has_systemd && systemctl --quiet is-active aether; then
+  upgrade_node
+else
+  echo "The existing settings in $SETTINGS and the existing data were kept."
+  start_node
+fi
+touch $INSTALLED

@@ -1,0 +1,125 @@
+/**
+ * Assembles the program with a Node and all its packages, as the archives and the Linux packages
+ * contain it. npm fetches what this machine does not have itself.
+ */
+import { execFileSync } from 'node:child_process'
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { parsePackOutput, stageProgram } from '../src/cli/own-package.ts'
+import { JAVA_OUTPUT, NO_JDK } from './build-java.ts'
+import { type Locked, neededPackages, pinnedNodes, ROOT, UNUSED, VERSION } from './packages.ts'
+
+/**
+ * `bin/aether`. It keeps a link to the directory in the path, so that a restart finds the version
+ * to which the link leads by then.
+ */
+const COMMAND = `#!/bin/sh
+# Runs Aether on the Node that came with it.
+self=$0
+while [ -L "$self" ]; do
+  link=$(readlink "$self")
+  case $link in
+    /*) self=$link ;;
+    *) self=\${self%/*}/$link ;;
+  esac
+done
+exec "\${self%/*}/../node/bin/node" "\${self%/*}/aether.mjs" "$@"
+`
+
+/** Calls `use` with the program for each platform, in a temporary directory `aether-<version>`. */
+export async function withOfflinePrograms(
+  platforms: readonly string[],
+  use: (home: string, platform: string) => void,
+): Promise<void> {
+  const work = mkdtempSync(join(tmpdir(), 'aether-pack-offline-'))
+  const program = await stageProgram()
+  try {
+    // Nobody could add it in an air-gapped network.
+    if (globSync('*.jar', { cwd: join(program, JAVA_OUTPUT) }).length === 0) throw new Error(NO_JDK)
+    for (const platform of platforms) {
+      const home = join(work, platform, `aether-${VERSION}`)
+      assemble(platform, program, home)
+      use(home, platform)
+      rmSync(join(work, platform), { recursive: true })
+    }
+  } finally {
+    rmSync(work, { recursive: true, force: true })
+    rmSync(program, { recursive: true, force: true })
+  }
+}
+
+/** Returns the platforms that a script's arguments name, or else all `known` platforms. */
+export function selectPlatforms(args: readonly string[], known: readonly string[]): string[] {
+  const named = args.filter((arg) => !arg.startsWith('--'))
+  const unknown = named.find((platform) => !known.includes(platform))
+  if (unknown !== undefined) {
+    throw new Error(`unknown platform ${unknown}; choose from ${known.join(', ')}`)
+  }
+  return named.length > 0 ? named : [...known]
+}
+
+function assemble(platform: string, program: string, home: string): void {
+  const node = pinnedNodes().get(platform)
+  if (node === undefined) throw new Error(`package.json has no Node for ${platform}`)
+  cpSync(program, home, { recursive: true })
+  for (const [path, locked] of neededPackages()) {
+    if (isFor(platform, locked)) place(path, locked, home, platform)
+  }
+  place(`node_modules/${node.name}`, node, home, platform)
+  renameSync(join(home, `node_modules/${node.name}`), join(home, 'node'))
+  for (const unused of ['include', 'share', 'lib']) {
+    rmSync(join(home, 'node', unused), { recursive: true, force: true })
+  }
+  chmodSync(join(home, 'node/bin/node'), 0o755)
+  writeFileSync(join(home, 'bin/aether'), COMMAND, { mode: 0o755 })
+  // Every user may run the program, whatever the umask of the build was.
+  execFileSync('chmod', ['-R', 'u=rwX,go=rX', home])
+}
+
+function isFor(platform: string, { os, cpu }: Locked): boolean {
+  const [wantedOs = '', wantedCpu = ''] = platform.split('-')
+  return (
+    (os === undefined || os.includes(wantedOs)) && (cpu === undefined || cpu.includes(wantedCpu))
+  )
+}
+
+/** Puts a package into the program, without what no process loads there. */
+function place(path: string, locked: Locked, home: string, platform: string): void {
+  const installed = join(ROOT, path)
+  const from = existsSync(installed) ? installed : fetch(path, locked, join(home, '..'))
+  const files = globSync('**', { cwd: from, exclude: ['node_modules'], withFileTypes: true })
+  for (const file of files) {
+    const inner = join(file.parentPath, file.name).slice(from.length + 1)
+    const [, built = platform] = /^prebuilds\/([^/]+)/.exec(inner) ?? []
+    const isForeign = !isFor(platform, { version: '', os: built, cpu: built })
+    if (!file.isFile() || isForeign || UNUSED.test(`${path}/${inner}`)) continue
+    mkdirSync(dirname(join(home, path, inner)), { recursive: true })
+    cpSync(join(from, inner), join(home, path, inner))
+  }
+}
+
+/** Has npm fetch the package, which has to be the one in the lockfile. */
+function fetch(path: string, { version, integrity }: Locked, to: string): string {
+  const name = path.replace(/^.*node_modules\//, '')
+  const flags = ['--json', '--prefer-offline', '--pack-destination', to]
+  const output = execFileSync('npm', ['pack', `${name}@${version}`, ...flags], { encoding: 'utf8' })
+  const packed = parsePackOutput(output)
+  if (packed.integrity !== integrity) {
+    throw new Error(`${name} is not the package that package-lock.json names`)
+  }
+  const directory = join(to, `fetched-${name.replace('/', '-')}`)
+  mkdirSync(directory)
+  execFileSync('tar', ['-xzf', join(to, packed.filename), '-C', directory])
+  return join(directory, 'package')
+}
