@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { writeDurablySync } from '../../base/durable-file.disk.ts'
+import { readLocalAccess } from '../../node/access/local-access.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
@@ -11,7 +12,13 @@ const TOKENS = 'tokens.json'
  * has started. Undefined when there is none for `server`, or the user has no folder for settings.
  */
 export function keptToken(server: string, env: Environment): string | undefined {
-  return keptLogin(server, env) ?? find(addressOf(server), env)
+  return keptLogin(server, env) ?? localToken(server) ?? find(addressOf(server), env)
+}
+
+/** Returns the token with which root administers the systemd unit's node, if that is `server`. */
+function localToken(server: string): string | undefined {
+  const access = readLocalAccess()
+  return access && addressOf(access.url) === addressOf(server) ? access.token : undefined
 }
 
 export function keptLogin(server: string, env: Environment): string | undefined {
