@@ -23,13 +23,14 @@ type Features = {
 /** All paths that the repository answers. */
 export function mountAll(core: Core, { catalog, mirror, caches }: Features): void {
   const { repositories, blobs, context } = core
-  const { search, jars, details } = catalog
+  const { search, jars, details, archetypes } = catalog
   // A node of release 0.2.0 does not tell its address.
   const rootUrlOf = context.rootUrlOf ?? (({ headers }) => `http://${headers.host}`)
-  const maven = new MavenHttp(core)
+  const maven = new MavenHttp({ ...core, archetypes })
   const files = new StageHttp({ ...core, maven }, recorded(maven.handle, mirror)).handle
   const repository = new BuildCacheHttp({ caches, repositories, blobs }).before(files)
-  const nexus = oldUrlHandler(repository, new ComponentHttp({ ...core, search, rootUrlOf }).handle)
+  const components = new ComponentHttp({ ...core, search, rootUrlOf })
+  const nexus = oldUrlHandler(repositories, repository, components.handle)
   const contents = new JarContentsHttp({ ...core, jars, tickets: details.tickets })
   const jarContents = readOnly((exchange) => contents.answer(exchange))
   const badge = readOnly((exchange) => sendBadge(core, exchange))

@@ -17,6 +17,9 @@ import { isInstalled, MAVEN_VERSIONS, Maven, missingMaven, PLUGIN_CACHE } from '
 const AETHER = join(import.meta.dirname, '../../bin/aether.mjs')
 const RELEASE_PLUGIN = 'org.apache.maven.plugins:maven-release-plugin:3.1.1'
 
+/** Maven 3.10 and 4 would contact every repository that a plugin's POM names. */
+const NO_PREFIX_FILES = '-Daether.remoteRepositoryFilter.prefixes=false'
+
 const isRequired = process.env['AETHER_REQUIRE_CLIENTS'] === '1'
 const isMissing = missingMaven() !== undefined || !isInstalled('which', 'gradle-current')
 
@@ -42,7 +45,8 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
         <server><id>header</id><configuration><httpHeaders>${header}</httpHeaders></configuration></server>
       </servers></settings>`,
     )
-    writeFileSync(join(ci.home, '.mavenrc'), `MAVEN_OPTS="${GRADLE_OPTS} -Duser.home=$HOME"`)
+    const options = `${GRADLE_OPTS} ${NO_PREFIX_FILES} -Duser.home=$HOME`
+    writeFileSync(join(ci.home, '.mavenrc'), `MAVEN_OPTS="${options}"`)
   })
   afterAll(() => company?.server.stop())
 
@@ -156,9 +160,11 @@ describe.skipIf(isMissing && !isRequired)('a staged release', () => {
       <version>1.7.0</version><extensions>true</extensions>
       <configuration><serverId>login</serverId><nexusUrl>${ci.url}/</nexusUrl></configuration>`
     const xml = `${deployingTo(`${ci.url}/repository/payroll`)}<build><plugins><plugin>${plugin}</plugin></plugins></build>`
+    // The plugin binds its goal to the phase `deploy` only in Maven 3.
+    const goal = version.startsWith('4.') ? 'nexus-staging:deploy' : ''
     const { code, output } = await withPlugins(
       maven.project({ 'pom.xml': pomFor(`com.${name}:app:1`, xml) }),
-      `${AETHER} stage run --hold -- ${await deployWith(version)} -DskipStaging`,
+      `${AETHER} stage run --hold -- ${await deployWith(version)} ${goal} -DskipStaging`,
     )
     expect([code, await ci.status(`payroll/com/${name}/`)], output).toEqual([0, 404])
   })

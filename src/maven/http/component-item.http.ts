@@ -15,8 +15,8 @@ import { decodeId, NexusItems, sendJson } from './nexus-items.http.ts'
 
 export type ComponentItemParts = ComponentListParts & DeleteRequestParts
 
-/** What an id names: an asset's file, or for a component the place of its POM. */
-type Item = { readonly kind: ItemKind; readonly repository: string; readonly layout: LayoutPath }
+/** What an id names: one file, or for a Maven component the place of its POM. */
+type Item = { readonly isFile: boolean; readonly repository: string; readonly layout: LayoutPath }
 
 const NO_SUCH_ITEM = refusal('not-found', 'No item has this ID. It may have been deleted.')
 
@@ -39,34 +39,37 @@ export async function answerItem(
   if (first === undefined) return NO_SUCH_ITEM
   const shown = await NexusItems.of(parts, exchange, files.value, '/')
   if (!shown.ok) return shown.error
-  const json = kind === 'assets' ? shown.value.asset(first) : shown.value.component(files.value)
+  if (kind === 'assets') return sendJson(exchange, shown.value.asset(first))
+  const json = item.isFile ? shown.value.rawComponent(first) : shown.value.component(files.value)
   return sendJson(exchange, json)
 }
 
 function itemOf(kind: ItemKind, id: string): Item | undefined {
   const [repository = '', ...names] = decodeId(id)
   const [groupId = '', artifactId = '', version = ''] = names
-  if (names.length !== (kind === 'assets' ? 1 : 3) || names.includes('')) return undefined
-  const path =
-    kind === 'assets'
-      ? names.join()
-      : artifactPath({ groupId, artifactId, version, extension: 'pom' })
+  // A raw component has the id of its asset.
+  const isFile = names.length === 1
+  const isVersion = names.length === 3 && kind === 'components'
+  if (!(isFile || isVersion) || names.includes('')) return undefined
+  const path = isFile
+    ? names.join()
+    : artifactPath({ groupId, artifactId, version, extension: 'pom' })
   const layout = checkPath(path).ok ? parseLayout(path) : undefined
-  const isValid = layout !== undefined && (kind === 'assets' || layout.kind === 'artifact')
-  return isValid ? { kind, repository, layout } : undefined
+  const isValid = layout !== undefined && (isFile || layout.kind === 'artifact')
+  return isValid ? { isFile, repository, layout } : undefined
 }
 
 async function filesOfItem(
   parts: ComponentItemParts,
   { principal }: Exchange,
-  { kind, repository, layout }: Item,
+  { isFile, repository, layout }: Item,
 ): Promise<Result<readonly RepositoryFile[], Refusal>> {
   const scope = scopeOf(parts.repositories, principal, repository)
   if (!scope.ok) return scope
   const { artifactDirectory } = layout
   const version = layout.kind === 'artifact' ? layout.baseVersion : ''
   const isWanted = ({ layout: other }: RepositoryFile) =>
-    kind === 'components' && layout.kind === 'artifact' && other.kind === 'artifact'
+    !isFile && layout.kind === 'artifact' && other.kind === 'artifact'
       ? other.fileVersion === layout.fileVersion
       : other.path === layout.path
   const files: RepositoryFile[] = []
@@ -96,7 +99,7 @@ async function deleteItem(
   if (!files.ok) return files.error
   if (files.value.length === 0) return NO_SUCH_ITEM
   const options = removeOptionsOf(store, exchange)
-  const removed = await (item.kind === 'components' && layout.kind === 'artifact'
+  const removed = await (!item.isFile && layout.kind === 'artifact'
     ? parts.remover.removeBuild(repository, layout, options)
     : parts.remover.remove(repository, layout.path, options))
   if (!removed.ok) return removed.error

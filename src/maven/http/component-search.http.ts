@@ -8,7 +8,7 @@ import { type Scope, scopeOf } from '../policy/access/scope.ts'
 import type { VersionFile } from '../read/stored-versions.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import { type NexusQuery, parseNexusQuery } from '../search/nexus-query.ts'
-import { findComponents, type Position } from '../search/nexus-search.ts'
+import { findPage, type Position } from '../search/nexus-search.ts'
 import type { SearchParts } from '../search/search.ts'
 import { FOREIGN_TOKEN } from './component-list.http.ts'
 import { encodeId, type NexusItemParts, NexusItems, sendJson } from './nexus-items.http.ts'
@@ -39,23 +39,26 @@ export async function searchAsNexus(
   if (wanted === 'download') return redirect(parts.search, exchange, scope.value, query)
   const position = positionOf(query.continuationToken)
   if (!position.ok) return position.error
-  const page = await findComponents(parts.search, scope.value, query, position.value)
+  const page = await findPage(parts.search, scope.value, query, position.value)
   if (!page.ok) return page.error
-  const { components, next } = page.value
+  const { components, rawFiles, next } = page.value
   const all = components.flatMap(({ files }) => files)
-  const shown = await NexusItems.of(parts, exchange, all, '')
+  const shown = await NexusItems.of(parts, exchange, [...all, ...rawFiles], '')
   if (!shown.ok) return shown.error
   const items =
     wanted === 'assets'
       ? components.flatMap(({ matching }) => matching.map((file) => shown.value.asset(file)))
       : components.flatMap(({ files }) => shown.value.component(files) ?? [])
+  const rawItems = rawFiles.map((file) =>
+    wanted === 'assets' ? shown.value.rawAsset(file) : shown.value.rawComponent(file),
+  )
   const continuationToken = next === undefined ? null : encodeId(JSON.stringify(next))
-  return sendJson(exchange, { items, continuationToken })
+  return sendJson(exchange, { items: [...items, ...rawItems], continuationToken })
 }
 
 /** Scripts that name no checksum mean what builds would get. */
 function forDownload(query: NexusQuery): NexusQuery {
-  if (query.checksums.length > 0) return query
+  if (query.checksums.length > 0 || !query.isMaven) return query
   return { ...query, repository: query.repository ?? 'public' }
 }
 
@@ -73,16 +76,22 @@ function preferMainFiles(files: readonly VersionFile[]): readonly VersionFile[] 
 /** To the only file that matches, or with `sort` to the first. */
 async function redirect(
   parts: SearchParts,
-  { request, response }: Exchange,
+  exchange: Exchange,
   scope: Scope,
   query: NexusQuery,
 ): Promise<Refusal | undefined> {
-  const page = await findComponents(parts, scope, query)
+  const page = await findPage(parts, scope, query)
   if (!page.ok) return page.error
   const matching = page.value.components.flatMap((it) => (it.isUnlisted ? [] : it.matching))
   const files = query.classifier === undefined ? preferMainFiles(matching) : matching
   const [first] = files
   if (first === undefined) {
+    const [raw] = page.value.rawFiles
+    if (raw !== undefined) {
+      const isOneFile = page.value.rawFiles.every(({ layout }) => layout.path === raw.layout.path)
+      const isDecided = isOneFile || query.sort !== undefined || query.checksums.length > 0
+      return isDecided ? redirectTo(exchange, raw.repository, raw.layout.path) : SEVERAL_RAW_FILES
+    }
     return page.value.next === undefined
       ? refusal('not-found', 'There is no such file.')
       : refusal(
@@ -99,9 +108,18 @@ async function redirect(
       'specify maven.extension and maven.classifier, and add sort=version to get the newest'
     return refusal('invalid', `Several files match: ${mend}.`)
   }
+  return redirectTo(exchange, first.repository, first.place.path)
+}
+
+const SEVERAL_RAW_FILES = refusal(
+  'invalid',
+  'Several files match: specify the whole path as the name, or add sort=name&direction=desc to get the last.',
+)
+
+function redirectTo({ request, response }: Exchange, repository: string, path: string): undefined {
   // From here to the root of the server, which may have a prefix.
   const up = '../'.repeat(/download\/(?:\?|$)/i.test(request.url ?? '') ? 6 : 5)
-  const location = `${up}repository/${first.repository}/${encodePath(first.place.path)}`
+  const location = `${up}repository/${repository}/${encodePath(path)}`
   response.writeHead(302, { Location: location, 'Content-Length': 0 }).end()
   return undefined
 }

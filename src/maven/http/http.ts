@@ -1,8 +1,9 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Digest } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Exchange } from '../../slice/index.ts'
+import { isArchetypeCatalog } from '../model/archetype-catalog.ts'
 import { isRelease, type LayoutPath, parseLayout } from '../model/layout.ts'
 import { parseRequestUrl, type RequestPath } from '../model/path.ts'
 import { forbidden, invalid, type Refusal, refusal } from '../model/refusal.ts'
@@ -21,6 +22,7 @@ import { type CacheImport, hasPassed, seenVia, viaOf } from '../proxy/index.ts'
 import { isVisibleDirectory } from '../read/listing.ts'
 import type { Reader } from '../read/reader.ts'
 import type { HostedRepository, Repository } from '../repositories/repository.ts'
+import type { Archetypes } from '../search/archetypes.ts'
 import { preconditionOf } from '../store/precondition.ts'
 import type { Tree } from '../store/tree.ts'
 import { type AnnouncedSums, announcedSums, CheckedBody } from '../write/deploy/announced-sums.ts'
@@ -29,6 +31,7 @@ import type { Deployer } from '../write/deploy/deployer.ts'
 import { announcedHistory } from '../write/deploy/history-headers.ts'
 import type { Stored, UploadRequest } from '../write/deploy/upload.ts'
 import { clientActor } from '../write/entry-points.ts'
+import { describeUpload, isArtifactoryRequest } from './artifactory.http.ts'
 import { bodyOf } from './body.http.ts'
 import { importCopy, isCacheImport } from './cache-import.http.ts'
 import { clientAddressOf } from './client-address.http.ts'
@@ -42,6 +45,7 @@ import { isConditional, sendArriving, sendBytes } from './response.http.ts'
 
 export type MavenHttpParts = DeleteRequestParts & {
   readonly reader: Reader
+  readonly archetypes: Archetypes
   readonly deployer: Deployer
   readonly cacheImport: CacheImport
   readonly tree: Tree
@@ -166,7 +170,9 @@ export class MavenHttp {
       return undefined
     }
     const repository = via === undefined ? found.value : seenVia(found.value, via)
-    const why = await this.#readFile(exchange, target, repository, layout)
+    const why = isArchetypeCatalog(layout)
+      ? await this.#readCatalog(exchange, target, repository, layout)
+      : await this.#readFile(exchange, target, repository, layout)
     const refused =
       why?.kind === 'blocked'
         ? await withoutHiddenBlock(this.#parts, principal, { name, layout }, why)
@@ -208,6 +214,20 @@ export class MavenHttp {
     if (file.value.kind === 'stored') return this.#sender.file(exchange, file.value, target.path)
     await sendArriving(exchange, arrivingHead(layout, file.value), file.value.body)
     return undefined
+  }
+
+  async #readCatalog(
+    exchange: Exchange,
+    target: RequestPath,
+    repository: Repository,
+    layout: LayoutPath,
+  ): Promise<Refusal | undefined> {
+    const found = await this.#parts.archetypes.catalog(repository, exchange.principal)
+    if (!found.ok) return found.error
+    const catalog = found.value
+    if (catalog.kind === 'stored') return this.#readFile(exchange, target, catalog.holder, layout)
+    if (layout.kind !== 'checksum') return this.#sender.metadata(exchange, catalog.file)
+    return this.#sender.checksum(exchange, hash(layout.algorithm, catalog.file.bytes, 'hex'))
   }
 
   /** The directory's `index.html`, or else its listing. */
@@ -257,8 +277,16 @@ export class MavenHttp {
     try {
       const stored = await this.#upload(exchange, repository, target.path, announced.value)
       const refused = stored.ok ? confirm && (await confirm()) : stored.error
-      if (stored.ok && refused === undefined) answerStored(exchange, stored.value)
-      return refused
+      if (!stored.ok || refused !== undefined) return refused
+      const description = isArtifactoryRequest(exchange)
+        ? await describeUpload(this.#parts.store, repository.name, stored.value.path)
+        : undefined
+      answerStored(
+        exchange,
+        stored.value,
+        description && { repo: target.repository, ...description },
+      )
+      return undefined
     } finally {
       this.#uploads -= 1
     }
@@ -297,7 +325,7 @@ export class MavenHttp {
 function prefixesAt(layout: LayoutPath): Buffer | undefined {
   if (layout.path === PREFIXES_PATH) return NO_PREFIXES
   if (layout.kind !== 'checksum' || layout.target.path !== PREFIXES_PATH) return undefined
-  return Buffer.from(createHash(layout.algorithm).update(NO_PREFIXES).digest('hex'))
+  return Buffer.from(hash(layout.algorithm, NO_PREFIXES, 'hex'))
 }
 
 /** Where all repositories are mounted. */
@@ -349,6 +377,10 @@ function announcementOf({ request, principal }: Exchange): Result<Announcement, 
   return ok({ sizeBytes, precondition, sums: sums.value, history: history.value, ...digest })
 }
 
-function answerStored({ response }: Exchange, { outcome }: Stored): void {
-  response.writeHead(outcome === 'created' ? 201 : 200, { 'Content-Length': 0 }).end()
+function answerStored({ response }: Exchange, { outcome }: Stored, description?: object): void {
+  const body = description && JSON.stringify(description)
+  const headers = body
+    ? { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(body) }
+    : { 'Content-Length': 0 }
+  response.writeHead(outcome === 'created' ? 201 : 200, headers).end(body)
 }

@@ -4,6 +4,7 @@ import type { Exchange } from '../../slice/index.ts'
 import { mediaTypeOf } from '../model/media-type.ts'
 import { encodePath } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { parentOf } from '../model/selector.ts'
 import { type DownloadStore, sortKeyOf } from '../policy/usage/download-store.ts'
 import type { RepositoryFile } from '../read/repository-files.ts'
 import { publishedMs, timesOf } from '../store/published.ts'
@@ -51,10 +52,10 @@ export class NexusItems {
     return ok(new NexusItems(parts.rootUrlOf(request), pathPrefix, lastUses))
   }
 
-  /** `files` are those of one release, or of one build of a SNAPSHOT. */
+  /** `files` are those of one release or one build of a SNAPSHOT, or one raw file. */
   component(files: readonly RepositoryFile[]) {
     const [first] = files
-    if (first?.layout.kind !== 'artifact') return undefined
+    if (first?.layout.kind !== 'artifact') return first && this.rawComponent(first)
     const { repository } = first
     const { groupId, artifactId, version } = first.layout.coordinates
     return {
@@ -68,7 +69,22 @@ export class NexusItems {
     }
   }
 
+  /** Describes a file of any layout as a component of a raw repository. */
+  rawComponent(file: RepositoryFile) {
+    const asset = this.rawAsset(file)
+    const { id, repository, format, path: name } = asset
+    const group = `/${parentOf(file.layout.path)}`
+    return { id, repository, format, group, name, version: null, assets: [asset] }
+  }
+
   asset(file: RepositoryFile) {
+    const { layout } = file
+    if (layout.kind !== 'artifact') return { ...this.rawAsset(file), maven2: {} }
+    const maven2 = { ...layout.coordinates, baseVersion: layout.baseVersion }
+    return { ...this.rawAsset(file), format: 'maven2', maven2 }
+  }
+
+  rawAsset(file: RepositoryFile) {
     const { repository, layout } = file
     const { record } = file.stored
     const { path } = layout
@@ -78,7 +94,7 @@ export class NexusItems {
       path: this.#pathPrefix + path,
       id: encodeId(`${repository}:${path}`),
       repository,
-      format: 'maven2',
+      format: 'raw',
       checksum: record.sums,
       contentType: mediaTypeOf(path),
       lastModified: nexusTime(publishedMs(timesOf(record))),
@@ -88,10 +104,6 @@ export class NexusItems {
       fileSize: record.sizeBytes,
       blobCreated: nexusTime(record.timeMs),
       blobStoreName: null,
-      maven2:
-        layout.kind === 'artifact'
-          ? { ...layout.coordinates, baseVersion: layout.baseVersion }
-          : {},
     }
   }
 

@@ -1,6 +1,8 @@
 /** The URLs of Nexus and Artifactory, so that builds need no change after a migration. */
 import type { HttpHandler } from '../../slice/index.ts'
 import { refusal } from '../model/refusal.ts'
+import type { Repositories } from '../repositories/repository.ts'
+import { acceptArtifactoryRequest } from './artifactory.http.ts'
 import { refuse } from './problem.http.ts'
 
 /** The first segments of such URLs. `/nexus` is the context path that Nexus 2 has by default. */
@@ -25,9 +27,16 @@ export function ownTarget(target: string): string {
 }
 
 /** Passes a request on under its own target, so that the same rights and rules apply. */
-export function oldUrlHandler(repository: HttpHandler, service: HttpHandler): HttpHandler {
+export function oldUrlHandler(
+  repositories: Repositories,
+  repository: HttpHandler,
+  service: HttpHandler,
+): HttpHandler {
   return (exchange) => {
     const { request } = exchange
+    const oldPath = (request.url ?? '').replace(AUTHORITY, '')
+    const rejected = acceptArtifactoryRequest(exchange, oldPath, repositories)
+    if (rejected !== undefined) return refuse(exchange, rejected)
     request.url = ownTarget(request.url ?? '')
     const path = request.url.replace(AUTHORITY, '')
     if (path.startsWith('/repository/')) return repository(exchange)

@@ -5,7 +5,7 @@ import { METADATA_FILE, type MetadataPath, parseLayout } from '../model/layout.t
 import { encodePath } from '../model/path.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
-import { sortVersions } from '../model/version.ts'
+import { isSnapshot, sortVersions } from '../model/version.ts'
 import { isVersionNumber } from '../model/version-membership.ts'
 import { maySeeDirectory, maySeeFile, withoutHiddenMetadata } from '../policy/access/readable.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
@@ -17,10 +17,16 @@ import {
   under,
 } from '../repositories/directories.ts'
 import { hostedOf, type Member, membersOf, type Repository } from '../repositories/repository.ts'
+import { publishedMs, timesOf } from '../store/published.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 
-export type Child = { readonly name: string; readonly isDirectory: boolean }
+export type Child = {
+  readonly name: string
+  readonly isDirectory: boolean
+  /** When a version or a stored file was published. */
+  readonly timeMs?: number | undefined
+}
 
 export type ListingParts = {
   readonly store: ArtifactStore
@@ -52,19 +58,20 @@ export async function listDirectory(
   directory: string,
   principal: Principal,
 ): Promise<Result<readonly Child[] | undefined, Refusal>> {
-  const files = new Set<string>()
+  const files = new Map<string, number | undefined>()
   const directories = new Set<string>()
-  const versions = new Set<string>()
+  const versions = new Map<string, number>()
   for (const member of membersOf(repository)) {
     // A version's files are kept with the artifact above it, all others with their own directory.
     for (const artifactDirectory of new Set([directory, parentOf(directory)])) {
       const stored = await storedBelow(parts.store, member, artifactDirectory, directory)
       if (!stored.ok) return stored
-      for (const path of shownOf(parts.policy, member, directory, stored.value)) {
+      for (const { path, record } of shownOf(parts.policy, member, directory, stored.value)) {
         if (!maySeeFile(principal, member, under(directory, path))) continue
         const slash = path.indexOf('/')
-        if (slash < 0) files.add(path)
-        else versions.add(path.slice(0, slash))
+        const timeMs = publishedMs(timesOf(record))
+        if (slash >= 0) addVersion(versions, path.slice(0, slash), timeMs)
+        else if (!files.has(path)) files.set(path, timeMs)
       }
     }
     const below = await parts.tree.directories(member.name, directory)
@@ -88,18 +95,29 @@ export async function listDirectory(
     const hosted = { type: 'group', name, members } as const
     const own = await withoutHiddenMetadata(parts.store, principal, hosted, layout)
     const metadata = own.ok ? await parts.reader.metadata(own.value, layout) : own
-    if (metadata.ok) files.add(METADATA_FILE)
+    if (metadata.ok) files.set(METADATA_FILE, undefined)
     else if (!['not-found', 'blocked'].includes(metadata.error.kind)) return metadata
   }
   if (files.size + directories.size + versions.size === 0) return ok(undefined)
   const others = [...directories].filter((name) => !versions.has(name)).sort()
   return ok([
-    ...[...others, ...sortVersions(versions)].map((name) => ({ name, isDirectory: true })),
-    ...[...files]
-      .sort()
-      .flatMap((name) => (checksumExtension(name) ? [name] : [name, `${name}.sha1`]))
-      .map((name) => ({ name, isDirectory: false })),
+    ...others.map((name) => ({ name, isDirectory: true })),
+    ...sortVersions(versions.keys()).map((name) => ({
+      name,
+      isDirectory: true,
+      timeMs: versions.get(name),
+    })),
+    ...[...files.keys()].sort().flatMap((file) => {
+      const names = checksumExtension(file) ? [file] : [file, `${file}.sha1`]
+      return names.map((name) => ({ name, isDirectory: false, timeMs: files.get(file) }))
+    }),
   ])
+}
+
+/** A release is as old as its first file, and a SNAPSHOT as its last. */
+function addVersion(versions: Map<string, number>, version: string, timeMs: number): void {
+  const choose = isSnapshot(version) ? Math.max : Math.min
+  versions.set(version, choose(timeMs, versions.get(version) ?? timeMs))
 }
 
 /** As `isDirectory`, but without the files that are hidden from the principal. */
@@ -128,7 +146,8 @@ export function renderListing(
   const links = children.map((child) => {
     const suffix = child.isDirectory ? '/' : ''
     const href = escapeHtml(encodePath(child.name))
-    return `<li><a href="${href}${suffix}">${escapeHtml(child.name)}${suffix}</a></li>`
+    const link = `<a href="${href}${suffix}">${escapeHtml(child.name)}${suffix}</a>`
+    return `<li>${link}${child.timeMs === undefined ? '' : ` ${listedTime(child.timeMs)}`}</li>`
   })
   const parent = hasParent ? ['<li><a href="../">../</a></li>'] : []
   return [
@@ -142,21 +161,26 @@ export function renderListing(
   ].join('\n')
 }
 
+/** Formats a time as Central's listings do, in UTC. Dependabot reads it from the text after a link. */
+function listedTime(timeMs: number): string {
+  return new Date(timeMs).toISOString().slice(0, 'yyyy-MM-dd HH:mm'.length).replace('T', ' ')
+}
+
 /** As in `maven-metadata.xml`, a release is left out of its artifact if one file is hidden. */
 function shownOf(
   policy: DownloadPolicy,
   { name: repository }: Member,
   directory: string,
   files: readonly FileBelow[],
-): string[] {
+): FileBelow[] {
   const judged = files.map(({ path, record }) => {
     const layout = parseLayout(under(directory, path))
     const isRelease = layout.kind === 'artifact' && layout.snapshot === undefined
     const unit = isRelease ? path.replace(/\/.*/, '/') : path
-    return { path, unit, isHidden: !policy.isShown({ repository, layout, record }) }
+    return { path, record, unit, isHidden: !policy.isShown({ repository, layout, record }) }
   })
   const hidden = new Set(judged.filter(({ isHidden }) => isHidden).map(({ unit }) => unit))
-  return judged.filter(({ unit }) => !hidden.has(unit)).map(({ path }) => path)
+  return judged.filter(({ unit }) => !hidden.has(unit))
 }
 
 /**

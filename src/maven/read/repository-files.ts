@@ -1,11 +1,11 @@
 /** All files of a repository in a fixed order, from any place on and in bounded memory. */
-import { err, ok } from '../../base/result.ts'
+import { err, ok, type Result } from '../../base/result.ts'
 import { scanPages } from '../../base/scan.ts'
 import { type LayoutPath, parseLayout } from '../model/layout.ts'
-import { storeRefusal } from '../model/refusal.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import type { Scope } from '../policy/access/scope.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
-import { type ArtifactKey, partitionKeyOf } from '../store/partition-key.ts'
+import { type ArtifactKey, partitionKeyOf, recordKeyOf } from '../store/partition-key.ts'
 import { isFileKey } from '../store/record.ts'
 import type { ArtifactStore, StoredFile } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
@@ -47,7 +47,7 @@ export async function* repositoryFiles(
 
 /** The files that are stored with one directory; with `version`, only those of that version. */
 export async function* filesWith(
-  { store, policy }: RepositoryFilesParts,
+  { store, policy }: Omit<RepositoryFilesParts, 'tree'>,
   scope: Scope,
   key: ArtifactKey & { readonly version?: string },
   after?: string,
@@ -68,6 +68,22 @@ export async function* filesWith(
       yield ok({ repository, layout, stored })
     }
   }
+}
+
+/** Returns the stored file at a path, if the scope sees it and it is not blocked. */
+export async function fileAt(
+  { store, policy }: Omit<RepositoryFilesParts, 'tree'>,
+  scope: Scope,
+  repository: string,
+  layout: LayoutPath,
+): Promise<Result<RepositoryFile | undefined, Refusal>> {
+  const key = { repository, artifactDirectory: layout.artifactDirectory }
+  const isSeen = layout.kind === 'artifact' ? scope.sees(key) : scope.seesLooseFiles(key)
+  const found = isSeen ? await store.file(recordKeyOf(repository, layout)) : ok(undefined)
+  if (!found.ok) return found
+  const stored = found.value
+  const isShown = stored && policy.isShown({ repository, layout, record: stored.record })
+  return ok(isShown ? { repository, layout, stored } : undefined)
 }
 
 /** Each directory before those below it. `way` leads from `directory` to the first one wanted. */

@@ -12,12 +12,13 @@ import type { Entry } from '../store/store.ts'
 import { pagesIn, versionsIn } from '../store/walk.ts'
 import type { CatalogEntry } from './catalog.ts'
 import { ClassUpdate } from './class-update.ts'
-import { bucketOf, cleanupNeedsKey, type Term, versionKey } from './index-store.ts'
+import { ARCHETYPE_TERM, bucketOf, cleanupNeedsKey, type Term, versionKey } from './index-store.ts'
 import { IndexWriter, type WriterParts } from './index-writer.ts'
 import {
   checksumTerms,
   dependencyTerms,
   fingerprintOf,
+  isArchetype,
   latestDependencyTerms,
   postingChanges,
 } from './version-terms.ts'
@@ -164,6 +165,9 @@ class ArtifactUpdate {
     this.#last = { version, files, pom: pom.value }
     const isPartial = (pom.value?.faults.length ?? 0) > 0
     if (isSame && isPartial) return ok(undefined)
+    const isListed = this.#parts.isHosted && isArchetype(records)
+    const archetype = isListed ? await this.#archetypeTerms(files) : ok([])
+    if (!archetype.ok) return archetype
     const entry: VersionEntry = {
       fingerprint,
       files: records.length,
@@ -173,9 +177,18 @@ class ArtifactUpdate {
       terms:
         version === LOOSE
           ? []
-          : [...checksumTerms(records), ...dependencyTerms(this.#key, pom.value)],
+          : [
+              ...checksumTerms(records),
+              ...dependencyTerms(this.#key, pom.value),
+              ...archetype.value,
+            ],
     }
     return this.#replace(version, entry, files)
+  }
+
+  async #archetypeTerms(files: readonly VersionFile[]): Promise<Result<Term[], Refusal>> {
+    const about = await this.#parts.poms.declared(files)
+    return about.ok ? ok([[ARCHETYPE_TERM, about.value?.description ?? '']]) : about
   }
 
   async #pomOf(

@@ -22,6 +22,7 @@ import type { Reader } from '../read/reader.ts'
 import type { Repositories } from '../repositories/repository.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
+import { Archetypes } from './archetypes.ts'
 import { Catalog } from './catalog.ts'
 import {
   type DetailsParts,
@@ -63,6 +64,7 @@ export class ArtifactCatalog {
   readonly jars: JarReader
   readonly search: SearchParts
   readonly details: DetailsParts
+  readonly archetypes: Archetypes
   readonly #parts: CatalogParts
 
   constructor(parts: CatalogParts) {
@@ -89,6 +91,7 @@ export class ArtifactCatalog {
     const catalog = new Catalog(space, sleep)
     this.search = { store, reader, space, policy, refresh, catalog }
     this.details = { store, reader, policy, tickets, hosting }
+    this.archetypes = new Archetypes({ search: this.search, reader, sleep })
   }
 
   /** Indexing goes on until `close`. */

@@ -82,6 +82,9 @@ export function checksumTerm(hex: string): string {
   return `sum:${hex.slice(0, 12)}`
 }
 
+/** The term of hosted versions that are archetypes. Its value is their description. */
+export const ARCHETYPE_TERM = 'archetype'
+
 export function classTerm(simpleName: string): string {
   return `class:${simpleName.toLowerCase()}`
 }

@@ -19,8 +19,10 @@ export type NexusQuery = {
   readonly isSnapshot: boolean | undefined
   /** SHA-1 or SHA-256, in lower case. */
   readonly checksums: readonly string[]
-  /** False if another format than Maven's is wanted, of which there is nothing. */
+  /** Whether versions in Maven's layout are searched by their coordinates. */
   readonly isMaven: boolean
+  /** Which files are searched by their paths, as in a raw repository of Nexus. */
+  readonly rawFiles: 'all' | 'outside-layout' | 'none'
   readonly sort: (typeof SORTS)[number] | undefined
   readonly isDescending: boolean
   readonly continuationToken: string | undefined
@@ -97,12 +99,33 @@ export function parseNexusQuery(
     classifier: given.get('maven.classifier'),
     isSnapshot: text('prerelease') === undefined ? undefined : text('prerelease') === 'true',
     checksums: ['sha1', 'sha256'].flatMap((name) => text(name)?.toLowerCase() ?? []),
-    isMaven: /^maven2?$/.test(text('format') ?? 'maven2'),
+    ...formatsOf(parameters, given),
     sort,
     isDescending: sort !== undefined && direction === 'desc',
     continuationToken: text('continuationToken'),
   })
 }
+
+/** Repositories have no format here, so without `format` the other parameters decide. */
+function formatsOf(
+  parameters: readonly (readonly [string, string])[],
+  given: ReadonlyMap<string, string>,
+): Pick<NexusQuery, 'isMaven' | 'rawFiles'> {
+  const format = given.get('format') || undefined
+  const isMaven = /^maven2?$/.test(format ?? 'maven2')
+  const needsCoordinates = parameters.some(([name, value]) => COORDINATE.test(name) && value !== '')
+  if (needsCoordinates || (format ?? 'raw') !== 'raw') return { isMaven, rawFiles: 'none' }
+  const [group = '', name = ''] = [given.get('group'), given.get('name')]
+  const isPath = format === 'raw' || `${group}${name}`.includes('/')
+  if (isPath) return { isMaven: false, rawFiles: 'all' }
+  return { isMaven, rawFiles: FILE_PATTERN.test(name) ? 'all' : 'outside-layout' }
+}
+
+/** The parameters that no raw file matches. */
+const COORDINATE = /^(?:version$|prerelease$|maven\.)/
+
+/** A name such as `*.zip`. A raw file's path can fit Maven's layout: `tools/cli/1.0/cli-1.0.zip`. */
+const FILE_PATTERN = /\.\w+$/
 
 /** Takes linear time, whatever the number of stars. */
 export function fits(pattern: string, text: string): boolean {

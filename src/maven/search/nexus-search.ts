@@ -5,6 +5,7 @@ import { type Refusal, refusal } from '../model/refusal.ts'
 import { parseArtifactSelector } from '../model/selector.ts'
 import { baseVersionOf, sortVersions } from '../model/version.ts'
 import { artifactDirectoryOf, idsOf, type Scope } from '../policy/access/scope.ts'
+import type { RepositoryFile } from '../read/repository-files.ts'
 import {
   blockOnFile,
   blockOnVersion,
@@ -14,6 +15,7 @@ import {
 } from '../read/stored-versions.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
 import { unlistedFiles } from './newest-version.ts'
+import { findFiles } from './nexus-file-search.ts'
 import { fits, type NexusQuery } from './nexus-query.ts'
 import { rankByWords, withChecksum } from './ranking.ts'
 import { hasChecksum, type SearchParts } from './search.ts'
@@ -29,10 +31,15 @@ export type Component = {
 /** Where a page begins: at a batch of artifacts, after so many of its components. */
 export type Position = readonly [batch: string, skipped: number]
 
-export type ComponentPage = {
+type ComponentPage = {
   readonly components: readonly Component[]
   readonly next: Position | undefined
 }
+
+export type SearchPage = ComponentPage & { readonly rawFiles: readonly RepositoryFile[] }
+
+/** Begins the position of a page of raw files. No batch name has a slash. */
+const RAW = '/'
 
 /** A page is as long as in Nexus. */
 const PAGE_COMPONENTS = 50
@@ -43,12 +50,43 @@ const ARTIFACTS_PER_PAGE_MAX = 500
 /** To be sorted by version, all their versions are held in memory. */
 const SORTED_ARTIFACTS_MAX = 200
 
-/** Blocked files are found only by their checksums, with which scanners identify them. */
-export async function findComponents(
+/** Finds Maven components first, and then raw files. */
+export async function findPage(
   parts: SearchParts,
   scope: Scope,
   query: NexusQuery,
-  [first, skipped]: Position = ['', 0],
+  position: Position = ['', 0],
+): Promise<Result<SearchPage, Refusal>> {
+  const [first] = position
+  const isRaw = first.startsWith(RAW)
+  const found = isRaw
+    ? ok({ components: [], next: undefined })
+    : await findComponents(parts, scope, query, position)
+  if (!found.ok) return found
+  const { components, next } = found.value
+  // The index has no checksums of raw files, so scanners would pay for reading all their records.
+  const isIdentified = query.checksums.length > 0 && components.length > 0
+  if (next !== undefined || isIdentified) return ok({ components, rawFiles: [], next })
+  const after = isRaw ? first.slice(RAW.length) : ''
+  const raw = await findFiles(parts, scope, query, {
+    after,
+    limit: PAGE_COMPONENTS - components.length,
+  })
+  if (!raw.ok) return raw
+  const rest = raw.value.next
+  return ok({
+    components,
+    rawFiles: raw.value.files,
+    next: rest === undefined ? undefined : [RAW + rest, 0],
+  })
+}
+
+/** Blocked files are found only by their checksums, with which scanners identify them. */
+async function findComponents(
+  parts: SearchParts,
+  scope: Scope,
+  query: NexusQuery,
+  [first, skipped]: Position,
 ): Promise<Result<ComponentPage, Refusal>> {
   const candidates = query.isMaven ? await candidatesOf(parts, scope, query) : ok([])
   if (!candidates.ok) return candidates

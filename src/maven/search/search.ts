@@ -192,7 +192,7 @@ async function hitOf(
   })
 }
 
-export function hasChecksum({ stored }: VersionFile, hex: string): boolean {
+export function hasChecksum({ stored }: Pick<VersionFile, 'stored'>, hex: string): boolean {
   return stored.record.sums.sha1 === hex || stored.record.sums.sha256 === hex
 }
 

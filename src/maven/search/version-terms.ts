@@ -4,11 +4,18 @@ import { utf8 } from '../../base/bytes.ts'
 import type { MapOperation } from '../../base/port.ts'
 import type { EffectivePom } from '../dependencies/effective-poms.ts'
 import type { PlacedPom } from '../dependencies/stored-poms.ts'
+import { ARCHETYPE_PACKAGING } from '../model/archetype-catalog.ts'
 import type { Gav } from '../model/coordinates.ts'
 import { idsOf } from '../policy/access/scope.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
 import type { FileRecord } from '../store/record.ts'
-import { checksumTerm, dependencyTerm, postingKey, type Term } from './index-store.ts'
+import {
+  ARCHETYPE_TERM,
+  checksumTerm,
+  dependencyTerm,
+  postingKey,
+  type Term,
+} from './index-store.ts'
 
 /** With these limits the terms of a version fit into one value. A SNAPSHOT's newest files count. */
 const FILES_MAX = 2_000
@@ -24,7 +31,13 @@ const INDEXABLE = /^(?=.{0,200}$)[\w.-]+:[\w.-]+:[\w.,+()[\] -]*$/
 /** Changes with the files of a version, but not with their use. */
 export function fingerprintOf(records: readonly FileRecord[]): string {
   const parts = records.map(({ sums, timeMs }) => `${sums.sha256}${timeMs}`)
+  // Versions that release 0.6.0 has indexed have no archetype term, and so must count as changed.
+  if (isArchetype(records)) parts.push(ARCHETYPE_TERM)
   return hash('sha1', parts.join(), 'hex').slice(0, 16)
+}
+
+export function isArchetype(records: readonly FileRecord[]): boolean {
+  return records.some(({ packaging }) => packaging === ARCHETYPE_PACKAGING)
 }
 
 export function checksumTerms(records: readonly FileRecord[]): Term[] {

@@ -34,10 +34,10 @@ export async function findOutsideReleases(
   return ok({ releases: oldestFirst(), hasMore: false })
 }
 
-/** Accepts the caller's own events. On loopback its build may also have sent no token. */
+/** Accepts the events of the caller, and of the names that may upload to its stage. */
 function isOfRun({ by, artifact }: AuditEvent, stage: StageRecord, principal: Principal): boolean {
   if (by === principal.name) return true
-  return by === 'anonymous' && stage.with.includes(by) && principal.may('read', artifact)
+  return stage.with.includes(by) && principal.may('read', artifact)
 }
 
 /** Skips the action `publish`, which belongs to other stages. */

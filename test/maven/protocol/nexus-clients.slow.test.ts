@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Server } from '../../fixture/server.ts'
 import { type Actor, pomPath, startCompany } from '../../node/access/fixture.ts'
+import { hex } from './client.ts'
 
 const API = '/service/rest/v1'
 
@@ -33,6 +34,42 @@ test.each([
   expect((await admin.get(`${base}/${path}`)).text).toBe(base)
   expect((await admin.get(`${base}/com/acme/`)).text).toContain('href="app/"')
   expect(await anonymous.status(`${base}/${path}`)).toBe(401)
+})
+
+test("an upload below /artifactory/ gets the JSON that JFrog's plugins read", async () => {
+  const path = '/com/acme/frog/1-SNAPSHOT/frog-1-SNAPSHOT.jar'
+  const { status, text } = await admin.send('PUT', `/artifactory/snapshots${path};build=7`, 'jar')
+  expect([status, JSON.parse(text)]).toMatchObject([
+    201,
+    {
+      repo: 'snapshots',
+      path: expect.stringMatching(/^\/com\/acme\/frog\/1-SNAPSHOT\/frog-1-[\d.]+-1\.jar$/),
+      size: '3',
+      checksums: { sha1: hex('sha1', 'jar'), sha256: hex('sha256', 'jar') },
+    },
+  ])
+  const sum = await admin.send('PUT', `/artifactory/snapshots${path}.sha1`, hex('sha1', 'jar'))
+  expect(JSON.parse(sum.text)).toMatchObject({ checksums: {} })
+  expect((await admin.send('PUT', `snapshots${path}`, 'next')).text).toBe('')
+})
+
+test.each([
+  ['PUT', 'build?project=shop', 'publishBuildInfo'],
+  ['GET', 'system/version', '/health/ready'],
+  ['POST', 'search/aql', '/service/rest/v1/search'],
+  ['GET', 'storage/releases/com', '/service/rest/v1/assets'],
+  ['POST', 'move/releases/com?to=/other', 'aether promote'],
+  ['GET', 'security/users', 'GET, PUT and DELETE'],
+])('%s /artifactory/api/%s names an alternative', async (method, path, alternative) => {
+  const { status, text } = await admin.send(method, `/artifactory/api/${path}`)
+  expect([status, text]).toEqual([404, expect.stringContaining(alternative)])
+  expect((await anonymous.send(method, `/artifactory/api/${path}`)).status).toBe(401)
+})
+
+test('an archive that Artifactory would extract is rejected', async () => {
+  const headers = { 'X-Explode-Archive': 'true' }
+  const { status } = await admin.send('PUT', '/artifactory/releases/docs/a.zip', 'zip', headers)
+  expect([status, await admin.status('releases/docs/a.zip')]).toEqual([400, 404])
 })
 
 test('old URLs lead to nothing but repositories and the interface of Nexus', async () => {

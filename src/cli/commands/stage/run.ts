@@ -88,7 +88,7 @@ async function reportOutsideReleases({ id }: Stage, session: Session) {
   if (releases.length === 0) return releases
   warn(
     session,
-    'These artifacts were released outside the stage. They came from your account, but possibly from another build:',
+    'These artifacts were released outside the stage. They came from your account or a --with name, but possibly from another build:',
   )
   const lines = releases.map(({ artifact, repository }) => `${artifact} in ${repository}`)
   if (hasMore) lines.push('and more')

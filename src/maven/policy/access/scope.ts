@@ -52,6 +52,11 @@ export class Scope {
     this.#readsAll = principal.may('read')
   }
 
+  /** The names of all repositories in the scope, whatever is visible in them. */
+  get repositories(): readonly string[] {
+    return [...this.#names]
+  }
+
   /** Whether the artifact is visible in that repository. */
   sees({ repository, artifactDirectory }: ArtifactKey): boolean {
     return this.#may(repository, () => idsOf(artifactDirectory))

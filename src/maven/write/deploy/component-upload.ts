@@ -15,6 +15,7 @@ import {
 import { type ChecksumPath, type LayoutPath, parseLayout } from '../../model/layout.ts'
 import { POM_BYTES_MAX, type PomFacts, parsePom, synthesizePom } from '../../model/pom.ts'
 import { invalid, type Refusal, refusal } from '../../model/refusal.ts'
+import { parentOf } from '../../model/selector.ts'
 import { type HostedRepository, isStage } from '../../repositories/repository.ts'
 import { bytesOf, checksumOf, pieces, sumsOf } from '../../store/content.ts'
 import type { ArtifactStore } from '../../store/store.ts'
@@ -22,6 +23,7 @@ import type { Admission } from '../admission.ts'
 import { clientActor } from '../entry-points.ts'
 import { checksumText } from './checksum-upload.ts'
 import { about, type Deployer, type ReceivedFile } from './deployer.ts'
+import { RAW_FIELD, RAW_FILE, rawPathOf } from './raw-form.ts'
 import { type Content, readBody } from './request-body.ts'
 import type { UploadRequest } from './upload.ts'
 
@@ -41,18 +43,20 @@ export type FormTarget = {
 }
 
 /**
- * The files of one version in one form, as Sonatype Nexus takes them (its Components API). A field
- * may follow the file that it describes, so files are stored as they arrive and get their paths
- * when the form has ended.
+ * The files of one version, or raw files, in the form of Nexus's Components API. A field may follow
+ * the file that it describes, so files are stored as they arrive and get their paths when the form
+ * has ended.
  */
 export class ComponentUpload {
   readonly #parts: ComponentParts
   readonly #staging: FormTarget['staging']
-  #request: Pick<UploadRequest, 'repository' | 'actor'>
+  readonly #request: Pick<UploadRequest, 'repository' | 'actor'>
   readonly #fields = new Map<string, string>()
   readonly #files = new Map<string, Content>()
   /** Not stored yet. */
   readonly #waiting = new Set<Content>()
+  /** The prefix of the fields: `maven2` or `raw`. */
+  #format: string | undefined
 
   constructor(
     parts: ComponentParts,
@@ -67,22 +71,25 @@ export class ComponentUpload {
 
   /** Every field is applied or refused, never ignored. */
   field(name: string, value: string): Result<void, Refusal> {
-    if (FILE.test(name))
+    if (isFileField(name))
       return invalid(`${name} must be a file. With curl, put @ before the file name.`)
-    if (!FIELD.test(name)) return invalid(`Unknown field '${name}'. ${FIELDS}`)
+    if (!FIELD.test(name) && !RAW_FIELD.test(name))
+      return invalid(`Unknown field '${name}'. ${FIELDS}`)
     // Web forms send empty texts for fields that were left out.
     if (value === '') return ok(undefined)
     const other = this.#fields.get(name) ?? value
     if (other !== value) return invalid(`${name} is given twice, as ${other} and ${value}.`)
     this.#fields.set(name, value)
-    return ok(undefined)
+    return this.#keepFormat(name)
   }
 
   async file(name: string, body: AsyncIterable<Uint8Array>): Promise<Result<void, Refusal>> {
-    if (!FILE.test(name)) return invalid(`Unknown file field '${name}'. ${FIELDS}`)
+    if (!isFileField(name)) return invalid(`Unknown file field '${name}'. ${FIELDS}`)
+    const isSameFormat = this.#keepFormat(name)
+    if (!isSameFormat.ok) return isSameFormat
     if (this.#files.has(name))
       return invalid(
-        `Two files use the field '${name}'. Use a separate field for each file (maven2.asset1, maven2.asset2, ...).`,
+        `Two files use the field '${name}'. Use a separate field for each file (${this.#format}.asset1, ${this.#format}.asset2, ...).`,
       )
     const allowed = this.#checkVersion()
     if (!allowed.ok) return allowed
@@ -98,32 +105,49 @@ export class ComponentUpload {
    * match.
    */
   async store(): Promise<Result<void, Refusal>> {
-    const assets = await this.#assets()
+    const assets = this.#format === 'raw' ? this.#rawAssets() : await this.#mavenAssets()
     if (!assets.ok) return assets
-    const [firstPath = ''] = assets.value.keys()
+    const directories = Map.groupBy(assets.value, ([path]) => parentOf(path))
+    const checked: CheckedDirectory[] = []
+    for (const directory of directories.values()) {
+      const files = await this.#checkDirectory(new Map(directory))
+      if (!files.ok) return files
+      checked.push(files.value)
+    }
+    for (const { files } of checked) {
+      for (const { content } of files) this.#waiting.delete(content)
+      const stored = await this.#parts.deployer.storeAll(files)
+      if (!stored.ok) return stored
+    }
+    const isStaged = checked.some(({ repository }) => isStage(repository))
+    const rejected = isStaged && (await this.#staging?.confirm())
+    return rejected ? err(rejected) : ok(undefined)
+  }
+
+  /** Only a raw form can have several directories. Each is routed and stored by itself. */
+  async #checkDirectory(assets: Assets): Promise<Result<CheckedDirectory, Refusal>> {
+    const [firstPath = ''] = assets.keys()
     const routed = await this.#staging?.route(parseLayout(firstPath))
     if (routed?.ok === false) return routed
-    if (routed) this.#request = { ...this.#request, repository: routed.value }
+    const destination = { ...this.#request, ...(routed && { repository: routed.value }) }
     const files = new Map<string, ReceivedFile>()
-    for (const [path, { name, content, kind }] of assets.value) {
+    for (const [path, { name, content, kind }] of assets) {
       const layout = parseLayout(path)
-      if (layout.kind !== 'checksum') {
-        files.set(path, { request: { ...this.#request, path, kind }, content, name })
-        continue
-      }
-      const taken = await this.#takeChecksum(layout, content, files)
+      const request = { ...destination, path, ...(kind && { kind }) }
+      const taken =
+        layout.kind === 'checksum'
+          ? await this.#takeChecksum(request, layout, content, files)
+          : this.#parts.admission.check(destination, layout)
       if (!taken.ok) return err(about(name, taken.error))
+      if (layout.kind !== 'checksum') files.set(path, { request, content, name })
     }
-    for (const { content } of files.values()) this.#waiting.delete(content)
-    const stored = await this.#parts.deployer.storeAll([...files.values()])
-    if (!stored.ok) return stored
-    const rejected = isStage(this.#request.repository) && (await this.#staging?.confirm())
-    return rejected ? err(rejected) : ok(undefined)
+    return ok({ repository: destination.repository, files: [...files.values()] })
   }
 
   /** Adds a checksum to its file among `files`. That of a stored file is an upload of its own. */
   async #takeChecksum(
-    { path, target, algorithm }: ChecksumPath,
+    request: ReceivedFile['request'],
+    { target, algorithm }: ChecksumPath,
     { source, sizeBytes }: Content,
     files: Map<string, ReceivedFile>,
   ): Promise<Result<unknown, Refusal>> {
@@ -131,7 +155,7 @@ export class ComponentUpload {
     const body = pieces(store.blobs, source)
     const file = files.get(target.path)
     if (file === undefined) {
-      const upload = await deployer.begin({ ...this.#request, path, sizeBytes })
+      const upload = await deployer.begin({ ...request, sizeBytes })
       return upload.ok ? upload.value.receive(body) : upload
     }
     const bytes = await readBody(body, CHECKSUM_FILE_BYTES_MAX)
@@ -153,6 +177,13 @@ export class ComponentUpload {
     for (const content of this.#waiting) await this.#parts.store.release(content)
   }
 
+  #keepFormat(name: string): Result<void, Refusal> {
+    const [format] = name.split('.')
+    this.#format ??= format
+    if (format === this.#format) return ok(undefined)
+    return invalid('A form cannot have both maven2 and raw fields. Send two forms.')
+  }
+
   /** If the version is known before a file, the file can be refused before it is sent. */
   #checkVersion(): Result<void, Refusal> {
     const [groupId, artifactId, version] = PROJECT.map((key) => this.#fields.get(`maven2.${key}`))
@@ -162,8 +193,22 @@ export class ComponentUpload {
     return this.#parts.admission.check(this.#request, parseLayout(path.value))
   }
 
-  /** The files by their paths, in the order in which they are stored. */
-  async #assets(): Promise<Result<ReadonlyMap<string, Asset>, Refusal>> {
+  #rawAssets(): Result<Assets, Refusal> {
+    const complete = this.#checkFiles()
+    if (!complete.ok) return complete
+    const assets = new Map<string, { name: string; content: Content }>()
+    for (const [name, content] of this.#files) {
+      const path = rawPathOf(this.#fields, name)
+      if (!path.ok) return path
+      const other = assets.get(path.value)?.name
+      if (other !== undefined) return samePath(other, name, path.value)
+      assets.set(path.value, { name, content })
+    }
+    // A checksum's path is longer than that of its file, which must come first.
+    return ok(new Map([...assets].sort(([a], [b]) => a.length - b.length)))
+  }
+
+  async #mavenAssets(): Promise<Result<Assets, Refusal>> {
     const described = this.#describe()
     if (!described.ok) return described
     const pom = described.value.find(isPom)
@@ -176,15 +221,16 @@ export class ComponentUpload {
       const path = pathOf({ ...project.value, ...kind })
       if (!path.ok) return err(about(name, path.error))
       const other = assets.get(path.value)?.name
-      if (other !== undefined)
-        return invalid(`${other} and ${name} have the same path, ${path.value}.`)
+      if (other !== undefined) return samePath(other, name, path.value)
       assets.set(path.value, { name, content, kind })
     }
     return ok(assets)
   }
 
-  #describe(): Result<readonly Asset[], Refusal> {
-    if (this.#files.size === 0) return invalid('The form has no file: add maven2.asset1.')
+  #checkFiles(): Result<void, Refusal> {
+    if (this.#files.size === 0) {
+      return invalid(`The form has no file: add ${this.#format ?? 'maven2'}.asset1.`)
+    }
     for (const field of this.#fields.keys()) {
       const [, name] = OF_FILE.exec(field) ?? []
       if (name !== undefined && !this.#files.has(name)) {
@@ -193,6 +239,12 @@ export class ComponentUpload {
         )
       }
     }
+    return ok(undefined)
+  }
+
+  #describe(): Result<readonly Asset[], Refusal> {
+    const complete = this.#checkFiles()
+    if (!complete.ok) return complete
     const files: Asset[] = []
     for (const [name, content] of this.#files) {
       const extension = this.#fields.get(`${name}.extension`)
@@ -245,16 +297,33 @@ type Project = Pick<Coordinates, 'groupId' | 'artifactId' | 'version'>
 
 type Asset = { readonly name: string; readonly content: Content; readonly kind: FileKind }
 
+/** The files by their paths, in the order in which they are stored. */
+type Assets = ReadonlyMap<string, Omit<Asset, 'kind'> & { readonly kind?: FileKind }>
+
+type CheckedDirectory = {
+  readonly repository: HostedRepository
+  readonly files: readonly ReceivedFile[]
+}
+
 const PROJECT = ['groupId', 'artifactId', 'version'] as const
 
 const FILE = /^maven2\.asset\d*$/
-const OF_FILE = /^(maven2\.asset\d*)\.(?:extension|classifier)$/
+const OF_FILE = /^(\w+\.asset\d*)\./
 const FIELD =
   /^maven2\.(?:groupId|artifactId|version|generate-pom|packaging|asset\d*\.(?:extension|classifier))$/
 
 const FIELDS =
   'Valid fields are maven2.groupId, .artifactId, .version, .generate-pom and .packaging, and for each file maven2.asset1, ' +
-  'maven2.asset1.extension and maven2.asset1.classifier.'
+  'maven2.asset1.extension and maven2.asset1.classifier. ' +
+  'For raw files they are raw.directory, raw.asset1 and raw.asset1.filename.'
+
+function isFileField(name: string): boolean {
+  return FILE.test(name) || RAW_FILE.test(name)
+}
+
+function samePath(first: string, second: string, path: string): Result<never, Refusal> {
+  return invalid(`${first} and ${second} have the same path, ${path}.`)
+}
 
 function isPom({ kind: { extension, classifier } }: Asset): boolean {
   return extension === 'pom' && classifier === undefined

@@ -119,6 +119,14 @@ test("a script with the run's token is staged for the repository that it names",
   expect([await ci.status(pom), await statusOf('7')]).toEqual([200, 404])
 })
 
+test('a run lists what a --with token released outside the stage', async () => {
+  const plugin = await company.admin.createToken('plugin --role deploy')
+  const uploads = JSON.stringify(uploadsOf({ 'com.shop:of-plugin:7.5': {} }))
+  const last = `await deploy('${ci.url}/repository/releases', ${uploads}, '${plugin.token}')`
+  const { stderr } = await run(['--hold', '--with', 'plugin'], {}, { last })
+  expect(stderr).toMatch(/outside the stage.*\n {2}com.shop:of-plugin:7.5 in releases/)
+})
+
 test('a failed run lists only what its caller released outside the stage meanwhile', async () => {
   await ci.deploy('com.shop:earlier:8')
   const other = JSON.stringify(uploadsOf({ 'com.shop:of-admin:8': {} }))

@@ -1,0 +1,183 @@
+/** The archetype catalog of a repository: its hosted archetypes, and its members' own catalogs. */
+import { boundedMap } from '../../base/bounded-map.ts'
+import { concat, utf8 } from '../../base/bytes.ts'
+import { ok, type Result } from '../../base/result.ts'
+import { SingleFlight } from '../../base/single-flight.ts'
+import type { Principal } from '../../slice/index.ts'
+import {
+  ARCHETYPE_CATALOG,
+  type Archetype,
+  CATALOG_END,
+  CATALOG_START,
+  CatalogParser,
+  renderArchetype,
+} from '../model/archetype-catalog.ts'
+import type { OtherPath } from '../model/layout.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { idsOf, Scope } from '../policy/access/scope.ts'
+import type { Generated } from '../read/metadata-reader.ts'
+import type { Reader } from '../read/reader.ts'
+import { hostedOf, membersOf, type Repository } from '../repositories/repository.ts'
+import { eachPiece } from '../store/content.ts'
+import type { FoundFile } from '../store/found-file.ts'
+import { ARCHETYPE_TERM, postingsOf } from './index-store.ts'
+import type { SearchParts } from './search.ts'
+
+export type FoundCatalog =
+  | { readonly kind: 'merged'; readonly file: Generated }
+  /** There is nothing to merge, so the file of `holder` is served unchanged. */
+  | { readonly kind: 'stored'; readonly holder: Repository }
+
+type ArchetypesParts = {
+  readonly search: SearchParts
+  readonly reader: Reader
+  readonly sleep: (ms: number) => Promise<void>
+}
+
+type StoredCatalog = { readonly holder: Repository; readonly file: FoundFile }
+
+const LAYOUT: OtherPath = {
+  kind: 'other',
+  path: ARCHETYPE_CATALOG,
+  artifactDirectory: '',
+  version: undefined,
+}
+
+/** Catalogs are merged in memory, and a larger one is left out. Central's has about 16 MiB. */
+const CATALOG_BYTES_MAX = 64 * 1_024 * 1_024
+
+/** Parsing this much takes a few milliseconds. Then other requests get their turn. */
+const SLICE_BYTES = 64 * 1_024
+
+/** One for each group that wizards use. */
+const CACHED_MAX = 8
+
+export class Archetypes {
+  readonly #parts: ArchetypesParts
+  readonly #merges = new SingleFlight<Result<Generated, Refusal>>()
+  /** A client requests the checksum next. The references are weak, since catalogs are large. */
+  readonly #merged = boundedMap<string, WeakRef<Generated>>(CACHED_MAX)
+
+  constructor(parts: ArchetypesParts) {
+    this.#parts = parts
+  }
+
+  /** A failing upstream is left out, unless nothing else remains. */
+  async catalog(
+    repository: Repository,
+    principal: Principal,
+  ): Promise<Result<FoundCatalog, Refusal>> {
+    if (repository.type === 'proxy') return ok({ kind: 'stored', holder: repository })
+    const hosted = await this.#hosted(repository, principal)
+    if (!hosted.ok) return hosted
+    const stored: StoredCatalog[] = []
+    let failure: Result<never, Refusal> | undefined
+    for (const { holder, found } of await this.#readMembers(repository)) {
+      if (found.ok) stored.push({ holder, file: found.value })
+      else if (found.error.kind === 'not-found') continue
+      else if (hostedOf(holder).length > 0) return found
+      else failure ??= found
+    }
+    if (hosted.value.length === 0 && stored.length <= 1) {
+      const [only] = stored
+      if (only === undefined && failure !== undefined) return failure
+      return ok({ kind: 'stored', holder: only?.holder ?? repository })
+    }
+    const file = await this.#cachedMerge(hosted.value, stored)
+    return file.ok ? ok({ kind: 'merged', file: file.value }) : file
+  }
+
+  #readMembers(repository: Repository) {
+    const reads = membersOf(repository).map(async (member) => {
+      const holder = { type: 'group', name: repository.name, members: [member] } as const
+      return { holder, found: await this.#parts.reader.file(holder, LAYOUT) }
+    })
+    return Promise.all(reads)
+  }
+
+  /** Returns the versions that the index knows as archetypes, and that the metadata lists. */
+  async #hosted(
+    repository: Repository,
+    principal: Principal,
+  ): Promise<Result<readonly Archetype[], Refusal>> {
+    const { search, reader } = this.#parts
+    const members = hostedOf(repository)
+    if (members.length === 0) return ok([])
+    await search.refresh()
+    const scope = new Scope(principal, members)
+    const indexed = new Map<string, Map<string, string>>()
+    for await (const posting of postingsOf(search.space, `${ARCHETYPE_TERM}:`)) {
+      if (!posting.ok) return posting
+      if (!scope.sees(posting.value)) continue
+      const { artifactDirectory, detail: version, value: description } = posting.value
+      const descriptions = indexed.get(artifactDirectory) ?? new Map()
+      indexed.set(artifactDirectory, descriptions.set(version, description))
+    }
+    const archetypes: Archetype[] = []
+    for (const [artifactDirectory, descriptions] of indexed) {
+      const ids = idsOf(artifactDirectory)
+      const visible = scope.membersFor(artifactDirectory)
+      const group = { type: 'group', name: repository.name, members: visible } as const
+      const listed = await reader.versions(group, ids)
+      if (!listed.ok) return listed
+      for (const version of listed.value.filter((each) => descriptions.has(each))) {
+        archetypes.push({ ...ids, version, description: descriptions.get(version) ?? '' })
+      }
+    }
+    return ok(archetypes)
+  }
+
+  #cachedMerge(
+    hosted: readonly Archetype[],
+    stored: readonly StoredCatalog[],
+  ): Promise<Result<Generated, Refusal>> {
+    const key = JSON.stringify([hosted, stored.map(({ file }) => file.stored.record.sums.sha256)])
+    return this.#merges.of(key, async () => {
+      const known = this.#merged.get(key)?.deref()
+      if (known !== undefined) return ok(known)
+      const merged = await this.#merge(hosted, stored)
+      if (merged.ok) this.#merged.set(key, new WeakRef(merged.value))
+      return merged
+    })
+  }
+
+  /** No other catalog adds versions to a hosted archetype, since builds could not get them. */
+  async #merge(
+    hosted: readonly Archetype[],
+    stored: readonly StoredCatalog[],
+  ): Promise<Result<Generated, Refusal>> {
+    const own = new Set(hosted.map(({ groupId, artifactId }) => `${groupId}:${artifactId}`))
+    const seen = new Set<string>()
+    const isNew = ({ groupId, artifactId, version }: Archetype) => {
+      const name = `${groupId}:${artifactId}:${version}`
+      if (own.has(`${groupId}:${artifactId}`) || seen.has(name)) return false
+      seen.add(name)
+      return true
+    }
+    const pieces = [utf8(CATALOG_START + hosted.map(renderArchetype).join(''))]
+    for (const { file } of stored) {
+      const read = await this.#parse(file, (archetypes) => {
+        pieces.push(utf8(archetypes.filter(isNew).map(renderArchetype).join('')))
+      })
+      if (!read.ok) return read
+    }
+    return ok({ bytes: concat([...pieces, utf8(CATALOG_END)]), modifiedMs: undefined })
+  }
+
+  async #parse(
+    file: FoundFile,
+    visit: (archetypes: readonly Archetype[]) => void,
+  ): Promise<Result<void, Refusal>> {
+    const { search, reader, sleep } = this.#parts
+    if (file.stored.record.sizeBytes > CATALOG_BYTES_MAX) return ok(undefined)
+    const source = await reader.source(file)
+    if (!source.ok) return source
+    const parser = new CatalogParser()
+    return eachPiece(search.store.blobs, source.value, async (piece) => {
+      for (let at = 0; at < piece.length; at += SLICE_BYTES) {
+        visit(parser.write(piece.subarray(at, at + SLICE_BYTES)))
+        await sleep(0)
+      }
+    })
+  }
+}

@@ -1,0 +1,185 @@
+/**
+ * Finds files by their paths, as in a raw repository of Nexus. There each file is a component whose
+ * name is its path, and whose group is its directory.
+ */
+import { err, ok, type Result } from '../../base/result.ts'
+import { compareText } from '../../base/text.ts'
+import { parseLayout } from '../model/layout.ts'
+import { checkPath } from '../model/path.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import { parentOf } from '../model/selector.ts'
+import type { Scope } from '../policy/access/scope.ts'
+import { fileAt, filesWith, type RepositoryFile } from '../read/repository-files.ts'
+import type { ArtifactKey } from '../store/partition-key.ts'
+import { fits, type NexusQuery } from './nexus-query.ts'
+import { hasChecksum, type SearchParts } from './search.ts'
+
+/** `next` is the `after` of the next page. */
+export type FilePage = {
+  readonly files: readonly RepositoryFile[]
+  readonly next: string | undefined
+}
+
+/** A page begins after the file with the sort key `after`, which is empty for the first page. */
+export type FileRange = { readonly after: string; readonly limit: number }
+
+/** Reading this many takes about a second. A page ends there, even if it is empty. */
+const DIRECTORIES_PER_PAGE_MAX = 5_000
+
+/** Joins the parts of a sort key, and sorts before every character of a path. */
+const SEPARATOR = '\t'
+
+const TOO_MANY_TO_SORT = refusal(
+  'invalid',
+  `sort supports at most ${DIRECTORIES_PER_PAGE_MAX} directories of raw files. Begin the name or group parameter with a directory, or add format=maven2.`,
+)
+
+export async function findFiles(
+  parts: SearchParts,
+  scope: Scope,
+  query: NexusQuery,
+  range: FileRange,
+): Promise<Result<FilePage, Refusal>> {
+  if (query.rawFiles === 'none') return ok({ files: [], next: undefined })
+  const page = new PageBuilder(query, range)
+  const path = withoutRoot(query.artifactId)
+  const searched = path.includes('*')
+    ? await searchDirectories(parts, scope, query, page)
+    : await searchPath(parts, scope, path, page)
+  return searched.ok ? ok(page.finish(searched.value)) : searched
+}
+
+/** Needs no index, so a script finds its upload immediately. */
+async function searchPath(
+  parts: SearchParts,
+  scope: Scope,
+  path: string,
+  page: PageBuilder,
+): Promise<Result<undefined, Refusal>> {
+  if (!checkPath(path).ok) return ok(undefined)
+  const layout = parseLayout(path)
+  for (const repository of scope.repositories) {
+    const found = await fileAt(parts, scope, repository, layout)
+    if (!found.ok) return found
+    if (found.value !== undefined) page.offer(found.value)
+  }
+  return ok(undefined)
+}
+
+/** Returns the sort key at which the search stopped, if it did not read all directories. */
+async function searchDirectories(
+  parts: SearchParts,
+  scope: Scope,
+  query: NexusQuery,
+  page: PageBuilder,
+): Promise<Result<string | undefined, Refusal>> {
+  const all = await directoriesFor(parts, scope, query)
+  if (!all.ok) return all
+  const isSorted = query.sort !== undefined
+  if (isSorted && all.value.length > DIRECTORIES_PER_PAGE_MAX) return err(TOO_MANY_TO_SORT)
+  const left = all.value.filter(
+    ([key]) => isSorted || key > page.after || page.after.startsWith(key),
+  )
+  for (const [count, [key, directory]] of left.entries()) {
+    if (count === DIRECTORIES_PER_PAGE_MAX) return ok(key)
+    for await (const found of filesWith(parts, scope, directory)) {
+      if (!found.ok) return found
+      page.offer(found.value)
+    }
+    if (!isSorted && page.isFull) break
+  }
+  return ok(undefined)
+}
+
+/** Lists the directories in which matching files can be stored, ascending by their sort keys. */
+async function directoriesFor(
+  { catalog, refresh }: SearchParts,
+  scope: Scope,
+  query: NexusQuery,
+): Promise<Result<readonly (readonly [string, ArtifactKey])[], Refusal>> {
+  await refresh()
+  const lines = await catalog.select(
+    (line) =>
+      (line.versions === 0
+        ? scope.seesLooseFiles(line)
+        : query.rawFiles === 'all' && scope.sees(line)) &&
+      canContain(line.artifactDirectory, query.artifactId) &&
+      canContain(line.artifactDirectory, query.groupId),
+  )
+  if (!lines.ok) return lines
+  const byKey = new Map(lines.value.map((line) => [directoryKeyOf(line), line]))
+  return ok([...byKey].sort(([a], [b]) => compareText(a, b)))
+}
+
+/** Compares a directory with the part of a pattern before its first star. */
+function canContain(directory: string, pattern: string): boolean {
+  const [start = ''] = withoutRoot(pattern).split('*')
+  return directory.startsWith(start) || start.startsWith(directory)
+}
+
+function directoryKeyOf({ artifactDirectory, repository }: ArtifactKey): string {
+  return [artifactDirectory, repository, ''].join(SEPARATOR)
+}
+
+/** Since 3.71, Nexus begins the names of raw files with a slash. Scripts use both forms. */
+function withoutRoot(pattern: string): string {
+  return pattern.replace(/^\//, '')
+}
+
+/** Keeps the first matching files of a page, in whichever order they are offered. */
+class PageBuilder {
+  readonly after: string
+  readonly #query: NexusQuery
+  readonly #limit: number
+  /** At most one more than the limit, which shows that there is a next page. */
+  readonly #first: { readonly key: string; readonly file: RepositoryFile }[] = []
+
+  constructor(query: NexusQuery, { after, limit }: FileRange) {
+    this.#query = query
+    this.after = after
+    this.#limit = limit
+  }
+
+  get isFull(): boolean {
+    return this.#first.length > this.#limit
+  }
+
+  offer(file: RepositoryFile): void {
+    if (!isMatching(file, this.#query)) return
+    const key = sortKeyOf(file, this.#query)
+    const sign = this.#query.isDescending ? -1 : 1
+    if (this.after !== '' && sign * compareText(key, this.after) <= 0) return
+    const place = this.#first.findLastIndex((other) => sign * compareText(other.key, key) < 0) + 1
+    this.#first.splice(place, 0, { key, file })
+    this.#first.splice(this.#limit + 1)
+  }
+
+  finish(stoppedAt: string | undefined): FilePage {
+    const shown = this.#first.slice(0, this.#limit)
+    const next = this.isFull ? (shown.at(-1)?.key ?? this.after) : stoppedAt
+    return { files: shown.map(({ file }) => file), next }
+  }
+}
+
+/** Raw files have no version, so `sort=version` sorts them by name. */
+function sortKeyOf({ repository, layout }: RepositoryFile, { sort }: NexusQuery): string {
+  const { path, artifactDirectory } = layout
+  if (sort === undefined) return directoryKeyOf({ artifactDirectory, repository }) + path
+  const first = { group: parentOf(path), repository, name: path, version: path }[sort]
+  return [first, path, repository].join(SEPARATOR)
+}
+
+function isMatching(file: RepositoryFile, query: NexusQuery): boolean {
+  const { kind, path } = file.layout
+  return (
+    (kind === 'other' || (kind === 'artifact' && query.rawFiles === 'all')) &&
+    fitsPath(query.artifactId, path) &&
+    fitsPath(query.groupId, parentOf(path)) &&
+    query.words.every((word) => `/${path}`.toLowerCase().includes(word)) &&
+    query.checksums.every((hex) => hasChecksum(file, hex))
+  )
+}
+
+function fitsPath(pattern: string, path: string): boolean {
+  return fits(pattern, path) || fits(pattern, `/${path}`)
+}
