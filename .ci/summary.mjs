@@ -1,5 +1,6 @@
-// Prints each step's time, every failure, and last `N passed, N failed`; exits with 1 after a
-// failure. The argument is a directory with the list of steps and their reports in vitest's JSON.
+// Prints the slowest files, the errors of failed tests, each step's time, every failure, and last
+// `N passed, N failed`. It exits with 1 after a failure, and also when the run was interrupted.
+// The argument is a directory with the list of steps and their reports in vitest's JSON.
 // With `--passed` after it, only the lines of the steps without a failure are printed.
 import { existsSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -10,6 +11,12 @@ const TEST_STEPS = ['unit', 'slow', 'tagged', 'containers']
 /** The exit code of `timeout` when the limit was reached. */
 const TIMED_OUT = 124
 
+/** Enough to show where a run spends its time, on one screen. */
+const SLOWEST_FILES = 20
+
+/** An error may contain a whole build log, whose cause is usually at its start or its end. */
+const ERROR_LINES_MAX = 60
+
 const [directory, mode] = process.argv.slice(2)
 const lines = readFileSync(join(directory, 'steps'), 'utf8').split('\n').filter(Boolean)
 const steps = lines.map(readStep)
@@ -19,6 +26,9 @@ else summarize()
 
 function summarize() {
   const failures = steps.flatMap((step) => step.failures.map((text) => `${step.name}: ${text}`))
+  const files = steps.flatMap((step) => step.files)
+  printSlowest(files)
+  printErrors(files)
   print('\n== summary')
   for (const { name, seconds, failures } of steps) {
     print(`${name.padEnd(20)}${duration(seconds)}  ${failures.length === 0 ? 'ok' : 'FAILED'}`)
@@ -30,6 +40,36 @@ function summarize() {
   }
   print(`${sum('passed')} passed, ${failures.length} failed`)
   process.exitCode = failures.length === 0 ? 0 : 1
+}
+
+function printSlowest(files) {
+  const timed = files.map(({ name, startTime, endTime }) => {
+    return { name, seconds: Math.round((endTime - startTime) / 1_000) }
+  })
+  print('\n== slowest files')
+  for (const { name, seconds } of timed
+    .sort((a, b) => b.seconds - a.seconds)
+    .slice(0, SLOWEST_FILES)) {
+    print(`${duration(seconds)}  ${relative('.', name)}`)
+  }
+}
+
+/** Repeats the errors at the end of the output, which is the part that a CI service shows. */
+function printErrors(files) {
+  for (const { name, message, assertionResults } of files) {
+    if (message) print(`\n== error in ${relative('.', name)}\n${shortened(message)}`)
+    for (const test of assertionResults.filter(({ status }) => status === 'failed')) {
+      print(`\n== error in ${relative('.', name)}: ${test.fullName}`)
+      for (const error of test.failureMessages) print(shortened(error))
+    }
+  }
+}
+
+function shortened(error) {
+  const lines = error.split('\n')
+  if (lines.length <= ERROR_LINES_MAX) return error
+  const half = ERROR_LINES_MAX / 2
+  return [...lines.slice(0, half), '...', ...lines.slice(-half)].join('\n')
 }
 
 function readStep(line) {
@@ -44,7 +84,7 @@ function readStep(line) {
     else if (status !== '0') failures.push(`exit code ${status}`)
     else if (passed === 0 && TEST_STEPS.includes(name)) failures.push('no test ran')
   }
-  return { name, seconds: Number(seconds), passed, failures }
+  return { name, seconds: Number(seconds), passed, failures, files }
 }
 
 function failuresIn({ name, status, assertionResults }, step) {

@@ -57,6 +57,13 @@ describe('.ci/run', () => {
     ])
   })
 
+  test('prints the slowest files, and repeats the errors of failed tests', async () => {
+    const npm = { '*test:tagged': { report: report({ failed: 1, seconds: 75 }), exitCode: 1 } }
+    const { stdout } = await run(['.ci/run'], { npm })
+    expect(stdout).toContain('== slowest files\n  1:15  a.test.ts\n  0:01  a.test.ts')
+    expect(stdout).toContain('== error in a.test.ts: failed 1\nexpected 503 to be 200')
+  })
+
   test.each([
     ['npm ci fails', { ci: { exitCode: 1 } }, 'install: exit code 1'],
     ['a step hangs', { test: { exitCode: 124 } }, 'unit: reached its time limit'],
@@ -200,14 +207,23 @@ async function run(
   })
   const summary = stdout.split('== summary\n')[1]?.trimEnd().split('\n') ?? []
   const calls = existsSync(log) ? readFileSync(log, 'utf8').trimEnd().split('\n') : []
-  return { exitCode, stderr, summary, calls }
+  return { exitCode, stdout, stderr, summary, calls }
 }
 
 /** Of one file, as vitest writes it. */
-function report({ passed = 0, failed = 0, skipped = 0, isBroken = false, tags = [] }) {
+function report({ passed = 0, failed = 0, skipped = 0, isBroken = false, tags = [], seconds = 1 }) {
   const assertionResults = Object.entries({ passed, failed, skipped }).flatMap(([status, count]) =>
-    Array.from({ length: count }, (_, at) => ({ status, fullName: `${status} ${at + 1}`, tags })),
+    Array.from({ length: count }, (_, at) => ({
+      status,
+      fullName: `${status} ${at + 1}`,
+      tags,
+      failureMessages: status === 'failed' ? ['expected 503 to be 200'] : [],
+    })),
   )
   const status = failed > 0 || isBroken ? 'failed' : 'passed'
-  return { testResults: [{ name: 'a.test.ts', status, assertionResults }] }
+  return {
+    testResults: [
+      { name: 'a.test.ts', status, startTime: 0, endTime: seconds * 1_000, assertionResults },
+    ],
+  }
 }
