@@ -104,6 +104,9 @@ export default defineConfig({
         // What removes containers after a crash is a container too, of an image that is not ours.
         env: { TESTCONTAINERS_RYUK_DISABLED: 'true' },
         testTimeout: 2 * MINUTE,
+        // The kubelet's upgrade loses no request only on an idle machine.
+        maxWorkers: 1,
+        sequence: { groupOrder: 2 },
       }),
     ],
   },
