@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { PackageURL } from 'packageurl-js'
+import { cycloneDxSerialNumber } from '../src/base/cyclonedx.ts'
 import { UNBUNDLED } from '../src/cli/own-package.ts'
 
 export const SBOM = { directory: 'dist/sbom', name: 'aether.cdx.json' }
@@ -15,7 +16,16 @@ type Manifest = {
   readonly optionalDependencies?: Readonly<Record<string, string>>
 }
 
-/** Lists Node and all packages. There is no timestamp, so equal sources give equal bytes. */
+/**
+ * The C++ libraries that are compiled into `classic-level`. Its Snappy calls itself 1.1.4, but has
+ * the source of 1.1.7.
+ */
+const LEVEL_BINDING = { version: '3.0.0', libraries: { leveldb: '1.20', snappy: '1.1.7' } }
+
+/**
+ * Lists Node, all packages, and the libraries inside LevelDB's binding. There is no timestamp, so
+ * equal sources give equal bytes.
+ */
 export function describeProgram(root: string, bundledDirectories: Iterable<string>): object {
   const own = readManifest(root)
   const manifests = [
@@ -34,13 +44,34 @@ export function describeProgram(root: string, bundledDirectories: Iterable<strin
   }
   // It gets no npm package URL, since another program has this name in the registry.
   const component = { ...describePackage(own), type: 'application', purl: undefined }
+  const packages = [...libraries.keys()].sort().map((purl) => libraries.get(purl))
+  const components = [node, ...packages, ...describeLevelLibraries(manifests)]
   return {
     bomFormat: 'CycloneDX',
     specVersion: '1.6',
+    serialNumber: cycloneDxSerialNumber([component, components]),
     version: 1,
     metadata: { component },
-    components: [node, ...[...libraries.keys()].sort().map((purl) => libraries.get(purl))],
+    components,
   }
+}
+
+function describeLevelLibraries(manifests: readonly Manifest[]): object[] {
+  const binding = manifests.find(({ name }) => name === 'classic-level')
+  if (binding?.version !== LEVEL_BINDING.version) {
+    throw new Error(
+      `classic-level is ${binding?.version}: update LEVEL_BINDING, and check src/storage/level.disk.ts against its source`,
+    )
+  }
+  return Object.entries(LEVEL_BINDING.libraries).map(([name, version]) => ({
+    type: 'library',
+    name,
+    version,
+    description: `Compiled into classic-level ${binding.version}`,
+    licenses: [{ expression: 'BSD-3-Clause' }],
+    purl: `pkg:github/google/${name}@${name === 'leveldb' ? 'v' : ''}${version}`,
+    cpe: `cpe:2.3:a:google:${name}:${version}:*:*:*:*:*:*:*`,
+  }))
 }
 
 /** Includes the native packages of other platforms, which are pinned but not installed here. */

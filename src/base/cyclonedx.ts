@@ -24,12 +24,10 @@ export function cycloneDxDocument<Metadata extends object, Sections extends obje
   metadata: Metadata,
   sections: Sections,
 ) {
-  // A UUID of version 8 from the content: two documents differ in it when they differ at all.
-  const digest = sha256Hex(JSON.stringify([timeMs, metadata, sections]))
   return {
     bomFormat: 'CycloneDX',
     specVersion: '1.6',
-    serialNumber: digest.replace(/(.{8})(.{4})(.{3})(.{3})(.{12}).*/, 'urn:uuid:$1-$2-8$3-8$4-$5'),
+    serialNumber: cycloneDxSerialNumber([timeMs, metadata, sections]),
     version: 1,
     metadata: {
       timestamp: new Date(timeMs).toISOString(),
@@ -38,6 +36,12 @@ export function cycloneDxDocument<Metadata extends object, Sections extends obje
     },
     ...sections,
   }
+}
+
+/** Derives a UUID of version 8, so two documents differ in it when they differ at all. */
+export function cycloneDxSerialNumber(content: unknown): string {
+  const digest = sha256Hex(JSON.stringify(content))
+  return digest.replace(/(.{8})(.{4})(.{3})(.{3})(.{12}).*/, 'urn:uuid:$1-$2-8$3-8$4-$5')
 }
 
 export function cycloneDxLibrary(library: Library): object {

@@ -20,3 +20,11 @@ test('the SBOM lists Node, and every bundled or installed package', () => {
   expect(listed).toContainEqual(expect.stringMatching(/^ae-cvss-calculator /))
   expect(listed).not.toContainEqual(expect.stringMatching(/^vitest /))
 })
+
+test('the SBOM lists LevelDB and Snappy, and has a serial number', () => {
+  const { components, serialNumber } = JSON.parse(read('dist/sbom/aether.cdx.json'))
+  const purls = components.map(({ purl }) => purl)
+  expect(purls).toContain('pkg:github/google/leveldb@v1.20')
+  expect(purls).toContain('pkg:github/google/snappy@1.1.7')
+  expect(serialNumber).toMatch(/^urn:uuid:[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/)
+})
