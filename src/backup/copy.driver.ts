@@ -16,7 +16,7 @@ export type CopyOptions = {
 /** A section is read whole again after this many updates, which drops the replaced entries. */
 const UPDATES_MAX = 16
 
-/** Each attempt after the first means that the partition's primary has changed. */
+/** An attempt fails when the partition's primary changes, or its snapshot expires. */
 const ATTEMPTS_MAX = 5
 
 /** No server has this cursor, so the next backup reads a section that lacks entries again. */
@@ -152,7 +152,7 @@ export class BackupCopy {
       }
     }
     throw backupFailure(
-      `partition ${partition} kept moving between nodes while the backup was reading it`,
+      `partition ${partition} kept moving between nodes, or changed too fast, while the backup was reading it`,
       'See aether cluster status, and run the backup again. Data that was already copied is kept.',
     )
   }

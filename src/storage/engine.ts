@@ -7,13 +7,14 @@ export type EngineOperation =
 
 export type EngineEntry = { readonly key: Uint8Array; readonly value: Uint8Array }
 
-/**
- * Keys from `gte` up to and without `lt`, in the order of unsigned bytes (descending with
- * `reverse`).
- */
-export type EngineRange = {
-  readonly gte: Uint8Array
-  readonly lt: Uint8Array
+/** Keys from `gte` up to and without `lt`, in the order of unsigned bytes. */
+export type EngineBounds = { readonly gte: Uint8Array; readonly lt: Uint8Array }
+
+/** No key begins with this many bytes of 0xff. */
+export const ALL_KEYS: EngineBounds = { gte: new Uint8Array(), lt: new Uint8Array(8).fill(0xff) }
+
+/** The first entries within the bounds; with `reverse`, the last ones in descending order. */
+export type EngineRange = EngineBounds & {
   readonly limit: number
   /**
    * Nothing more is read when keys and values are larger than this together; unbounded if absent.
@@ -38,7 +39,11 @@ export function entriesBytes(entries: readonly EngineEntry[]): number {
 
 /** A state that later commits do not change. Replaced values keep their space meanwhile. */
 export interface EngineSnapshot {
-  scan(range: EngineRange): Promise<readonly EngineEntry[]>
+  /**
+   * `range` is within the snapshot's bounds. Undefined once the snapshot has expired, because too
+   * many of its keys have changed.
+   */
+  scan(range: Omit<EngineRange, 'reverse'>): Promise<readonly EngineEntry[] | undefined>
   /** Call it once. Scans under way still end; none may follow. */
   release(): void
 }
@@ -60,8 +65,11 @@ export interface Engine {
   get(key: Uint8Array): Uint8Array | undefined
   /** The state at the moment of the call, even if commits follow before it resolves. */
   scan(range: EngineRange): Promise<readonly EngineEntry[]>
-  /** The state at the moment of the call, for several scans. Release it before `close`. */
-  snapshot(): EngineSnapshot
+  /**
+   * The state at the moment of the call, for several scans. It takes memory for each key within
+   * `bounds` that changes meanwhile. Release it before `close`.
+   */
+  snapshot(bounds?: EngineBounds): EngineSnapshot
   /** Ownership of the bytes passes to the engine. With `no-space` nothing of it was written. */
   commit(operations: readonly EngineOperation[]): Promise<Result<void, NoSpace>>
   /**

@@ -16,8 +16,10 @@ import { concurrently } from '../base/concurrently.ts'
 import { isDamage } from '../base/fault.ts'
 import type { NoSpace } from '../base/port.ts'
 import { err, ok, type Result } from '../base/result.ts'
+import { BeforeImages, type ImageSet } from './before-images.ts'
 import { CommitQueue } from './commit-queue.ts'
 import {
+  ALL_KEYS,
   type Engine,
   type EngineEntry,
   type EngineOperation,
@@ -87,16 +89,10 @@ class LevelEngine implements Engine {
     this.#write(operations, sizeBytes),
   )
   /**
-   * LevelDB shows a group as soon as it is applied, before its sync. Until then reads go to this
-   * older state.
-   */
-  #visible: unknown
-  /**
    * Scans under way. Files whose values were moved or replaced stay until these scans have ended.
    */
   readonly #scans = new Set<Promise<unknown>>()
-  /** States of the store that `snapshot` has handed out, and how often. */
-  readonly #pinned = new Map<unknown, number>()
+  readonly #images: BeforeImages
   readonly #collector: ValueCollector
   readonly #idleTimer: Timer | undefined
   #isClosed = false
@@ -107,12 +103,12 @@ class LevelEngine implements Engine {
     this.#values = values
     this.#space = space
     this.#failStop = failStop
-    this.#visible = store.snapshot()
+    this.#images = new BeforeImages(store)
     this.#collector = new ValueCollector({
       values,
       space,
       failStop,
-      scan: (range) => store.scan(range, this.#visible),
+      scan: (range) => store.scan(range),
       move: (moves) => this.#queue.commit(moves),
       scansEnded: () => Promise.allSettled(this.#scans),
     })
@@ -122,7 +118,7 @@ class LevelEngine implements Engine {
 
   get(key: Uint8Array): Uint8Array | undefined {
     this.#assertOpen()
-    const sealed = this.#store.get(key, this.#visible)
+    const sealed = this.#store.get(key)
     if (sealed === undefined) return undefined
     const value = openSealed(key, sealed)
     return value instanceof Uint8Array ? value : this.#values.read(value)
@@ -130,29 +126,22 @@ class LevelEngine implements Engine {
 
   scan(range: EngineRange): Promise<readonly EngineEntry[]> {
     this.#assertOpen()
-    return this.#track(this.#scan(range, this.#visible))
+    return this.#track(this.#scan(range))
   }
 
-  snapshot(): EngineSnapshot {
+  snapshot(bounds = ALL_KEYS): EngineSnapshot {
     this.#assertOpen()
-    const state = this.#visible
-    this.#pinned.set(state, (this.#pinned.get(state) ?? 0) + 1)
+    const images = this.#images.open(bounds)
     const scans: Promise<unknown>[] = []
     const released = Promise.withResolvers<unknown>()
-    void this.#track(released.promise)
+    void this.#track(released.promise.then(() => this.#images.close(images)))
     return {
       scan: (range) => {
-        const scan = this.#scan(range, state)
+        const scan = this.#scanSnapshot(images, range)
         scans.push(scan.then(ignore, ignore))
         return scan
       },
-      release: () => {
-        const holders = (this.#pinned.get(state) ?? 0) - 1
-        if (holders > 0) this.#pinned.set(state, holders)
-        else this.#pinned.delete(state)
-        if (holders === 0 && state !== this.#visible) this.#store.release(state)
-        released.resolve(Promise.all(scans))
-      },
+      release: () => released.resolve(Promise.all(scans)),
     }
   }
 
@@ -187,8 +176,13 @@ class LevelEngine implements Engine {
     return scan
   }
 
-  async #scan(range: EngineRange, state: unknown): Promise<readonly EngineEntry[]> {
-    return this.#opened(await this.#store.scan(range, state), range)
+  async #scan(range: EngineRange): Promise<readonly EngineEntry[]> {
+    return this.#opened(await this.#store.scan(range), range)
+  }
+
+  async #scanSnapshot(images: ImageSet, range: EngineRange): Promise<EngineEntry[] | undefined> {
+    const found = await this.#images.scan(images, range)
+    return found && this.#opened(found, range)
   }
 
   /** The first of the sealed entries with their values, up to the one that exceeds `bytesMax`. */
@@ -234,13 +228,10 @@ class LevelEngine implements Engine {
         this.#collector.collectWhenDue({ isFull: true })
         return sealed
       }
-      await this.#store.write(sealed.value, { sync: true })
+      await this.#images.write(sealed.value)
     } catch (error) {
       throw this.#failStop.fail(error)
     }
-    const previous = this.#visible
-    this.#visible = this.#store.snapshot()
-    if (!this.#pinned.has(previous)) this.#store.release(previous)
     this.#collector.written()
     return ok(undefined)
   }
@@ -279,7 +270,7 @@ class LevelEngine implements Engine {
   }
 
   #isCurrent({ key, sealed }: Move): boolean {
-    const current = this.#store.get(key, this.#visible)
+    const current = this.#store.get(key)
     return current !== undefined && compareBytes(current, sealed) === 0
   }
 

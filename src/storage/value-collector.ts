@@ -3,7 +3,7 @@ import { concat } from '../base/bytes.ts'
 import { isDamage } from '../base/fault.ts'
 import type { NoSpace } from '../base/port.ts'
 import type { Result } from '../base/result.ts'
-import type { EngineEntry, EngineRange } from './engine.ts'
+import { ALL_KEYS, type EngineEntry, type EngineRange } from './engine.ts'
 import type { FailStop } from './fail-stop.ts'
 import type { SpaceGuard } from './free-space.ts'
 import { openSealed, type ValuePointer } from './sealed-value.ts'
@@ -47,9 +47,6 @@ const MOVE_ROOM = 1.5
 
 /** Values that share a sync: about a hundred POMs, and too few to delay a deploy behind them. */
 const MOVE_BATCH_BYTES = 256 * 1_024
-
-/** Above every key: none begins with this many bytes of 0xff. */
-const ABOVE_ALL = new Uint8Array(8).fill(0xff)
 
 export const IDLE_CHECK_MS = 10_000
 
@@ -286,7 +283,7 @@ export class ValueCollector {
   async *#pointers(): AsyncGenerator<Pointed> {
     let gte: Uint8Array = new Uint8Array()
     while (!this.#isClosed) {
-      const range = { gte, lt: ABOVE_ALL, limit: COLLECT_STEP }
+      const range = { ...ALL_KEYS, gte, limit: COLLECT_STEP }
       const entries = await this.#parts.scan(range)
       this.#readsOwed++
       for (const { key, value: sealed } of entries) {

@@ -3,6 +3,8 @@ import { expect, test } from 'vitest'
 import { compareBytes, utf8 } from '../../src/base/bytes.ts'
 import { type Engine, type EngineOperation, isCut } from '../../src/storage/engine.ts'
 
+const LETTERS = { gte: utf8('a'), lt: utf8('z') }
+
 /** What every engine does. `open` gives an empty one; `reopen` closes it and opens it again. */
 export function engineConformance(harness: {
   readonly open: () => Promise<Engine>
@@ -186,7 +188,7 @@ export function engineConformance(harness: {
   test('a compaction changes no entry, nor what a snapshot shows', async () => {
     const engine = await open()
     await engine.commit([put('b', 'stays'), put('c', 'goes')])
-    const snapshot = engine.snapshot()
+    const snapshot = engine.snapshot(LETTERS)
     await engine.commit([remove('c')])
     await engine.compact(utf8('a'), utf8('z'))
     expect(await snapshot.scan({ gte: utf8('a'), lt: utf8('z'), limit: 9 })).toHaveLength(2)
@@ -209,14 +211,43 @@ export function engineConformance(harness: {
     const engine = await open()
     const large = 'x'.repeat(5_000)
     await engine.commit([put('a', large), put('b', '2')])
-    const [first, second] = [engine.snapshot(), engine.snapshot()]
+    const [first, second] = [engine.snapshot(LETTERS), engine.snapshot(LETTERS)]
     await engine.commit([put('a', '3'), remove('b'), put('c', '4')])
     first.release()
     const found = await second.scan({ gte: utf8('a'), lt: utf8('z'), limit: 100 })
     second.release()
-    expect(found.map(({ value }) => Buffer.from(value).toString())).toEqual([large, '2'])
-    engine.snapshot().release()
+    expect(found?.map(({ value }) => Buffer.from(value).toString())).toEqual([large, '2'])
+    engine.snapshot(LETTERS).release()
     expect(await keys(engine, 'a', 'z')).toEqual(['a', 'c'])
+    await engine.close()
+  })
+
+  test('a snapshot does not show a commit that was in flight when it was taken', async () => {
+    const engine = await open()
+    await engine.commit([put('a', '0')])
+    for (let round = 1; round <= 20; round++) {
+      const commit = engine.commit([put('a', `${round}`)])
+      for (let turn = 0; turn < 2 * round; turn++) await Promise.resolve()
+      const [expected, snapshot] = [get(engine, 'a'), engine.snapshot(LETTERS)]
+      await commit
+      const found = await snapshot.scan({ ...LETTERS, limit: 9 })
+      snapshot.release()
+      expect(found?.map(({ value }) => Buffer.from(value).toString())).toEqual([expected])
+    }
+    await engine.close()
+  })
+
+  test('a snapshot fills its limit behind keys that were added since', async () => {
+    const engine = await open()
+    await engine.commit([put('c', '1'), put('d', '1'), put('e', '1')])
+    const snapshot = engine.snapshot(LETTERS)
+    await engine.commit([
+      ...['b1', 'b2', 'b3', 'b4', 'b5'].map((key) => put(key, '2')),
+      remove('c'),
+    ])
+    const found = await snapshot.scan({ ...LETTERS, limit: 2 })
+    snapshot.release()
+    expect(found?.map(({ key }) => Buffer.from(key).toString())).toEqual(['c', 'd'])
     await engine.close()
   })
 

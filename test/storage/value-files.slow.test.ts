@@ -246,10 +246,10 @@ describe('the collection of garbage', () => {
 test('the files of replaced values stay until a snapshot that has them is released', async () => {
   const { engine, disk } = await open()
   await engine.commit([put('a', large('first'))])
-  const snapshot = engine.snapshot()
+  const snapshot = engine.snapshot({ gte: utf8('a'), lt: utf8('b') })
   for (let round = 0; round < 100; round++) await engine.commit([put('a', large(`${round}`))])
   expect(await settle(disk)).toContain('1-0')
-  const [found] = await snapshot.scan({ gte: utf8('a'), lt: utf8('b'), limit: 1 })
+  const [found] = (await snapshot.scan({ gte: utf8('a'), lt: utf8('b'), limit: 1 })) ?? []
   expect(found?.value).toEqual(large('first'))
   snapshot.release()
   expect(await settle(disk)).not.toContain('1-0')

@@ -22,13 +22,9 @@ export async function openLevelTwin(disk: DiskTwin, directory: string): Promise<
   return new LevelTwin(log, entries)
 }
 
-/** A state of the entries. Once a write has followed, it knows how to take that write back. */
-type State = { later?: { readonly state: State; readonly undo: readonly EngineOperation[] } }
-
-class LevelTwin implements LevelStore<State> {
+class LevelTwin implements LevelStore {
   readonly #log: TwinFile
   readonly #entries: EngineEntry[]
-  #state: State = {}
   #sizeBytes = 0
 
   constructor(log: TwinFile, entries: EngineEntry[]) {
@@ -36,14 +32,14 @@ class LevelTwin implements LevelStore<State> {
     this.#entries = entries
   }
 
-  get(key: Uint8Array, state: State): Uint8Array | undefined {
-    const entries = this.#entriesAt(state)
+  get(key: Uint8Array): Uint8Array | undefined {
+    const entries = this.#entries
     const { index, isFound } = find(entries, key)
     return isFound ? entries[index]?.value : undefined
   }
 
-  async scan({ gte, lt, limit, reverse }: EngineRange, state: State): Promise<EngineEntry[]> {
-    const entries = this.#entriesAt(state)
+  async scan({ gte, lt, limit, reverse }: EngineRange): Promise<EngineEntry[]> {
+    const entries = this.#entries
     const found = entries.slice(find(entries, gte).index, find(entries, lt).index)
     if (reverse) found.reverse()
     return found.slice(0, limit)
@@ -59,34 +55,13 @@ class LevelTwin implements LevelStore<State> {
     this.#sizeBytes += record.length
     await this.#log.write(record, position)
     if (sync) await this.#log.datasync(site)
-    const undo = operations.map(({ key }): EngineOperation => {
-      const value = this.get(key, this.#state)
-      return value === undefined ? { kind: 'delete', key } : { kind: 'put', key, value }
-    })
-    this.#state.later = { state: {}, undo }
-    this.#state = this.#state.later.state
     apply(this.#entries, operations)
   }
-
-  snapshot(): State {
-    return this.#state
-  }
-
-  release(): void {}
 
   async compact(): Promise<void> {}
 
   close(): Promise<void> {
     return this.#log.close()
-  }
-
-  #entriesAt(state: State): readonly EngineEntry[] {
-    if (state.later === undefined) return this.#entries
-    const undos: (readonly EngineOperation[])[] = []
-    for (let at = state; at.later !== undefined; at = at.later.state) undos.push(at.later.undo)
-    const entries = [...this.#entries]
-    for (const undo of undos.reverse()) apply(entries, undo)
-    return entries
   }
 }
 

@@ -95,8 +95,9 @@ export class PartitionExport {
   }
 
   /**
-   * Undefined when the export has to be started again: it is no longer open here, or has met damage
-   * that is repaired now. Rejects with `data-damaged` when not even the keys can be read.
+   * Undefined when the export has to be started again: it is no longer open here, its snapshot has
+   * expired, or it has met damage that is repaired now. Rejects with `data-damaged` when not even
+   * the keys can be read.
    */
   async page(partition: PartitionId, query: ExportQuery): ExportResult<ExportPage | undefined> {
     const isRepaired = () => this.#parts.repair.repairRange(partition, partitionRange(partition))
@@ -126,7 +127,8 @@ export class PartitionExport {
       const entries = this.#changes(partition, seq, query)
       if (entries !== undefined) return { cursor, isUpdate: true, entries, next: undefined }
       const timer = setTimeout(() => this.#release(id), SNAPSHOT_IDLE_MS).unref()
-      this.#open.set(id, { partition, cursor, snapshot: this.#parts.engine.snapshot(), timer })
+      const snapshot = this.#parts.engine.snapshot(boundsOf(partition, query))
+      this.#open.set(id, { partition, cursor, snapshot, timer })
       return undefined
     })
     if (!update.ok) this.#release(id)
@@ -222,14 +224,16 @@ export class PartitionExport {
     if (open?.partition !== partition) return undefined
     open.timer.refresh()
     const all = partitionPrefix(partition)
-    const only = query.isInverted || query.spaces.length > 1 ? undefined : query.spaces[0]
-    const prefix = only === undefined ? all : spacePrefix(partition, only)
-    const gte = from ?? prefix
-    const range = { gte, lt: prefixEnd(prefix), limit: PAGE_ENTRIES, bytesMax: PAGE_BYTES }
+    const { gte, lt } = boundsOf(partition, query)
+    const range = { gte: from ?? gte, lt, limit: PAGE_ENTRIES, bytesMax: PAGE_BYTES }
     const found = await open.snapshot.scan({ ...range, includesDamaged: true }).catch((fault) => {
       this.#release(id)
       throw fault
     })
+    if (found === undefined) {
+      this.#release(id)
+      return undefined
+    }
     const last = isCut(range, found) ? found.at(-1)?.key : undefined
     if (last === undefined) this.#release(id)
     const damaged = found
@@ -250,6 +254,12 @@ export class PartitionExport {
     clearTimeout(open?.timer)
     open?.snapshot.release()
   }
+}
+
+function boundsOf(partition: PartitionId, { spaces, isInverted }: ExportQuery) {
+  const only = isInverted || spaces.length > 1 ? undefined : spaces[0]
+  const prefix = only === undefined ? partitionPrefix(partition) : spacePrefix(partition, only)
+  return { gte: prefix, lt: prefixEnd(prefix) }
 }
 
 function isWanted(space: string, { spaces, isInverted }: ExportQuery): boolean {

@@ -4,7 +4,7 @@ import { BinaryReader, encodeBinary } from '../../base/binary.ts'
 import { concat, text } from '../../base/bytes.ts'
 import { AetherError, isDamage } from '../../base/fault.ts'
 import { localDisk } from '../disk.ts'
-import type { Engine, EngineOperation } from '../engine.ts'
+import { ALL_KEYS, type Engine, type EngineOperation } from '../engine.ts'
 import { openLevelStore } from '../level.disk.ts'
 import type { LevelStore } from '../level-store.ts'
 import { openSealed } from '../sealed-value.ts'
@@ -39,9 +39,6 @@ export type EngineCopy = {
 
 /** Entries copied at a time; of the largest values that is 64 MiB. */
 const STEP_ENTRIES = 256
-
-/** Above every key: none begins with this many bytes of 0xff. */
-const ABOVE_ALL = new Uint8Array(8).fill(0xff)
 
 /** A key whose latest write is in a gap comes back with the write before, if that still exists. */
 export async function copyEngine({ from, to, scratch }: EngineCopyOptions): Promise<EngineCopy> {
@@ -105,15 +102,13 @@ function isLive(name: string, live: LiveFiles | undefined): boolean {
 
 /** Stores each write as its sequence number, followed by the sealed value unless it is a delete. */
 async function keepLatest(latest: LevelStore, writes: readonly LevelWrite[]): Promise<void> {
-  const snapshot = latest.snapshot()
   const oldestFirst = writes.toSorted((a, b) => a.sequence - b.sequence)
   const operations = oldestFirst.flatMap(({ key, sequence, value }): EngineOperation[] => {
-    const known = latest.get(key, snapshot)
+    const known = latest.get(key)
     if (known !== undefined && new BinaryReader(known).uint48() >= sequence) return []
     const stored = encodeBinary((writer) => writer.uint48(sequence).bytes(value ?? DELETED))
     return [{ kind: 'put', key, value: stored }]
   })
-  latest.release(snapshot)
   await latest.write(operations, { sync: false })
 }
 
@@ -122,9 +117,8 @@ const SEQUENCE_BYTES = 6
 
 async function copyValues(latest: LevelStore, values: ValueFiles, to: Engine) {
   const damagedKeys: Uint8Array[] = []
-  const snapshot = latest.snapshot()
   for (let gte: Uint8Array = new Uint8Array(); ; ) {
-    const entries = await latest.scan({ gte, lt: ABOVE_ALL, limit: STEP_ENTRIES }, snapshot)
+    const entries = await latest.scan({ ...ALL_KEYS, gte, limit: STEP_ENTRIES })
     const last = entries.at(-1)
     if (last === undefined) return damagedKeys
     const operations: EngineOperation[] = []

@@ -38,7 +38,8 @@ export class LevelReader {
 
   varint(): number {
     for (let value = 0, factor = 1; ; factor *= 128) {
-      const byte = this.fixed(1)
+      const byte = this.#bytes[this.#offset++]
+      if (byte === undefined) throw new RangeError('bytes are missing')
       value += (byte & 127) * factor
       if (byte < 128) return value
     }
@@ -51,10 +52,12 @@ export class LevelReader {
 }
 
 export function littleEndian(bytes: Uint8Array): number {
-  return bytes.reduceRight((value, byte) => value * 256 + byte, 0)
+  let value = 0
+  for (let at = bytes.length - 1; at >= 0; at--) value = value * 256 + (bytes[at] as number)
+  return value
 }
 
-const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
+const CRC_TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
   let value = byte
   for (let bit = 0; bit < 8; bit++) value = (value >>> 1) ^ (value & 1 ? 0x82f6_3b78 : 0)
   return value
@@ -63,7 +66,9 @@ const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
 /** The CRC-32C of the bytes that gave `previous`, followed by `bytes`. */
 export function crc32c(bytes: Uint8Array, previous = 0): number {
   let crc = ~previous
-  for (const byte of bytes) crc = (crc >>> 8) ^ (CRC_TABLE[(crc ^ byte) & 255] as number)
+  for (let at = 0; at < bytes.length; at++) {
+    crc = (crc >>> 8) ^ (CRC_TABLE[(crc ^ (bytes[at] as number)) & 255] as number)
+  }
   return ~crc >>> 0
 }
 

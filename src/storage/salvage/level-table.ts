@@ -5,8 +5,9 @@
  *     block         contents, compression (1 byte), CRC of both (4 bytes)
  */
 import { snappyDecompress } from '@platformatic/wasm-utils/bundled'
-import { concat, hex } from '../../base/bytes.ts'
+import { hex } from '../../base/bytes.ts'
 import { isDamage } from '../../base/fault.ts'
+import { transientBytes } from '../../base/transient.ts'
 import { openSealed } from '../sealed-value.ts'
 import {
   crc32c,
@@ -95,7 +96,10 @@ function entriesIn(block: Uint8Array): { key: Uint8Array; value: Uint8Array }[] 
   let key: Uint8Array = new Uint8Array()
   while (!reader.isAtEnd) {
     const [sharedBytes, ownBytes, valueBytes] = [reader.varint(), reader.varint(), reader.varint()]
-    key = concat([key.subarray(0, sharedBytes), reader.bytes(ownBytes)])
+    const [shared, own] = [key.subarray(0, sharedBytes), reader.bytes(ownBytes)]
+    key = transientBytes(shared.length + own.length)
+    key.set(shared)
+    key.set(own, shared.length)
     entries.push({ key, value: reader.bytes(valueBytes) })
   }
   return entries

@@ -140,7 +140,7 @@ export class HostWorld {
     return {
       get: (key) => engine.get(key),
       scan: (range) => engine.scan(range),
-      snapshot: () => engine.snapshot(),
+      snapshot: (bounds) => engine.snapshot(bounds),
       commit: async (operations) => {
         await this.diskHolds.get(id)
         return engine.commit(operations)

@@ -12,7 +12,7 @@ test('commits as one what is pushed until the turn ends and while a commit is un
   const counted: Engine = {
     get: (key) => engine.get(key),
     scan: (range) => engine.scan(range),
-    snapshot: () => engine.snapshot(),
+    snapshot: (bounds) => engine.snapshot(bounds),
     commit(operations: readonly EngineOperation[]): Promise<Result<void, NoSpace>> {
       commits.push(operations.length)
       if (commits.length === 1) for (const name of ['c', 'd', 'e']) queue.push(itemOf(name))

@@ -89,7 +89,7 @@ export const FAULTS = {
     victim.kill()
     const store = await victim.openEngine()
     for (const { key } of items) {
-      const value = Uint8Array.from(store.get(key, store.snapshot())!)
+      const value = Uint8Array.from(store.get(key)!)
       flipBit(value, random)
       await store.write([{ kind: 'put', key, value }], { sync: true })
     }

@@ -160,7 +160,7 @@ export class Machine {
 
   /** The sealed value that the engine of the running node has under this key. */
   stored(key: Uint8Array): Uint8Array | undefined {
-    return this.#store?.get(key, this.#store.snapshot())
+    return this.#store?.get(key)
   }
 
   /** Opens LevelDB by itself; the node is down. */

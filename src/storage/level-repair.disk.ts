@@ -1,0 +1,93 @@
+/**
+ * Repairs a LevelDB that was compacted while an old snapshot was open, as versions up to 0.6.0 did.
+ * Two versions of a key can then be in neighbouring tables of one level. A later compaction moves
+ * only the newer version down, where `get` finds the older one first.
+ *
+ * An iterator still returns the newer version, since it merges all levels by sequence number. The
+ * repair writes that version again, which hides all others permanently.
+ */
+import { compareBytes } from '../base/bytes.ts'
+import { readDespiteErrors } from './salvage/file-copy.disk.ts'
+import type { LevelWrite } from './salvage/level-format.ts'
+import { readTable } from './salvage/level-table.ts'
+
+/** The tables of one level, in the order of their keys. */
+type Level = readonly string[]
+
+/** Parses the property `leveldb.sstables`. Level 0 is left out: it hides all other levels. */
+export function parseLevels(directory: string, sstables: string): Level[] {
+  return sstables
+    .split(/^--- level \d+ ---$/m)
+    .slice(2)
+    .map((level) => Array.from(level.matchAll(/^ (\d+):/gm), ([, number = '']) => number))
+    .map((numbers) => numbers.map((number) => `${directory}/${number.padStart(6, '0')}.ldb`))
+}
+
+/**
+ * Finds the keys that are split across two tables of a level, or have an older version above a
+ * newer one. It reads every table once, and skips damaged blocks.
+ */
+export async function findMisplacedKeys(levels: readonly Level[]): Promise<Uint8Array[]> {
+  const misplaced: Uint8Array[] = []
+  const cursors = levels.map((tables) => new LevelCursor(tables))
+  for (const cursor of cursors) await cursor.openNextTable()
+  for (let key = leastKey(cursors); key !== undefined; key = leastKey(cursors)) {
+    let isMisplaced = false
+    let previousSequence = Number.POSITIVE_INFINITY
+    for (const cursor of cursors) {
+      while (cursor.isAt(key)) {
+        const { sequence } = cursor.current as LevelWrite
+        if (sequence > previousSequence) isMisplaced = true
+        previousSequence = sequence
+        if (cursor.advance()) continue
+        await cursor.openNextTable()
+        if (cursor.isAt(key)) isMisplaced = true
+      }
+    }
+    if (isMisplaced) misplaced.push(key.slice())
+  }
+  return misplaced
+}
+
+function leastKey(cursors: readonly LevelCursor[]): Uint8Array | undefined {
+  let least: Uint8Array | undefined
+  for (const { current } of cursors) {
+    if (current === undefined) continue
+    if (least === undefined || compareBytes(current.key, least) < 0) least = current.key
+  }
+  return least
+}
+
+/** Walks through one level: by key, and from the newest version of a key to the oldest. */
+class LevelCursor {
+  /** Undefined at the end of a table. */
+  current: LevelWrite | undefined
+  readonly #paths: string[]
+  #writes: Iterator<LevelWrite, undefined> = [].values()
+
+  constructor(paths: Level) {
+    this.#paths = [...paths]
+  }
+
+  isAt(key: Uint8Array): boolean {
+    const own = this.current?.key
+    return own === key || (own?.length === key.length && compareBytes(own, key) === 0)
+  }
+
+  /** Returns false at the end of a table. */
+  advance(): boolean {
+    this.current = this.#writes.next().value
+    return this.current !== undefined
+  }
+
+  async openNextTable(): Promise<void> {
+    for (let path = this.#paths.shift(); path !== undefined; path = this.#paths.shift()) {
+      this.#writes = intactWrites(await readDespiteErrors(path))
+      if (this.advance()) return
+    }
+  }
+}
+
+function* intactWrites(table: Uint8Array): Generator<LevelWrite, undefined> {
+  for (const block of readTable(table)) if (!('gapBytes' in block)) yield* block
+}
