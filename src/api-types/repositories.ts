@@ -41,6 +41,8 @@ export const Repository = z.looseObject({
   certificates: z.optional(z.string()),
   /** It is offline only because all remote repositories are. */
   isOfflineWithAll: z.optional(z.boolean()),
+  /** Present for a proxy that has credentials and no `exclusive`: the groupIds to consider. */
+  proposedExclusive: z.optional(Texts),
   usedBytes: z.optional(z.number()),
   /** Of a build cache: its entries, and the requests to all nodes since it was added. */
   entries: z.optional(z.number()),

@@ -3,70 +3,21 @@
  * `aether repo list` and `aether config`, its field in the console and its row in the manual follow
  * from it. This is plain data, so that the console and `--help` load no schema library.
  */
+import {
+  ARTIFACT_PATTERNS,
+  GROUP_IDS,
+  type RepositoryType,
+  type SettingDeclaration,
+  type Values,
+  WITH_EXCLUSIVE,
+} from './setting-declaration.ts'
 
-export const REPOSITORY_TYPES = {
-  hosted: 'stores the artifacts that you deploy',
-  proxy: 'fetches from an upstream',
-  group: 'combines several repositories',
-  cache: 'a build cache for Gradle and Maven',
-} as const
-
-export type RepositoryType = keyof typeof REPOSITORY_TYPES
-
-/** What a checked value of each type is. A size is in bytes, a duration stays text such as `90d`. */
-type Values = {
-  switch: boolean
-  integer: number
-  size: number
-  duration: string
-  text: string
-  url: string
-  choice: string
-  list: readonly string[]
-  statuses: readonly number[]
-}
-
-export type SettingDeclaration = {
-  readonly type: keyof Values
-  /** The types of repository that have it. */
-  readonly of: readonly RepositoryType[]
-  readonly requiredOf?: RepositoryType
-  /** As `--help` has it: in lower case, without a full stop. */
-  readonly help: string
-  /** What the flag takes, if the name of the type does not say it. */
-  readonly argument?: string
-  readonly choices?: readonly string[]
-  readonly range?: readonly [least: number, most: number]
-  /** What a text, or each member of a list, has to match, and what users are told otherwise. */
-  readonly format?: { readonly pattern: RegExp; readonly rule: string; readonly example?: string }
-  /** A wrong value may contain a secret, and is not repeated in the error. */
-  readonly mayBeSecret?: true
-  /** Its field in the console: in the form of a new repository, in that of all, or of clean-up. */
-  readonly field?: {
-    readonly label: string
-    readonly form: 'add' | 'edit' | 'cleanup'
-    /** The folded part of the form that has it. */
-    readonly section?: 'login' | 'policy' | 'connection'
-    /** Replaces `help` where that is written for the command line. */
-    readonly hint?: string
-  }
-  /** The first `artifact-repo` that enforces it. While it is set, no older one may run. */
-  readonly enforcedSince?: '0.3.0' | '0.4.0'
-  /** The feature that all nodes need before it can be set. */
-  readonly feature?: string
-}
-
-export const GROUP_IDS = {
-  pattern: /^[\w-]+(?:\.[\w-]+)*$/,
-  rule: 'a groupId such as com.acme, which includes its subgroups',
-  example: 'com.acme',
-}
-
-const ARTIFACT_PATTERNS = {
-  pattern: /^[\w-]+(?:\.[\w-]+)*(?::(?:[^\s:*/]+\*?|\*))?$/,
-  rule: 'must be a group (includes subgroups) or an artifact pattern: com.acme, com.acme:app, com.acme:shop-*',
-  example: 'com.acme:app',
-}
+export {
+  GROUP_IDS,
+  REPOSITORY_TYPES,
+  type RepositoryType,
+  type SettingDeclaration,
+} from './setting-declaration.ts'
 
 /** The severities of advisories that a repository can refuse, worst first. */
 export const REFUSABLE = ['malicious', 'critical', 'high', 'moderate', 'low'] as const
@@ -138,6 +89,22 @@ export const REPOSITORY_SETTINGS = {
       section: 'policy',
       hint: 'Never fetch these Maven groups.',
     },
+  },
+  exclusive: {
+    type: 'list',
+    of: ['proxy'],
+    format: GROUP_IDS,
+    keepsEmpty: true,
+    argument: 'groups',
+    help: "query no other upstream for these groups, such as com.partner; '' sets an empty list",
+    field: {
+      label: 'Exclusive groups',
+      form: 'edit',
+      section: 'policy',
+      hint: 'No other proxy fetches these Maven groups. Enter "none" for an empty list.',
+    },
+    enforcedSince: WITH_EXCLUSIVE,
+    feature: 'exclusive-groups',
   },
   storageBytesMax: {
     type: 'size',
@@ -295,7 +262,7 @@ export const REPOSITORY_SETTINGS = {
   snapshotBuildsMax: {
     type: 'integer',
     of: ['hosted'],
-    help: 'the number of builds to keep per SNAPSHOT version; all by default',
+    help: 'the number of builds to keep per SNAPSHOT version, applied after each deploy and by aether repo cleanup; all by default',
     field: { label: 'Builds to keep per SNAPSHOT', form: 'edit' },
   },
   keepVersions: {
@@ -419,9 +386,9 @@ export function customSettings(
     versions: repository.type === 'proxy' ? 'release' : 'any',
     metadataMaxAgeMinutes: defaultMetadataMinutes(repository.versions),
   }
-  return settingsOfType(repository.type).filter(({ name }) => {
+  return settingsOfType(repository.type).filter(({ name, keepsEmpty }) => {
     const value = repository[name]
     if (name in defaults) return value !== undefined && value !== defaults[name]
-    return Array.isArray(value) ? value.length > 0 : Boolean(value)
+    return Array.isArray(value) ? keepsEmpty || value.length > 0 : Boolean(value)
   })
 }

@@ -58,7 +58,7 @@ const NO_AUDIT: AuditRecorder = { record: async () => {}, enqueue: () => {} }
 /** The stores, the download policy, admission and removal, and the reader. */
 export function createCore(context: InlineContext, runtime: Runtime) {
   const stores = createStores(context, runtime)
-  const rules = createPolicy(stores, (proxy, layout) => reads.proxies.fetchFrom(proxy, layout))
+  const rules = createPolicy(stores, (proxy, layout) => reads.proxies.fetchForAge(proxy, layout))
   const writes = createWrites({ ...stores, ...rules })
   const reads: Reads = createReads({ ...stores, ...rules, ...writes })
   return { ...stores, ...rules, ...writes, ...reads }
@@ -104,7 +104,7 @@ function createStores(context: InlineContext, runtime: Runtime) {
 
 function createPolicy(
   stores: Stores,
-  fetch: (proxy: ProxyRepository, layout: ArtifactPath) => Promise<unknown>,
+  fetch: (proxy: ProxyRepository, layout: ArtifactPath) => Promise<ProxyRepository>,
 ) {
   const { store, map, control, repositories, hosting, jobs, newRequestId, sleep } = stores
   const blocks = new Blocks()

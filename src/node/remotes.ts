@@ -1,13 +1,14 @@
 import { readFile } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import type { SecureContext } from 'node:tls'
-import got, { type Got, type Request, RequestError, type Response } from 'got'
+import got, { type Got, type Request, RequestError, type Response, TimeoutError } from 'got'
 import { err, ok, type Result } from '../base/result.ts'
 import { errorMessage } from '../base/text.ts'
 import { isUnknownAuthority, trustAuthority } from '../outbound/authority.ts'
 import { listProxyHosts } from '../outbound/proxy-selection.ts'
 import { RedirectGate } from '../outbound/redirect-gate.ts'
 import { LOOKUP_TIMEOUT_MS, Transport } from '../outbound/transport.ts'
+import { TUNNEL_DENIED } from '../outbound/tunnel-agent.ts'
 import type { Remote, RemoteAnswer, RemoteFailure, Remotes } from '../slice/index.ts'
 
 /** Enough for the 16 parallel downloads of a build and their checksum files. */
@@ -107,7 +108,7 @@ export class HttpRemotes implements Remotes {
       const reason = transport.explain(stream.options.url ?? url, cause)
       // Only a repository has a name, and settings in which to configure a CA.
       const canSetAuthority = isUnknownAuthority(cause.code) && 'name' in remote
-      return noAnswer(canSetAuthority ? `${reason}. ${SET_AUTHORITY}` : reason)
+      return noAnswer(canSetAuthority ? `${reason}. ${SET_AUTHORITY}` : reason, causeOf(cause))
     } finally {
       clearTimeout(deadline)
     }
@@ -270,6 +271,12 @@ async function passwordOf(
   }
 }
 
-function noAnswer(reason: string): Result<never, RemoteFailure> {
-  return err({ kind: 'no-answer', reason })
+function causeOf(error: RequestError): RemoteFailure['cause'] {
+  if (error.code === TUNNEL_DENIED) return 'denied'
+  const isSlow = error instanceof TimeoutError && ['response', 'socket'].includes(error.event)
+  return isSlow ? 'slow' : undefined
+}
+
+function noAnswer(reason: string, cause?: RemoteFailure['cause']): Result<never, RemoteFailure> {
+  return err({ kind: 'no-answer', reason, ...(cause && { cause }) })
 }

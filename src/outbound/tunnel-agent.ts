@@ -67,12 +67,16 @@ export class TunnelAgent extends Agent {
   }
 }
 
+/** The error code for an HTTP proxy's own decision. With a 5xx it could not reach the server. */
+export const TUNNEL_DENIED = 'ERR_TUNNEL_DENIED'
+
 function describeRejection(error: Error & { readonly statusCode?: number }): Error {
   const { statusCode } = error
   if (statusCode === undefined) return error
-  return new Error(
+  const rejection = new Error(
     statusCode === 407
       ? 'the HTTP proxy requires a valid user name and password (407)'
       : `the HTTP proxy rejected the tunnel with status ${statusCode}`,
   )
+  return statusCode < 500 ? Object.assign(rejection, { code: TUNNEL_DENIED }) : rejection
 }

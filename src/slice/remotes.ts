@@ -60,5 +60,13 @@ export type RemoteAnswer = {
   discard(): void
 }
 
-/** `reason` is a part of a sentence, without secrets. */
-export type RemoteFailure = { readonly kind: 'no-answer'; readonly reason: string }
+export type RemoteFailure = {
+  readonly kind: 'no-answer'
+  /** A part of a sentence, without secrets. */
+  readonly reason: string
+  /**
+   * `slow`: `timeoutMs` has passed. `denied`: the HTTP proxy rejected the tunnel with a 4xx.
+   * Nodes up to 0.6.0 report no cause.
+   */
+  readonly cause?: 'slow' | 'denied' | undefined
+}

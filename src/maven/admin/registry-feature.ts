@@ -3,6 +3,7 @@ import type { Log } from '../../slice/index.ts'
 import type { AdvisoryStore } from '../advisories/osv/advisory-store.ts'
 import { checkLimits } from '../lifecycle/cleanup/rule-limits.ts'
 import type { Refusal } from '../model/refusal.ts'
+import { exclusiveProposal, keepsItsArtifacts } from '../proxy/exclusive-proposal.ts'
 import type { ProxyCache } from '../proxy/proxy-cache.ts'
 import type { Quotas } from '../repositories/quotas.ts'
 import {
@@ -72,6 +73,12 @@ function settingsHooks(
       return repository === undefined ? [] : checkLimits(store, tree, repository)
     },
     warnings: (settings) => warningsOn(settings, advisories.records.set !== undefined),
+    proposedExclusive: async (name) => {
+      const proxy = repositories.proxies().find((each) => each.name === name)
+      if (proxy === undefined || !keepsItsArtifacts(proxy)) return undefined
+      const proposed = await exclusiveProposal({ repositories, store, tree }, proxy)
+      return proposed.ok ? proposed.value : []
+    },
     figures: async (name) => {
       if (repositories.caches.has(name)) return caches.figures(name)
       const repository = hosted(name)

@@ -1,5 +1,6 @@
 import * as api from '../../api-types/repositories.ts'
 import { ALL_SETTINGS } from '../../api-types/repository-settings.ts'
+import { SETTING_FEATURES } from '../../api-types/setting-declaration.ts'
 import { ok } from '../../base/result.ts'
 import { type AdminMethod, defineAdminMethod, isSameName } from '../../slice/index.ts'
 import { type Amount, addAmounts, describeAmount, NOTHING } from '../store/entry-move.ts'
@@ -113,8 +114,8 @@ export function artifactMethods(parts: () => AdminParts): AdminMethod[] {
 /** An older node would ignore newer settings: it would ask without the token, for example. */
 function featureOf(settings: object): string {
   const given = Object.entries(settings).filter(([, value]) => value !== null)
-  const newest = ALL_SETTINGS.findLast(
-    ({ name, feature }) => feature && given.some(([key]) => isSameName(name, key)),
-  )
-  return newest?.feature ?? 'repository-settings'
+  const features = ALL_SETTINGS.filter(({ name }) =>
+    given.some(([key]) => isSameName(name, key)),
+  ).map(({ feature }) => feature)
+  return SETTING_FEATURES.findLast((each) => features.includes(each)) ?? 'repository-settings'
 }

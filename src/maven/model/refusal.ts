@@ -21,6 +21,8 @@ export type Refusal = {
   readonly ifUnknown?: Refusal | undefined
   /** A version of our own is missing, and is `withheld` since a bundle may bring it. */
   readonly isAwaited?: boolean
+  /** An upstream without credentials is down or rate limiting, so a group tries its next member. */
+  readonly maySkip?: boolean
 }
 
 export type RefusalKind =

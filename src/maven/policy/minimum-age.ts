@@ -22,11 +22,11 @@ import type { ArtifactStore } from '../store/store.ts'
 
 type MinimumAgeParts = {
   readonly store: ArtifactStore
-  /** Fetches a file of the upstream. Whether that has worked shows in the store. */
-  readonly fetch: (proxy: ProxyRepository, layout: ArtifactPath) => Promise<unknown>
+  /** Fetches a POM, and returns the proxy that has its copy if that has worked. */
+  readonly fetch: (proxy: ProxyRepository, layout: ArtifactPath) => Promise<ProxyRepository>
 }
 
-/** The `minAge` of `proxy` applies to copies in `holder`. The two differ after a redirect. */
+/** The `minAge` of `proxy` applies to copies in `holder`. They differ after a redirect or a skip. */
 export type AgeRule = { readonly proxy: ProxyRepository; readonly holder: ProxyRepository }
 
 /** Release lines, such as 2.17, in which fresh versions are looked for: projects maintain fewer. */
@@ -119,9 +119,9 @@ export class MinimumAge {
     const layout = checkPath(path).ok ? parseLayout(path) : undefined
     if (layout?.kind !== 'artifact' || layout.artifactDirectory !== artifactDirectory)
       return undefined
-    if (!proxy.offline) await fetch(proxy, layout)
+    const holder = proxy.offline ? proxy : await fetch(proxy, layout)
     const found = await store.file({
-      partitionKey: partitionKeyOf(proxy.name, artifactDirectory),
+      partitionKey: partitionKeyOf(holder.name, artifactDirectory),
       path,
     })
     const record = found.ok ? found.value?.record : undefined

@@ -20,10 +20,12 @@ export async function neededVersion(
 ): Promise<Result<MinVersion, Refusal>> {
   const stages = await stageStore.all()
   if (!stages.ok) return stages
-  if (stages.value.some((stage) => stage.isRun && isUnderWay(stage))) return ok(WITH_STAGE_RUNS)
-  if (stages.value.some(isUnderWay)) return ok(WITH_STAGES)
+  const ofStages = stages.value
+    .filter(isUnderWay)
+    .map(({ isRun }) => (isRun ? WITH_STAGE_RUNS : WITH_STAGES))
   const blocks = await blockStore.list()
   if (!blocks.ok) return blocks
   const ofSettings = Object.values(repositories.settings).map(minVersionOf)
-  return ok(newestOf([blocks.value.length > 0 ? WITH_BLOCKS : undefined, ...ofSettings]))
+  const ofBlocks = blocks.value.length > 0 ? WITH_BLOCKS : undefined
+  return ok(newestOf([ofBlocks, ...ofStages, ...ofSettings]))
 }

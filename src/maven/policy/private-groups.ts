@@ -2,6 +2,8 @@ import type { FileRecord, Origin } from '../store/record.ts'
 
 export type CopyRecord = Pick<FileRecord, 'timeMs' | 'isBrought'> & {
   readonly origin?: Partial<Origin>
+  /** For a fetched file, its proxy. */
+  readonly publisher?: string
 }
 
 /** The one of these groupIds in or below which a directory lies. */

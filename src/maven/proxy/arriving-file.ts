@@ -9,8 +9,9 @@ export type ArrivingFile = Pick<FileRecord, 'sizeBytes' | 'timeMs'> & {
   /** The proxy repository that fetches it. */
   readonly repository: string
   readonly lastModified: string | undefined
-  /** As in the `Origin` of its record. */
+  /** These two are as in the `Origin` of its record. */
   readonly redirectedTo: string | undefined
+  readonly standsInFor: readonly string[] | undefined
   /** As the upstream announced them. They are right if the body can be read to its end. */
   readonly sums: Partial<Sums>
   readonly body: SharedBody

@@ -99,6 +99,16 @@ export function hasCredentials({ username, bearer, header }: Login): boolean {
   return username !== undefined || bearer === true || header !== undefined
 }
 
+/** An upstream with credentials may have private artifacts, which no other upstream may replace. */
+export function isSkippable(proxy: Login & Pick<ProxyRepository, 'offline'>): boolean {
+  return !proxy.offline && !hasCredentials(proxy)
+}
+
+/** Checks whether a group may try its next member. A 403 may be a firewall, whatever its headers. */
+export function allowsSkipping(response: ResponseHead): boolean {
+  return response.status === 429 || isOutage(response)
+}
+
 /** GitHub and Cloudflare limit requests with 403, and say so in a header. */
 export function isRateLimit({ status, headers }: ResponseHead): boolean {
   if (status !== 403) return status === 429

@@ -241,7 +241,8 @@ export class DownloadReceiver {
       if (arriving.layout.kind !== 'metadata') this.#passOn(arrived, content)
       const { etag, 'last-modified': lastModified } = headers
       const { proxy, redirectedTo } = arriving
-      const origin = { url: proxy.url, etag, lastModified, redirectedTo }
+      const { url, standsInFor } = proxy
+      const origin = { url, etag, lastModified, redirectedTo, standsInFor }
       const verified = expected.ok ? algorithmsOf(expected.value.sums) : []
       return this.#record(arrived, content, { origin, verified })
     }
@@ -307,6 +308,7 @@ function offer({ arriving, answer, timeMs }: Arrived, body: SharedBody, sums: Pa
     repository,
     lastModified,
     redirectedTo: arriving.redirectedTo,
+    standsInFor: arriving.proxy.standsInFor,
   })
 }
 
@@ -327,7 +329,12 @@ async function hasChecksum(expectation: Arrived['expectation'], sums: Sums): Pro
 function faultOf(refusal: Refusal): Fault {
   switch (refusal.kind) {
     case 'interrupted':
-      return { by: 'upstream', reason: 'the download was interrupted', isSilent: true }
+      return {
+        by: 'upstream',
+        reason: 'the download was interrupted',
+        isSilent: true,
+        maySkip: true,
+      }
     case 'invalid':
     case 'too-large':
       return { by: 'file', reason: `the file has the wrong size: ${refusal.detail}` }

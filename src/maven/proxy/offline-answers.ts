@@ -8,6 +8,7 @@ import { SnapshotBuilds } from '../model/metadata/snapshot-builds.ts'
 import { POM_BYTES_MAX, parsePom } from '../model/pom.ts'
 import { type Refusal, refusal, storeRefusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
+import { reasonNotToAsk } from '../repositories/upstream-policy.ts'
 import { bytesOf } from '../store/content.ts'
 import type { FactSource } from '../store/facts.ts'
 import {
@@ -55,6 +56,19 @@ export class OfflineAnswers {
     const held = files.length === 0 ? 'No files are cached' : 'Only the POM is cached'
     const detail = `'${name}' is offline. ${held} for ${groupId}:${artifactId}:${version}.`
     return err(refusal('withheld', detail))
+  }
+
+  /** Returns the refusal of the first offline proxy whose upstream may have the file. */
+  async refusalOf(
+    proxies: readonly ProxyRepository[],
+    layout: ArtifactPath | OtherPath,
+  ): Promise<Refusal | undefined> {
+    for (const proxy of proxies) {
+      if (!proxy.offline || reasonNotToAsk(proxy, layout) !== undefined) continue
+      const has = await this.has(proxy, layout)
+      if (!has.ok) return has.error
+    }
+    return undefined
   }
 
   /**

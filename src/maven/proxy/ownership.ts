@@ -1,21 +1,23 @@
 /** The guard against dependency confusion: our own groups are never fetched from an upstream. */
 import { shareCommand } from '../../api-types/claims-text.ts'
+import { proposeExclusive } from '../../api-types/exclusive-text.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { FileFact } from '../model/file-fact.ts'
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { METADATA_FILE, parseLayout } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { isVersionNumber } from '../model/version-membership.ts'
+import { idsOf } from '../policy/access/scope.ts'
 import { holdsFor, isSharedWith } from '../policy/claims/claim-store.ts'
 import { targetAt, targetsCovering } from '../policy/claims/claim-target.ts'
 import type { Claims, FoundClaim } from '../policy/claims/claims.ts'
 import { coveringGroup } from '../policy/private-groups.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
-import { isBelow, reasonNotToAsk } from '../repositories/upstream-policy.ts'
+import { exclusiveElsewhere, isBelow, reasonNotToAsk } from '../repositories/upstream-policy.ts'
 import type { FactSource } from '../store/facts.ts'
-import { recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
+import { keepsItsArtifacts } from './exclusive-proposal.ts'
 
 type OwnershipParts = {
   readonly store: ArtifactStore
@@ -27,17 +29,12 @@ type OwnershipParts = {
   readonly privateGroups: readonly string[]
 }
 
-/** Time for the build that got a merged version list to fetch the versions in it. */
-const LISTED_GRACE_MS = 10 * 60_000
-
 type UpstreamPath = ArtifactPath | MetadataPath | OtherPath
 
 /** Which upstreams are asked for a path; none if it is our own. */
 export type Verdict = {
   /** The proxies that are asked, in this order. */
   readonly asked: readonly ProxyRepository[]
-  /** Whether files of the artifact came from the first of them before. */
-  readonly isSourceKnown: boolean
   /** The others. */
   readonly spared: readonly Spared[]
 }
@@ -54,7 +51,7 @@ export type Spared = {
 }
 
 /**
- * Decides which artifacts are our own, and from which upstream the others come. Otherwise anyone
+ * Decides which artifacts are our own, and which upstreams may supply the others. Otherwise anyone
  * who publishes a higher version under the same name elsewhere would get into every build
  * (dependency confusion). An upstream whose `allow` names a group is trusted with it.
  */
@@ -76,11 +73,11 @@ export class Ownership {
     }
     const spared: Spared[] = []
     const willing = proxies.filter((proxy) => {
-      const reason = reasonNotToAsk(proxy, layout)
-      if (reason !== undefined) spared.push({ proxy, reason })
-      return reason === undefined
+      const why = exclusionBySettings(proxy, layout)
+      if (why !== undefined) spared.push({ proxy, ...why })
+      return why === undefined
     })
-    if (willing.length === 0) return ok({ asked: [], isSourceKnown: false, spared })
+    if (willing.length === 0) return ok({ asked: [], spared })
     const decided = await this.#decide(willing, layout)
     if (!decided.ok) return decided
     return ok({ ...decided.value, spared: [...spared, ...decided.value.spared] })
@@ -116,7 +113,6 @@ export class Ownership {
     layout: UpstreamPath,
   ): Promise<Result<Verdict, Refusal>> {
     const trusted = proxies.filter(({ allow }) => isBelow(allow, layout))
-    const remedy = `${DEPLOY_IT} Or allow an upstream to serve this groupId: aether repo add <name> --url <upstream URL> --allow <groupId>.`
     const found = await this.#parts.claims.find(targetsCovering(layout))
     if (!found.ok) return found
     const shared = proxies.filter((it) => found.value.some(({ entry }) => isSharedWith(entry, it)))
@@ -133,50 +129,31 @@ export class Ownership {
       if (isOwn.value) return ok(verdictOf(proxies, [], OWN_VERSION))
       return ok(claimedVerdict(proxies, shared, claim, layout))
     }
-    const sources = proxies.length < 2 ? ok([]) : await this.#sourcesOf(proxies, layout, () => true)
-    if (!sources.ok) return sources
-    const [source] = sources.value
-    if (source === undefined) return ok(verdictOf(proxies, proxies, { reason: '' }))
-    const allowed = [...new Set([...sources.value, ...trusted, ...shared])]
-    const others = proxies.filter((proxy) => !allowed.includes(proxy))
-    const listed = await this.#recentlyListed(others, sources.value, layout)
-    if (!listed.ok) return listed
-    const asked = [...allowed, ...listed.value]
-    const reason = `this artifact comes from '${source.name}'`
-    return ok({ ...verdictOf(proxies, asked, { reason, remedy }), isSourceKnown: true })
+    return this.#withKeptArtifacts(proxies, [...trusted, ...shared], layout)
   }
 
-  /**
-   * Finds the upstreams whose version lists were merged before the artifact had a source. Maven
-   * reads the POM of every version in a range, so the first POM must not make the others a 404.
-   */
-  async #recentlyListed(
-    others: readonly ProxyRepository[],
-    sources: readonly ProxyRepository[],
+  /** Until a proxy with credentials has an `exclusive` list, its artifacts get no new upstream. */
+  async #withKeptArtifacts(
+    proxies: readonly ProxyRepository[],
+    trusted: readonly ProxyRepository[],
     layout: UpstreamPath,
-  ): Promise<Result<readonly ProxyRepository[], Refusal>> {
-    const { facts, store } = this.#parts
-    const { artifactDirectory } = layout
-    const named = layout.kind === 'metadata' ? layout.level : layout
-    const version = 'baseVersion' in named ? named.baseVersion : undefined
-    let firstMs = Infinity
-    for (const { name } of sources) {
-      const known = await facts.of(name, artifactDirectory)
-      if (!known.ok) return known
-      const { files } = known.value
-      if (files.some((file) => file.baseVersion === version)) return ok([])
-      firstMs = files.reduce((first, { timeMs }) => Math.min(first, timeMs), firstMs)
-    }
-    if (store.nowMs() - firstMs > LISTED_GRACE_MS) return ok([])
-    const path = `${artifactDirectory}/${METADATA_FILE}`
-    const listed: ProxyRepository[] = []
-    for (const proxy of others) {
-      const copy = await store.file(recordKeyOf(proxy.name, { artifactDirectory, path }))
-      if (!copy.ok) return copy
-      const record = copy.value?.record
-      if (record && !record.isBrought && record.timeMs <= firstMs) listed.push(proxy)
-    }
-    return ok(listed)
+  ): Promise<Result<Verdict, Refusal>> {
+    const candidates = proxies.length < 2 ? [] : proxies.filter(keepsItsArtifacts)
+    const keepers = await this.#sourcesOf(candidates, layout, () => true)
+    if (!keepers.ok) return keepers
+    const [keeper] = keepers.value
+    if (keeper === undefined) return ok({ asked: proxies, spared: [] })
+    const sources = await this.#sourcesOf(proxies, layout, () => true)
+    if (!sources.ok) return sources
+    const asked = proxies.filter((it) => sources.value.includes(it) || trusted.includes(it))
+    const groupIds =
+      keeper.allow.length > 0 ? keeper.allow : [idsOf(layout.artifactDirectory).groupId]
+    return ok(
+      verdictOf(proxies, asked, {
+        reason: `this artifact comes from '${keeper.name}', which has credentials and no exclusive setting`,
+        remedy: `To change that, ${proposeExclusive(keeper.name, groupIds)}`,
+      }),
+    )
   }
 
   /** The upstreams from which files of the artifact came before. */
@@ -218,6 +195,21 @@ const OWN_VERSION = {
   remedy: 'If you need this file, deploy it to this server.',
 }
 
+function exclusionBySettings(
+  proxy: ProxyRepository,
+  layout: UpstreamPath,
+): Omit<Spared, 'proxy'> | undefined {
+  const exclusive = exclusiveElsewhere(proxy, layout)
+  if (exclusive === undefined) {
+    const reason = reasonNotToAsk(proxy, layout)
+    return reason === undefined ? undefined : { reason }
+  }
+  return {
+    reason: `the groupId ${exclusive.groupId} is exclusive to '${exclusive.proxy}'`,
+    remedy: `See the exclusive setting of '${exclusive.proxy}' in: aether repo list`,
+  }
+}
+
 function claimedVerdict(
   proxies: readonly ProxyRepository[],
   allowed: readonly ProxyRepository[],
@@ -234,7 +226,7 @@ function claimedVerdict(
       const remedy = `${DEPLOY_IT} Or, if it is a third-party library, allow fetching it from the upstream: ${shareCommand(name, proxy.name)}`
       return { proxy, reason, remedy }
     })
-  return { asked: proxies.filter((it) => allowed.includes(it)), isSourceKnown: false, spared }
+  return { asked: proxies.filter((it) => allowed.includes(it)), spared }
 }
 
 function verdictOf(
@@ -244,5 +236,5 @@ function verdictOf(
 ): Verdict {
   const others = proxies.filter((proxy) => !asked.includes(proxy))
   const spared = others.map((proxy) => ({ proxy, ...why }))
-  return { asked, isSourceKnown: false, spared }
+  return { asked, spared }
 }

@@ -7,9 +7,7 @@ import type { Metadata } from '../model/metadata/metadata.ts'
 import type { SnapshotDirectory } from '../model/metadata/snapshot-builds.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { isDirectory } from '../repositories/directories.ts'
-import type { RedirectTarget } from '../repositories/redirect-target.ts'
 import { type ProxyRepository, proxiesOf, type Repository } from '../repositories/repository.ts'
-import { reasonNotToAsk } from '../repositories/upstream-policy.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import type { Sums } from '../store/record.ts'
 import { ABSENT, type ArrivingFile, type FetchOutcome, fetchOutcomeOf } from './arriving-file.ts'
@@ -20,6 +18,7 @@ import { buildsIn } from './upstream-builds.ts'
 import { placeOf, UpstreamCopies, type UpstreamCopiesParts } from './upstream-copies.ts'
 import { UpstreamMetadata } from './upstream-metadata.ts'
 import { UpstreamReport } from './upstream-report.ts'
+import { type Searched, UpstreamSearch } from './upstream-search.ts'
 import { VersionLists, type VersionListsParts } from './version-lists.ts'
 
 export type ProxyCacheParts = UpstreamCopiesParts & AwaitedVersionsParts & VersionListsParts
@@ -54,7 +53,7 @@ export class ProxyCache {
       copies: this.#copies,
       offline: this.#offline,
     })
-    this.#lists = new VersionLists(parts, metadata)
+    this.#lists = new VersionLists(parts, metadata, this.#copies)
     this.#awaited = new AwaitedVersions(parts)
     this.#report = new UpstreamReport(this.#copies, parts.storage)
   }
@@ -64,7 +63,9 @@ export class ProxyCache {
     repository: Repository,
     layout: ArtifactPath | OtherPath,
   ): Promise<Result<FetchOutcome, Refusal>> {
-    return this.#search<never>(repository, layout, (proxy) => this.fetchFrom(proxy, layout))
+    return this.#search<never>(repository, layout, async (proxy) =>
+      fetchOutcomeOf(await this.#copies.fetch(proxy, layout)),
+    )
   }
 
   /** The same, but a large file can be read as soon as it begins to arrive. */
@@ -103,12 +104,19 @@ export class ProxyCache {
     return true
   }
 
-  /** Asks this one upstream, which is known to be a source of the artifact. */
-  async fetchFrom(
-    proxy: ProxyRepository,
-    layout: ArtifactPath | OtherPath,
-  ): Promise<Result<FetchOutcome, Refusal>> {
-    return fetchOutcomeOf(await this.#copies.fetch(proxy, layout))
+  /**
+   * Fetches a POM for the date that `min_age` needs, and returns the proxy that has the copy. A
+   * substitute's copy is used instead, since a new copy would replace the bytes that builds got.
+   */
+  async fetchForAge(proxy: ProxyRepository, pom: ArtifactPath): Promise<ProxyRepository> {
+    const { store, repositories } = this.#parts
+    if (store.known(placeOf(proxy, pom)) !== undefined) return proxy
+    for (const each of repositories.proxies()) {
+      const copy = await store.file(placeOf(each, pom))
+      if (copy.ok && copy.value?.record.origin?.standsInFor?.includes(proxy.name)) return each
+    }
+    await this.#copies.fetch(proxy, pom)
+    return proxy
   }
 
   /** When this resolves nothing more is fetched or stored. */
@@ -192,15 +200,12 @@ export class ProxyCache {
     return ok({ facts, opaque })
   }
 
-  /**
-   * Asks one upstream after the other. A later one is not asked while an earlier one is
-   * unavailable.
-   */
+  /** Searches the upstreams that may supply the file, and explains why the others may not. */
   async #search<Found extends ArrivingFile>(
     repository: Repository,
     layout: ArtifactPath | OtherPath,
-    ask: (proxy: ProxyRepository) => Promise<Result<FetchOutcome | Found, Refusal>>,
-  ): Promise<Result<FetchOutcome | Found, Refusal>> {
+    fetch: (proxy: ProxyRepository) => Promise<Searched<Found>>,
+  ): Promise<Searched<Found>> {
     const all = proxiesOf(repository)
     if (all.length === 0) return this.#unasked(repository, layout, [])
     const isFile = await this.#mayBeFile(repository, layout)
@@ -209,25 +214,10 @@ export class ProxyCache {
     if (!verdict.ok) return verdict
     const { asked, spared } = verdict.value
     if (asked.length === 0) return this.#unasked(repository, layout, spared)
-    let lacking: Refusal | undefined
-    let excluded: Refusal | undefined
-    for (const proxy of asked) {
-      if (proxy.offline) {
-        const has = await this.#offline.has(proxy, layout)
-        if (has.ok ? has.value : has.error.kind !== 'withheld') return fetchOutcomeOf(has)
-        if (!has.ok) lacking ??= has.error
-        continue
-      }
-      const found = await ask(proxy)
-      if (found.ok ? found.value.kind !== 'absent' : found.error.kind !== 'looped') return found
-      if (!found.ok) lacking ??= found.error
-      const target = this.#copies.excludedBy(proxy, layout)
-      if (target === undefined) continue
-      excluded ??= excludedRefusal(repository, proxy, target)
-      lacking ??= await this.#offlineRefusal([target.proxy], layout)
-    }
-    const refused = lacking ?? excluded
-    if (refused !== undefined) return err(refused)
+    const parts = { facts: this.#parts.facts, copies: this.#copies, offline: this.#offline }
+    const request = { repository, layout, upstreams: asked, fetch }
+    const found = await new UpstreamSearch(parts, request).run()
+    if (!found.ok || found.value.kind !== 'absent') return found
     // Nothing is said of those that are never asked for such a file, as long as somebody was asked.
     const reason = spared.find(({ remedy }) => remedy !== undefined)
     return reason === undefined ? ABSENT : err(sparedRefusal(repository, layout, reason, spared))
@@ -239,7 +229,7 @@ export class ProxyCache {
     layout: ArtifactPath | OtherPath,
     spared: readonly Spared[],
   ): Promise<Result<FetchOutcome, Refusal>> {
-    const ifUnknown = await this.#offlineRefusal(proxiesOf(repository), layout)
+    const ifUnknown = await this.#offline.refusalOf(proxiesOf(repository), layout)
     const awaited =
       layout.kind === 'artifact' && (await this.#awaited.check(repository, layout, ifUnknown))
     if (awaited) return err(awaited)
@@ -247,19 +237,6 @@ export class ProxyCache {
     if (reason) return err({ ...sparedRefusal(repository, layout, reason, spared), ifUnknown })
     const hasUpstreams = this.#parts.repositories.proxies().length > 0
     return hasUpstreams ? ABSENT : withoutUpstreams(repository, layout)
-  }
-
-  /** The refusal of the first offline upstream to be asked if the artifact were not ours. */
-  async #offlineRefusal(
-    proxies: readonly ProxyRepository[],
-    layout: ArtifactPath | OtherPath,
-  ): Promise<Refusal | undefined> {
-    for (const proxy of proxies) {
-      if (!proxy.offline || reasonNotToAsk(proxy, layout) !== undefined) continue
-      const has = await this.#offline.has(proxy, layout)
-      if (!has.ok) return has.error
-    }
-    return undefined
   }
 
   /** Upstreams take requests for directories, pages and their index for a sign of scraping. */
@@ -285,18 +262,6 @@ function withoutUpstreams(
   if (!path.startsWith(MAVEN_HOME)) return ABSENT
   const detail = `'${name}' has no ${path}, and no upstream is configured. To add Maven Central: aether repo add central.`
   return err(refusal('not-found', detail))
-}
-
-function excludedRefusal(
-  repository: Repository,
-  from: ProxyRepository,
-  { proxy, exclusion }: RedirectTarget,
-): Refusal {
-  // The reader may have no permission to see the other proxy.
-  const isVisible = proxiesOf(repository).some(({ name }) => name === proxy.name)
-  const target = isVisible ? `'${proxy.name}'` : 'another proxy'
-  const detail = `'${from.name}' redirects to the upstream of ${target}. The redirect is not followed. ${isVisible ? target : 'The other proxy'} is not queried because ${exclusion}.`
-  return refusal(repository.type === 'proxy' ? 'withheld' : 'not-found', detail)
 }
 
 /** A request to the proxy repository itself must learn that the file may exist upstream. */

@@ -1,9 +1,10 @@
 import type { Clock } from '../../base/clock.ts'
 import { Semaphore } from '../../base/semaphore.ts'
-import type { RemoteAnswer, Remotes } from '../../slice/index.ts'
+import type { RemoteAnswer, RemoteFailure, Remotes } from '../../slice/index.ts'
 import { type RedirectTarget, redirectTarget } from '../repositories/redirect-target.ts'
 import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
 import {
+  allowsSkipping,
   type Classification,
   classify,
   isOutage,
@@ -47,6 +48,7 @@ export type Rejected = Routed & {
 type Unanswered = Routed & {
   readonly kind: 'no-response' | 'excluded' | 'busy'
   readonly reason: string
+  readonly cause?: RemoteFailure['cause']
 }
 
 /** Stopped by a circuit breaker or a rate limit. */
@@ -93,8 +95,10 @@ export class UpstreamClient {
         return { kind: 'paused', reason: 'requests to the upstream are paused', by: health }
       const exchange = await this.#send(path, headers)
       // An upstream that redirects works, whatever the other proxy's upstream does.
-      if (showsOutage(exchange) && !exchange.redirect) health.fail(ticket, clock.nowMs())
-      else health.respond()
+      if (showsOutage(exchange) && !exchange.redirect) {
+        const isDenied = exchange.kind === 'no-response' && exchange.cause === 'denied'
+        health.fail(ticket, clock.nowMs(), { isDenied })
+      } else health.respond()
       return exchange
     })
   }
@@ -141,9 +145,10 @@ export class UpstreamClient {
     }
     const answered = await remotes.get({ ...this.#proxy, mayRedirect }, path, headers)
     if (!answered.ok) {
-      route.admission?.breaker.fail(route.admission.ticket, clock.nowMs())
-      const { reason } = answered.error
-      return route.stop ?? { kind: 'no-response', reason, redirect: route.redirect }
+      const { reason, cause } = answered.error
+      const isDenied = cause === 'denied'
+      route.admission?.breaker.fail(route.admission.ticket, clock.nowMs(), { isDenied })
+      return route.stop ?? { kind: 'no-response', reason, cause, redirect: route.redirect }
     }
     const answer = answered.value
     // Nodes before 0.6.0 follow redirects without calling `mayRedirect`.
@@ -187,7 +192,8 @@ export class UpstreamClient {
       return { kind, response: answer, redirect }
     }
     if (kind === 'rate-limited') {
-      healthOf(proxy).rest(clock.nowMs(), retryAfterMsOf(answer, clock.nowMs()))
+      const isDenied = !allowsSkipping(answer)
+      healthOf(proxy).rest(clock.nowMs(), retryAfterMsOf(answer, clock.nowMs()), { isDenied })
     }
     const response = { ...answer, explanation: await readExplanation(answer, sleep) }
     return { kind: classify(response, context), response, redirect }

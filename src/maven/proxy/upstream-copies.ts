@@ -12,6 +12,7 @@ import type { Sums } from '../store/record.ts'
 import type { StoredFile } from '../store/store.ts'
 import type { Admission } from '../write/admission.ts'
 import { type ArrivingFile, Fetch, type FetchOutcome, fetchOutcomeOf } from './arriving-file.ts'
+import { isSkippable } from './classification.ts'
 import type { Decompress } from './content-encoding.ts'
 import { DownloadReceiver } from './download-receiver.ts'
 import { FetchLeases } from './fetch-lease.ts'
@@ -108,6 +109,19 @@ export class UpstreamCopies {
   /** Whether this node is fetching or recording the file. */
   isUnderWay(proxy: ProxyRepository, path: UpstreamPath): boolean {
     return this.#underWay.size > 0 && this.#underWay.has(fetchKeyOf(proxy, path))
+  }
+
+  /** Whether a request for the file would wait for an upstream that a group may skip instead. */
+  isPaused(proxy: ProxyRepository, path: UpstreamPath): boolean {
+    const nowMs = this.#clock.nowMs()
+    if (!isSkippable(proxy) || !this.upstreamOf(proxy).health.isPausedByFailure(nowMs)) return false
+    const isKnownMiss = this.#negativeCache.countMiss(keyOf(proxy, path), nowMs) > 0
+    return !isKnownMiss && !this.isUnderWay(proxy, path)
+  }
+
+  /** Whether a group would skip the upstream, judging by its latest response on this node. */
+  isDown(proxy: ProxyRepository): boolean {
+    return isSkippable(proxy) && this.upstreamOf(proxy).isDown
   }
 
   /** Returns the file if this node has verified it and is still writing its record. */
@@ -291,10 +305,16 @@ export class UpstreamCopies {
   }
 }
 
+const WITHOUT_DERIVED_FIELDS = {
+  via: undefined,
+  standsInFor: undefined,
+  exclusiveGroups: undefined,
+}
+
 const settingsKeys = new WeakMap<ProxyRepository, string>()
 
 function settingsKeyOf(proxy: ProxyRepository): string {
-  const key = settingsKeys.get(proxy) ?? JSON.stringify({ ...proxy, via: undefined })
+  const key = settingsKeys.get(proxy) ?? JSON.stringify({ ...proxy, ...WITHOUT_DERIVED_FIELDS })
   settingsKeys.set(proxy, key)
   return key
 }

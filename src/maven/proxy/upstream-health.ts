@@ -48,6 +48,12 @@ export class UpstreamHealth {
   #rest: Pause | undefined
   /** The rests without a success between them. */
   #rests = 0
+  #isDenied = false
+
+  /** Whether the latest pause or incident came from a denial, such as a ban with status 403. */
+  get isDenied(): boolean {
+    return this.#isDenied
+  }
 
   /** Changes with each incident and each response. */
   get round(): number {
@@ -76,6 +82,12 @@ export class UpstreamHealth {
     return { kind: 'blocked', waitMs: leftOf(this.#blocked, nowMs), mayEndSoon }
   }
 
+  /** Checks whether requests are paused by a 429, or by an outage that has outlasted a trial. */
+  isPausedByFailure(nowMs: number): boolean {
+    const isBlocked = this.#incidents > INCIDENTS_MAX && leftOf(this.#blocked, nowMs) > 0
+    return !this.#isDenied && (isBlocked || leftOf(this.#rest, nowMs) > 0)
+  }
+
   /** Records that the server works, even if it rejects a request. */
   respond(): void {
     this.#round += 1
@@ -89,8 +101,9 @@ export class UpstreamHealth {
     if (leftOf(this.#rest, nowMs) === 0) this.#rests = 0
   }
 
-  fail({ round }: Ticket, nowMs: number): void {
+  fail({ round }: Ticket, nowMs: number, { isDenied = false } = {}): void {
     if (round !== this.#round) return
+    this.#isDenied = isDenied
     this.#round += 1
     this.#incidents += 1
     this.#trial = undefined
@@ -106,7 +119,8 @@ export class UpstreamHealth {
   }
 
   /** The upstream asked for a pause. Returns how long it gets no requests. */
-  rest(nowMs: number, wantedMs?: number): number {
+  rest(nowMs: number, wantedMs?: number, { isDenied = false } = {}): number {
+    this.#isDenied = isDenied
     const leftMs = leftOf(this.#rest, nowMs)
     // The requests that were under way together count once.
     if (leftMs === 0) this.#rests += 1

@@ -29,6 +29,7 @@ export class UpstreamHistory {
   /** The latest first. */
   #errors: UpstreamStatus['errors'] = []
   #isFailing = false
+  #lastRemedy: string | undefined
 
   constructor(parts: UpstreamHistoryParts, proxy: ProxyRepository) {
     this.#parts = parts
@@ -56,6 +57,7 @@ export class UpstreamHistory {
   fail(path: string, outcome: 'failed' | 'refused', failure: Failure): Failure {
     this.count(outcome)
     this.#isFailing = true
+    this.#lastRemedy = failure.remedy
     const reason = `${path}: ${failure.reason}`
     const text = failure.explanation
     const error = {
@@ -73,6 +75,6 @@ export class UpstreamHistory {
   lastFailure(): Failure {
     const [error] = this.#errors
     if (error === undefined) return { reason: 'it is rate limiting requests' }
-    return { reason: error.reason, explanation: error.explanation?.text }
+    return { reason: error.reason, explanation: error.explanation?.text, remedy: this.#lastRemedy }
   }
 }

@@ -1,11 +1,14 @@
 /** The refusals for a failing upstream, with the command that fixes it. */
 
 import { shellWord } from '../../base/shell-word.ts'
+import type { RemoteFailure } from '../../slice/index.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import {
+  allowsSkipping,
   hasCredentials,
   isFromHttpProxy,
+  isSkippable,
   type ResponseHead,
   SIGN_IN_PAGE,
 } from './classification.ts'
@@ -19,13 +22,31 @@ export type Failure = {
   readonly reason: string
   readonly explanation?: string | undefined
   readonly remedy?: string | undefined
+  /** True for a connection error, a timeout, a 5xx and a 429. */
+  readonly maySkip?: boolean | undefined
 }
+
+/** `isSilent`: the response did not come, or not to its end. */
+export type UpstreamFault = Failure & { readonly by: 'upstream'; readonly isSilent: boolean }
 
 export function failureOf(response: ResponseHead): Failure {
   const { status, explanation } = response
-  if (isFromHttpProxy(response)) return { reason: `the HTTP proxy answers ${status}`, explanation }
+  const maySkip = allowsSkipping(response)
+  if (isFromHttpProxy(response)) {
+    return { reason: `the HTTP proxy answers ${status}`, explanation, maySkip }
+  }
   const page = status === SIGN_IN_PAGE ? ', a sign-in page that requires a password' : ''
-  return { reason: `it answers ${status}${page}`, explanation }
+  return { reason: `it answers ${status}${page}`, explanation, maySkip }
+}
+
+/** Describes a request that got no response. */
+export function failureWithoutResponse(
+  { name }: ProxyRepository,
+  { reason, cause }: Pick<RemoteFailure, 'reason' | 'cause'>,
+): Failure {
+  const command = `aether repo set ${shellWord(name)} --timeout-seconds <seconds>`
+  const remedy = `If the upstream needs more time, raise timeout_seconds: ${command}`
+  return { reason, maySkip: cause !== 'denied', ...(cause === 'slow' && { remedy }) }
 }
 
 /** Builds the refusal after the last attempt. The upstream gets no requests for `pauseMs`. */
@@ -36,6 +57,7 @@ export function unavailable(proxy: ProxyRepository, failure: Failure, pauseMs = 
   return {
     ...explained(refusal('unavailable', problem), proxy, explanation, [remedy]),
     retryAfterS: Math.min(retryAfterS, RETRY_AFTER_S_MAX),
+    ...(failure.maySkip && isSkippable(proxy) && { maySkip: true }),
   }
 }
 

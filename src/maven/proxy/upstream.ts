@@ -1,10 +1,11 @@
 import { boundedMap } from '../../base/bounded-map.ts'
 import { err, ok, type Result } from '../../base/result.ts'
 import type { Log, RemoteAnswer } from '../../slice/index.ts'
-import { CHECKSUM_FILE_BYTES_MAX } from '../model/checksum.ts'
 import type { Refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
+import { type ChecksumFile, ChecksumFiles } from './checksum-files.ts'
 import {
+  allowsSkipping,
   classify,
   hasCredentials,
   isAmbiguous,
@@ -12,13 +13,10 @@ import {
   type ProbeOutcome,
   type ResponseHead,
 } from './classification.ts'
-import { algorithmsOf, announcedSums } from './download-validation.ts'
-import { startOf } from './explanation.ts'
 import { KnownFiles, type KnownFilesParts } from './known-files.ts'
 import { resumedBody } from './resumed-body.ts'
 import { Retries } from './retries.ts'
 import {
-  type Exchange,
   type Found,
   type Redirect,
   type Rejected,
@@ -32,20 +30,13 @@ import { type Get, MissingStatus, probe } from './upstream-probe.ts'
 import {
   type Failure,
   failureOf,
+  failureWithoutResponse,
   notFoundRemedy,
+  type UpstreamFault,
   unavailable,
   versionsRemedy,
   withheld,
 } from './upstream-refusal.ts'
-
-/**
- * After so many files in a row that needed their checksum file, it is requested together with the
- * next file. An upstream that lacks many files, or sends checksums as headers, gets no such request.
- */
-const CHECKSUM_STREAK_MIN = 4
-
-/** A 404 only shortens the streak, so an occasional missing file adds no round trips. */
-const CHECKSUM_STREAK_MAX = 3 * CHECKSUM_STREAK_MIN
 
 /** A file that keeps failing delays a build only once in this time. */
 const FAILED_FILES = { rememberedMs: 10 * 60_000, max: 1_000 }
@@ -60,8 +51,7 @@ export type UpstreamParts = KnownFilesParts &
 /** The outcome of a body: stored, or a fault. Those of the upstream and of the file are retried. */
 export type Taken = Result<void, Fault>
 export type Fault =
-  /** `isSilent`: the response did not come, or not to its end. */
-  | (Failure & { readonly by: 'upstream'; readonly isSilent: boolean })
+  | UpstreamFault
   /** The server works, but what it sends is not the file. `remedy` is a sentence. */
   | { readonly by: 'file'; readonly reason: string; readonly remedy?: string }
   | { readonly by: 'us'; readonly refusal: Refusal }
@@ -77,9 +67,6 @@ export type UpstreamRequest = {
   /** An older copy is served if this fails. */
   readonly hasCopy: boolean
 }
-
-/** The beginning of a checksum file; undefined if there is none. */
-export type ChecksumFile = Result<Uint8Array | undefined, Fault>
 
 type Take = (found: Found, earlySha1: Promise<ChecksumFile> | undefined) => Promise<Taken>
 
@@ -97,6 +84,7 @@ type Attempt =
 export class Upstream {
   readonly health = new UpstreamHealth()
   readonly history: UpstreamHistory
+  readonly checksums: ChecksumFiles
   readonly #parts: UpstreamParts
   readonly #proxy: ProxyRepository
   readonly #client: UpstreamClient
@@ -108,7 +96,8 @@ export class Upstream {
   #diagnosedRound: number | undefined
   /** The latest attempt got no response, or only a part of it. */
   #isSilent = false
-  #checksumStreak = 0
+  /** The latest fetch failed in a way that lets a group skip the upstream. */
+  #hasFailedSkippably = false
 
   constructor(parts: UpstreamParts, proxy: ProxyRepository) {
     this.#parts = parts
@@ -117,6 +106,7 @@ export class Upstream {
     this.#client = new UpstreamClient(parts, proxy)
     this.#known = new KnownFiles(parts, proxy)
     this.#missing = new MissingStatus(parts.clock)
+    this.checksums = new ChecksumFiles(proxy, this.#client, () => this.#missing)
   }
 
   /** A silent upstream is not shown as working, though it takes more failures to pause requests. */
@@ -124,6 +114,10 @@ export class Upstream {
     const state = this.health.state(this.#nowMs())
     if (state.kind !== 'open' || !this.#isSilent) return state
     return { kind: 'blocked', waitMs: 0, mayEndSoon: true }
+  }
+
+  get isDown(): boolean {
+    return this.#hasFailedSkippably || this.health.isPausedByFailure(this.#nowMs())
   }
 
   get missingStatus(): number | undefined {
@@ -136,10 +130,20 @@ export class Upstream {
     this.#client.reset()
     this.#missing = new MissingStatus(this.#parts.clock)
     this.#isSilent = false
+    this.#hasFailedSkippably = false
   }
 
   /** Fetches a file and passes its body to `take`. */
   async fetch(request: UpstreamRequest, take: Take): Promise<Result<FetchResult, Refusal>> {
+    const fetched = await this.#fetchWithRetries(request, take)
+    this.#hasFailedSkippably = !fetched.ok && fetched.error.maySkip === true
+    return fetched
+  }
+
+  async #fetchWithRetries(
+    request: UpstreamRequest,
+    take: Take,
+  ): Promise<Result<FetchResult, Refusal>> {
     const failedAgoMs = this.#nowMs() - (this.#failedAtMs.get(request.path) ?? -Infinity)
     const hasFailed = failedAgoMs < FAILED_FILES.rememberedMs
     const retries = new Retries({ hasCopy: request.hasCopy, hasFailed })
@@ -149,7 +153,9 @@ export class Upstream {
       const attempt = await this.#attempt(request, take)
       if (attempt.kind === 'final') return attempt.result
       const isPaused = attempt.kind === 'paused'
-      if (!isPaused) ownFailure = attempt.failure
+      // An outage must not hide a wrong checksum of an earlier attempt.
+      const isHiding = attempt.failure.maySkip && ownFailure !== undefined && !ownFailure.maySkip
+      if (!isPaused && !isHiding) ownFailure = attempt.failure
       const state = (isPaused ? attempt.by : this.health).state(this.#nowMs())
       const delayMs = isPaused
         ? retries.whilePaused(state)
@@ -163,49 +169,17 @@ export class Upstream {
     }
   }
 
-  /** Reads the checksum file of a file that is arriving. */
-  async readChecksum(request: UpstreamRequest, extension: string): Promise<ChecksumFile> {
-    const get = this.#getter(request)
-    const path = `${request.path}.${extension}`
-    const exchange = await get(path)
-    if (exchange.kind === 'found') this.#checksumStreak += 1
-    else this.#shortenStreak(exchange)
-    if (exchange.kind === 'not-found' || exchange.kind === 'excluded') return ok(undefined)
-    if (exchange.kind === 'found') {
-      return startOf(exchange.response.body, CHECKSUM_FILE_BYTES_MAX).then(ok, (cause: Error) =>
-        err({
-          by: 'upstream',
-          reason: `the download of ${path} was interrupted: ${cause.message}`,
-          isSilent: true,
-        }),
-      )
-    }
-    if ('reason' in exchange) {
-      const isSilent = exchange.kind === 'no-response'
-      return err({ by: 'upstream', reason: exchange.reason, isSilent })
-    }
-    const { response } = exchange
-    const { status, explanation } = response
-    if (exchange.kind === 'denied' && isAmbiguous(response)) {
-      // Checksum files are optional, and no client gets a 404 from this, so less proof is needed.
-      if (this.#proxy.notFoundStatuses?.includes(status)) return ok(undefined)
-      const mayBeMissing = (this.#missing.knownFor(response) ?? status) === status
-      if (mayBeMissing && (await probe(get, [request.path])) === 'serves') return ok(undefined)
-    }
-    const reason = `it answers ${status} for ${path}`
-    return err({ by: 'upstream', reason, explanation, isSilent: false })
-  }
-
   /** `isRepeated`: the file was denied a moment ago, and a known file was served since. */
   async #attempt(request: UpstreamRequest, take: Take, isRepeated = false): Promise<Attempt> {
     const sent = this.#client.request(request.path, { ...request.headers, ...request.conditions })
-    const earlySha1 = this.#earlySha1(request)
+    const earlySha1 = this.checksums.readEarly(request)
     const exchange = await sent
-    if (request.isArtifact && !needsChecksumFile(exchange)) this.#shortenStreak(exchange)
+    if (request.isArtifact) this.checksums.observe(exchange)
     const { redirect } = exchange
     if (exchange.kind === 'paused') {
       const failure = redirect ? { reason: exchange.reason } : this.history.lastFailure()
-      return { kind: 'paused', failure, by: exchange.by }
+      const maySkip = !exchange.by.isDenied
+      return { kind: 'paused', failure: { ...failure, maySkip }, by: exchange.by }
     }
     this.#isSilent = exchange.kind === 'no-response' && !redirect
     switch (exchange.kind) {
@@ -221,10 +195,12 @@ export class Upstream {
       case 'rate-limited':
         return this.#limited(request, exchange.response)
       case 'busy':
-        return this.#giveUp(this.history.fail(request.path, 'failed', exchange))
+        return this.#giveUp(
+          this.history.fail(request.path, 'failed', failureWithoutResponse(this.#proxy, exchange)),
+        )
       case 'no-response':
         this.#onlyFailing = null
-        return this.#failed(request, exchange, true)
+        return this.#failed(request, failureWithoutResponse(this.#proxy, exchange), true)
       case 'failed': {
         const { response } = exchange
         if (response.status === LOOP_DETECTED) return this.#finish(request, 'looped', redirect)
@@ -232,19 +208,6 @@ export class Upstream {
         return this.#failed(request, { ...failureOf(response), remedy }, showsOutage(exchange))
       }
     }
-  }
-
-  #shortenStreak({ kind }: Exchange): void {
-    const shortened = Math.min(this.#checksumStreak, CHECKSUM_STREAK_MAX) - CHECKSUM_STREAK_MIN
-    this.#checksumStreak = kind === 'not-found' ? Math.max(0, shortened) : 0
-  }
-
-  #earlySha1(request: UpstreamRequest): Promise<ChecksumFile> | undefined {
-    if (!request.isArtifact || this.#checksumStreak < CHECKSUM_STREAK_MIN) return undefined
-    const reading = this.readChecksum(request, 'sha1')
-    // Nobody waits for it if the file itself fails.
-    reading.catch(() => {})
-    return reading
   }
 
   async #receive(
@@ -305,7 +268,7 @@ export class Upstream {
       case 'failed':
         return this.#failed(request, failureOf(response), true)
       case 'rate-limited':
-        this.#parts.healthOf(proxy).rest(this.#nowMs())
+        this.#parts.healthOf(proxy).rest(this.#nowMs(), undefined, { isDenied: true })
         return this.#limited(request, response, remedy)
       default:
         if (knownFile !== 'unknown' || response.status !== 403) return this.#deny(path, response)
@@ -344,7 +307,8 @@ export class Upstream {
   #limited({ path }: UpstreamRequest, response: ResponseHead, remedy?: string): Attempt {
     const { status, explanation } = response
     const reason = `it is rate limiting requests (${status})`
-    const failure = this.history.fail(path, 'refused', { reason, explanation, remedy })
+    const maySkip = allowsSkipping(response)
+    const failure = this.history.fail(path, 'refused', { reason, explanation, remedy, maySkip })
     return { kind: 'failed', failure, isOutage: false }
   }
 
@@ -377,9 +341,4 @@ export class Upstream {
   #nowMs(): number {
     return this.#parts.clock.nowMs()
   }
-}
-
-function needsChecksumFile(exchange: Exchange): boolean {
-  if (exchange.kind !== 'found' || exchange.response.status !== 200) return false
-  return algorithmsOf(announcedSums(exchange.response.headers)).length === 0
 }

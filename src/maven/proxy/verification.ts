@@ -9,6 +9,7 @@ import type { Refusal } from '../model/refusal.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
 import { bytesOf } from '../store/content.ts'
 import type { Content } from '../write/deploy/request-body.ts'
+import type { ChecksumFile } from './checksum-files.ts'
 import {
   algorithmsOf,
   announcedSums,
@@ -20,7 +21,7 @@ import {
   sumInFile,
 } from './download-validation.ts'
 import { isErrorPage, isHtmlName, START_BYTES, textOf } from './error-page.ts'
-import type { ChecksumFile, Fault, Taken, Upstream, UpstreamRequest } from './upstream.ts'
+import type { Fault, Taken, Upstream, UpstreamRequest } from './upstream.ts'
 
 /** A file that was requested from an upstream. */
 export type Requested = {
@@ -87,7 +88,7 @@ async function checksumFileOf(
   const early = algorithm === 'sha1' ? await earlySha1 : undefined
   // An upstream that fetches files itself may have the checksum only after the file.
   const isFinal = early !== undefined && (!early.ok || early.value !== undefined)
-  return isFinal ? early : upstream.readChecksum(request, algorithm)
+  return isFinal ? early : upstream.checksums.read(request, algorithm)
 }
 
 /** A file that has arrived whole. */

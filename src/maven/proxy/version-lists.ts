@@ -1,17 +1,24 @@
 /** Invariant: a repository lists an upstream's version only if it would serve that version's files. */
+import { parseDuration } from '../../base/quantity.ts'
 import { err, ok, type Result } from '../../base/result.ts'
-import type { MetadataPath } from '../model/layout.ts'
+import type { FileFact } from '../model/file-fact.ts'
+import { type MetadataPath, parseLayout } from '../model/layout.ts'
 import { groupMetadata, type Metadata, withoutVersions } from '../model/metadata/metadata.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
 import { redirectTarget } from '../repositories/redirect-target.ts'
-import type { ProxyRepository, Repositories } from '../repositories/repository.ts'
+import {
+  type ProxyRepository,
+  type Repositories,
+  standingInFor,
+} from '../repositories/repository.ts'
 import type { FactSource } from '../store/facts.ts'
+import { recordKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { collectMetadata, LATE } from './metadata-sources.ts'
 import type { Ownership, Verdict } from './ownership.ts'
-import { placeOf, REFRESH_MS_MAX } from './upstream-copies.ts'
+import { placeOf, REFRESH_MS_MAX, type UpstreamCopies } from './upstream-copies.ts'
 import type { Listing, UpstreamMetadata } from './upstream-metadata.ts'
 
 export type VersionListsParts = {
@@ -34,25 +41,29 @@ type Lists = Result<readonly Metadata[], Refusal>
 export class VersionLists {
   readonly #parts: VersionListsParts
   readonly #metadata: UpstreamMetadata
+  readonly #copies: UpstreamCopies
 
-  constructor(parts: VersionListsParts, metadata: UpstreamMetadata) {
+  constructor(parts: VersionListsParts, metadata: UpstreamMetadata, copies: UpstreamCopies) {
     this.#parts = parts
     this.#metadata = metadata
+    this.#copies = copies
   }
 
   async ofUpstreams(proxies: readonly ProxyRepository[], layout: MetadataPath): Promise<Lists> {
-    const before = await this.#judge(proxies, layout)
-    if (!before.ok) return before
-    const { release, snapshot } = before.value
+    const verdicts = await this.#judge(proxies, layout)
+    if (!verdicts.ok) return verdicts
+    const { release, snapshot } = verdicts.value
     if (release.asked.length + snapshot.asked.length === 0)
       return this.#pluginPrefixes(proxies, layout)
-    const listings = await this.#collect(before.value, layout)
+    const listings = await this.#collect(verdicts.value, layout)
     if (!listings.ok) return listings
-    // Another request may have given the artifact its source in the meantime.
-    const after = listings.value.length > 1 ? await this.#judge(proxies, layout) : before
-    if (!after.ok) return after
-    const ordered = proxies.flatMap((it) => listings.value.find(({ proxy }) => proxy === it) ?? [])
-    return this.#served(ordered, after.value, layout)
+    const down = release.asked.filter((proxy) => this.#copies.isDown(proxy))
+    const ordered = proxies.flatMap((proxy, at) => {
+      const listing = listings.value.find((each) => each.proxy === proxy)
+      const skipped = down.filter((each) => proxies.indexOf(each) < at)
+      return listing ? { ...listing, proxy: standingInFor(proxy, skipped) } : []
+    })
+    return this.#served(ordered, verdicts.value, layout)
   }
 
   /** Lists only versions that have copies here, without any request to an upstream. */
@@ -105,6 +116,7 @@ export class VersionLists {
         const copy = await this.#metadata.readCopy(proxy, layout)
         return Boolean(copy.ok && copy.value && this.#offered(copy.value, [], oneKind))
       },
+      isPaused: (proxy: ProxyRepository) => this.#copies.isPaused(proxy, layout),
       deadline,
       read: async (proxy: ProxyRepository) => {
         const reading = reads.get(proxy) ?? this.#metadata.read(proxy, layout)
@@ -115,10 +127,10 @@ export class VersionLists {
         return isUseless ? ok(undefined) : read
       },
     })
-    const releases = await collectMetadata(release, sourcesFor({ release, snapshot: NOBODY }))
+    const releases = await collectMetadata(release.asked, sourcesFor({ release, snapshot: NOBODY }))
     if (!releases.ok || snapshot.asked.length === 0) return releases
     const sources = sourcesFor({ release: NOBODY, snapshot })
-    const collecting = collectMetadata(snapshot, sources)
+    const collecting = collectMetadata(snapshot.asked, sources)
     if (releases.value.length === 0) return collecting
     // With a copy, `collectMetadata` keeps the deadline itself, and falls back to that copy.
     const isCached = (await Promise.all(snapshot.asked.map(sources.hasCopy))).includes(true)
@@ -140,7 +152,9 @@ export class VersionLists {
       if (!known.ok) return known
       const { files } = known.value
       const redirectedTo = listing.redirectedTo ?? (await this.#redirectOf(proxy, layout, files))
-      const old = await policy.listedByUpstream(proxy, layout, offered, redirectedTo)
+      const listed = await policy.listedByUpstream(proxy, layout, offered, redirectedTo)
+      const withheld = await this.#youngSubstitutes(proxy, verdicts.release, files)
+      const old = withheld.size === 0 ? listed : withoutVersions(listed, (it) => withheld.has(it))
       lists.push(old)
       if (all.length === 1) break
       // The first member with a copy decides, even if another member would serve the version.
@@ -174,6 +188,30 @@ export class VersionLists {
     return isEmptied ? undefined : offered
   }
 
+  /** Finds the versions that the `min_age` of a member withholds, since it was skipped for them. */
+  async #youngSubstitutes(
+    proxy: ProxyRepository,
+    { asked }: Verdict,
+    files: readonly FileFact[],
+  ): Promise<ReadonlySet<string>> {
+    const { store, policy } = this.#parts
+    const versions = new Set<string>()
+    const at = asked.findIndex(({ name }) => name === proxy.name)
+    const ages = asked.slice(0, Math.max(0, at)).map((it) => parseDuration(it.minAge ?? '') ?? 0)
+    const ageMsMax = Math.max(0, ...ages)
+    if (ageMsMax === 0) return versions
+    for (const { path, baseVersion, timeMs } of files) {
+      if (store.wallMs() - timeMs >= ageMsMax || versions.has(baseVersion)) continue
+      const layout = parseLayout(path)
+      const copy = await store.file(recordKeyOf(proxy.name, layout))
+      if (!copy.ok || copy.value?.record.origin?.standsInFor === undefined) continue
+      const file = { repository: proxy.name, layout, record: copy.value.record }
+      if (policy.decide(file).kind !== 'young') continue
+      if ((await policy.check(file)) !== undefined) versions.add(baseVersion)
+    }
+    return versions
+  }
+
   /** Finds where the latest file was redirected to, if a `min_age` could depend on that. */
   async #redirectOf(
     proxy: ProxyRepository,
@@ -189,7 +227,7 @@ export class VersionLists {
   }
 }
 
-const NOBODY: Verdict = { asked: [], isSourceKnown: false, spared: [] }
+const NOBODY: Verdict = { asked: [], spared: [] }
 
 function isAsked({ asked }: Verdict, proxy: ProxyRepository): boolean {
   return asked.some(({ name }) => name === proxy.name)

@@ -267,8 +267,9 @@ export class Reader {
 function judgedFileOf(layout: FilePath, file: FoundFile | ArrivingFile): JudgedFile {
   const { repository } = file
   if (file.kind === 'arriving') {
-    const { timeMs, sums, lastModified, redirectedTo } = file
-    return { repository, layout, record: { timeMs, sums, origin: { lastModified, redirectedTo } } }
+    const { timeMs, sums, lastModified, redirectedTo, standsInFor } = file
+    const origin = { lastModified, redirectedTo, standsInFor }
+    return { repository, layout, record: { timeMs, sums, origin } }
   }
   const { path } = file.place
   const own = path === layout.path ? layout : parseLayout(path)

@@ -1,3 +1,4 @@
+import { exclusiveWarning } from '../../api-types/exclusive-text.ts'
 import type { Repository as Listed } from '../../api-types/repositories.ts'
 import { ControlFollower } from '../../base/control-follower.ts'
 import type { RequestId } from '../../base/ids.ts'
@@ -50,6 +51,8 @@ export type SettingsHooks = {
   warnings(settings: RepositorySettings[string]): readonly string[]
   /** Warnings on the settings of a repository that depend on what it has. May take seconds. */
   check(name: string): Promise<readonly string[]>
+  /** The groupIds to propose if a proxy needs an `exclusive` list; otherwise undefined. */
+  proposedExclusive(name: string): Promise<readonly string[] | undefined>
   /** Figures to show beside a repository's settings. */
   figures(name: string): Promise<Readonly<Record<string, number>>>
 }
@@ -290,7 +293,9 @@ export class RepositoryRegistry {
     const isThere = (member: string) => repositories.find(member).ok
     const members = settings.type === 'group' ? { members: settings.members.filter(isThere) } : {}
     const figures = await this.#parts.hooks.figures(name)
-    const warnings = this.#parts.hooks.warnings(settings)
+    const proposed = await this.#parts.hooks.proposedExclusive(name)
+    const warnings = [...this.#parts.hooks.warnings(settings)]
+    if (proposed) warnings.push(exclusiveWarning(name, proposed))
     return {
       name,
       type,
@@ -298,6 +303,7 @@ export class RepositoryRegistry {
       ...members,
       ...offline,
       ...figures,
+      ...(proposed && { proposedExclusive: [...proposed] }),
       ...(warnings.length > 0 && { warnings }),
       isAdded,
       isDeclared,

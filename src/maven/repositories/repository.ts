@@ -42,7 +42,21 @@ export type ProxyRepository = Remote &
     readonly offline: boolean
     /** No setting: the servers through which the current request came, see `via.ts`. */
     readonly via?: string
+    /** No setting: the failing members that the current request has skipped. */
+    readonly standsInFor?: readonly string[]
+    /** No setting: the `exclusive` lists of all proxies on the server, longest groupId first. */
+    readonly exclusiveGroups?: readonly ExclusiveGroup[]
   }
+
+export type ExclusiveGroup = { readonly groupId: string; readonly proxy: string }
+
+/** Returns the proxy for a request that has skipped these members, whose rules then apply too. */
+export function standingInFor(
+  proxy: ProxyRepository,
+  skipped: readonly Pick<ProxyRepository, 'name'>[],
+): ProxyRepository {
+  return skipped.length === 0 ? proxy : { ...proxy, standsInFor: skipped.map(({ name }) => name) }
+}
 
 export type GroupRepository = {
   readonly type: 'group'
@@ -274,13 +288,11 @@ function repositoriesIn(
   isOffline = false,
 ): ReadonlyMap<string, Repository> {
   const all = new Map<string, Repository>()
+  const exclusiveGroups = exclusiveGroupsIn(settings)
   for (const [name, given] of Object.entries(settings)) {
-    if (given.type === 'group' || given.type === 'cache') continue
-    const isProxy = given.type === 'proxy'
-    all.set(
-      name,
-      isProxy ? { name, ...given, offline: given.offline || isOffline } : { name, ...given },
-    )
+    if (given.type === 'hosted') all.set(name, { name, ...given })
+    if (given.type !== 'proxy') continue
+    all.set(name, { name, ...given, offline: given.offline || isOffline, exclusiveGroups })
   }
   const single = new Map(all) as ReadonlyMap<string, Member>
   for (const [name, given] of Object.entries(settings)) {
@@ -289,6 +301,13 @@ function repositoriesIn(
     all.set(name, { ...given, name, members })
   }
   return all
+}
+
+function exclusiveGroupsIn(settings: RepositorySettings): readonly ExclusiveGroup[] {
+  const groups = Object.entries(settings).flatMap(([proxy, given]) =>
+    given.type === 'proxy' ? (given.exclusive ?? []).map((groupId) => ({ groupId, proxy })) : [],
+  )
+  return groups.sort((a, b) => b.groupId.length - a.groupId.length)
 }
 
 function cachesIn(settings: RepositorySettings): ReadonlyMap<string, CacheRepository> {

@@ -1,13 +1,13 @@
 import type { ArtifactPath, MetadataPath, OtherPath } from '../model/layout.ts'
 import { isSnapshot } from '../model/version.ts'
-import type { ProxyRepository } from './repository.ts'
+import type { ExclusiveGroup, ProxyRepository } from './repository.ts'
 
 /**
  * Why this upstream is never asked for the path, as a clause; undefined when it may be asked.
  * Decided by the settings alone: `offline`, and what is our own, are other matters.
  */
 export function reasonNotToAsk(
-  proxy: Pick<ProxyRepository, 'versions' | 'allow' | 'deny'>,
+  proxy: Pick<ProxyRepository, 'name' | 'versions' | 'allow' | 'deny' | 'exclusiveGroups'>,
   layout: ArtifactPath | MetadataPath | OtherPath,
 ): string | undefined {
   const kind = versionKindOf(layout)
@@ -15,8 +15,20 @@ export function reasonNotToAsk(
     return `it serves ${proxy.versions} versions only`
   }
   if (isBelow(proxy.deny, layout)) return "the groupId is on the proxy's deny list"
+  if (exclusiveElsewhere(proxy, layout)) return 'the groupId is exclusive to another proxy'
   const isAllowed = proxy.allow.length === 0 || isBelow(proxy.allow, layout)
   return isAllowed ? undefined : "the groupId is not on the proxy's allow list"
+}
+
+/** Finds the `exclusive` entry that excludes this proxy. The most specific groupId decides. */
+export function exclusiveElsewhere(
+  { name, exclusiveGroups }: Pick<ProxyRepository, 'name' | 'exclusiveGroups'>,
+  path: { readonly artifactDirectory: string },
+): ExclusiveGroup | undefined {
+  const nearest = exclusiveGroups?.find(({ groupId }) => isBelow([groupId], path))
+  if (nearest === undefined) return undefined
+  const isOwn = exclusiveGroups?.some((it) => it.groupId === nearest.groupId && it.proxy === name)
+  return isOwn ? undefined : nearest
 }
 
 /** Undefined for what belongs to no version, or to all. */

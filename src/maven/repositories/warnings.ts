@@ -1,5 +1,5 @@
 import { hasRules } from './cleanup-rules.ts'
-import type { RepositorySettings } from './repository.ts'
+import type { ProxyRepository, RepositorySettings } from './repository.ts'
 
 /** Sentences on settings that are valid, but probably do not do what was meant. */
 export function warningsOn(
@@ -12,6 +12,7 @@ export function warningsOn(
     return sentences(
       isIdle ? NO_MIN_AGE : warnOfMinutes('min-age', settings.minAge),
       settings.refuse?.length && !hasAdvisories ? NO_ADVISORIES : undefined,
+      warnOfUnreachable(settings),
       warnOfBytes('storage-bytes-max', settings.storageBytesMax),
     )
   }
@@ -41,6 +42,20 @@ const NO_RULES =
 
 function sentences(...all: readonly (string | undefined)[]): readonly string[] {
   return all.filter((each) => each !== undefined)
+}
+
+/** Finds the exclusive groupIds that the proxy's own settings keep it from fetching. */
+function warnOfUnreachable({
+  exclusive = [],
+  allow,
+  deny,
+}: Pick<ProxyRepository, 'exclusive' | 'allow' | 'deny'>): string | undefined {
+  const covers = (above: string, below: string) => `${below}.`.startsWith(`${above}.`)
+  const isAllowed = (groupId: string) =>
+    allow.length === 0 || allow.some((each) => covers(each, groupId) || covers(groupId, each))
+  const lost = exclusive.filter((it) => !isAllowed(it) || deny.some((each) => covers(each, it)))
+  if (lost.length === 0) return undefined
+  return `This proxy's allow or deny setting excludes ${lost.join(', ')}, and exclusive excludes the other upstreams.`
 }
 
 /** A sentence for a time in `m`, which people write for months. */

@@ -99,6 +99,8 @@ export type Origin = {
   readonly lastModified?: string | undefined
   /** The file's URL, if the upstream redirected into another proxy, whose rules then apply too. */
   readonly redirectedTo?: string | undefined
+  /** The failing members that a group skipped to fetch the file. Their rules apply too. */
+  readonly standsInFor?: readonly string[] | undefined
 }
 
 /**

@@ -1,11 +1,23 @@
+import { proposeExclusive, WITHOUT_EXCLUSIVE } from '../../api-types/exclusive-text.ts'
 import type { UpstreamSummary } from '../../api-types/repositories.ts'
 import { shownState } from '../../api-types/upstream-state.ts'
 import { shellWord } from '../../base/shell-word.ts'
 import type { Facts } from './facts.ts'
 import { type Finding, given, good, unanswered, warning } from './finding.ts'
 
+export function checkUpstreams(facts: Facts): Finding[] {
+  return [...checkResponses(facts), ...checkExclusive(facts)]
+}
+
+function checkExclusive({ repositories }: Facts): Finding[] {
+  const all = repositories.ok ? repositories.value.repositories : []
+  return all.flatMap(({ name, proposedExclusive: groupIds }) =>
+    groupIds ? warning(`${name}: ${WITHOUT_EXCLUSIVE}`, proposeExclusive(name, groupIds)) : [],
+  )
+}
+
 /** Goes by the requests of builds, and sends none itself. */
-export function checkUpstreams({ upstreams }: Facts): Finding[] {
+function checkResponses({ upstreams }: Facts): Finding[] {
   return given(upstreams, ({ remotes, silent }) => {
     if (remotes.length === 0) return []
     const findings = [...remotes.flatMap(warningsOn), ...unanswered(silent)]

@@ -1,6 +1,7 @@
 /** @module-tag ci */
 import { expect, test } from 'vitest'
 import { rounds, seeds } from '../../fixture/seed.ts'
+import { ORDER_INVARIANT, runDownloadOrder } from './upstreams/download-order.ts'
 import { openGroup } from './upstreams/group.ts'
 import { INVARIANTS, runScenario } from './upstreams/scenario.ts'
 
@@ -15,7 +16,15 @@ test.each(seeds(rounds(6, 60)))(
   },
 )
 
+test.each(seeds(rounds(4, 60)))(`${ORDER_INVARIANT}, seed %i`, async (seed) => {
+  const { served, expected } = await runDownloadOrder(seed)
+  expect(served).toEqual(expected)
+})
+
+const FIVE = ['central', 'portal', 'mixed', 'vendor', 'snapshots']
+
 test.each([
+  ["Central's file in a group of five", 1, FIVE, 'central'],
   ['a file with a checksum header', 1, ['central'], 'central'],
   ['a file without it', 2, ['mixed'], 'mixed'],
   ['a missing file', 1, ['central'], undefined],

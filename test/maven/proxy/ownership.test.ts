@@ -64,19 +64,3 @@ test('a group that was used before something was deployed to it is shared', asyn
   expect(await proxy.get(pomOf('org/lib/patched', '2.0'))).toBe('not-found')
   expect(proxy.asked()).toEqual([])
 })
-
-test('an artifact comes from the first remote that had it, and from those trusted with its group', async () => {
-  const url = 'https://other.example'
-  const members = ['r', 'central', 'other']
-  const given = { public: { type: 'group', members } } as const
-  await open({ ...given, other: proxySettings({ url }) })
-  proxy.remotes.answer(`https://upstream.example/maven2/${pomOf(LIB, '1.0')}`, file(POM))
-  proxy.remotes.answer(`${url}/${pomOf(LIB, '2.0')}`, file('other'))
-  proxy.remotes.answer(`${url}/${LIB}/maven-metadata.xml`, metadataOf('2.0'))
-  expect(await proxy.get(pomOf(LIB, '1.0'))).toBe(POM)
-  expect(await proxy.get(pomOf(LIB, '2.0'))).toBe('not-found')
-  expect(await proxy.get(`${LIB}/maven-metadata.xml`)).not.toContain('2.0')
-  proxy.restart({ other: proxySettings({ url, allow: ['org.lib'] }) })
-  expect(await proxy.get(`${LIB}/maven-metadata.xml`)).toContain('2.0')
-  expect(await proxy.get(pomOf(LIB, '2.0'))).toBe('other')
-})

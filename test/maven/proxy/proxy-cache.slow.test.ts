@@ -308,10 +308,10 @@ describe('with several remotes', () => {
     expect(await proxy.get(POM, 'central')).toBe('not-found')
   })
 
-  test('takes none of a later one while an earlier one cannot tell', async () => {
+  test('takes none of a later one while an earlier one denies the request', async () => {
     proxy.remotes.answer(`${other.url}/${POM}`, file('<project/>'))
-    proxy.remotes.answer(POM, { status: 500 })
-    expect(await proxy.get(POM)).toBe('unavailable')
+    proxy.remotes.answer(POM, { status: 401 })
+    expect(await proxy.get(POM)).toBe('withheld')
     expect(await proxy.get(POM, 'other')).toBe('<project/>')
     expect(await proxy.get(POM)).toBe('<project/>')
   })

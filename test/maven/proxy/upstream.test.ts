@@ -241,11 +241,12 @@ describe.each([502, 401, 403])('while another upstream answers %i', (status) => 
     expect(['unavailable', 'withheld']).toContain(await proxy.get(PREFIXES))
   })
 
-  test('a later one does not stand in for it', async () => {
+  test('a later one stands in for it only during an outage', async () => {
     const proxy = await open({}, ['other', 'central'])
     proxy.remotes.missing = { status }
     proxy.remotes.answer(`${CENTRAL}/${VERSIONS}`, metadataOf('99.0'))
-    for (const _ of [1, 2]) expect(['unavailable', 'withheld']).toContain(await proxy.get(VERSIONS))
+    const expected = status === 502 ? /<version>99.0/ : /^(?:unavailable|withheld)$/
+    for (const _ of [1, 2]) expect(await proxy.get(VERSIONS)).toMatch(expected)
   })
 
   test('our own plugins are found by their prefixes', async () => {

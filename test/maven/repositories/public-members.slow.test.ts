@@ -71,6 +71,7 @@ function newCluster() {
         apply: (_name, _settings, run) => run(),
         check: async () => [],
         warnings: () => [],
+        proposedExclusive: async () => undefined,
         figures: async () => ({}),
       },
     })

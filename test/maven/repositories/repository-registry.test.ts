@@ -34,6 +34,7 @@ async function open(declared = {}) {
     apply: (_name, _settings, write) => write(),
     check: async () => [],
     warnings: (settings) => warningsOn(settings, false),
+    proposedExclusive: async () => undefined,
     figures: async () => ({}),
   }
   const registry = new RepositoryRegistry({ ...parts, hooks, sleep: async () => {} })

@@ -252,6 +252,7 @@ function notesOn(repository: Repository): string {
 function shownValue({ name, type }: Setting, repository: Repository): string {
   const { [name]: value, checksumOverrides, usedBytes } = repository
   if (name === 'checksumOverrides') return `(${checksumOverrides?.length})`
+  if (Array.isArray(value) && value.length === 0) return '(none)'
   if (type !== 'size') return type === 'switch' ? '' : String(value)
   const used = usedBytes === undefined ? '' : ` (${showBytes(usedBytes)} used)`
   return showBytes(Number(value)) + used

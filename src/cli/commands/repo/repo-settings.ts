@@ -27,7 +27,7 @@ export type RepoFlags = Readonly<Record<string, string | boolean | undefined>> &
   readonly certificateAuthority?: string
 }
 
-/** What the server is to set. An empty value is null, which restores the default. */
+/** What the server is to set. An empty value is null, which restores the default, or an empty list. */
 export async function settingsOf(
   { all: _, dryRun: __, password, certificateAuthority, ...flags }: RepoFlags,
   name: string,
@@ -40,7 +40,8 @@ export async function settingsOf(
   }
   const settings: Record<string, unknown> = {}
   for (const [key, value] of Object.entries(flags)) {
-    if (value === '' || (key === 'bearer' && !value)) settings[key] = null
+    if (value === '' && KEPT_EMPTY.includes(key)) settings[key] = []
+    else if (value === '' || (key === 'bearer' && !value)) settings[key] = null
     else if (key === 'checksumOverrides') settings[key] = [value]
     else settings[key] = LISTS.includes(key) ? String(value).split(',').map(trimmed) : value
   }
@@ -69,6 +70,7 @@ export async function settingsOf(
 }
 
 const LISTS = ALL_SETTINGS.filter(({ type }) => type === 'list').map(({ name }): string => name)
+const KEPT_EMPTY = ALL_SETTINGS.filter((it) => it.keepsEmpty).map(({ name }): string => name)
 const LOGINS = ['username', 'bearer', 'header']
 const PASSWORDS = ['password', 'passwordFile', 'passwordVariable']
 

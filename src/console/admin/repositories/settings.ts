@@ -17,12 +17,19 @@ export function formSettings(
 
 export const CLEANUP_RULES = formSettings('hosted', 'cleanup')
 
+/** Distinguishes an empty list from a list that is not set. */
+const EMPTY_LIST = 'none'
+
 /** What a setting's field shows: empty for its default, `on` for a switch that is set. */
-export function textOf({ name, type }: Setting, repository: Repository | undefined): string {
+export function textOf(
+  { name, type, keepsEmpty }: Setting,
+  repository: Repository | undefined,
+): string {
   const value = repository?.[name]
   if (type === 'switch') return value ? 'on' : ''
   if (type === 'size') return value ? showBytes(Number(value)) : ''
-  return Array.isArray(value) ? value.join(', ') : `${value ?? ''}`
+  if (!Array.isArray(value)) return `${value ?? ''}`
+  return keepsEmpty && value.length === 0 ? EMPTY_LIST : value.join(', ')
 }
 
 /**
@@ -38,8 +45,9 @@ export function changesOf(
   return Object.fromEntries(changed.map((it) => [it.name, valueFrom(it, entered(it.name))]))
 }
 
-function valueFrom({ type }: Setting, text: string): unknown {
+function valueFrom({ type, keepsEmpty }: Setting, text: string): unknown {
   if (type === 'switch') return text !== ''
+  if (keepsEmpty && (text === '' || text === EMPTY_LIST)) return []
   if (text === '') return null
   return type === 'list' ? text.match(/[^\s,]+/g) : text
 }

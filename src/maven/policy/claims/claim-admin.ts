@@ -5,6 +5,7 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import type { ProxyRepository } from '../../repositories/repository.ts'
+import { exclusiveElsewhere } from '../../repositories/upstream-policy.ts'
 import { coveringGroup } from '../private-groups.ts'
 import type { ClaimDerivation } from './claim-derivation.ts'
 import { type ClaimParts, listClaims, listStoppedCopies } from './claim-list.ts'
@@ -104,6 +105,11 @@ function findSupplier(
   const group = coveringGroup(privateGroups, artifactDirectory)
   if (group !== undefined) {
     const detail = `${name} cannot be fetched from any upstream while ${group} is listed in private_groups.`
+    return err(refusal('policy', detail))
+  }
+  const exclusive = exclusiveElsewhere(proxy, { artifactDirectory })
+  if (exclusive !== undefined) {
+    const detail = `${name} cannot be fetched through '${upstream}' while ${exclusive.groupId} is exclusive to '${exclusive.proxy}'.`
     return err(refusal('policy', detail))
   }
   const isAllowed = proxy.allow.length === 0 || coveringGroup(proxy.allow, artifactDirectory)

@@ -78,6 +78,13 @@ export async function openGroup(members = SERVERS, changes = {}) {
       return /<name>(\w+)/.exec(String(await buffer(body)))?.[1] ?? 'garbage'
     },
 
+    /** Resolves with true if the file is served, or with the kind of the refusal. */
+    async has(library, version, ending, from = 'public') {
+      const layout = parseLayout(filePath(library, version, ending))
+      const found = await core.reader.file(core.repositories.find(from).value, layout)
+      return found.ok || found.error.kind
+    },
+
     /** Resolves with the listed versions, or the kind of the refusal. A 404 lists nothing. */
     async versions(library, from = 'public') {
       const { reader, repositories } = core

@@ -4,7 +4,7 @@ import { DENIED_GROUP, openGroup, TODAY_MS } from './group.ts'
 import { SERVERS } from './stand-ins.ts'
 
 export const INVARIANTS = {
-  failure: 'a failure never becomes a 404, or the file of a later upstream',
+  failure: 'a failure never becomes a 404, and only a long outage or a 429 skips an upstream',
   lists: 'version lists and files agree',
   rules: 'rules hold on every route',
   recovery: 'an upstream is used again within 15 seconds',
@@ -88,6 +88,9 @@ class Scenario {
   readonly violations = []
   readonly #group
   readonly #mixedVersions
+  /** The server whose bytes builds have got for the impostor of this round. */
+  #supplier
+  #maySkipCentral = false
   #number = -1
   #situation = 'start'
 
@@ -103,6 +106,9 @@ class Scenario {
   async play(number, round) {
     const { clock, standIns, network, run } = this.#group
     this.#number = number
+    this.#supplier = undefined
+    const isLongOutage = round.fault in OUTAGES && round.durationMs > 3_000
+    this.#maySkipCentral = round.server === 'central' && (isLongOutage || round.fault === 'limit')
     this.#situation = `${round.fault} at ${round.server} for ${round.durationMs} ms`
     for (const [shape, servers] of Object.entries(SHAPES)) {
       for (const [server, versions] of Object.entries(servers)) {
@@ -178,7 +184,11 @@ class Scenario {
 
   async #checkFile(shape, version, mayFail) {
     const response = await this.#group.pom(this.#library(shape), version)
-    const expected = this.#expected(shape, version)
+    let expected = this.#expected(shape, version)
+    if (shape === 'impostor' && expected === 'central' && SERVERS.includes(response)) {
+      this.#supplier ??= this.#maySkipCentral ? response : expected
+      expected = this.#supplier
+    }
     if (response === expected || (mayFail && isFailure(response))) return
     const problem = `${this.#library(shape)}:${version} is ${response}, not ${expected}`
     if (isFailure(response)) this.#report('available', problem)

@@ -31,17 +31,17 @@ export class StandIns {
   }
 
   /** Publishes a POM, whose name is the server's, with a jar and metadata. */
-  publish(server, library, version, { timeMs = Date.UTC(2020, 0), body = '' } = {}): void {
+  publish(server, library, version, options = {}): void {
+    const { timeMs = Date.UTC(2020, 0), body = '', endings = ['.pom', '.jar'] } = options
     const put = (path, text) => this.#files.set(`${server}/${path}`, { body: text, timeMs })
     const [groupId, artifactId] = library.split(':')
     const names = `<groupId>${groupId}</groupId><artifactId>${artifactId}</artifactId>`
     const metadata = (inner) => `<metadata>${names}<versioning>${inner}</versioning></metadata>`
     const project = `${names}<version>${version}</version><name>${server}</name>${body}`
-    put(
-      filePath(library, version),
-      `<project><modelVersion>4.0.0</modelVersion>${project}</project>`,
-    )
-    put(filePath(library, version, '.jar'), EMPTY_ZIP)
+    const pom = `<project><modelVersion>4.0.0</modelVersion>${project}</project>`
+    for (const ending of endings) {
+      put(filePath(library, version, ending), ending === '.pom' ? pom : EMPTY_ZIP)
+    }
     const versions = [...(this.#versions.get(`${server} ${library}`) ?? []), version]
     this.#versions.set(`${server} ${library}`, versions)
     const list = versions.map((each) => `<version>${each}</version>`).join('')

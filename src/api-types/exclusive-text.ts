@@ -1,0 +1,15 @@
+/** Proposes a proxy's `exclusive` setting, in the same words for the 404, `repo add` and `doctor`. */
+import { shellWord } from '../base/shell-word.ts'
+
+export const WITHOUT_EXCLUSIVE =
+  'exclusive is not set, so an artifact that this proxy has supplied with its credentials is not requested from other upstreams'
+
+export function proposeExclusive(proxy: string, groupIds: readonly string[]): string {
+  const list = groupIds.length === 0 ? '<groupIds>' : shellWord(groupIds.join(','))
+  const command = `aether repo set ${shellWord(proxy)} --exclusive ${list}`
+  return `list all groupIds that only this upstream may supply (or '' for none): ${command}`
+}
+
+export function exclusiveWarning(proxy: string, groupIds: readonly string[]): string {
+  return `${WITHOUT_EXCLUSIVE}. To protect whole groupIds instead, ${proposeExclusive(proxy, groupIds)}`
+}

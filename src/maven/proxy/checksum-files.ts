@@ -1,0 +1,100 @@
+/** Requests the checksum files of an upstream that sends no checksum headers. */
+import { err, ok, type Result } from '../../base/result.ts'
+import { CHECKSUM_FILE_BYTES_MAX } from '../model/checksum.ts'
+import type { ProxyRepository } from '../repositories/repository.ts'
+import { allowsSkipping, isAmbiguous } from './classification.ts'
+import { algorithmsOf, announcedSums } from './download-validation.ts'
+import { startOf } from './explanation.ts'
+import type { Exchange, RequestHeaders, UpstreamClient } from './upstream-client.ts'
+import { type Get, type MissingStatus, probe } from './upstream-probe.ts'
+import { failureWithoutResponse, type UpstreamFault } from './upstream-refusal.ts'
+
+/**
+ * After so many files in a row that needed their checksum file, it is requested together with the
+ * next file. An upstream that lacks many files, or sends checksums as headers, gets no such request.
+ */
+const STREAK_MIN = 4
+
+/** A 404 only shortens the streak, so an occasional missing file adds no round trips. */
+const STREAK_MAX = 3 * STREAK_MIN
+
+/** The beginning of a checksum file; undefined if there is none. */
+export type ChecksumFile = Result<Uint8Array | undefined, UpstreamFault>
+
+type FileRequest = {
+  readonly path: string
+  readonly headers: RequestHeaders
+  readonly isArtifact?: boolean
+}
+
+export class ChecksumFiles {
+  readonly #proxy: ProxyRepository
+  readonly #client: UpstreamClient
+  readonly #missingStatus: () => MissingStatus
+  #streak = 0
+
+  constructor(proxy: ProxyRepository, client: UpstreamClient, missingStatus: () => MissingStatus) {
+    this.#proxy = proxy
+    this.#client = client
+    this.#missingStatus = missingStatus
+  }
+
+  /** Reads the checksum file of a file that is arriving. */
+  async read(request: FileRequest, extension: string): Promise<ChecksumFile> {
+    const get: Get = (path, more) => this.#client.followUp(path, { ...request.headers, ...more })
+    const path = `${request.path}.${extension}`
+    const exchange = await get(path)
+    if (exchange.kind === 'found') this.#streak += 1
+    else this.#shortenStreak(exchange)
+    if (exchange.kind === 'not-found' || exchange.kind === 'excluded') return ok(undefined)
+    if (exchange.kind === 'found') {
+      return startOf(exchange.response.body, CHECKSUM_FILE_BYTES_MAX).then(ok, (cause: Error) => {
+        const reason = `the download of ${path} was interrupted: ${cause.message}`
+        return err({ by: 'upstream', reason, isSilent: true, maySkip: true })
+      })
+    }
+    if (exchange.kind === 'paused') {
+      const maySkip = !exchange.by.isDenied
+      return err({ by: 'upstream', reason: exchange.reason, isSilent: false, maySkip })
+    }
+    if ('reason' in exchange) {
+      const isSilent = exchange.kind === 'no-response'
+      return err({ ...failureWithoutResponse(this.#proxy, exchange), by: 'upstream', isSilent })
+    }
+    const { response } = exchange
+    const { status, explanation } = response
+    if (exchange.kind === 'denied' && isAmbiguous(response)) {
+      // Checksum files are optional, and no client gets a 404 from this, so less proof is needed.
+      if (this.#proxy.notFoundStatuses?.includes(status)) return ok(undefined)
+      const mayBeMissing = (this.#missingStatus().knownFor(response) ?? status) === status
+      if (mayBeMissing && (await probe(get, [request.path])) === 'serves') return ok(undefined)
+    }
+    const reason = `it answers ${status} for ${path}`
+    const maySkip = allowsSkipping(response)
+    return err({ by: 'upstream', reason, explanation, isSilent: false, maySkip })
+  }
+
+  /** Starts to read the `.sha1` together with its file, if the latest files have needed theirs. */
+  readEarly(request: FileRequest): Promise<ChecksumFile> | undefined {
+    if (!request.isArtifact || this.#streak < STREAK_MIN) return undefined
+    const reading = this.read(request, 'sha1')
+    // Nobody waits for it if the file itself fails.
+    reading.catch(() => {})
+    return reading
+  }
+
+  /** Records the response to the request for an artifact's file. */
+  observe(exchange: Exchange): void {
+    if (!needsChecksumFile(exchange)) this.#shortenStreak(exchange)
+  }
+
+  #shortenStreak({ kind }: Exchange): void {
+    const shortened = Math.min(this.#streak, STREAK_MAX) - STREAK_MIN
+    this.#streak = kind === 'not-found' ? Math.max(0, shortened) : 0
+  }
+}
+
+function needsChecksumFile(exchange: Exchange): boolean {
+  if (exchange.kind !== 'found' || exchange.response.status !== 200) return false
+  return algorithmsOf(announcedSums(exchange.response.headers)).length === 0
+}

@@ -1,0 +1,154 @@
+/** Requests a file from a group's upstreams in order, and combines their responses. */
+import { err, ok, type Result } from '../../base/result.ts'
+import { type ArtifactPath, type OtherPath, parseLayout } from '../model/layout.ts'
+import { type Refusal, refusal } from '../model/refusal.ts'
+import type { RedirectTarget } from '../repositories/redirect-target.ts'
+import {
+  type ProxyRepository,
+  proxiesOf,
+  type Repository,
+  standingInFor,
+} from '../repositories/repository.ts'
+import type { FactSource } from '../store/facts.ts'
+import { ABSENT, type ArrivingFile, type FetchOutcome, fetchOutcomeOf } from './arriving-file.ts'
+import type { OfflineAnswers } from './offline-answers.ts'
+import type { UpstreamCopies } from './upstream-copies.ts'
+
+export type UpstreamSearchParts = {
+  readonly facts: FactSource
+  readonly copies: UpstreamCopies
+  readonly offline: OfflineAnswers
+}
+
+export type Searched<Found> = Result<FetchOutcome | Found, Refusal>
+
+type SearchRequest<Found> = {
+  readonly repository: Repository
+  readonly layout: ArtifactPath | OtherPath
+  /** The upstreams that may supply the file, in the group's order. */
+  readonly upstreams: readonly ProxyRepository[]
+  readonly fetch: (proxy: ProxyRepository) => Promise<Searched<Found>>
+}
+
+/** Why an upstream has not supplied the file. */
+type Miss =
+  | { readonly kind: 'absent' }
+  /** Not requested yet, because the request would have to wait. */
+  | { readonly kind: 'paused' }
+  /** `failed` stops the search unless its refusal has `maySkip`. `unknown`: offline, or a loop. */
+  | { readonly kind: 'failed' | 'unknown' | 'excluded'; readonly refusal: Refusal }
+
+/** The most important cause first. */
+const REPORTED = ['failed', 'unknown', 'excluded'] as const
+
+/** One search. The file is `absent` only if every upstream that decides has said so. */
+export class UpstreamSearch<Found extends ArrivingFile> {
+  readonly #parts: UpstreamSearchParts
+  readonly #request: SearchRequest<Found>
+  readonly #misses = new Map<ProxyRepository, Miss>()
+
+  constructor(parts: UpstreamSearchParts, request: SearchRequest<Found>) {
+    this.#parts = parts
+    this.#request = request
+  }
+
+  async run(): Promise<Searched<Found>> {
+    const { upstreams, layout } = this.#request
+    for (const proxy of upstreams) {
+      if (this.#parts.copies.isPaused(proxy, layout)) this.#misses.set(proxy, { kind: 'paused' })
+    }
+    const found = await this.#findIn(upstreams.filter((proxy) => !this.#misses.has(proxy)))
+    if (found !== undefined) return found
+    if (upstreams.every((proxy) => this.#misses.get(proxy)?.kind === 'absent')) return ABSENT
+    const deciding = await this.#decidingUpstreams()
+    if (!deciding.ok) return deciding
+    return (await this.#findIn(deciding.value)) ?? this.#responseFor(deciding.value)
+  }
+
+  /** Requests the file from those of the upstreams that have not responded yet. */
+  async #findIn(upstreams: readonly ProxyRepository[]): Promise<Searched<Found> | undefined> {
+    for (const proxy of upstreams) {
+      const known = this.#misses.get(proxy)
+      const result = known && known.kind !== 'paused' ? err(known) : await this.#fetchFrom(proxy)
+      if (result.ok) return result
+      const miss = result.error
+      this.#misses.set(proxy, miss)
+      if (miss.kind === 'failed' && !miss.refusal.maySkip) break
+    }
+    return undefined
+  }
+
+  async #fetchFrom(proxy: ProxyRepository): Promise<Result<FetchOutcome | Found, Miss>> {
+    const { upstreams, layout, fetch } = this.#request
+    const earlier = upstreams.slice(0, upstreams.indexOf(proxy))
+    const skipped = earlier.filter((each) => isSkipped(this.#misses.get(each)))
+    const found = proxy.offline
+      ? fetchOutcomeOf(await this.#parts.offline.has(proxy, layout))
+      : await fetch(standingInFor(proxy, skipped))
+    if (found.ok) return found.value.kind === 'absent' ? err(await this.#absence(proxy)) : found
+    const isUnknown = found.error.kind === (proxy.offline ? 'withheld' : 'looped')
+    return err({ kind: isUnknown ? 'unknown' : 'failed', refusal: found.error })
+  }
+
+  /** Distinguishes a missing file from a redirect that another proxy's rules have stopped. */
+  async #absence(proxy: ProxyRepository): Promise<Miss> {
+    const { repository, layout } = this.#request
+    const target = proxy.offline ? undefined : this.#parts.copies.excludedBy(proxy, layout)
+    if (target === undefined) return { kind: 'absent' }
+    const offline = await this.#parts.offline.refusalOf([target.proxy], layout)
+    if (offline !== undefined) return { kind: 'unknown', refusal: offline }
+    return { kind: 'excluded', refusal: excludedRefusal(repository, proxy, target) }
+  }
+
+  /**
+   * Returns all upstreams, except for an optional file of a version that some have supplied.
+   * Otherwise any failing member would fail the builds that merely look for such a file.
+   */
+  async #decidingUpstreams(): Promise<Result<readonly ProxyRepository[], Refusal>> {
+    const { upstreams, layout } = this.#request
+    if (upstreams.length < 2 || layout.kind !== 'artifact' || !isOptional(layout)) {
+      return ok(upstreams)
+    }
+    const { facts, copies } = this.#parts
+    const { directory, coordinates, fileVersion, baseVersion } = layout
+    const pom = parseLayout(`${directory}/${coordinates.artifactId}-${fileVersion}.pom`)
+    const suppliers: ProxyRepository[] = []
+    for (const proxy of upstreams) {
+      // A client gets a POM before its record is written.
+      const isArriving = pom.kind === 'artifact' && copies.verified(proxy, pom) !== undefined
+      const known = await facts.of(proxy.name, layout.artifactDirectory)
+      if (!known.ok) return known
+      const isStored = known.value.files.some((file) => file.baseVersion === baseVersion)
+      if (isArriving || isStored) suppliers.push(proxy)
+    }
+    return ok(suppliers.length > 0 ? suppliers : upstreams)
+  }
+
+  #responseFor(upstreams: readonly ProxyRepository[]): Searched<never> {
+    const misses = upstreams.map((proxy) => this.#misses.get(proxy))
+    for (const kind of REPORTED) {
+      for (const miss of misses) if (miss?.kind === kind) return err(miss.refusal)
+    }
+    return ABSENT
+  }
+}
+
+function isSkipped(miss: Miss | undefined): boolean {
+  return miss?.kind === 'paused' || miss?.kind === 'failed'
+}
+
+function isOptional({ coordinates: { classifier, extension } }: ArtifactPath): boolean {
+  return classifier === 'sources' || classifier === 'javadoc' || extension === 'module'
+}
+
+function excludedRefusal(
+  repository: Repository,
+  from: ProxyRepository,
+  { proxy, exclusion }: RedirectTarget,
+): Refusal {
+  // The reader may have no permission to see the other proxy.
+  const isVisible = proxiesOf(repository).some(({ name }) => name === proxy.name)
+  const target = isVisible ? `'${proxy.name}'` : 'another proxy'
+  const detail = `'${from.name}' redirects to the upstream of ${target}. The redirect is not followed. ${isVisible ? target : 'The other proxy'} is not queried because ${exclusion}.`
+  return refusal(repository.type === 'proxy' ? 'withheld' : 'not-found', detail)
+}
