@@ -100,6 +100,10 @@ export type AetherNode = {
    * is no longer safe.
    */
   readonly failed: Promise<unknown>
+  /** Returns why the node is not ready now, if that is so. */
+  readonly notReadyReason: () => string | undefined
+  /** Returns how long `close` may wait for load balancers and for applications. */
+  readonly closeWaitMs: (endsInstances: boolean) => number
   /** Resolves when the node should be closed and started again. */
   readonly restart: Promise<void>
   /**
@@ -309,12 +313,16 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     publicProxies,
     ready,
     failed: Promise.race([applications.clusterFailed, failureOf(ready, url, options)]),
+    notReadyReason: notReady,
+    closeWaitMs: (endsInstances) =>
+      (config.stopDelaySeconds ?? 0) * 1_000 + (endsInstances ? platform.stopTimeoutMs : 0),
     restart: bringUp.restarts.granted,
     close: (endsInstances = false) =>
       closeInOrder([
         () => drain({ http, platform, vitals }, stopDelay(), logger),
         () => parts.invitations.close(),
         () => cluster.handOver(),
+        async () => endsInstances && platform.stopApplications(),
         () => applications.disconnect(),
         () => http.close(),
         () => bringUp.stop(),

@@ -18,7 +18,7 @@ import { NodeLease } from './agent/node-lease.driver.ts'
 import { Preparation } from './agent/preparation.driver.ts'
 import { RunnerConnection } from './agent/runner-connection.driver.ts'
 import { StatusReports, type StatusReportsOptions } from './agent/status-reports.driver.ts'
-import { classPathListsIn, digestsIn, LEASE_MS, leaseMsOf } from './agent/tasks.ts'
+import { classPathListsIn, digestsIn, LEASE_MS, leaseMsOf, SERVICE_OWNER } from './agent/tasks.ts'
 import { Autoscaler } from './autoscaler/autoscaler.driver.ts'
 import { type AgedFigure, LoadMeter } from './autoscaler/load-meter.ts'
 import { SliceMaps } from './calls/slice-maps.driver.ts'
@@ -357,6 +357,21 @@ export class Platform {
   /** Aborts when the node is about to stop. */
   get stopping(): AbortSignal {
     return this.#stopping.signal
+  }
+
+  /** The longest time that an instance on this node may take to stop. */
+  get stopTimeoutMs(): number {
+    return this.#connection.stopTimeoutMs
+  }
+
+  /**
+   * Stops the applications, each within its `stop_timeout`. The services and the node's lease
+   * continue meanwhile, since an application needs both while it shuts down.
+   */
+  async stopApplications(): Promise<void> {
+    const services = this.own().filter(({ blueprint }) => blueprint === SERVICE_OWNER)
+    this.#agent.close()
+    await this.#connection.stopAllExcept(services.map(({ id }) => id))
   }
 
   /** Leaves the instances to their runner, or stops them with this node. */

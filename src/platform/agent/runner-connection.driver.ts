@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs'
 import { errorMessage } from '../../base/text.ts'
 import type { Report } from '../../cluster/index.ts'
-import { Runner } from '../runner/client.driver.ts'
 import type { InstanceSpec, InstanceStatus } from '../runner/index.ts'
 import { runnerDirectory } from '../runner/paths.disk.ts'
+import { Runners } from '../runner/runners.driver.ts'
 import type { NodeLease } from './node-lease.driver.ts'
 import { mayOverlap } from './tasks.ts'
 
@@ -18,10 +18,11 @@ export type RunnerConnectionOptions = {
 /** The runner of this node, which is started with the first instance. */
 export class RunnerConnection {
   /** Undefined until it is connected. */
-  runner: Runner | undefined
+  runner: Runners | undefined
   readonly #options: RunnerConnectionOptions
   readonly #hadRunnerAtStart: boolean
-  #connecting: Promise<Runner> | undefined
+  #connecting: Promise<Runners> | undefined
+  #specs: readonly InstanceSpec[] = []
 
   constructor(options: RunnerConnectionOptions) {
     this.#options = options
@@ -45,6 +46,7 @@ export class RunnerConnection {
 
   /** Sends the complete list of what has to run. */
   async run(specs: readonly InstanceSpec[]): Promise<void> {
+    this.#specs = specs
     if (specs.length === 0 && !this.#hasRunner()) return
     try {
       const runner = await this.#connect()
@@ -52,6 +54,19 @@ export class RunnerConnection {
     } catch (cause) {
       this.#warn(errorMessage(cause))
     }
+  }
+
+  /** The longest time from SIGTERM to SIGKILL among the instances. */
+  get stopTimeoutMs(): number {
+    return Math.max(0, ...this.#specs.map(({ graceMs }) => graceMs))
+  }
+
+  /** Stops all instances except `ids`, and resolves when they have exited. */
+  async stopAllExcept(ids: readonly string[]): Promise<void> {
+    const kept = this.#specs.filter(({ id }) => ids.includes(id))
+    if (kept.length === this.#specs.length) return
+    this.runner?.run(kept)
+    await this.runner?.untilOnly(ids, this.stopTimeoutMs)
   }
 
   /** Leaves the instances to the runner, or stops them. */
@@ -65,10 +80,10 @@ export class RunnerConnection {
     return this.#connecting !== undefined || existsSync(runnerDirectory(this.#options.directory))
   }
 
-  #connect(): Promise<Runner> {
+  #connect(): Promise<Runners> {
     const { directory, lease, onState } = this.#options
     if (this.#connecting === undefined) lease.open()
-    this.#connecting ??= Runner.connect({
+    this.#connecting ??= Runners.connect({
       directory,
       onState,
       isCurrent: () => lease.holds,

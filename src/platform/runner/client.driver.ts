@@ -12,6 +12,10 @@ import { killRunner, startRunner } from './start.process.ts'
 export type RunnerOptions = NodeLease & {
   /** The data directory of the node. */
   readonly directory: string
+  /** The directory of the runner's own files, if that is not the data directory. */
+  readonly home?: string
+  /** The runner only finishes what it runs, and no other is started in its home. */
+  readonly isRetired?: boolean
   /** Called with all instances, after each change and once a second while they use anything. */
   readonly onState: (instances: readonly InstanceStatus[]) => void
   /**
@@ -75,6 +79,12 @@ export class Runner {
     this.#renewal.sendList()
   }
 
+  /** Stops all instances within their own grace periods, also if the lease is not current. */
+  stopAll(): void {
+    this.#renewal.setInstances(undefined)
+    if (this.#socket !== undefined) sendMessage(this.#socket, { kind: 'run', instances: [] })
+  }
+
   /** Ends all instances and the runner; resolves when they are gone, with whether there was one. */
   async quit(): Promise<boolean> {
     this.#renewal.setInstances(undefined)
@@ -83,7 +93,7 @@ export class Runner {
     if (socket !== undefined) {
       const gone = new Promise((resolve) => socket.once('close', resolve))
       sendMessage(socket, { kind: 'quit' })
-      const kill = () => void killRunner(this.#options.directory)
+      const kill = () => void killRunner(this.#home)
       const deadline = setTimeout(kill, QUIT_TIMEOUT_MS)
       await gone
       clearTimeout(deadline)
@@ -101,8 +111,13 @@ export class Runner {
     this.#socket?.destroy()
   }
 
+  get #home(): string {
+    return this.#options.home ?? this.#options.directory
+  }
+
+  /** Whether a runner is expected to respond. A retired one is, until it has exited. */
   get #hasWork(): boolean {
-    return !this.#isClosed && this.#renewal.hasInstances
+    return !this.#isClosed && (this.#options.isRetired || this.#renewal.hasInstances)
   }
 
   #connectSoon(waitMs: number): void {
@@ -113,7 +128,7 @@ export class Runner {
   /** Resolves when a runner has said something, or there is none. */
   #connect(): Promise<void> {
     return new Promise((resolve) => {
-      const socket = connect(socketPath(this.#options.directory))
+      const socket = connect(socketPath(this.#home))
       socket.on('connect', () => {
         this.#socket = socket
         this.#renewal.connected((message) => sendMessage(socket, message))
@@ -128,11 +143,14 @@ export class Runner {
       })
       socket.on('error', ({ code }: NodeJS.ErrnoException) => {
         // EAGAIN comes from one that has too many callers.
-        if (this.#hasWork && (code === 'ENOENT' || code === 'ECONNREFUSED')) this.#start()
+        if (!this.#hasWork || (code !== 'ENOENT' && code !== 'ECONNREFUSED')) return
+        if (this.#options.isRetired) void this.#forgetRetired()
+        else this.#start()
       })
       socket.on('close', () => {
         // The runner's instances have ended with it.
-        if (this.#socket !== undefined && !this.#isClosed) this.#options.onState([])
+        const hasEnded = this.#socket !== undefined && !this.#options.isRetired
+        if (hasEnded && !this.#isClosed) this.#options.onState([])
         this.#socket = undefined
         this.#renewal.disconnected()
         if (this.#hasWork) this.#connectSoon(RETRY_MS)
@@ -151,7 +169,14 @@ export class Runner {
     this.#options.onFailure(
       `the runner has not responded for ${SILENCE_MS / 1_000} s and is being replaced`,
     )
-    void killRunner(this.#options.directory)
+    void killRunner(this.#home)
+  }
+
+  /** Kills what a retired runner has left, since no successor in its home will. */
+  async #forgetRetired(): Promise<void> {
+    this.close()
+    await killRunner(this.#home)
+    this.#options.onState([])
   }
 
   #start(): void {
@@ -166,7 +191,7 @@ export class Runner {
       setTimeout(again, Math.max(nextMs - performance.now(), 0)).unref()
     }
     try {
-      startRunner(this.#options.directory, ended)
+      startRunner(this.#options.directory, ended, this.#home)
     } catch (error) {
       ended(errorMessage(error))
     }

@@ -1,6 +1,6 @@
 /**
- * The runner's process: `main.driver.ts <data directory>`. It is started by a node and goes on
- * without it. One at a time works for a data directory; another one ends at once.
+ * The runner's process: `main.driver.ts <data directory> [home]`. It is started by a node and
+ * continues without it. Only one runner at a time uses a home; another one exits immediately.
  */
 import {
   chmodSync,
@@ -33,27 +33,27 @@ const PRESENCE_MS = 5_000
 /** O_CLOEXEC of Linux, on all machines that Node runs on. */
 const CLOSE_ON_EXEC = 0o2000000
 
-const [data = '.'] = process.argv.slice(2)
+const [data = '.', home = data] = process.argv.slice(2)
 process.title = 'aether-runner'
 process.umask(0o022)
 closeInheritedFiles()
 releaseMemoryWhenIdle()
-makeDirectory(runnerDirectory(data))
-const lockPath = join(runnerDirectory(data), 'lock')
+makeDirectory(runnerDirectory(home))
+const lockPath = join(runnerDirectory(home), 'lock')
 const lock = claim(lockPath)
 if (lock === undefined) process.exit(0)
 // Without a use for it, the lock would go with the next collection of garbage.
 process.on('exit', () => lock.close())
 const lockNumber = statSync(lockPath).ino
 const cgroups = CgroupTree.find()
-if (cgroups !== undefined) Cgroup.removeAll(cgroups, cgroupPrefix(data))
-await endFamily(readRecord(data).instances)
+if (cgroups !== undefined) Cgroup.removeAll(cgroups, cgroupPrefix(home))
+await endFamily(readRecord(home).instances)
 const runner = (await listProcesses()).find(({ pid }) => pid === process.pid)
-writeRecord(data, { runner, instances: [] })
+writeRecord(home, { runner, instances: [] })
 
 let recorded = ''
 const nodes = new Set<Socket>()
-const host = new InstanceHost(data, cgroups, {
+const host = new InstanceHost({ data, home }, cgroups, {
   found: record,
   changed: report,
   ended: () => process.exit(0),
@@ -72,7 +72,7 @@ const server = createServer((node) => {
   receiveMessages(node, (message) => take(message as NodeMessage))
   sendState(node)
 })
-const path = socketPath(data)
+const path = socketPath(home)
 rmSync(path, { force: true })
 server.listen(path, () => chmodSync(path, 0o600))
 setInterval(() => {
@@ -111,7 +111,7 @@ function isReachable(): boolean {
 /** Written when it changes, and again while the disk is full. */
 function record(instances: readonly ProcessEntry[]): void {
   const members = instances.map(({ pid, start }) => `${pid} ${start}`).join()
-  if (members !== recorded && writeRecord(data, { runner, instances })) recorded = members
+  if (members !== recorded && writeRecord(home, { runner, instances })) recorded = members
 }
 
 function report(): void {

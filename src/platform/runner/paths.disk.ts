@@ -1,4 +1,4 @@
-import { openSync } from 'node:fs'
+import { existsSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { makeDirectory } from '../../base/directory.disk.ts'
 import { AetherError } from '../../base/fault.ts'
@@ -6,6 +6,21 @@ import { AetherError } from '../../base/fault.ts'
 /** Where a runner keeps what is its own, below the data directory of its node. */
 export function runnerDirectory(data: string): string {
   return join(data, 'runner')
+}
+
+/**
+ * Returns the directory that a runner uses in place of the data directory for its own files. The
+ * first runner uses the data directory itself. See `Runners` for why there may be more.
+ */
+export function runnerHome(data: string, index: number): string {
+  return index === 0 ? data : join(runnerDirectory(data), `${index}`)
+}
+
+/** Lists the homes that runners have used. They are taken in order, and never removed. */
+export function usedRunnerHomes(data: string): string[] {
+  const homes = [data]
+  while (existsSync(runnerHome(data, homes.length))) homes.push(runnerHome(data, homes.length))
+  return homes
 }
 
 /** Where the output of an instance is, for `readLog`; also for a while after it is gone. */

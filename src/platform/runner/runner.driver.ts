@@ -6,6 +6,7 @@ import { LogWriter } from './logs/log-writer.disk.ts'
 import { logDirectory } from './paths.disk.ts'
 import type { Ports } from './placeholders.ts'
 import type { InstanceSpec, InstanceStatus } from './protocol.ts'
+import { isOnlyRunner } from './runner-homes.process.ts'
 import { type RunnerInput, Supervisor } from './supervisor.ts'
 import type { RunnerEffect } from './supervisor-messages.ts'
 import type { CgroupTree } from './system/cgroup-tree.process.ts'
@@ -15,6 +16,7 @@ import { Watch } from './watch.driver.ts'
 /** Carries out what the `Supervisor` decides: processes, their logs and ports, time. */
 export class InstanceHost {
   readonly #data: string
+  readonly #home: string
   readonly #events: HostEvents
   readonly #cgroups: CgroupTree | undefined
   readonly #supervisor = new Supervisor(nowMs())
@@ -24,8 +26,9 @@ export class InstanceHost {
   readonly #watch: Watch
   #timer: NodeJS.Timeout | undefined
 
-  constructor(data: string, cgroups: CgroupTree | undefined, events: HostEvents) {
+  constructor({ data, home }: Directories, cgroups: CgroupTree | undefined, events: HostEvents) {
     this.#data = data
+    this.#home = home
     this.#cgroups = cgroups
     this.#events = events
     this.#watch = new Watch(this.#running, {
@@ -80,7 +83,7 @@ export class InstanceHost {
     const { id } = spec
     const log = this.#logs.get(id) ?? new LogWriter(logDirectory(this.#data, id))
     this.#logs.set(id, log)
-    const name = cgroupPrefix(this.#data) + id
+    const name = cgroupPrefix(this.#home) + id
     const instance = new InstanceProcess(spec, log, name, this.#listeners, this.#cgroups)
     this.#running.set(id, instance)
     const others = this.statuses.filter((other) => other.id !== id)
@@ -105,7 +108,9 @@ export class InstanceHost {
     if (status !== undefined) return
     this.#logs.delete(id)
     await log.close()
-    await removeOldLogs(this.#data, (id) => this.#logs.has(id))
+    const hasLog = (id: string) => this.#logs.has(id)
+    // Another runner's instances would look deleted.
+    if (await isOnlyRunner(this.#data, this.#home)) await removeOldLogs(this.#data, hasLog)
   }
 
   async #probe(id: string): Promise<void> {
@@ -122,6 +127,8 @@ export class InstanceHost {
   }
 }
 
+type Directories = { readonly data: string; readonly home: string }
+
 export type HostEvents = {
   /** All processes of all instances, once a second. */
   readonly found: (family: readonly ProcessEntry[]) => void
@@ -131,9 +138,9 @@ export type HostEvents = {
   readonly ended: () => void
 }
 
-/** The control groups of all instances begin with it. */
-export function cgroupPrefix(data: string): string {
-  return `aether-${hash('sha256', data).slice(0, 8)}-`
+/** The control groups of a runner's instances begin with it. */
+export function cgroupPrefix(home: string): string {
+  return `aether-${hash('sha256', home).slice(0, 8)}-`
 }
 
 /** Like the wall clock when the runner was started, but it never jumps. */

@@ -12,12 +12,17 @@ import { readRecord } from './record.disk.ts'
  * nor its end is the runner's. Calls `ended` when it is gone, with what it said if it failed; it
  * ends at once when there is another one. Throws when it cannot.
  */
-export function startRunner(data: string, ended: (failure: string | undefined) => void): void {
-  const directory = runnerDirectory(data)
+export function startRunner(
+  data: string,
+  ended: (failure: string | undefined) => void,
+  home = data,
+): void {
+  const directory = runnerDirectory(home)
   makeDirectory(directory)
   const path = join(directory, 'stderr')
   const complaints = openSync(path, 'w', 0o600)
-  const child = spawn(process.execPath, [SMALL_YOUNG_GENERATION, PROGRAM, resolve(data)], {
+  const args = [SMALL_YOUNG_GENERATION, PROGRAM, resolve(data), resolve(home)]
+  const child = spawn(process.execPath, args, {
     cwd: '/',
     // glibc would give each thread a heap, and keep what was freed in each.
     env: { MALLOC_ARENA_MAX: '1' },
@@ -42,9 +47,9 @@ function errorIn(stderrPath: string): string | undefined {
   }
 }
 
-/** Kills the runner of this data directory with all that it runs; resolves when they are gone. */
-export async function killRunner(data: string): Promise<void> {
-  const { runner, instances } = readRecord(data)
+/** Kills the runner of this home with all that it runs; resolves when they are gone. */
+export async function killRunner(home: string): Promise<void> {
+  const { runner, instances } = readRecord(home)
   await endFamily(runner === undefined ? instances : [runner, ...instances])
 }
 
