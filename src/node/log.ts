@@ -20,6 +20,9 @@ const STALLED_MS = 1_000
 const RECENT_LINES_MAX = 500
 const RECENT_LINE_LENGTH_MAX = 2_000
 
+/** Turns a JSON line into the text that a person sees, or into nothing. */
+export type LineFormat = (line: string) => string
+
 export type NodeLog = {
   readonly logger: Logger
   readonly requests: RequestLog
@@ -31,9 +34,10 @@ export type NodeLog = {
 
 /**
  * JSON lines on standard error; standard output is for people. If they cannot be written, to a full
- * disk or a closed terminal, the node goes on without them.
+ * disk or a closed terminal, the node goes on without them. With `format`, a person is reading, so
+ * each line is written immediately.
  */
-export function openLog(level: string): NodeLog {
+export function openLog(level: string, format?: LineFormat): NodeLog {
   let isClosing = false
   let movedMs = 0
   const stream = destination({
@@ -62,8 +66,8 @@ export function openLog(level: string): NodeLog {
     batch = ''
   }
   const append = (line: string) => {
-    batch += line
-    if (batch.length >= BATCH_LENGTH) writeBatch()
+    batch += format === undefined ? line : format(line)
+    if (format !== undefined || batch.length >= BATCH_LENGTH) writeBatch()
   }
   const flush = setInterval(() => {
     writeBatch()

@@ -1,17 +1,21 @@
 /** `aether start --check`: reads the settings and the files that they name, as a start does. */
 
 import { X509Certificate } from 'node:crypto'
-import { accessSync, constants, existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { createSecureContext } from 'node:tls'
 import { pino } from 'pino'
 import * as z from 'zod'
 import { AetherError } from '../base/fault.ts'
 import { errorMessage } from '../base/text.ts'
+import { findUnexpanded } from '../base/unexpanded.ts'
 import { fingerprintOf } from '../cluster/control/keyring.driver.ts'
 import { LEVEL } from '../cluster/index.ts'
+import { isS3Url } from '../storage/s3-client/index.ts'
 import type { Config } from './config/config.ts'
+import { ownUser } from './config/file-owner.ts'
+import { dataAccessError, isUnreadable, writeProblem } from './file-access.ts'
 import { Certificates } from './http/certificates.ts'
 import { objectStorageOf } from './object-storage.ts'
 import { VERSION } from './program-version.ts'
@@ -51,7 +55,9 @@ export function identityOf({ data, cluster, encryptionKeys }: Config): NodeIdent
 export async function checkStart(config: Config, slices: string | undefined): Promise<void> {
   const report = () => {}
   const { tlsCertificate, tlsKey } = config
-  if (existsSync(config.data)) accessSync(config.data, constants.R_OK | constants.W_OK)
+  const denial = dataAccessError(config.data)
+  if (denial !== undefined) throw denial
+  checkLaterKeys(config)
   if (tlsCertificate !== undefined && tlsKey !== undefined) {
     const certificates = await Certificates.openPair(tlsCertificate, tlsKey, report)
     certificates.close()
@@ -70,6 +76,35 @@ export async function checkStart(config: Config, slices: string | undefined): Pr
     await services.close()
   } finally {
     rmSync(data, { recursive: true, force: true })
+  }
+}
+
+/** Lists the settings that are valid, but will not have the effect that their author expects. */
+export function settingsWarnings({ given }: Config): string[] {
+  const unexpanded = findUnexpanded(given.all())
+  return [
+    ...unexpanded.map(({ path, sentence }) => given.locate(sentence, path, [])),
+    ...(given.dataWarning === undefined ? [] : [given.dataWarning]),
+  ]
+}
+
+/** Lists why scheduled backups would fail. A start does not check it, since a share may hang. */
+export function backupWarnings({ backup }: Config): string[] {
+  if (backup === undefined) return []
+  const written = [
+    ...(isS3Url(backup.directory) ? [] : [backup.directory]),
+    ...(existsSync(backup.keyFile) ? [] : [dirname(backup.keyFile)]),
+  ]
+  return written.flatMap((it) => writeProblem(it) ?? []).map((it) => `backups would fail: ${it}`)
+}
+
+/** Checks the keys that a node reads only when it needs them. */
+function checkLaterKeys({ backup, mirror }: Config): void {
+  const keys = { 'backup.key_file': backup?.keyFile, 'mirror.signing_key': mirror.signingKey }
+  for (const [setting, path] of Object.entries(keys)) {
+    if (path === undefined || !isUnreadable(path)) continue
+    const message = `${setting}: ${ownUser()} cannot read ${path}`
+    throw new AetherError('settings-refused', message, 'Allow that user to read the file.')
   }
 }
 

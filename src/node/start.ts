@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from 'pino'
 import { EXIT_RESTART } from '../base/exit-code.ts'
 import { AetherError } from '../base/fault.ts'
 import { countBuffersAsHeap, releaseMemoryWhenIdle } from '../base/garbage-collector.process.ts'
 import { keepNextTickFast } from '../base/next-tick.driver.ts'
 import { errorMessage } from '../base/text.ts'
-import { findUnexpanded } from '../base/unexpanded.ts'
 import { notEnrolled } from '../cluster/membership/enrollment.disk.ts'
 import {
   ownIdentity,
@@ -15,15 +15,22 @@ import {
   stopRunner,
 } from '../platform/agent/shutdown.process.ts'
 import { type Config, readConfig } from './config/config.ts'
-import type { Flags, Variables } from './config/given.ts'
-import { withDamageAdvice } from './damage-advice.ts'
+import type { Flags } from './config/given.ts'
 import { withReachableListener } from './joining/addresses.ts'
 import { awaitsEnrollment, untilEnrolled } from './joining/await-enrollment.ts'
 import { localUrl } from './local-url.ts'
 import { type NodeLog, openLog } from './log.ts'
 import { type AetherNode, openNode } from './node.ts'
 import type { Restart } from './restart-check.ts'
-import { checkStart, identityOf } from './start-check.ts'
+import { backupWarnings, checkStart, identityOf, settingsWarnings } from './start-check.ts'
+import {
+  diagnose,
+  EXIT_BAD_USAGE,
+  exitCodeOfRun,
+  exitCodeOfStart,
+  explain,
+} from './start-failure.ts'
+import { SystemdNotifier } from './systemd-notifier.ts'
 import { greeting } from './ui/greeting.ts'
 
 export type StartOptions = {
@@ -39,6 +46,8 @@ export type StartOptions = {
   readonly stderr: NodeJS.WritableStream
   /** Instead of the text for people, one line of JSON with `url` and, if it was made, `token`. */
   readonly json: boolean
+  /** Formats the log for a terminal. `showsAll`: the settings ask for every request. */
+  readonly terminalLine?: ((line: string, showsAll: boolean) => string) | undefined
   /** How users call this program. */
   readonly command?: string | undefined
   /**
@@ -57,14 +66,17 @@ type Running = {
   readonly data: string
   readonly config: Config
   readonly stop: Promise<StopCause>
+  readonly systemd: SystemdNotifier
 }
 
-/** Exit codes: the node failed, or its settings are wrong. */
-const EXIT_FAILED = 1
-const EXIT_BAD_USAGE = 2
+/**
+ * How long `systemctl start` waits for a member's cluster. The other members may be started only
+ * after it has returned.
+ */
+const CLUSTER_WAIT_MS = 10_000
 
-/** EX_CONFIG of sysexits.h, after which the systemd unit does not restart the node. */
-const EXIT_NO_MEMBER = 78
+/** What a stop may take besides its delay and the applications: requests have 30 s of it. */
+const CLOSE_MS = 90_000
 
 /** A repeated signal within this time is the same one, and not a request to stop at once. */
 const SAME_SIGNAL_MS = 1_000
@@ -77,26 +89,24 @@ const CLOSE_GRACE_MS = 1_000
  * disk fails. `stopped` resolves with the exit code when everything is closed.
  */
 export async function startNode(options: StartOptions): Promise<{ stopped: Promise<number> }> {
-  const config = readConfig(options.flags, options.env)
+  const { flags, env, successor, stderr } = options
+  const systemd = new SystemdNotifier(options.check ? {} : env, (text) => warn(text, options))
+  const config = readConfig(flags, env)
   if (!config.ok) {
-    options.stderr.write(`aether: ${config.error.detail}\n`)
-    return { stopped: Promise.resolve(EXIT_BAD_USAGE) }
+    stderr.write(`aether: ${config.error.detail}\n`)
+    return { stopped: systemd.show(config.error.detail).then(() => EXIT_BAD_USAGE) }
   }
-  const { flags, env, successor } = options
   const slices = env['AETHER_INFRA']
   if (options.check) return { stopped: check(config.value, slices, options) }
   if (await awaitsEnrollment(config.value))
-    return { stopped: startOnceEnrolled(config.value, options) }
+    return { stopped: startOnceEnrolled(config.value, systemd, options) }
   countBuffersAsHeap()
   keepNextTickFast()
   releaseMemoryWhenIdle({ isHeapSmall: true })
   // Only this user may read the data, even in an existing directory that is open to others.
   process.umask(0o077)
-  const log = openLog(config.value.logLevel)
-  const { given } = config.value
-  for (const { path, sentence } of findUnexpanded(given.all())) {
-    log.logger.warn(given.locate(sentence, path, []))
-  }
+  const log = openLogFor(config.value, options)
+  for (const warning of settingsWarnings(config.value)) log.logger.warn(warning)
   try {
     const request = Promise.withResolvers<StopCause>()
     const node = await openNode({
@@ -110,31 +120,51 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
       ...(slices === undefined ? {} : { slices }),
     })
     const stop = Promise.race([stopSignal(), request.promise])
-    const running = { node, log, stop, data: config.value.data, config: config.value }
-    void notePid(running)
+    const running = { node, log, stop, systemd, data: config.value.data, config: config.value }
+    void noteProcess(running)
     return { stopped: run(running, options).finally(() => log.close()) }
   } catch (cause) {
     await log.close()
-    options.stderr.write(`aether: ${explain(withDamageAdvice(cause, config.value))}\n`)
-    return { stopped: Promise.resolve(exitCodeOf(cause, env)) }
+    const fault = diagnose(cause, config.value)
+    stderr.write(`aether: ${explain(fault)}\n`)
+    return { stopped: systemd.show(explain(fault)).then(() => exitCodeOfStart(fault, env)) }
   }
 }
 
+function warn(text: string, { stderr }: StartOptions): void {
+  stderr.write(`aether: warning: ${text}\n`)
+}
+
+function openLogFor({ logLevel, given }: Config, { terminalLine }: StartOptions): NodeLog {
+  const showsAll = logLevel === 'debug' || Object.keys(given.pick(['request_log'])).length > 0
+  return openLog(logLevel, terminalLine && ((line) => terminalLine(line, showsAll)))
+}
+
 /** Reads the settings again, since the commands that end the wait rewrite them. */
-async function startOnceEnrolled(config: Config, options: StartOptions): Promise<number> {
+async function startOnceEnrolled(
+  config: Config,
+  systemd: SystemdNotifier,
+  options: StartOptions,
+): Promise<number> {
   const enrolled = untilEnrolled(config)
-  options.stderr.write(`aether: waiting, since ${explain(notEnrolled(config.data))}\n`)
-  return (await enrolled) ? (await startNode(options)).stopped : 0
+  const reason = notEnrolled(config.data)
+  options.stderr.write(`aether: waiting, since ${explain(reason)}\n`)
+  systemd.started(() => `Not ready: ${reason.message}`)
+  if (!(await enrolled)) return 0
+  await systemd.show('Starting')
+  return (await startNode(options)).stopped
 }
 
 /** `aether start --check`. Resolves with the exit code. */
 async function check(
   config: Config,
   slices: string | undefined,
-  { json, env, stdout, stderr }: StartOptions,
+  options: StartOptions,
 ): Promise<number> {
+  const { json, stdout, stderr } = options
   try {
     await checkStart(config, slices)
+    for (const text of [...settingsWarnings(config), ...backupWarnings(config)]) warn(text, options)
     const path = resolve(config.given.path)
     const words = existsSync(path)
       ? `the settings in ${path}, and the files that they refer to, are valid`
@@ -144,29 +174,22 @@ async function check(
     return 0
   } catch (cause) {
     stderr.write(`aether: ${explain(cause)}\n`)
-    return exitCodeOf(cause, env)
+    return exitCodeOfStart(cause, {})
   }
 }
 
-function exitCodeOf(cause: unknown, env: Variables): number {
-  const isUsage = cause instanceof AetherError && cause.code === 'settings-refused'
-  return isUsage ? EXIT_BAD_USAGE : failureCodeOf(cause, env)
-}
-
-function failureCodeOf(cause: unknown, env: Variables): number {
-  const code = cause instanceof AetherError ? cause.code : undefined
-  if (code === 'drained') return 0
-  // systemd sets the variable for the shipped unit. Other callers expect 1.
-  return code === 'membership-lost' && env['STATE_DIRECTORY'] ? EXIT_NO_MEMBER : EXIT_FAILED
-}
-
 /** A failure is harmless, since the token is shown too. */
-function keep({ node, config, log }: Running, token: string, { keepToken }: StartOptions): void {
+function keep(
+  { node, config, log }: Running,
+  token: string,
+  { keepToken, env }: StartOptions,
+): void {
   try {
     // Commands without --server ask at loopback.
     for (const url of new Set([node.url, localUrl(config.host, node.url)])) keepToken?.(url, token)
   } catch (cause) {
-    log.logger.warn(
+    // A service's user often has no home directory.
+    log.logger[env['STATE_DIRECTORY'] ? 'debug' : 'warn'](
       { reason: errorMessage(cause) },
       'the token could not be saved for the current operating system user',
     )
@@ -212,26 +235,51 @@ function stopSignal(): Promise<StopCause> {
   })
 }
 
-/** For `aether stop`, which finds the node by its data directory. */
-async function notePid({ node, data, stop }: Running): Promise<void> {
+/** Notes the process for `aether stop`, which finds the node by its data directory. */
+async function noteProcess({ node, data, stop }: Running): Promise<void> {
   const noted = { ...(await ownIdentity()), url: node.url }
   recordNode(data, { ...noted, isStopping: false })
-  await stop
-  recordNode(data, { ...noted, isStopping: true })
+  const cause = await stop
+  recordNode(data, { ...noted, isStopping: true, stopMs: stopMsOf(node, cause) })
+}
+
+/**
+ * Ctrl-C and `aether stop` end all instances. A service that is restarted leaves them to their
+ * runner, except as process 1, with which everything in its container ends.
+ */
+function keepsInstances(cause: StopCause | 'restart'): boolean {
+  if (cause === 'restart') return true
+  return cause.signal === 'SIGTERM' && process.pid !== 1 && !process.connected
+}
+
+/** Returns how long an orderly stop may take. */
+function stopMsOf(node: AetherNode, cause: StopCause): number {
+  return node.closeWaitMs(!keepsInstances(cause)) + CLOSE_MS
+}
+
+/** Lets `systemctl start` return once the node serves, or is only waiting for other members. */
+async function reportStart(running: Running, greeted: Promise<unknown>, end: Promise<unknown>) {
+  const { node, config, systemd } = running
+  const waits = config.cluster === undefined ? [] : [sleep(CLUSTER_WAIT_MS, false, { ref: false })]
+  const hasEnded = await Promise.race([end.then(() => true), greeted.then(() => false), ...waits])
+  if (hasEnded) return
+  systemd.started(() => {
+    const reason = node.notReadyReason()
+    const state = reason === undefined ? `Serving at ${node.publicUrl}` : `Not ready: ${reason}`
+    return config.given.dataWarning === undefined ? state : `${state}. ${config.given.dataWarning}`
+  })
 }
 
 /** Closes the node in order, and resolves with the exit code. */
-async function close(
-  { node, log: { logger }, data, stop }: Running,
-  cause: StopCause | 'restart',
-): Promise<number> {
+async function close(running: Running, cause: StopCause | 'restart'): Promise<number> {
+  const { node, data, stop, systemd } = running
+  const { logger } = running.log
+  // A restart keeps this process, so for systemd the service stays active.
+  if (cause === 'restart') void systemd.show('Restarting')
+  else systemd.stopping('Stopping', stopMsOf(node, cause))
   if (cause === 'restart') {
     logger.info("restarting at an administrator's request; requests in flight can finish")
   } else logger.info(cause, 'stopping; requests in flight can finish')
-  // Ctrl-C and `aether stop` end all instances. A service that is stopped or updated leaves them to
-  // their runner, except as process 1, with which everything in its container ends.
-  const keepsInstances = (it: StopCause | 'restart') =>
-    it === 'restart' || (it.signal === 'SIGTERM' && process.pid !== 1 && !process.connected)
   await node.close(!keepsInstances(cause))
   // A stop that was asked for meanwhile overrides the restart.
   const last = (await Promise.race([stop, undefined])) ?? cause
@@ -239,31 +287,35 @@ async function close(
   if (keepsInstances(last)) releaseCgroup()
   else await stopRunner(data)
   logger.info('stopped')
+  if (last !== 'restart') await systemd.show('')
   return last === 'restart' ? EXIT_RESTART : 0
 }
 
 async function run(running: Running, options: StartOptions): Promise<number> {
-  const { node, log, stop } = running
+  const { node, log, stop, systemd } = running
   const { logger } = log
   const failure = Promise.withResolvers<{ cause: unknown }>()
   node.failed.then((cause) => failure.resolve({ cause }), failure.reject)
   process.once('uncaughtException', (cause) => failure.resolve({ cause }))
   let isUp = false
-  node.ready.then(
+  const greeted = node.ready.then(
     ({ freshToken }) => {
       isUp = true
       if (freshToken !== undefined) keep(running, freshToken, options)
       return greet(node, freshToken, options, logger)
     },
     // The node has failed, then.
-    () => {},
+    () => new Promise(() => {}),
   )
   const restart = node.restart.then(() => 'restart' as const)
-  const end = await Promise.race([stop, failure.promise, restart])
+  const ended = Promise.race([stop, failure.promise, restart])
+  void reportStart(running, greeted, ended)
+  const end = await ended
   if (end === 'restart' || !('cause' in end)) return close(running, end)
   // Data in memory may no longer reach the disk: nothing is closed in an orderly way, nothing more
   // is acknowledged, and everything acknowledged is synced already.
-  const exitCode = failureCodeOf(end.cause, options.env)
+  const fault = diagnose(end.cause, running.config)
+  const exitCode = (isUp ? exitCodeOfRun : exitCodeOfStart)(fault, options.env)
   if (!(end.cause instanceof AetherError))
     logger.fatal({ err: end.cause }, 'the node is stopping because of a fatal error')
   else if (exitCode === 0) logger.info({ reason: end.cause.message }, 'stopped')
@@ -271,24 +323,9 @@ async function run(running: Running, options: StartOptions): Promise<number> {
     logger.fatal({ reason: end.cause.message }, 'the node is stopping because of a fatal error')
   await log.close()
   setTimeout(() => process.exit(exitCode), CLOSE_GRACE_MS)
-  const fault = withDamageAdvice(end.cause, running.config)
-  options.stderr.write(`aether: ${explain(fault)}\n`, () => process.exit(exitCode))
+  const shown = systemd.show(explain(fault))
+  options.stderr.write(`aether: ${explain(fault)}\n`, () => {
+    void shown.then(() => process.exit(exitCode))
+  })
   return new Promise(() => {})
-}
-
-/** The fault and the remedy, in a line or two and without a stack trace. */
-function explain(cause: unknown): string {
-  if (cause instanceof AetherError) return `${cause.message}\n${cause.next}`.trimEnd()
-  const { code = '', syscall = '', message } = cause as NodeJS.ErrnoException
-  const advice = ADVICE[`${syscall} ${code}`] ?? ADVICE[syscall] ?? ''
-  return `${message}\n${advice}`.trimEnd()
-}
-
-/** By the failed system call, with its error where that matters. */
-const ADVICE: Readonly<Record<string, string>> = {
-  'listen EADDRINUSE': 'Stop the other program, or choose a port with --port.',
-  'listen EACCES': 'Choose a port above 1023 with --port.',
-  listen: 'Choose an address of this machine with --host.',
-  getaddrinfo: 'Choose an address of this machine with --host.',
-  mkdir: 'Use --data to choose a directory that can be created and written to.',
 }

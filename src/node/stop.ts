@@ -1,7 +1,7 @@
 import { accessSync, constants } from 'node:fs'
-import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { err, ok, type Result } from '../base/result.ts'
+import { errorMessage } from '../base/text.ts'
 import {
   isRunning,
   type ProcessIdentity,
@@ -9,11 +9,15 @@ import {
   stopRunner,
 } from '../platform/agent/shutdown.process.ts'
 import { readConfig } from './config/config.ts'
-import type { ConfigRefusal, Flags, Variables } from './config/given.ts'
+import { type ConfigRefusal, type Flags, refuse, type Variables } from './config/given.ts'
+import { dataDirectoryOf, type LocalNode } from './config/systemd-unit.ts'
+import { enterUnit } from './config/unit-user.ts'
 
 export type StopTarget = {
   readonly flags: Pick<Flags, 'data' | 'config'>
   readonly env: Variables
+  /** The node may be that of the systemd unit, whose user this process then becomes. */
+  readonly mayEnterUnit?: boolean
   /** Nothing is stopped unless the latest node of the data directory had this address. */
   readonly url?: string | undefined
 }
@@ -41,12 +45,12 @@ const POLL_MS = 100
  * instances that a node has left running. Needs neither a token nor a quorum.
  */
 export async function stopLocalNode(
-  { flags, env, url }: StopTarget,
+  { url, ...target }: StopTarget,
   onWait: () => void,
 ): Promise<Result<Stopped, StopFailure>> {
-  const config = readConfig(flags, env)
-  if (!config.ok) return config
-  const data = resolve(config.value.data)
+  const found = findData(target)
+  if (!found.ok) return found
+  const data = found.value
   try {
     accessSync(data, constants.R_OK | constants.X_OK)
   } catch (cause) {
@@ -61,20 +65,39 @@ export async function stopLocalNode(
   const { pid } = node
   if (!node.isStopping && !interrupt(pid)) return err({ kind: 'not-permitted', pid })
   onWait()
-  if ((await untilEnded(node)) === 'still-running') return err({ kind: 'still-running', pid })
+  const end = await untilEnded(node, () => readNode(data)?.stopMs)
+  if (end === 'still-running') return err({ kind: end, pid })
   // The node may have been stopping as a service, which leaves its instances running.
   await stopRunner(data)
   return ok({ data, ended: 'node' })
 }
 
-/** Waits for the end of a process. One that is `unknown` runs on another machine, or has ended. */
+function findData({ flags, env, mayEnterUnit }: StopTarget): Result<string, ConfigRefusal> {
+  try {
+    const given = { flags, env, cwd: process.cwd() }
+    const node: LocalNode = mayEnterUnit ? enterUnit(given) : given
+    // Wrong settings may be why the unit has failed, and left its applications running.
+    if (node.unitUser !== undefined) return ok(dataDirectoryOf(node))
+    const config = readConfig(flags, env)
+    return config.ok ? ok(config.value.data) : config
+  } catch (cause) {
+    return refuse(errorMessage(cause))
+  }
+}
+
+/**
+ * Waits for the end of a process. One that is `unknown` runs on another machine, or has ended.
+ * `announcedMs` returns the time that the node says it needs.
+ */
 export async function untilEnded(
   node: ProcessIdentity,
+  announcedMs: () => number | undefined = () => undefined,
 ): Promise<'ended' | 'unknown' | 'still-running'> {
   if (!(await isRunning(node))) return 'unknown'
-  const deadlineMs = performance.now() + STOP_TIMEOUT_MS
+  const startMs = performance.now()
   while (await isRunning(node)) {
-    if (performance.now() > deadlineMs) return 'still-running'
+    const waitedMs = performance.now() - startMs
+    if (waitedMs > STOP_TIMEOUT_MS && waitedMs > (announcedMs() ?? 0)) return 'still-running'
     await sleep(POLL_MS)
   }
   return 'ended'

@@ -8,6 +8,24 @@ export function readableLine(line: string): string {
   return format(line).replace(/\p{Cc}/gu, ' ')
 }
 
+/** Builds cause these all the time: a challenge before credentials, and a probe for a file. */
+const ORDINARY_STATUSES = [401, 404]
+
+/**
+ * Formats a log line of a node that runs in a terminal, with its line break. Returns an empty text
+ * for what would bury the greeting: ordinary requests, unless `showsAll`.
+ */
+export function terminalLine(line: string, showsAll: boolean): string {
+  const entry = parse(line)
+  if (entry?.['msg'] === 'ready' && !showsAll) return ''
+  if (entry?.['msg'] !== 'request') return `${readableLine(line.trimEnd())}\n`
+  const { level, time, method, url, status, durationMs, principal } = entry
+  const hasFailed = Number(status) >= 400 && !ORDINARY_STATUSES.includes(Number(status))
+  if (!hasFailed && !showsAll) return ''
+  const msg = `${method} ${url} ${status} (${Math.round(Number(durationMs))} ms, ${principal})`
+  return `${readableLine(JSON.stringify({ level, time, msg }))}\n`
+}
+
 function format(line: string): string {
   const entry = parse(line)
   if (entry === undefined) return line

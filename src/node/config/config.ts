@@ -10,6 +10,7 @@ import { SignInSection } from '../access/users/settings.ts'
 import { AdminTokenFile } from './admin-token-file.ts'
 import { BackupSection } from './backup-section.ts'
 import { type ClusterConfig, ClusterSection, readClusterConfig } from './cluster-section.ts'
+import { DEFAULT_DATA } from './data-directory.ts'
 import { readEncryptionKeys } from './encryption-keys.ts'
 import { type ConfigRefusal, type Flags, GivenSettings, refuse, type Variables } from './given.ts'
 import { PathPrefix } from './path-prefix.ts'
@@ -63,11 +64,14 @@ const PublicKey = z.string().transform((given, { issues }) => {
 })
 
 export const Settings = z.strictObject({
-  /** The data directory. It is created if missing. Only one process at a time can use it. */
+  /**
+   * The data directory. It is created if missing. Only one process at a time can use it. Under the
+   * systemd unit, the default is `/var/lib/aether`, which stays in use while it holds data.
+   */
   data: z
     .string()
     .min(1)
-    .default('data')
+    .default(DEFAULT_DATA)
     .transform((path) => resolve(path)),
   /** The address to listen on. On a non-loopback address, every request needs a token. */
   host: z.string().min(1).default('127.0.0.1'),
@@ -89,6 +93,8 @@ export const Settings = z.strictObject({
   trustedProxies: Texts.pipe(z.array(Network)).default([]),
   /** The node's URL path prefix, if the reverse proxy does not strip it. */
   pathPrefix: PathPrefix,
+  /** Requires a token for requests on loopback too. */
+  requireTokens: z._default(boolean(), false),
   /** Allows anonymous reads on a node that otherwise requires tokens. */
   anonymousRead: z._default(boolean(), false),
   /**
@@ -109,12 +115,12 @@ export const Settings = z.strictObject({
   idleSeconds: z._default(integer(120, 86_400), 620),
   /**
    * How long a stopping node still serves, so that load balancers notice that it is not ready. The
-   * default is 7, or 0 if the node listens on loopback and `hosts` is not set.
+   * default is 7, or 0 if the node is the only member, or listens on loopback without `hosts`.
    */
   stopDelaySeconds: z.optional(integer(0, 3_600)),
   /**
    * Writes one log line for each request. Successful health probes, metrics scrapes and instance
-   * reports are logged at level `debug`.
+   * reports are logged at level `debug`. A terminal shows only failed requests, unless this is set.
    */
   requestLog: z._default(boolean(), true),
   /** `debug`, `info`, `warn` or `error`. */

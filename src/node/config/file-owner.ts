@@ -1,5 +1,6 @@
 /** Lets root write files that belong to the user who runs the node. */
 import { existsSync, lchownSync, mkdirSync, statSync } from 'node:fs'
+import { userInfo } from 'node:os'
 import { dirname } from 'node:path'
 
 export type Owner = { readonly uid: number; readonly gid: number }
@@ -40,6 +41,16 @@ export async function asOwner<T>(owner: Owner | undefined, work: () => Promise<T
       process.seteuid?.(0)
       process.setegid?.(gid)
     }
+  }
+}
+
+/** Names this process's user. In a container it may have no name. */
+export function ownUser(): string {
+  const uid = process.getuid?.()
+  try {
+    return `the user ${userInfo().username} (uid ${uid})`
+  } catch {
+    return `the user with uid ${uid}`
   }
 }
 

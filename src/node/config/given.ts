@@ -1,8 +1,16 @@
 import { readFileSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { err, ok, type Result } from '../../base/result.ts'
 import { errorMessage } from '../../base/text.ts'
 import { TomlFile } from '../../base/toml.ts'
 import { isSameName, type SchemaIssue, SETTINGS_VENDOR, suggestion } from '../../slice/index.ts'
+import {
+  containsData,
+  explainUnusedData,
+  isSameDirectory,
+  unitDefaultData,
+} from './data-directory.ts'
+import { ownUser } from './file-owner.ts'
 
 export type ConfigRefusal = { readonly kind: 'bad-config'; readonly detail: string }
 
@@ -34,10 +42,13 @@ export const CONFIG_FILE = 'aether.toml'
 export class GivenSettings {
   /** The path of the file, whether or not it exists. */
   readonly path: string
+  /** Why the file's `data` is not in effect, if the unit's default directory is used instead. */
+  readonly dataWarning: string | undefined
   readonly #all: readonly Given[]
 
-  private constructor(path: string, all: readonly Given[]) {
+  private constructor(path: string, all: readonly Given[], dataWarning: string | undefined) {
     this.path = path
+    this.dataWarning = dataWarning
     this.#all = all
   }
 
@@ -46,7 +57,9 @@ export class GivenSettings {
     const path = config ?? (env['AETHER_CONFIG'] || undefined)
     const file = fromFile(path)
     if (!file.ok) return file
-    const variables = withClusterVariables(fromVariables(env), file.value)
+    const { variable, warning } = chooseData(env, file.value)
+    const given = fromVariables({ ...env, AETHER_DATA: variable })
+    const variables = withClusterVariables(given, file.value)
     const all = [variables, fromFlags(others)].reduce(
       (weaker, stronger) => [
         ...weaker.filter(({ key }) => !stronger.some((each) => isSameName(each.key, key))),
@@ -54,7 +67,8 @@ export class GivenSettings {
       ],
       file.value,
     )
-    return ok(new GivenSettings(path ?? CONFIG_FILE, all))
+    const dataWarning = flags.data === undefined ? warning : undefined
+    return ok(new GivenSettings(path ?? CONFIG_FILE, all, dataWarning))
   }
 
   /** A table of the settings with these names. */
@@ -116,8 +130,27 @@ function fromFile(path: string | undefined): Result<readonly Given[], ConfigRefu
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') {
       return path === undefined ? ok([]) : refuse(`the configuration file ${name} does not exist`)
     }
-    return refuse(`${name} cannot be read: ${errorMessage(cause)}`)
+    const user = (cause as NodeJS.ErrnoException).code === 'EACCES' ? ` by ${ownUser()}` : ''
+    return refuse(`${name} cannot be read${user}: ${errorMessage(cause)}`)
   }
+}
+
+/**
+ * Lets the file's `data` override the unit's default directory, unless that holds data: the node
+ * would seem to have lost everything. `variable` is what remains of `AETHER_DATA`.
+ */
+function chooseData(
+  env: Variables,
+  file: readonly Given[],
+): { readonly variable: string | undefined; readonly warning?: string } {
+  const fallback = unitDefaultData(env)
+  const setting = file.find(({ key }) => isSameName(key, 'data'))
+  if (fallback === undefined || setting === undefined) return { variable: env['AETHER_DATA'] }
+  if (!containsData(fallback)) return { variable: undefined }
+  const configured = resolve(`${setting.value}`)
+  if (isSameDirectory(fallback, configured)) return { variable: fallback }
+  const warning = `${setting.placeOf([setting.key])}: ${explainUnusedData(fallback, configured)}`
+  return { variable: fallback, warning }
 }
 
 function fromFlags(flags: Omit<Flags, 'config'>): readonly Given[] {

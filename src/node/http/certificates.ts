@@ -1,3 +1,4 @@
+import { access, constants } from 'node:fs/promises'
 import { sep } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { AetherError } from '../../base/fault.ts'
@@ -152,6 +153,7 @@ type Source = {
 
 async function filesOf(source: Source, path: string): Promise<readonly PemFile[]> {
   try {
+    await access(path, constants.R_OK)
     return await source.list(path)
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException
@@ -178,4 +180,4 @@ const PEM_NEEDED =
   'Specify PEM files with a certificate and its key. ' +
   'If the setting accepts directories, you can also specify a directory such as /etc/letsencrypt/live.'
 const RIGHTS_NEEDED =
-  "Start the node as root, or copy the files to a location that the node's user can read."
+  "Let the node's user read the files, or copy them to a location that it can read."

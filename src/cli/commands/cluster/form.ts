@@ -1,6 +1,6 @@
 import type { NodeId } from '../../../base/ids.ts'
 import { err, ok } from '../../../base/result.ts'
-import { adoptUnit } from '../../../node/config/systemd-unit.ts'
+import { enterUnit } from '../../../node/config/unit-user.ts'
 import { formWithout } from '../../../node/form.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { localFailure } from './local-failure.ts'
@@ -15,7 +15,7 @@ export type FormFlags = {
 export async function clusterForm({ without, ...flags }: FormFlags, session: Session): Outcome {
   try {
     const { env, cwd } = session.environment
-    const node = adoptUnit({ flags, env, cwd })
+    const node = enterUnit({ flags, env, cwd })
     const self = await formWithout(without as NodeId[], node.flags, node.env)
     const absent = without.join(' and ')
     const text = `${self} and the other founding nodes no longer wait for ${absent}. You can start ${absent} later with an empty data directory.`

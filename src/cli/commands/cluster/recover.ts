@@ -1,7 +1,7 @@
 import { err, ok } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
 import { refused } from '../../../client/failure.ts'
-import { adoptUnit } from '../../../node/config/systemd-unit.ts'
+import { enterUnit } from '../../../node/config/unit-user.ts'
 import type { RecoveryPlan } from '../../../node/index.ts'
 import { recoverNode } from '../../../node/recover.ts'
 import type { Outcome, Session } from '../../session/session.ts'
@@ -24,7 +24,7 @@ export async function clusterRecover(given: RecoverFlags, session: Session): Out
   }
   try {
     const isRecovered = await recoverNode({
-      ...adoptUnit({ flags, env, cwd }),
+      ...enterUnit({ flags, env, cwd }),
       areOthersOff,
       onPlan,
     })

@@ -1,26 +1,71 @@
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { Failure } from '../../../client/failure.ts'
+import type { LocalNode } from '../../../node/config/systemd-unit.ts'
+import { enterUnit } from '../../../node/config/unit-user.ts'
+import { terminalLine } from '../../output/log-line.ts'
 import { ownCommand } from '../../output/own-command.ts'
 import { keepToken } from '../../session/kept-tokens.ts'
 import type { CliEnvironment, StartFlags } from '../../session/session.ts'
+import { successor } from '../../successor.ts'
+import { localFailure } from '../cluster/local-failure.ts'
 
 /**
  * `aether start`: runs a node in this process until it stops, and returns its exit code. With
  * `json` it prints its address as JSON. With `check` it only finds out whether the node would start.
  */
 export async function start(
-  { newAdminToken, check, ...flags }: StartFlags,
+  given: StartFlags,
   json: boolean,
-  { startNode, env, stdout, stderr }: CliEnvironment,
+  environment: CliEnvironment,
 ): Promise<number> {
+  const { startNode, stdout, stderr } = environment
+  const local = findNode(given, json, environment)
+  if (!local.ok) {
+    const { message, next } = local.error
+    stderr.write(`aether: ${[message, next].join('\n').trimEnd()}\n`)
+    return 1
+  }
+  const { flags, env } = local.value
   const node = await startNode({
     flags,
-    newAdminToken,
-    check,
+    newAdminToken: given.newAdminToken,
+    check: given.check,
     env,
     stdout,
     stderr,
     json,
+    terminalLine: stderr.isTTY ? terminalLine : undefined,
     command: ownCommand(),
     keepToken: (url, token) => keepToken(url, token, env),
   })
   return node.stopped
+}
+
+/** Takes on the settings and the user of the systemd unit, if the command is meant for its node. */
+function findNode(
+  { newAdminToken, check, ...flags }: StartFlags,
+  json: boolean,
+  { env, cwd, stderr }: CliEnvironment,
+): Result<LocalNode, Failure> {
+  const { launcher } = successor()
+  const switches = Object.entries({ 'new-admin-token': newAdminToken, check, json })
+  try {
+    const node = enterUnit(
+      { flags, env, cwd },
+      {
+        prepare: (_, { path, user }) => {
+          if (!json) stderr.write(`aether: running as the user ${user}, like ${path}\n`)
+        },
+        restartWith: (adopted) => [
+          launcher,
+          'start',
+          ...Object.entries(adopted).map(([name, value]) => `--${name}=${value}`),
+          ...switches.filter(([, isOn]) => isOn).map(([name]) => `--${name}`),
+        ],
+      },
+    )
+    return ok(node)
+  } catch (error) {
+    return err(localFailure(error))
+  }
 }

@@ -36,7 +36,8 @@ export async function stop(
   const { env, stderr } = environment
   const onWait = () =>
     void stderr.write('aether: stopping; waiting for in-flight requests to finish\n')
-  const stopLocal = (url?: string) => stopLocalNode({ flags, env, url }, onWait)
+  // This may give up root's permissions, so nothing may follow it.
+  const stopLocal = (url?: string) => stopLocalNode({ flags, env, url, mayEnterUnit: true }, onWait)
   if (flags.data !== undefined || flags.config !== undefined) {
     if (server !== undefined)
       return err(badUsage('--server cannot be used with --data or --config'))
@@ -46,7 +47,7 @@ export async function stop(
   }
   const isServerNamed = Boolean(server ?? env['AETHER_SERVER'])
   if (!isServerNamed && node === undefined && !(token ?? env['AETHER_TOKEN'])) {
-    const outcome = outcomeIfFound(await stopLocal())
+    const outcome = outcomeIfFound(await stopLocalNode({ flags, env }, onWait))
     if (outcome !== undefined) return outcome
   }
   const session = await openSession()
@@ -76,7 +77,7 @@ async function stopServer(server: Server, meant: string | undefined, onWait: () 
   if (!(await untilSilent(server, node))) return err(stillRunning(name, process.pid))
   return ok({
     data,
-    text: `${name} no longer responds; its instances will stop within ten seconds`,
+    text: `${name} no longer responds; its services will stop within ten seconds`,
   })
 }
 
@@ -132,7 +133,7 @@ function explain(failure: StopFailure): Failure {
 function stillRunning(name: string, pid: number): Failure {
   return refused(
     `${name} has not stopped after ${STOP_TIMEOUT_MS / 1_000} s`,
-    `On its machine, run: kill -KILL ${shellWord(pid)}, then aether stop --data <directory>.`,
+    `An application may still be using its stop_timeout. To stop waiting, run on the node's machine: kill -KILL ${shellWord(pid)}, then aether stop --data <directory>.`,
   )
 }
 

@@ -1,8 +1,12 @@
+import { existsSync, readdirSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import { type CheckedFiles, checkSalvagedFiles } from '../../../maven/index.ts'
+import { makeOwnedDirectory, type Owner } from '../../../node/config/file-owner.ts'
+import { type LocalNode, settingsPathOf } from '../../../node/config/systemd-unit.ts'
+import { enterUnit } from '../../../node/config/unit-user.ts'
 import { salvageNode, startOfDivergedCopy } from '../../../node/salvage.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { localFailure } from '../cluster/local-failure.ts'
@@ -15,13 +19,15 @@ const SHOWN_MAX = 20
 
 /** `aether salvage <new directory>` */
 export async function salvage(target: string, flags: SalvageFlags, session: Session): Outcome {
-  const { env, stderr } = session.environment
+  const { env, cwd, stderr } = session.environment
   let files: CheckedFiles = { intact: 0, newestMs: 0, lost: [] }
   try {
+    const directory = resolve(cwd, target)
+    const node = enterUnit({ flags, env, cwd }, { prepare: (user) => createFor(user, directory) })
     const { from, to, ...salvaged } = await salvageNode({
-      flags,
-      env,
-      to: target,
+      flags: node.flags,
+      env: node.env,
+      to: directory,
       onStep: (step) => void stderr.write(`aether: ${step}\n`),
       check: async (data) => {
         files = await checkSalvagedFiles(data)
@@ -38,10 +44,25 @@ export async function salvage(target: string, flags: SalvageFlags, session: Sess
       describeLosses(losses, SHOWN_MAX),
       '',
       `${from} was not modified. The full report is in ${report}.`,
-      `Start the node with the copy as its data directory, and keep its other settings: ${start}`,
+      node.unitUser === undefined || losses.control === 'diverged'
+        ? `Start the node with the copy as its data directory, and keep its other settings: ${start}`
+        : startOfUnit(node, from, to),
     ]
     return ok({ data: { from, to, ...losses }, text: text.join('\n') })
   } catch (error) {
     return err(localFailure(error))
   }
+}
+
+/** Gives the unit's user the new directory. One that has content is left to the salvage to reject. */
+function createFor(user: Owner, directory: string): void {
+  const isUsable = existsSync(directory)
+    ? readdirSync(directory).every((name) => name === 'lost+found')
+    : existsSync(dirname(directory))
+  if (isUsable) makeOwnedDirectory(directory, user)
+}
+
+function startOfUnit(node: LocalNode, from: string, to: string): string {
+  const setting = `data = ${JSON.stringify(to)}`
+  return `To use the copy, move the contents of ${from} elsewhere, set ${setting} in ${settingsPathOf(node)}, and run: systemctl start aether`
 }

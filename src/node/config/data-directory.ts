@@ -1,0 +1,50 @@
+/** Chooses between the unit's default data directory and the one that the settings file names. */
+import { existsSync, realpathSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { shellWord } from '../../base/shell-word.ts'
+
+/** Relative to the working directory. */
+export const DEFAULT_DATA = 'data'
+
+/**
+ * Returns `AETHER_DATA` if it merely repeats the unit's `StateDirectory`. Such a value is a default,
+ * whereas any other value is the operator's choice.
+ */
+export function unitDefaultData(
+  env: Readonly<Record<string, string | undefined>>,
+): string | undefined {
+  const data = env['AETHER_DATA']
+  return data && data === env['STATE_DIRECTORY'] ? data : undefined
+}
+
+/** Checks whether a node has used the directory, or has been enrolled in it. */
+export function containsData(directory: string): boolean {
+  return ['engine', 'consensus'].some((name) => existsSync(join(directory, name)))
+}
+
+export function isSameDirectory(one: string, other: string): boolean {
+  const real = (path: string) => (existsSync(path) ? realpathSync(path) : resolve(path))
+  return real(one) === real(other)
+}
+
+/** Explains why the node uses `used` instead of `configured`, and how to change that. */
+export function explainUnusedData(used: string, configured: string): string {
+  const [quotedUsed, quotedConfigured] = [shellWord(used), shellWord(configured)]
+  const quotedAside = shellWord(`${used}.old`)
+  const owner = `${process.getuid?.()}:${process.getgid?.()}`
+  const reason = `data = ${JSON.stringify(configured)} is not in effect, because ${used} holds this node's data.`
+  const [purpose, ...steps] = containsData(configured)
+    ? [
+        `${configured} holds data too. If that is the data you want to serve, run as root:`,
+        `mkdir -m 700 ${quotedAside}`,
+        `mv ${quotedUsed}/* ${quotedAside}/`,
+      ]
+    : [
+        'To move the data, run as root:',
+        `mkdir -p ${quotedConfigured}`,
+        `chown ${shellWord(owner)} ${quotedConfigured}`,
+        `mv ${quotedUsed}/* ${quotedConfigured}/`,
+      ]
+  const command = ['systemctl stop aether', ...steps, 'systemctl start aether'].join(' && ')
+  return `${reason} ${purpose} ${command}`
+}

@@ -1,0 +1,133 @@
+/** Reads where, and as which user, the installed systemd unit runs the node: systemd.exec(5). */
+import { execFileSync } from 'node:child_process'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { parseEnv } from 'node:util'
+import { AetherError } from '../../base/fault.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import type { Owner } from './file-owner.ts'
+import type { Variables } from './given.ts'
+
+const UNIT_NAME = 'aether.service'
+
+/** In systemd's order of precedence: the operator's files come before those of a package. */
+const UNIT_DIRECTORIES = [
+  '/etc/systemd/system',
+  '/run/systemd/system',
+  '/usr/local/lib/systemd/system',
+  '/usr/lib/systemd/system',
+  '/lib/systemd/system',
+]
+
+export type Unit = {
+  readonly path: string
+  readonly user: string
+  /** Undefined for the user's primary group. */
+  readonly group: string | undefined
+  readonly supplementaryGroups: readonly string[]
+  readonly cwd: string
+  /** Includes the variables with which systemd names the unit's directories. */
+  readonly env: Variables
+  readonly mayBindLowPorts: boolean
+}
+
+/** The identity with which a unit's processes run. */
+export type Account = Owner & { readonly groups: readonly number[]; readonly home: string }
+
+/** Reads the unit with its drop-ins. Returns undefined if it is not installed. */
+export function installedUnit(directories = UNIT_DIRECTORIES): Unit | undefined {
+  const paths = directories.map((directory) => join(directory, UNIT_NAME))
+  // A masked unit is empty. Its data still belongs to the user of the unit that it hides.
+  const path = paths.find((it) => readIfPossible(it) !== '')
+  if (path === undefined) return undefined
+  const values = parseUnit([path, ...dropInsOf(paths)].map(readIfPossible).join('\n'))
+  const last = (key: string) => values(key).at(-1)
+  const words = (key: string) => values(key).flatMap(wordsIn)
+  const [state] = words('StateDirectory')
+  const [configuration] = words('ConfigurationDirectory')
+  const files = values('EnvironmentFile').map((file) => readIfPossible(file.replace(/^-/, '')))
+  return {
+    path,
+    user: last('User') ?? 'root',
+    group: last('Group'),
+    supplementaryGroups: words('SupplementaryGroups'),
+    cwd: last('WorkingDirectory')?.replace(/^-/, '') ?? '/',
+    env: {
+      ...(state && { STATE_DIRECTORY: join('/var/lib', state) }),
+      ...(configuration && { CONFIGURATION_DIRECTORY: join('/etc', configuration) }),
+      ...Object.fromEntries(words('Environment').map(splitAssignment)),
+      ...parseEnv(files.join('\n')),
+    },
+    mayBindLowPorts: words('AmbientCapabilities').includes('CAP_NET_BIND_SERVICE'),
+  }
+}
+
+/** Looks up the unit's user, also in a directory service. Throws an AetherError. */
+export function accountOf(unit: Unit): Account {
+  const [name = '', , uid, primary, , home = '/'] = lookUp('passwd', unit.user, unit)
+  const groupId = (group: string) => Number(lookUp('group', group, unit)[2])
+  const gid = unit.group === undefined ? Number(primary) : groupId(unit.group)
+  const memberships = run('id', '-G', '--', name).split(' ').map(Number)
+  const groups = new Set([
+    gid,
+    ...memberships.filter((id) => id !== Number(primary)),
+    ...unit.supplementaryGroups.map(groupId),
+  ])
+  return { uid: Number(uid), gid, groups: [...groups], home }
+}
+
+/** Returns the fields of an entry in passwd(5) or group(5). */
+function lookUp(database: 'passwd' | 'group', name: string, { path }: Unit): string[] {
+  try {
+    return run('getent', database, '--', name).split(':')
+  } catch (cause) {
+    const [kind, quotedCommand] =
+      database === 'passwd' ? ['user', 'useradd --system'] : ['group', 'groupadd --system']
+    const next = `Create it: ${quotedCommand} ${shellWord(name)}`
+    const message = `the ${kind} ${name} of ${path} does not exist`
+    throw new AetherError('settings-refused', message, next, cause)
+  }
+}
+
+function run(program: string, ...args: string[]): string {
+  return execFileSync(program, args, { stdio: 'pipe', encoding: 'utf8' }).trim()
+}
+
+/** Lists drop-ins in the order of their names. Of two with one name, the operator's file counts. */
+function dropInsOf(unitPaths: readonly string[]): string[] {
+  const byName = new Map<string, string>()
+  for (const directory of unitPaths.map((path) => `${path}.d`).toReversed()) {
+    const names = existsSync(directory) ? readdirSync(directory) : []
+    for (const name of names) if (name.endsWith('.conf')) byName.set(name, join(directory, name))
+  }
+  return [...byName.keys()].sort().flatMap((name) => byName.get(name) ?? [])
+}
+
+/** Returns a lookup of the values of a key. An empty value discards the earlier ones. */
+function parseUnit(text: string): (key: string) => string[] {
+  const lines = text.replace(/\\\r?\n/g, ' ').matchAll(/^[ \t]*(\w+)[ \t]*=(.*)$/gm)
+  const byKey = Map.groupBy(lines, ([, key]) => key)
+  return (key) => {
+    const values = (byKey.get(key) ?? []).map(([, , value = '']) => value.trim())
+    return values.slice(values.lastIndexOf('') + 1)
+  }
+}
+
+function wordsIn(line: string): string[] {
+  const words = line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []
+  return words.map((word) => word.replace(/"([^"]*)"|'([^']*)'/g, '$1$2'))
+}
+
+function splitAssignment(word: string): readonly [string, string] {
+  const [name = '', ...value] = word.split('=')
+  return [name, value.join('=')]
+}
+
+/** An `EnvironmentFile` may be optional, or readable only by root. */
+function readIfPossible(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch {
+    return ''
+  }
+}

@@ -1,0 +1,72 @@
+/** Turns the failure of a node into a message and an exit code. */
+import { AetherError, type FaultCode } from '../base/fault.ts'
+import type { Config } from './config/config.ts'
+import type { Variables } from './config/given.ts'
+import { withDamageAdvice } from './damage-advice.ts'
+import { dataAccessError, isDenial } from './file-access.ts'
+
+/** Exit codes: the node failed, or its settings are wrong. */
+const EXIT_FAILED = 1
+export const EXIT_BAD_USAGE = 2
+
+/** EX_CONFIG of sysexits.h, after which the systemd unit does not restart the node. */
+const EXIT_NEEDS_OPERATOR = 78
+
+/** A start that fails with one of these would fail again. */
+const PERMANENT_FAULTS: readonly FaultCode[] = [
+  'data-damaged',
+  'data-directory-foreign',
+  'data-format-newer',
+  'tls-refused',
+]
+const PERMANENT_SYSTEM_ERRORS = ['EADDRNOTAVAIL', 'EEXIST', 'EISDIR', 'ENOENT', 'ENOTDIR']
+
+/** Returns the exit code of a node that could not start. */
+export function exitCodeOfStart(cause: unknown, env: Variables): number {
+  if (cause instanceof AetherError && cause.code === 'settings-refused') return EXIT_BAD_USAGE
+  return isPermanent(cause) ? operatorCode(env) : exitCodeOfRun(cause, env)
+}
+
+/** Returns the exit code of a node that was serving. A restart may recover from most failures. */
+export function exitCodeOfRun(cause: unknown, env: Variables): number {
+  const code = cause instanceof AetherError ? cause.code : undefined
+  if (code === 'drained') return 0
+  return code === 'membership-lost' ? operatorCode(env) : EXIT_FAILED
+}
+
+function operatorCode(env: Variables): number {
+  // systemd sets the variable for the shipped unit. Other callers expect 1.
+  return env['STATE_DIRECTORY'] ? EXIT_NEEDS_OPERATOR : EXIT_FAILED
+}
+
+function isPermanent(cause: unknown): boolean {
+  if (cause instanceof AetherError) {
+    return PERMANENT_FAULTS.includes(cause.code) || isPermanent(cause.cause)
+  }
+  const code = (cause as NodeJS.ErrnoException | undefined)?.code ?? ''
+  return isDenial(cause) || PERMANENT_SYSTEM_ERRORS.includes(code)
+}
+
+/** Replaces a symptom with its cause: LevelDB reports a denied access as a disk failure. */
+export function diagnose(cause: unknown, config: Config): unknown {
+  const isOfDisk = cause instanceof AetherError ? cause.code === 'disk-failed' : isDenial(cause)
+  return (isOfDisk && dataAccessError(config.data)) || withDamageAdvice(cause, config)
+}
+
+/** Returns the error and the remedy, in a line or two and without a stack trace. */
+export function explain(cause: unknown): string {
+  if (cause instanceof AetherError) return `${cause.message}\n${cause.next}`.trimEnd()
+  const { code = '', syscall = '', message } = cause as NodeJS.ErrnoException
+  const advice = ADVICE[`${syscall} ${code}`] ?? ADVICE[syscall] ?? ''
+  return `${message}\n${advice}`.trimEnd()
+}
+
+/** By the failed system call, with its error where that matters. */
+const ADVICE: Readonly<Record<string, string>> = {
+  'listen EADDRINUSE': 'Stop the other program, or choose a port with --port or the port setting.',
+  'listen EACCES':
+    'Choose a port above 1023 with --port or the port setting. Lower ports need the capability CAP_NET_BIND_SERVICE, which the systemd unit grants.',
+  listen: 'Choose an address of this machine with --host or the host setting.',
+  getaddrinfo: 'Choose an address of this machine with --host or the host setting.',
+  mkdir: 'Use --data or the data setting to choose a directory that can be created and written to.',
+}
