@@ -26,7 +26,8 @@ export function dataAccessError(data: string): AetherError | undefined {
 export function writeProblem(directory: string): string | undefined {
   const denial = existsSync(directory) ? firstDenial([directory], W_OK) : creationDenial(directory)
   if (denial === undefined) return undefined
-  const remedy = denial.code === 'EROFS' ? READ_ONLY : `As root, run: ${handOver(directory, '')}`
+  const remedy =
+    denial.code === 'EROFS' ? READ_ONLY : `As root, run: ${chownCommand(directory, '')}`
   return `${ownUser()} cannot write to ${directory}. ${remedy}`
 }
 
@@ -40,14 +41,14 @@ const READ_ONLY = 'The file system is read-only for the node: choose another dir
 function adviceOnDirectory(data: string, { code }: NodeJS.ErrnoException): string {
   if (code === 'EROFS') return READ_ONLY
   // Any other directory may hold unrelated files, whose owners must not change.
-  const command = handOver(data, containsData(data) ? ' -R' : '')
+  const command = chownCommand(data, containsData(data) ? ' -R' : '')
   return (
     `Choose another directory with --data or the data setting, or run as root: ${command}\n` +
     'In a container, change the owner of the mounted folder on the host.'
   )
 }
 
-function handOver(directory: string, quotedOption: '' | ' -R'): string {
+function chownCommand(directory: string, quotedOption: '' | ' -R'): string {
   const owner = `${process.getuid?.()}:${process.getgid?.()}`
   const chown = `chown${quotedOption} ${shellWord(owner)} ${shellWord(directory)}`
   return existsSync(directory) ? chown : `mkdir -p ${shellWord(directory)} && ${chown}`

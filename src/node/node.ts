@@ -43,6 +43,7 @@ import { showServices } from './metrics/service-metrics.ts'
 import { SliceMetrics } from './metrics/slice-metrics.ts'
 import { publicUrlOf, urlOf } from './node-url.ts'
 import { objectStorageOf, showObjectStorage, storageReportOf } from './object-storage.ts'
+import { offerLocalAccess } from './offer-local-access.ts'
 import { VERSION } from './program-version.ts'
 import { reasonNotReady } from './readiness.ts'
 import { repositoryHost } from './repository-host.ts'
@@ -69,6 +70,8 @@ export type NodeOptions = {
   /** Called when the administrator `by` asks the node to stop; closing it is up to the caller. */
   readonly onStopRequest?: (by: string) => void
   readonly restart?: Restart | undefined
+  /** Where root finds a token for this node; only under the systemd unit. */
+  readonly runtimeDirectory?: string | undefined
 }
 
 const STOP_DELAY =
@@ -301,6 +304,14 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
   )
   await listen(http, vitals, parts, config)
   const url = urlOf(config, http.port)
+  if (options.runtimeDirectory !== undefined) {
+    await offerLocalAccess(options.runtimeDirectory, {
+      url,
+      host: config.host,
+      authenticator,
+      logger,
+    })
+  }
   const ready = bringUp.run(newAdminToken)
   const stopDelay = () =>
     isReady() ? stopDelaySeconds(config, cluster.members.status().members.length) : 0

@@ -6,6 +6,7 @@ import { EXIT_RESTART } from '../base/exit-code.ts'
 import { AetherError } from '../base/fault.ts'
 import { countBuffersAsHeap, releaseMemoryWhenIdle } from '../base/garbage-collector.process.ts'
 import { keepNextTickFast } from '../base/next-tick.driver.ts'
+import { retainModules } from '../base/retained-modules.disk.ts'
 import { errorMessage } from '../base/text.ts'
 import { notEnrolled } from '../cluster/membership/enrollment.disk.ts'
 import {
@@ -14,6 +15,7 @@ import {
   releaseCgroup,
   stopRunner,
 } from '../platform/agent/shutdown.process.ts'
+import { RUNTIME_DIRECTORY } from './access/local-access.ts'
 import { type Config, readConfig } from './config/config.ts'
 import type { Flags } from './config/given.ts'
 import { withReachableListener } from './joining/addresses.ts'
@@ -98,6 +100,7 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
   }
   const slices = env['AETHER_INFRA']
   if (options.check) return { stopped: check(config.value, slices, options) }
+  retainModules(import.meta.url)
   if (await awaitsEnrollment(config.value))
     return { stopped: startOnceEnrolled(config.value, systemd, options) }
   countBuffersAsHeap()
@@ -116,6 +119,8 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
       recentLog: log.recentLines,
       newAdminToken: options.newAdminToken,
       onStopRequest: (by) => request.resolve({ by }),
+      runtimeDirectory:
+        env['RUNTIME_DIRECTORY'] === RUNTIME_DIRECTORY ? RUNTIME_DIRECTORY : undefined,
       restart: successor && { program: successor, flags, env },
       ...(slices === undefined ? {} : { slices }),
     })

@@ -13,7 +13,7 @@ export function ownerOf(...paths: readonly string[]): Owner | undefined {
 }
 
 /** Changes the owner of a file that this process has created, if it runs as root. */
-export function handOver(path: string, owner: Owner | undefined): void {
+function handOver(path: string, owner: Owner | undefined): void {
   if (isRootFor(owner)) lchownSync(path, owner.uid, owner.gid)
 }
 
