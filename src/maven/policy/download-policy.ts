@@ -8,6 +8,7 @@ import { type Metadata, withoutVersions } from '../model/metadata/metadata.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { redirectTarget } from '../repositories/redirect-target.ts'
 import type { ProxyRepository, Repositories, Repository } from '../repositories/repository.ts'
+import { exclusiveElsewhere } from '../repositories/upstream-policy.ts'
 import type { FoundFile } from '../store/found-file.ts'
 import { recordKeyOf } from '../store/partition-key.ts'
 import { timesOf } from '../store/published.ts'
@@ -75,7 +76,8 @@ export class DownloadPolicy {
     if (blocked !== undefined) return { kind: 'refused', refusal: blocked }
     const member = record.origin && repositories.find(repository)
     if (!member?.ok || member.value.type !== 'proxy') return SERVED
-    const proxy = member.value
+    const standsInFor = record.origin?.standsInFor
+    const proxy = standsInFor === undefined ? member.value : { ...member.value, standsInFor }
     const stopped = this.stopOnCopy(layout, record)
     if (stopped !== undefined) {
       const detail = `${layout.path} is not served: ${stopped.reason}.`
@@ -91,10 +93,14 @@ export class DownloadPolicy {
     return { kind: 'young', rules: young.map((each) => ({ proxy: each, holder: proxy })) }
   }
 
-  /** Returns the proxies whose rules apply to a copy: its own, and the target of its redirect. */
+  /** Returns the proxies whose rules apply to a copy: its own, a redirect's, and skipped members. */
   #governing(proxy: ProxyRepository, redirectedTo: string | undefined): ProxyRepository[] {
-    const target = redirectTarget(this.#parts.repositories, proxy, redirectedTo)
-    return target === undefined ? [proxy] : [proxy, target.proxy]
+    const { repositories } = this.#parts
+    const { standsInFor } = proxy
+    const target = redirectTarget(repositories, proxy, redirectedTo)
+    const own = target === undefined ? [proxy] : [proxy, target.proxy]
+    if (standsInFor === undefined) return own
+    return [...own, ...repositories.proxies().filter(({ name }) => standsInFor.includes(name))]
   }
 
   /** Why a file is not served. To learn the age of a young one, this may fetch its POM. */
@@ -139,15 +145,20 @@ export class DownloadPolicy {
     return !isQuarantined(record) && this.blockOnFile(layout, record.sums) === undefined
   }
 
-  /** Why `private_groups` stops a copy. Readers pass over it, since a later member may have ours. */
+  /** Why `private_groups` or `exclusive` stops a copy. Readers continue with the next member. */
   stopOnCopy({ artifactDirectory }: LayoutPath, record: CopyRecord): Blocked {
     if (!isFetched(record)) return undefined
     const target = coveringGroup(this.#parts.privateGroups, artifactDirectory)
-    if (target === undefined) return undefined
-    return {
-      target,
-      reason: `the file came from an upstream, but ${target} is listed as private in the private_groups setting`,
+    if (target !== undefined) {
+      const reason = `the file came from an upstream, but ${target} is listed as private in the private_groups setting`
+      return { target, reason }
     }
+    const { publisher } = record
+    const member = publisher === undefined ? undefined : this.#parts.repositories.find(publisher)
+    if (!member?.ok || member.value.type !== 'proxy') return undefined
+    const groupId = exclusiveElsewhere(member.value, { artifactDirectory })?.groupId
+    if (groupId === undefined) return undefined
+    return { target: groupId, reason: `the groupId ${groupId} is exclusive to another proxy` }
   }
 
   blockOnFile(layout: LayoutPath, sums: Partial<Sums>): Blocked {
