@@ -23,6 +23,9 @@ run_in_namespaces() {
     group=$parent/aether-kubelet-$$
     mkdir "$group"
     groups+=("$group")
+    # By default, the scheduler would give the whole cluster the share of a single process.
+    [[ ! -e $group/cpu.shares ]] || echo 10240 >"$group/cpu.shares"
+    [[ ! -e $group/cpu.weight ]] || echo 1000 >"$group/cpu.weight"
     if ! has_cgroup_v2 && [[ -e $parent/cpuset.cpus ]]; then
       cat "$parent/cpuset.cpus" >"$group/cpuset.cpus"
       cat "$parent/cpuset.mems" >"$group/cpuset.mems"
