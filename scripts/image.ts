@@ -7,7 +7,6 @@
  *     node scripts/image.ts --files <directory>
  */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { randomUUID } from 'node:crypto'
 import {
   chmodSync,
   copyFileSync,
@@ -24,6 +23,7 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { cycloneDxSerialNumber } from '../src/base/cyclonedx.ts'
 import { neededPackages, ROOT, UNUSED, VERSION } from './packages.ts'
 import { SBOM } from './sbom.ts'
 import { describeSystemLibraries } from './system-libraries.ts'
@@ -112,9 +112,9 @@ function placeSbom(to: string, libraries: readonly string[]): void {
   const packages = sbom.components.filter(
     ({ name }: { name: string }) => !/^@?esbuild\b/.test(name),
   )
-  const serialNumber = `urn:uuid:${randomUUID()}`
-  const ofImage = { ...sbom, serialNumber, components: [...packages, ...components] }
-  const text = JSON.stringify(ofImage, null, 2)
+  const all = [...packages, ...components]
+  const serialNumber = cycloneDxSerialNumber([sbom.serialNumber, all])
+  const text = JSON.stringify({ ...sbom, serialNumber, components: all }, null, 2)
   write(join(to, HOME, SBOM.directory, SBOM.name), text)
   if (sbomCopy !== undefined) write(sbomCopy, text)
 }

@@ -55,6 +55,7 @@ test("the manual's docker run line serves deploys, stops immediately and keeps t
 
   const first = await start()
   await expect.poll(() => docker(`logs ${name}`), PATIENCE).toMatch(TOKEN)
+  expect(await docker(`logs ${name}`)).toContain('is up at http://127.0.0.1:8080')
   const headers = { Authorization: `Bearer ${TOKEN.exec(await docker(`logs ${name}`))}` }
   expect(await statusOf(first + FILE, { method: 'PUT', body: 'jar', headers })).toBe(201)
   expect(await docker(`exec ${name} aether repo list`)).toContain('releases')

@@ -76,7 +76,8 @@ test('off loopback only the health probes are answered without a token, and a re
   const node = await open('everywhere', 0, '0.0.0.0')
   const { freshToken } = await node.ready
   const { hostname: shown, port } = new URL(node.url)
-  expect(shown).toBe(hostname().toLowerCase())
+  const isContainerId = /^[0-9a-f]{12}$/.test(hostname())
+  expect(shown).toBe(isContainerId ? '127.0.0.1' : hostname().toLowerCase())
   const statusOf = async (path: string, headers: Record<string, string> = {}) =>
     (await fetch(`http://127.0.0.1:${port}${path}`, { headers })).status
   for (const path of ['/metrics', '/api/v1/status', '/', '/unknown', '/healthy']) {
