@@ -144,6 +144,8 @@ export const FEATURES = {
   'partition-version': 8,
   /** Proxies with `exclusive`, which older nodes would ignore. */
   'exclusive-groups': 9,
+  /** Updates of an export that name deleted entries, and so backups of format 2. */
+  'export-deletions': 9,
 } as const
 
 export type Feature = keyof typeof FEATURES
