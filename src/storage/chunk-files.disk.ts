@@ -176,7 +176,11 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     this.#mayHaveOrphans = true
   }
 
-  sweep(referenced: AsyncIterable<Digest>, mayRemove: MayRemove = always): Promise<number> {
+  sweep(
+    referenced: AsyncIterable<Digest>,
+    mayRemove: MayRemove = always,
+    only?: ReadonlySet<Digest>,
+  ): Promise<number> {
     assert(
       !this.#isClosed && this.#sweeping === undefined,
       'cannot sweep unused chunks: the store is closed, or a sweep is already running',
@@ -184,11 +188,13 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     this.#inUse = new DigestFilter()
     for (const digest of this.#pins.keys()) this.#inUse.add(digest)
     // Orphans from now on are left to the next sweep.
-    this.#mayHaveOrphans = false
-    this.#sweeping = this.#sweep(referenced, this.#inUse, mayRemove).finally(() => {
-      this.#sweeping = undefined
-      this.#inUse = undefined
-    })
+    if (only === undefined) this.#mayHaveOrphans = false
+    this.#sweeping = this.#sweep(referenced, { inUse: this.#inUse, mayRemove, only }).finally(
+      () => {
+        this.#sweeping = undefined
+        this.#inUse = undefined
+      },
+    )
     return this.#sweeping
   }
 
@@ -282,8 +288,7 @@ class ChunkFiles implements ChunkStore, ChunkHome {
 
   async #sweep(
     referenced: AsyncIterable<Digest>,
-    inUse: DigestFilter,
-    mayRemove: MayRemove,
+    { inUse, mayRemove, only }: Omit<Sweep, 'needed'>,
   ): Promise<number> {
     let isDone = false
     try {
@@ -295,8 +300,9 @@ class ChunkFiles implements ChunkStore, ChunkHome {
       // Later holds belong to blobs that still exist.
       for (const digests of this.#holds) for (const digest of digests()) inUse.add(digest)
       let count = 0
-      await concurrently(shardNames(), SHARDS_AT_ONCE, async (shard) => {
-        const removed = await this.#sweepShard(shard, { needed, inUse, mayRemove })
+      const shards = only ? new Set(Array.from(only, (it) => it.slice(0, 2))) : shardNames()
+      await concurrently(shards, SHARDS_AT_ONCE, async (shard) => {
+        const removed = await this.#sweepShard(shard, { needed, inUse, mayRemove, only })
         count += removed
       })
       isDone = !this.#isClosed
@@ -306,12 +312,12 @@ class ChunkFiles implements ChunkStore, ChunkHome {
     }
   }
 
-  async #sweepShard(shard: string, { needed, inUse, mayRemove }: Sweep): Promise<number> {
+  async #sweepShard(shard: string, { needed, inUse, mayRemove, only }: Sweep): Promise<number> {
     const directory = `${this.#directory}/${shard}`
     let count = 0
     for (const name of await this.disk.list(directory)) {
       if (this.#isClosed) return count
-      if (!isDigest(name) || needed.mayHave(name)) continue
+      if (!isDigest(name) || only?.has(name) === false || needed.mayHave(name)) continue
       if (!(await mayRemove(name)) || inUse.mayHave(name)) {
         this.#mayHaveOrphans = true
         continue
@@ -348,6 +354,7 @@ type Sweep = {
   readonly needed: DigestFilter
   readonly inUse: DigestFilter
   readonly mayRemove: MayRemove
+  readonly only: ReadonlySet<Digest> | undefined
 }
 
 const always: MayRemove = async () => true

@@ -47,8 +47,14 @@ export interface ChunkStore {
    *
    * `mayRemove` has the last word on each chunk. Without it, `referenced` must yield every digest
    * that any blob refers to when it is first read.
+   *
+   * With `only`, it examines just these chunks, and `needsSweep` stays as it is.
    */
-  sweep(referenced: AsyncIterable<Digest>, mayRemove?: MayRemove): Promise<number>
+  sweep(
+    referenced: AsyncIterable<Digest>,
+    mayRemove?: MayRemove,
+    only?: ReadonlySet<Digest>,
+  ): Promise<number>
   /** Stops a sweep. All uploads have ended and no call may follow. */
   close(): Promise<void>
 }

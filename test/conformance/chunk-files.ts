@@ -241,6 +241,16 @@ export function chunkStoreConformance(harness: {
     await store.close()
   })
 
+  test('a partial sweep removes only the given chunks, and a full sweep is still needed', async () => {
+    const store = await open()
+    await upload(store, [a, b, c], 'kept')
+    store.expectOrphans()
+    expect(await store.sweep(digests([b]), undefined, new Set([a.digest, b.digest]))).toBe(1)
+    expect([...(await files(store))].sort()).toEqual([b.digest, c.digest].sort())
+    expect(store.needsSweep).toBe(true)
+    await store.close()
+  })
+
   test('a sweep asks before it removes a chunk, and spares one that is looked up meanwhile', async () => {
     const store = await open()
     await upload(store, [a, b, c], 'kept')

@@ -185,7 +185,7 @@ export class ChunkMaintenance {
     for (const { space, partitionKey, sortKey, value } of entries) {
       const isReference = space === REFERENCE_SPACE
       const isFreed = value === undefined || (isReference && isOffloadedValue(value))
-      if (isReference && isFreed) this.sweeper.schedule()
+      if (isReference && isFreed) this.sweeper.schedule(partitionKey as Digest)
       if (isReference) this.missingStore?.referenceChanged(partition, value)
       if (isReference) {
         this.offload?.referenceChanged(
