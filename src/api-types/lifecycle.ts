@@ -104,7 +104,8 @@ export const purgeTrash = adminSpec({
 
 export const cleanUp = adminSpec({
   name: 'clean-up',
-  description: "Apply a hosted repository's cleanup rules now, or preview what they would remove",
+  description:
+    "Apply a hosted repository's cleanup rules and SNAPSHOT build limit now, or preview what they would remove",
   right: 'administer',
   audit: { action: 'clean-up' },
   input: z.strictObject({
@@ -121,7 +122,17 @@ export const cleanUp = adminSpec({
     keptVersions: z.int(),
     /** The first thousand versions. */
     listed: z.array(z.object({ artifact: z.string(), bytes: z.int() })),
-    /** Kept versions that stay only because others need them, and the first thousand of these. */
+    /** The builds beyond `snapshotBuildsMax` in the kept versions, if that is set. */
+    surplus: z.optional(
+      z.object({
+        builds: z.int(),
+        versions: z.int(),
+        ...Amount,
+        /** The first thousand versions. */
+        listed: z.array(z.object({ artifact: z.string(), builds: z.int(), bytes: z.int() })),
+      }),
+    ),
+    /** Versions and builds that stay only because others need them, and the first thousand. */
     neededVersions: z.optional(z.int()),
     needed: z.optional(z.array(Needed)),
     warnings: z.optional(z.array(z.string())),

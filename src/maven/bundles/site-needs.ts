@@ -6,7 +6,10 @@ import { versionsContaining } from '../model/version-membership.ts'
 import { memberNamesOf, type Repositories } from '../repositories/repository.ts'
 import { parseName, SiteStore, type SiteStoreParts } from './site-store.ts'
 
-/** The versions that closed sites are recorded to need of a repository, as `g:a:v`, with a site. */
+/**
+ * Returns the versions and SNAPSHOT builds that air-gapped sites are recorded to need of a
+ * repository, as `g:a:v`, each with a site.
+ */
 export async function neededBySites(
   parts: SiteStoreParts & { readonly repositories: Repositories },
   hosted: string,
@@ -28,6 +31,8 @@ export async function neededBySites(
       if (layout.kind !== 'artifact' && layout.kind !== 'other') continue
       for (const { artifactDirectory, version } of versionsContaining(layout))
         needed.set(versionName(artifactDirectory, version), name)
+      if (layout.kind === 'artifact')
+        needed.set(versionName(layout.artifactDirectory, layout.fileVersion), name)
     }
   }
   return ok(needed)

@@ -19,6 +19,8 @@ export type Need = Gav & {
   readonly role: Role
   /** Every build that uses the version asks for this too. */
   readonly isTransitive: boolean
+  /** The timestamped version, if the POM names one build of a SNAPSHOT. */
+  readonly build?: string | undefined
 }
 
 /** The direct needs. Those of a parent or a BOM are in its own POM. */
@@ -49,6 +51,12 @@ export function rangeOf(version: string): VersionRange | undefined {
   return parseVersionRange(version)
 }
 
-function need({ groupId, artifactId, version }: Gav, role: Role, isTransitive: boolean): Need {
-  return { groupId, artifactId, version: baseVersionOf(version), role, isTransitive }
+export function need(
+  { groupId, artifactId, version }: Gav,
+  role: Role,
+  isTransitive: boolean,
+): Need {
+  const base = baseVersionOf(version)
+  const found = { groupId, artifactId, version: base, role, isTransitive }
+  return base === version ? found : { ...found, build: version }
 }

@@ -186,7 +186,7 @@ function sumOf(bytes: BytesByPublication): number {
 }
 
 function overQuota(
-  { name, quota = 0 }: HostedRepository,
+  { name, quota = 0, versions, snapshotBuildsMax }: HostedRepository,
   usedBytes: number,
   bytes: number,
 ): Refusal {
@@ -194,6 +194,9 @@ function overQuota(
   const next =
     'Delete versions (aether delete) or stages (aether stage list), or raise the quota: ' +
     `aether repo set ${shellWord(name)} --quota <size>`
-  const detail = `${state}. Storing another ${showBytes(bytes)} would exceed the quota. ${next}`
+  const limit = `aether repo set ${shellWord(name)} --snapshot-builds-max 10, then `
+  const cleanup = `${snapshotBuildsMax === undefined ? limit : ''}aether repo cleanup ${shellWord(name)}`
+  const builds = versions === 'release' ? '' : `To remove old SNAPSHOT builds, run ${cleanup}. `
+  const detail = `${state}. Storing another ${showBytes(bytes)} would exceed the quota. ${builds}${next}`
   return { kind: 'quota', detail, summary: state }
 }

@@ -25,16 +25,20 @@ export async function cleanup(request: CleanupRequest, session: Session): Outcom
   const done = await callAdmin(session, ARTIFACT_REPO, cleanUp, request)
   if (!done.ok) return done
   const { repository, dryRun, versions, files, bytes, keptVersions, listed, deletion } = done.value
-  const { needed = [], neededVersions = 0, warnings = [] } = done.value
+  const { needed = [], neededVersions = 0, warnings = [], surplus } = done.value
   for (const warning of warnings) warn(session, warning)
   const sizes = listed.map((it) => [it.artifact, showBytes(it.bytes)])
   const reasons = needed.map((it) => [it.artifact, it.reason])
+  const trimmed = surplus?.listed.map((it) => [it.artifact, `${it.builds}`, showBytes(it.bytes)])
   const lines = [
     ...firstRows(['version', 'size'], sizes, versions),
+    ...firstRows(['version', 'old builds', 'size'], trimmed ?? [], surplus?.versions ?? 0),
     ...firstRows(['kept', 'reason'], reasons, neededVersions),
   ]
-  const taken = `${showCount(versions, 'version')} (${showCount(files, 'file')}, ${showBytes(bytes)})`
-  const kept = keptVersions.toLocaleString('en')
+  const whole = `${showCount(versions, 'version')} (${showAmount({ files, bytes })})`
+  const builds = surplus && `${showCount(surplus.builds, 'old build')} (${showAmount(surplus)})`
+  const taken = builds === undefined ? whole : `${whole} and ${builds}`
+  const kept = surplus ? showCount(keptVersions, 'version') : keptVersions.toLocaleString('en')
   lines.push(
     dryRun
       ? `Would move ${taken} from ${repository} to the trash, and keep ${kept}. Nothing was changed.`
@@ -46,6 +50,10 @@ export async function cleanup(request: CleanupRequest, session: Session): Outcom
     )
   }
   return ok({ data: done.value, text: lines.join('\n') })
+}
+
+function showAmount({ files, bytes }: { readonly files: number; readonly bytes: number }): string {
+  return `${showCount(files, 'file')}, ${showBytes(bytes)}`
 }
 
 function firstRows(head: string[], rows: readonly string[][], total: number): readonly string[] {

@@ -37,7 +37,9 @@ export function defineRepo(
   )
   repo
     .command('cleanup <name>')
-    .description("apply a repository's cleanup (retention) rules now; they also run daily")
+    .description(
+      "apply a repository's cleanup (retention) rules, which also run daily, and its limit of SNAPSHOT builds",
+    )
     .option('--dry-run', 'only show what would go to the trash')
     .action((repository: string, { dryRun }: { dryRun?: true }) =>
       run(async (session) =>

@@ -59,14 +59,14 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
           >
             <p>
               The rules run once a day. The first run starts within ten minutes and would currently
-              remove {amountOf(report)}.
+              remove {versionsOf(report)}.
             </p>
           </DialogButton>
         )
       )
     }
     return (
-      report.versions > 0 && (
+      report.versions + (report.surplus?.builds ?? 0) > 0 && (
         <DialogButton
           key="run"
           text="Clean up now"
@@ -102,7 +102,7 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
           <WarningList warnings={outcome.report.warnings} />
           <p role="status">
             These rules would move <strong>{amountOf(outcome.report)}</strong> to the trash, and
-            keep {showNumber(outcome.report.keptVersions)}.
+            keep {keptOf(outcome.report)}.
           </p>
           <Table
             label="Versions to remove"
@@ -111,10 +111,27 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
             keyOf={({ artifact }) => artifact}
             rowsMax={20}
           />
+          <Surplus report={outcome.report} />
           <Needed report={outcome.report} />
         </Card>
       )}
       {outcome?.report.dryRun === false && <Done report={outcome.report} />}
+    </>
+  )
+}
+
+function Surplus({ report: { surplus } }: { readonly report: Report }) {
+  if (!surplus?.builds) return null
+  return (
+    <>
+      <p>Only a cleanup that you start removes the builds beyond the repository's limit.</p>
+      <Table
+        label="Old builds to remove"
+        columns={SURPLUS_COLUMNS}
+        rows={surplus.listed.toSorted((a, b) => compareNames(a.artifact, b.artifact))}
+        keyOf={({ artifact }) => artifact}
+        rowsMax={20}
+      />
     </>
   )
 }
@@ -157,11 +174,26 @@ const COLUMNS: readonly Column<Report['listed'][number]>[] = [
   { title: 'Size', kind: 'number', sortBy: (it) => it.bytes, cell: (it) => showBytes(it.bytes) },
 ]
 
+const SURPLUS_COLUMNS: readonly Column<NonNullable<Report['surplus']>['listed'][number]>[] = [
+  ...COLUMNS,
+  { title: 'Old builds', kind: 'number', cell: (it) => showNumber(it.builds) },
+]
+
 const NEEDED_COLUMNS: readonly Column<NonNullable<Report['needed']>[number]>[] = [
   { title: 'Version', cell: ({ artifact }) => <span class="breakable">{artifact}</span> },
   { title: 'Reason', cell: ({ reason }) => <span class="breakable">{reason}</span> },
 ]
 
-function amountOf({ versions, bytes }: Report): string {
+function amountOf(report: Report): string {
+  const { surplus } = report
+  if (!surplus?.builds) return versionsOf(report)
+  return `${versionsOf(report)} and ${showCount(surplus.builds, 'old build')} (${showBytes(surplus.bytes)})`
+}
+
+function keptOf({ keptVersions, surplus }: Report): string {
+  return surplus?.builds ? showCount(keptVersions, 'version') : showNumber(keptVersions)
+}
+
+function versionsOf({ versions, bytes }: Report): string {
   return `${showCount(versions, 'version')} (${showBytes(bytes)})`
 }

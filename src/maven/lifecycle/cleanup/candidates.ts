@@ -11,9 +11,11 @@ import {
 } from '../../dependencies/stored-needs.ts'
 import type { Refusal } from '../../model/refusal.ts'
 import { versionName } from '../../model/selector.ts'
-import { artifactDirectoryOf, UNINDEXED } from '../../policy/access/scope.ts'
+import { baseVersionOf } from '../../model/version.ts'
+import { artifactDirectoryOf, idsOf, UNINDEXED } from '../../policy/access/scope.ts'
 import { type StageStore, stagesUnderWay } from '../../repositories/stage-store.ts'
 import type { Amount } from '../../store/entry-move.ts'
+import { partitionKeyOf } from '../../store/partition-key.ts'
 import {
   allDirectoriesIn,
   flatMapAhead,
@@ -32,6 +34,9 @@ export type CandidatesParts = ResolverParts &
 /** With its records, as they were just read. */
 type Staying = StoredVersion & { readonly entries: readonly Entry[] }
 
+/** With `build`, that one build of a SNAPSHOT instead of its newest. */
+type User = StoredVersion & { readonly build?: string }
+
 /** Versions that one run takes, whose names are in memory: some 60 MB. The next takes the rest. */
 const VERSIONS_MAX = 500_000
 
@@ -47,6 +52,10 @@ export class Candidates {
   readonly #onNeeded: (needed: Needed) => void
   readonly #stored: StoredNeeds
   readonly #byArtifact = new Map<string, Map<string, Amount>>()
+  /** The SNAPSHOT versions that may lose old builds, by `g:a:v`. */
+  readonly #withSurplus = new Map<string, StoredVersion>()
+  /** Why builds of these versions stay, by their timestamped `g:a:v`. */
+  readonly #neededBuilds = new Map<string, string>()
   /** Needs that have kept their versions. Candidates only get fewer, so they would keep no more. */
   readonly #met = new Set<string>()
   /** Needs that were looked for among the copies of upstreams. */
@@ -86,6 +95,31 @@ export class Candidates {
     this.#count += 1
   }
 
+  /** Adds a SNAPSHOT version that may have more builds than the repository keeps. */
+  addSurplus(artifactDirectory: string, version: string): void {
+    this.#isFull ||= this.#withSurplus.size >= VERSIONS_MAX
+    if (this.#withSurplus.size >= VERSIONS_MAX) return
+    const stored = { repository: this.#repository, artifactDirectory, version }
+    this.#withSurplus.set(versionName(artifactDirectory, version), stored)
+  }
+
+  /** The versions of `addSurplus` that are not taken as a whole. */
+  get withSurplus(): readonly StoredVersion[] {
+    return [...this.#withSurplus.values()].filter(
+      (it) => !this.has(it.artifactDirectory, it.version),
+    )
+  }
+
+  /** Returns why the build with this timestamped `g:a:v` is needed. Call it after `keepNeeded`. */
+  reasonToKeepBuild(artifact: string): string | undefined {
+    const site = this.#siteByVersion.get(artifact)
+    return site === undefined ? this.#neededBuilds.get(artifact) : `recorded for the site ${site}`
+  }
+
+  get #isEmpty(): boolean {
+    return this.#count === 0 && this.#withSurplus.size === 0
+  }
+
   has(artifactDirectory: string, version: string): boolean {
     return this.#byArtifact.get(artifactDirectory)?.has(version) === true
   }
@@ -111,7 +145,7 @@ export class Candidates {
    * after each of them, for as long as anything is left to take.
    */
   async *keepNeeded(): Stream<void> {
-    if (this.#count === 0) return
+    if (this.#isEmpty) return
     const filter = await readNeedFilter(this.#parts)
     if (!filter.ok) return yield filter
     const cache = new NeedsCache(this.#parts, this.#stored, filter.value)
@@ -134,11 +168,11 @@ export class Candidates {
     this.#stored.addStages(stages.value)
     // Stages come first: one that is published meanwhile is then found in its destination.
     for (const { name } of [...stages.value, ...this.#parts.repositories.hosted()]) {
-      if (this.#count === 0) return
+      if (this.#isEmpty) return
       const directories = allDirectoriesIn(this.#parts.tree, name)
       const staying = flatMapAhead(directories, (each) => this.#stayingIn(each))
       for await (const found of mapAhead(staying, read)) {
-        if (this.#count === 0) return
+        if (this.#isEmpty) return
         const kept = found.ok ? await this.#keepAll(found.value.user, found.value.needs) : found
         if (!kept.ok) return yield kept
         yield kept
@@ -154,15 +188,24 @@ export class Candidates {
     return needs.ok ? this.#keepAll(user, needs.value) : needs
   }
 
-  async #needsOf(user: StoredVersion, entries?: readonly Entry[]): Promise<Result<Needs, Refusal>> {
+  async #needsOf(user: User, entries?: readonly Entry[]): Promise<Result<Needs, Refusal>> {
     await this.#parts.pace.pause()
-    const { repository, artifactDirectory, version } = user
+    const { repository, artifactDirectory, version, build } = user
+    if (build !== undefined) return this.#needsOfBuild(user, build)
     // The search index deletes cache entries with their versions, and it does not cover stages.
     const isIndexed = repository !== UNINDEXED && this.#parts.repositories.find(repository).ok
     if (this.#cache === undefined || !isIndexed) return this.#stored.of(user, entries)
     const key = { repository, artifactDirectory }
     const records = entries ? ok(entries) : await readWholeVersion(this.#parts, key, version)
     return records.ok ? this.#cache.of(user, records.value) : records
+  }
+
+  async #needsOfBuild(user: StoredVersion, build: string): Promise<Result<Needs, Refusal>> {
+    const { repository, artifactDirectory, version } = user
+    const stem = `${artifactDirectory}/${version}/${idsOf(artifactDirectory).artifactId}-${build}.`
+    const partitionKey = partitionKeyOf(repository, artifactDirectory)
+    const own = await this.#parts.store.scan(partitionKey, stem, (entry) => entry)
+    return own.ok ? this.#stored.of(user, own.value.entries) : own
   }
 
   async *#stayingIn(directory: ListedDirectory): Stream<Staying> {
@@ -178,7 +221,7 @@ export class Candidates {
   async #keepAll(first: StoredVersion, itsNeeds: Needs): Promise<Result<void, Refusal>> {
     for (const names of [this.#met, this.#followed]) if (names.size > FOLLOWED_MAX) names.clear()
     const proxies = this.#parts.repositories.proxies().map(({ name }) => name)
-    const left = [first]
+    const left: User[] = [first]
     for (let user = left.pop(); user !== undefined; user = left.pop()) {
       const found = user === first ? ok(itsNeeds) : await this.#needsOf(user)
       if (!found.ok) return found
@@ -195,10 +238,22 @@ export class Candidates {
         const copy = isFollowed(need) ? await this.#copyOf(need, proxies) : NONE
         if (!copy.ok) return copy
         for (const each of kept.value) left.push(each)
-        left.push(...copy.value)
+        left.push(...copy.value, ...this.#keepBuild(need, user))
       }
     }
     return ok(undefined)
+  }
+
+  /** Keeps the one build that a need names, and returns it the first time. */
+  #keepBuild(need: Need, user: StoredVersion): readonly User[] {
+    const build = need.build ?? need.version
+    if (this.#withSurplus.size === 0 || baseVersionOf(build) === build) return []
+    const artifactDirectory = artifactDirectoryOf(need)
+    const stored = this.#withSurplus.get(versionName(artifactDirectory, baseVersionOf(build)))
+    const artifact = versionName(artifactDirectory, build)
+    if (stored === undefined || this.#neededBuilds.has(artifact)) return []
+    this.#neededBuilds.set(artifact, `${reasonOf(need, user)} in ${user.repository}`)
+    return [{ ...stored, build }]
   }
 
   /** Leaves out the versions that meet a need, and resolves with them. */

@@ -5,6 +5,7 @@ import { shellWord } from '../../../base/shell-word.ts'
 import { type AdminMethod, defineAdminMethod } from '../../../slice/index.ts'
 import { refusal } from '../../model/refusal.ts'
 import { hasRules } from '../../repositories/cleanup-rules.ts'
+import type { HostedRepository } from '../../repositories/repository.ts'
 import type { RepositoryRegistry } from '../../repositories/repository-registry.ts'
 import { clientActor } from '../../write/entry-points.ts'
 import { newRemovalCause } from '../../write/removal.ts'
@@ -26,7 +27,7 @@ export function cleanupMethod(
     }
     const repository = await registry().preview(name, settings ?? {})
     if (!repository.ok) return repository
-    if (!hasRules(repository.value)) {
+    if (!hasRules(repository.value) && !hasBuildLimit(repository.value)) {
       const next = `aether repo set ${shellWord(name)} --keep-versions 5 --keep-used 90d --dry-run`
       return err(
         refusal(
@@ -46,7 +47,12 @@ export function cleanupMethod(
     })
     const done = await cleanup.run()
     if (!done.ok) return done
-    const id = done.value.versions > 0 ? cause?.deletion?.id : undefined
+    const { versions, surplus } = done.value
+    const id = versions + (surplus?.builds ?? 0) > 0 ? cause?.deletion?.id : undefined
     return ok({ repository: name, dryRun, ...done.value, deletion: id })
   })
+}
+
+function hasBuildLimit({ snapshotBuildsMax }: HostedRepository): boolean {
+  return snapshotBuildsMax !== undefined
 }

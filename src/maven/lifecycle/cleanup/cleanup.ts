@@ -13,7 +13,6 @@ import { allDirectoriesIn, type ListedDirectory, mapAhead } from '../../store/re
 import type { Stream, VersionFiles } from '../../store/walk.ts'
 import { type WholeVersion, wholeVersionsIn } from '../../store/whole-versions.ts'
 import type { RemovalCause } from '../../write/removal.ts'
-import type { Remover } from '../../write/trash/remover.ts'
 import { Candidates, type CandidatesParts } from './candidates.ts'
 import type { Ranking } from './ranking.ts'
 import {
@@ -23,10 +22,14 @@ import {
   type VersionSummary,
 } from './rule-check.ts'
 import { RuleLimits } from './rule-limits.ts'
+import {
+  type BuildsReport,
+  LISTED_MAX,
+  SurplusBuilds,
+  type SurplusBuildsParts,
+} from './surplus-builds.ts'
 
-export type CleanupParts = SiteStoreParts &
-  RuleCheckParts &
-  CandidatesParts & { readonly remover: Remover }
+export type CleanupParts = SiteStoreParts & RuleCheckParts & CandidatesParts & SurplusBuildsParts
 
 export type CleanupOptions = RuleCheckOptions & {
   /** Under which versions go to the trash. Without one nothing is changed. */
@@ -42,15 +45,14 @@ export type CleanupReport = Amount & {
   readonly keptVersions: number
   /** The first `LISTED_MAX` of them. */
   readonly listed: readonly { readonly artifact: string; readonly bytes: number }[]
-  /** Of the kept versions, those that stay only because others need them. */
+  /** Present if `snapshot_builds_max` was applied to the kept versions. */
+  readonly surplus: BuildsReport | undefined
+  /** The versions and builds that stay only because others need them. */
   readonly neededVersions: number
   /** The first `LISTED_MAX` of these. */
   readonly needed: readonly Needed[]
   readonly warnings: readonly string[]
 }
-
-/** Enough to check the rules by. The trash lists all. */
-const LISTED_MAX = 1_000
 
 /**
  * Artifacts are taken together while they have no more versions to take than this. Their writes
@@ -68,6 +70,7 @@ type Examined = {
   readonly artifactDirectory: string
   readonly versions: number
   readonly removable: readonly VersionSummary[]
+  readonly withSurplus: readonly VersionSummary[]
 }
 
 /**
@@ -93,9 +96,15 @@ export class Cleanup {
     this.#options = options
     this.#limits = new RuleLimits(options.repository)
     this.#rules = new RuleCheck(parts, options)
-    this.#candidates = new Candidates(parts, options.repository.name, (needed) => {
-      if (++this.#neededVersions <= LISTED_MAX) this.#needed.push(needed)
-    })
+    this.#candidates = new Candidates(parts, options.repository.name, (needed) =>
+      this.#noteNeeded(needed),
+    )
+  }
+
+  /** Scheduled runs leave builds to the next deploy, which applies the limit to its own version. */
+  get #buildsMax(): number | undefined {
+    const { repository, isScheduled } = this.#options
+    return isScheduled ? undefined : repository.snapshotBuildsMax
   }
 
   async run(): Promise<Result<CleanupReport, Refusal>> {
@@ -111,11 +120,14 @@ export class Cleanup {
     if (!kept.ok) return kept
     const taken = cause === undefined ? this.#countCandidates() : await this.#takeCandidates(cause)
     if (!taken.ok) return taken
+    const surplus = await this.#trimBuilds()
+    if (!surplus.ok) return surplus
     return ok({
       ...this.#taken,
       versions: this.#versions,
       keptVersions: this.#allVersions - this.#versions,
       listed: this.#listed,
+      surplus: surplus.value,
       neededVersions: this.#neededVersions,
       needed: this.#needed,
       warnings: [
@@ -132,7 +144,7 @@ export class Cleanup {
     const directories = allDirectoriesIn(this.#parts.tree, repository.name)
     for await (const examined of mapAhead(directories, (each) => this.#examine(each))) {
       if (!examined.ok) return examined
-      const { artifactDirectory, versions, removable } = examined.value
+      const { artifactDirectory, versions, removable, withSurplus } = examined.value
       if (versions === 0) continue
       this.#limits.note(artifactDirectory)
       this.#allVersions += versions
@@ -140,6 +152,7 @@ export class Cleanup {
       for (const { version, amount } of removable) {
         this.#candidates.add(artifactDirectory, version, amount)
       }
+      for (const { version } of withSurplus) this.#candidates.addSurplus(artifactDirectory, version)
     }
     return ok(undefined)
   }
@@ -158,7 +171,8 @@ export class Cleanup {
       if (!goes.ok) return goes
       if (goes.value) removable.push(summary)
     }
-    return ok({ artifactDirectory, versions: summaries.value.length, removable })
+    const withSurplus = covered.filter(({ builds }) => builds > (this.#buildsMax ?? Infinity))
+    return ok({ artifactDirectory, versions: summaries.value.length, removable, withSurplus })
   }
 
   async #keepNeeded(): Promise<Result<void, Refusal>> {
@@ -196,6 +210,31 @@ export class Cleanup {
       if (!taken.ok) return taken
     }
     return ok(undefined)
+  }
+
+  async #trimBuilds(): Promise<Result<BuildsReport | undefined, Refusal>> {
+    const { repository, cause, isCancelled, onProgress } = this.#options
+    const buildsMax = this.#buildsMax
+    if (buildsMax === undefined) return ok(undefined)
+    const surplus = new SurplusBuilds(this.#parts, {
+      repository,
+      buildsMax,
+      cause,
+      isInUse: (artifact) => this.#rules.isInUse(artifact),
+      reasonToKeep: (artifact) => this.#candidates.reasonToKeepBuild(artifact),
+      onNeeded: (needed) => this.#noteNeeded(needed),
+    })
+    for (const [done, { artifactDirectory, version }] of this.#candidates.withSurplus.entries()) {
+      if (isCancelled()) return err(INTERRUPTED)
+      onProgress?.({ message: 'applying the limit of builds to SNAPSHOT versions', done })
+      const trimmed = await surplus.trim(artifactDirectory, version)
+      if (!trimmed.ok) return trimmed
+    }
+    return ok(surplus.report)
+  }
+
+  #noteNeeded(needed: Needed): void {
+    if (++this.#neededVersions <= LISTED_MAX) this.#needed.push(needed)
   }
 
   /** Also keeps the needs of versions that have come into use, before any of its batch goes. */

@@ -14,7 +14,7 @@ import { decodeJson, encodeJson } from '../../../base/json.ts'
 import { type DistributedMap, type MapSpace, OPERATIONS_MAX } from '../../../base/port.ts'
 import { ok, type Result } from '../../../base/result.ts'
 import type { Hosting, InlineContext } from '../../../slice/index.ts'
-import type { Need, Role } from '../../dependencies/needs.ts'
+import { type Need, need, type Role } from '../../dependencies/needs.ts'
 import {
   mayBeDescriptor,
   type Needs,
@@ -148,13 +148,13 @@ export class NeedsCache {
 /** Drops duplicates, since each profile repeats most needs of its POM. */
 function rowsOf(needs: readonly Need[]): readonly Row[] {
   const rows = needs.map(
-    (it): Row => [it.groupId, it.artifactId, it.version, it.role, it.isTransitive],
+    (it): Row => [it.groupId, it.artifactId, it.build ?? it.version, it.role, it.isTransitive],
   )
   return [...new Map(rows.map((row) => [JSON.stringify(row), row])).values()]
 }
 
 function needOf([groupId, artifactId, version, role, isTransitive]: Row): Need {
-  return { groupId, artifactId, version, role, isTransitive }
+  return need({ groupId, artifactId, version }, role, isTransitive)
 }
 
 function pack(cached: Cached): Uint8Array {

@@ -57,6 +57,8 @@ export type RuleCheckOptions = {
 export type VersionSummary = {
   readonly version: string
   readonly amount: Amount
+  /** The number of versions in its files' names: those of a SNAPSHOT are its builds. */
+  readonly builds: number
   /** Builds can resolve it: it is complete or was named, and is not blocked. */
   readonly isUsable: boolean
   readonly deploy: DeployState
@@ -92,9 +94,7 @@ export class RuleCheck {
   readonly #finishedPublications = boundedMap<string, true>(PUBLICATIONS_MAX)
   /** Any version may have been downloaded at this time, without a count. */
   #uncountedMs = 0
-  #inUse:
-    | { readonly names: Promise<Result<ReadonlySet<string>, Refusal>>; readonly readMs: number }
-    | undefined
+  #inUse: { readonly names: Promise<Result<InUse, Refusal>>; readonly readMs: number } | undefined
 
   constructor(parts: RuleCheckParts, options: RuleCheckOptions) {
     this.#parts = parts
@@ -157,6 +157,7 @@ export class RuleCheck {
     return ok({
       version,
       amount: { files: records.length, bytes },
+      builds: new Set(facts.map(({ fileVersion }) => fileVersion)).size,
       isUsable: isListed.value && block === undefined,
       deploy: deploy.value,
       deployedMs: newestTimeMs(records),
@@ -187,7 +188,7 @@ export class RuleCheck {
     const recorded: Candidate = {
       isNewest: ranking.isNewest(version),
       isAmongNewest: ranking.isInTop(keepVersions, version),
-      isBusy: isDeploying || inUse.value.has(versionName(artifactDirectory, version)),
+      isBusy: isDeploying || inUse.value.versions.has(versionName(artifactDirectory, version)),
       deployedMs: summary.deployedMs,
       downloadedMs: Math.max(summary.importedDownloadMs, this.#uncountedMs) || undefined,
       countedSinceMs: summary.countedSinceMs,
@@ -207,6 +208,12 @@ export class RuleCheck {
       Math.max(downloads.value?.lastMs ?? 0, recorded.downloadedMs ?? 0) || undefined
     const candidate = { ...recorded, downloadedMs, isReleased: isReleased.value }
     return ok(isRemovable(repository, candidate, nowMs))
+  }
+
+  /** Tells whether a blueprint or a service runs exactly `g:a:v`, and not just a build of it. */
+  async isInUse(artifact: string): Promise<Result<boolean, Refusal>> {
+    const inUse = await this.#namesInUse()
+    return inUse.ok ? ok(inUse.value.exact.has(artifact)) : inUse
   }
 
   async #deployState(
@@ -251,22 +258,28 @@ export class RuleCheck {
     return found.ok ? ok(isNamed(files, found.value.mark)) : found
   }
 
-  #namesInUse(): Promise<Result<ReadonlySet<string>, Refusal>> {
+  #namesInUse(): Promise<Result<InUse, Refusal>> {
     const readMs = this.#parts.store.nowMs()
     if (this.#inUse === undefined || Math.abs(readMs - this.#inUse.readMs) > IN_USE_AGE_MS_MAX) {
       const names = this.#parts
         .artifactsInUse()
-        .then((read) => (read.ok ? ok(new Set(read.value.map(withBaseVersion))) : read))
+        .then((read) => (read.ok ? ok(inUseOf(read.value)) : read))
       this.#inUse = { names, readMs }
     }
     return this.#inUse.names
   }
 }
 
-/** `g:a:v` of the version that holds the file with these coordinates. */
-function withBaseVersion(artifact: string): string {
-  const parsed = parseCoordinates(artifact)
-  if (!parsed.ok) return artifact
-  const { groupId, artifactId, version } = parsed.value
-  return `${groupId}:${artifactId}:${baseVersionOf(version)}`
+/** The `g:a:v` of running jars: as they are named, and with the versions that hold them. */
+type InUse = { readonly exact: ReadonlySet<string>; readonly versions: ReadonlySet<string> }
+
+function inUseOf(artifacts: readonly string[]): InUse {
+  const namesWith = (change: (version: string) => string) =>
+    artifacts.map((artifact) => {
+      const parsed = parseCoordinates(artifact)
+      if (!parsed.ok) return artifact
+      const { groupId, artifactId, version } = parsed.value
+      return `${groupId}:${artifactId}:${change(version)}`
+    })
+  return { exact: new Set(namesWith((it) => it)), versions: new Set(namesWith(baseVersionOf)) }
 }

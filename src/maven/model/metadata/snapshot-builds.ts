@@ -97,8 +97,13 @@ export class SnapshotBuilds {
    * names of the build's files.
    */
   inherited(version: string, file: FileKind): FileFact | undefined {
+    return this.inheritedBy(version).find((fact) => endingOf(fact) === endingOf(file))
+  }
+
+  /** Returns the files that a server-made build stands for, its own included. */
+  inheritedBy(version: string): readonly FileFact[] {
     const at = this.#offered.findIndex((build) => build.isOfServer && build.version === version)
-    return currentOf(this.#offered.slice(0, at + 1)).get(endingOf(file))?.fact
+    return Array.from(currentOf(this.#offered.slice(0, at + 1)).values(), ({ fact }) => fact)
   }
 
   /**

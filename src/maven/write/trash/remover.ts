@@ -1,5 +1,5 @@
 import { err, ok, type Result } from '../../../base/result.ts'
-import { type ArtifactFacts, isMainFile } from '../../model/file-fact.ts'
+import { type ArtifactFacts, type FileFact, isMainFile } from '../../model/file-fact.ts'
 import { type ArtifactPath, isStoredAsNamed, parseLayout } from '../../model/layout.ts'
 import { SnapshotBuilds, type SnapshotDirectory } from '../../model/metadata/snapshot-builds.ts'
 import { type Refusal, refusal, storeRefusal } from '../../model/refusal.ts'
@@ -231,14 +231,16 @@ export class Remover {
     { version, files }: VersionFiles,
     options: RemoveOptions,
   ): Promise<Result<Removed, Refusal>> {
-    const facts =
+    const facts: Result<ArtifactFacts, Refusal> =
       version === undefined
         ? ok({ files: [], marks: [] })
         : await this.#parts.facts.ofVersion(repository.name, artifactDirectory, version)
     if (!facts.ok) return facts
     const gone = new Set(files.map(({ sortKey }) => sortKey))
     const named = version === undefined ? [] : [version, ...fileVersionsOf(files)]
-    const marked = named.filter((each) => becomesIncomplete(each, gone, facts.value))
+    const builds = Map.groupBy(facts.value.files, ({ fileVersion }) => fileVersion)
+    const filesOf = (name: string) => (name === version ? facts.value.files : builds.get(name))
+    const marked = named.filter((each) => becomesIncomplete(each, gone, filesOf(each) ?? []))
     const [first = artifactDirectory] = gone
     const staying = facts.value.files.filter(
       (it) => it.baseVersion === version && !gone.has(it.path),
@@ -326,9 +328,8 @@ function fileVersionsOf(files: readonly Entry[]): ReadonlySet<string> {
 function becomesIncomplete(
   version: string,
   gone: ReadonlySet<string>,
-  { files }: ArtifactFacts,
+  own: readonly FileFact[],
 ): boolean {
-  const own = files.filter((it) => it.baseVersion === version || it.fileVersion === version)
   const left = own.filter(({ path }) => !gone.has(path))
   const losesMain = own.some(
     (file) => gone.has(file.path) && file.fileVersion === version && isMainFile(file),

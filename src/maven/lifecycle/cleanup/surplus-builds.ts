@@ -1,0 +1,168 @@
+import type { Pace } from '../../../base/pace.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { Needed } from '../../dependencies/stored-needs.ts'
+import type { ArtifactFacts, FileFact } from '../../model/file-fact.ts'
+import { isComplete, isNamed, newestTimeMs } from '../../model/metadata/metadata.ts'
+import { SnapshotBuilds } from '../../model/metadata/snapshot-builds.ts'
+import { type Refusal, storeRefusal } from '../../model/refusal.ts'
+import { versionName } from '../../model/selector.ts'
+import { idsOf } from '../../policy/access/scope.ts'
+import type { DownloadPolicy } from '../../policy/download-policy.ts'
+import type { HostedRepository } from '../../repositories/repository.ts'
+import { type Amount, addAmounts, amountIn, NOTHING } from '../../store/entry-move.ts'
+import type { FactSource } from '../../store/facts.ts'
+import { partitionKeyOf } from '../../store/partition-key.ts'
+import { completeKey, encodeMark } from '../../store/record.ts'
+import type { ArtifactStore } from '../../store/store.ts'
+import { firstOf, versionsIn } from '../../store/walk.ts'
+import { isRecent } from '../../write/deploy/replacement.ts'
+import type { RemovalCause } from '../../write/removal.ts'
+import type { Remover } from '../../write/trash/remover.ts'
+
+export type SurplusBuildsParts = {
+  readonly store: ArtifactStore
+  readonly facts: FactSource
+  readonly policy: DownloadPolicy
+  readonly remover: Remover
+  readonly pace: Pace
+}
+
+type SurplusBuildsOptions = {
+  readonly repository: HostedRepository
+  readonly buildsMax: number
+  /** Without a cause nothing is changed. */
+  readonly cause: RemovalCause | undefined
+  /** Tells whether an application runs `g:a:v`, where `v` is a build or an unknown build's version. */
+  readonly isInUse: (artifact: string) => Promise<Result<boolean, Refusal>>
+  /** Returns why others need the build with this timestamped `g:a:v`. */
+  readonly reasonToKeep: (artifact: string) => string | undefined
+  readonly onNeeded: (needed: Needed) => void
+}
+
+type TrimmedVersion = { readonly artifact: string; readonly builds: number; readonly bytes: number }
+
+/** The builds that were removed, or would be, and the versions that they belong to. */
+export type BuildsReport = Amount & {
+  readonly builds: number
+  readonly versions: number
+  /** The first `LISTED_MAX` versions. */
+  readonly listed: readonly TrimmedVersion[]
+}
+
+/** Enough to check the rules by. The trash lists all. */
+export const LISTED_MAX = 1_000
+
+const IN_USE = 'needed to run or roll back an application'
+
+/** Applies `snapshot_builds_max` to stored versions, with the exemptions of a cleanup. */
+export class SurplusBuilds {
+  readonly #parts: SurplusBuildsParts
+  readonly #options: SurplusBuildsOptions
+  readonly #listed: TrimmedVersion[] = []
+  #taken = NOTHING
+  #builds = 0
+  #versions = 0
+
+  constructor(parts: SurplusBuildsParts, options: SurplusBuildsOptions) {
+    this.#parts = parts
+    this.#options = options
+  }
+
+  get report(): BuildsReport {
+    return { ...this.#taken, builds: this.#builds, versions: this.#versions, listed: this.#listed }
+  }
+
+  /** Moves the surplus builds of one version to the trash, or only counts them. */
+  async trim(artifactDirectory: string, version: string): Promise<Result<void, Refusal>> {
+    const { store, facts, remover, pace } = this.#parts
+    const { repository, cause } = this.#options
+    await pace.pause()
+    const known = await facts.ofVersion(repository.name, artifactDirectory, version)
+    if (!known.ok) return known
+    const surplus = await this.#surplusOf(artifactDirectory, version, known.value)
+    if (!surplus.ok || surplus.value.length === 0) return surplus.ok ? ok(undefined) : surplus
+    const paths = new Set(surplus.value.map(({ path }) => path))
+    const stored = await firstOf(versionsIn(store, repository.name, artifactDirectory, version))
+    if (!stored.ok) return stored
+    const files = stored.value?.files.filter(({ sortKey }) => paths.has(sortKey)) ?? []
+    if (cause !== undefined) {
+      const marked = await this.#keepListed(artifactDirectory, version, known.value, paths)
+      if (!marked.ok) return marked
+      const selected = { version, files }
+      const removed = await remover.removeFiles(repository, artifactDirectory, selected, { cause })
+      if (!removed.ok) return removed
+    }
+    const builds = new Set(surplus.value.map(({ fileVersion }) => fileVersion)).size
+    this.#count(versionName(artifactDirectory, version), builds, amountIn(files))
+    return ok(undefined)
+  }
+
+  async #surplusOf(
+    artifactDirectory: string,
+    baseVersion: string,
+    facts: ArtifactFacts,
+  ): Promise<Result<readonly FileFact[], Refusal>> {
+    const { store, policy } = this.#parts
+    const { buildsMax, isInUse, reasonToKeep, onNeeded } = this.#options
+    const directory = { ...idsOf(artifactDirectory), baseVersion }
+    const all = new SnapshotBuilds(facts, directory)
+    const surplus = all.surplus(buildsMax)
+    if (surplus.length === 0) return ok(surplus)
+    const kept = new Set<FileFact | undefined>()
+    // If the newest builds are blocked, builds resolve older ones.
+    const served = policy.listedBuilds(artifactDirectory, facts)
+    if (served !== facts) {
+      const unused = new Set(new SnapshotBuilds(served, directory).surplus(buildsMax))
+      for (const file of served.files) if (!unused.has(file)) kept.add(file)
+    }
+    const whole = await isInUse(versionName(artifactDirectory, baseVersion))
+    if (!whole.ok) return whole
+    if (whole.value) {
+      onNeeded({ artifact: versionName(artifactDirectory, baseVersion), reason: IN_USE })
+      return ok([])
+    }
+    const complete = new Set(all.order.offered.map(({ version }) => version))
+    for (const [build, files] of Map.groupBy(surplus, ({ fileVersion }) => fileVersion)) {
+      const artifact = versionName(artifactDirectory, build)
+      const isRunning = await isInUse(artifact)
+      if (!isRunning.ok) return isRunning
+      const reason = isRunning.value ? IN_USE : reasonToKeep(artifact)
+      const isDeploying =
+        !complete.has(build) && isRecent({ timeMs: newestTimeMs(files) }, [], store.reachedMs())
+      if (reason === undefined && !isDeploying) continue
+      if (reason !== undefined) onNeeded({ artifact, reason })
+      for (const file of [...files, ...all.inheritedBy(build)]) kept.add(file)
+    }
+    return ok(surplus.filter((file) => !kept.has(file)))
+  }
+
+  /** A version without a POM is listed by its mark, which vouches only for files of its time. */
+  async #keepListed(
+    artifactDirectory: string,
+    version: string,
+    { files, marks }: ArtifactFacts,
+    removed: ReadonlySet<string>,
+  ): Promise<Result<unknown, Refusal>> {
+    const { store } = this.#parts
+    const staying = files.filter(({ path, quarantined }) => !removed.has(path) && !quarantined)
+    const mark = marks.find((each) => each.version === version)
+    if (isComplete(staying) || isNamed(staying, mark) || !isNamed(files, mark)) return ok(undefined)
+    const sortKey = completeKey(artifactDirectory, version)
+    const value = encodeMark({ timeMs: newestTimeMs(staying) })
+    const partitionKey = partitionKeyOf(this.#options.repository.name, artifactDirectory)
+    const written = await store.write(store.artifacts, partitionKey, [
+      { kind: 'put', sortKey, value },
+    ])
+    // A full disk must not stop the removal. The next deploy lists the version again.
+    if (written.ok || written.error.kind === 'no-space') return ok(undefined)
+    return err(storeRefusal(written.error))
+  }
+
+  #count(artifact: string, builds: number, amount: Amount): void {
+    this.#versions += 1
+    this.#builds += builds
+    this.#taken = addAmounts(this.#taken, amount)
+    if (this.#listed.length < LISTED_MAX)
+      this.#listed.push({ artifact, builds, bytes: amount.bytes })
+  }
+}

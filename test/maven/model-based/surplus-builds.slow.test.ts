@@ -1,0 +1,166 @@
+/** Which builds of a SNAPSHOT a cleanup takes: docs/repository/clean-up.md. */
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { pomOf } from '../dependencies/poms.ts'
+import { openLifecycle, unwrap } from '../lifecycle-fixture.ts'
+
+const ARTIFACTS = ['core', 'lib']
+const FIRST_BUILDS = 4
+
+const nameOf = (artifact, build) => `g:${artifact}:1.0-20230101.0000${10 + build}-${build}`
+const stemOf = (artifact, build) =>
+  `g/${artifact}/1.0-SNAPSHOT/${artifact}-${nameOf(artifact, build).split(':')[2]}`
+
+const artifact = fc.constantFrom(...ARTIFACTS)
+const build = fc.integer({ min: 1, max: FIRST_BUILDS + 2 })
+const limit = fc.integer({ min: 1, max: 3 })
+const anyStep = fc.oneof(
+  fc.tuple(fc.constant('deploy'), artifact, fc.option(build, { nil: undefined })),
+  fc.tuple(fc.constantFrom('release', 'run', 'block'), artifact, build),
+  fc.tuple(fc.constant('cleanUp'), limit, fc.constantFrom('manual', 'manual', 'scheduled')),
+  fc.tuple(
+    fc.constant('cleanUp'),
+    limit,
+    fc.constant('manual'),
+    fc.array(artifact, { maxLength: 1 }),
+  ),
+  fc.tuple(fc.constant('restore')),
+)
+
+type Build = { artifact: string; number: number; name: string; needs?: string }
+
+/** Returns the builds that the manual says a cleanup takes. */
+function surplusIn({ stored, released, running, blocked }, buildsMax: number, excluded: string[]) {
+  const of = (artifact) => stored.filter((it) => it.artifact === artifact)
+  const needed = new Set([...released, of('lib').at(-1).needs])
+  for (const { name, needs } of of('lib')) if (needed.has(name)) needed.add(needs)
+  return ARTIFACTS.filter((it) => !excluded.includes(it)).flatMap((artifact) => {
+    const unblocked = of(artifact).filter(({ name }) => !blocked.has(name))
+    const served = (unblocked.length > 0 ? unblocked : of(artifact)).slice(-buildsMax)
+    const isKept = (it) => served.includes(it) || needed.has(it.name) || running.has(it.name)
+    return of(artifact)
+      .slice(0, -buildsMax)
+      .filter((it) => !isKept(it))
+  })
+}
+
+async function openWorld() {
+  const opened = await openLifecycle()
+  const { put, get, admin, runCleanup, deployProjects } = opened
+  const model = {
+    stored: [] as Build[],
+    released: new Set(),
+    running: new Set(),
+    blocked: new Set(),
+  }
+  const deployed: Build[] = []
+  const deletions: { id: string; builds: Build[] }[] = []
+  const steps = {
+    /** A build of `lib` may name one build of `core`. */
+    async deploy(artifact, coreBuild) {
+      const number = 1 + deployed.filter((it) => it.artifact === artifact).length
+      const needs = artifact === 'lib' && coreBuild ? nameOf('core', coreBuild) : undefined
+      const pom = pomOf(`g:${artifact}:1.0-SNAPSHOT`, { dependencies: needs ? [needs] : [] })
+      await put(`${stemOf(artifact, number)}.jar`, nameOf(artifact, number))
+      await put(`${stemOf(artifact, number)}.pom`, pom)
+      deployed.push({ artifact, number, name: nameOf(artifact, number), needs })
+      model.stored.push(deployed.at(-1))
+    },
+    async release(artifact, number) {
+      const dependencies = [nameOf(artifact, number)]
+      await deployProjects({ [`g:uses-${artifact}${number}:1`]: { dependencies } }, 'staging')
+      model.released.add(nameOf(artifact, number))
+    },
+    run: (artifact, number) => model.running.add(nameOf(artifact, number)),
+    block(artifact, number) {
+      model.blocked.add(nameOf(artifact, number))
+      opened.block(...model.blocked)
+    },
+    async cleanUp(snapshotBuildsMax, how, excluded = []) {
+      const rules = { snapshotBuildsMax, cleanupExclude: excluded.map((it) => `g:${it}`) }
+      const options = { inUse: [...model.running], isScheduled: how === 'scheduled' }
+      const taken = options.isScheduled ? [] : surplusIn(model, snapshotBuildsMax, excluded)
+      const preview = unwrap(await runCleanup(rules, { ...options, isDryRun: true }))
+      await check()
+      expect(unwrap(await runCleanup(rules, options))).toEqual(preview)
+      expect([preview.versions, preview.surplus?.builds ?? 0]).toEqual([0, taken.length])
+      model.stored = model.stored.filter((it) => !taken.includes(it))
+      if (taken.length === 0) return
+      deletions.push({ id: (await admin('trash', {})).items[0].deletion, builds: taken })
+    },
+    /** A block would reject the restore. */
+    async restore() {
+      model.blocked.clear()
+      opened.block()
+      const { id, builds = [] } = deletions.pop() ?? {}
+      if (id) expect(await admin('restore', { deletion: id })).toMatchObject({ skippedItems: 0 })
+      model.stored = deployed.filter((it) => model.stored.includes(it) || builds.includes(it))
+    },
+  }
+  async function check() {
+    for (const each of deployed) {
+      const outcome = await get(`${stemOf(each.artifact, each.number)}.jar`)
+      const stored = model.stored.includes(each) ? each.name : 'not-found'
+      expect(outcome, each.name).toBe(model.blocked.has(each.name) ? 'blocked' : stored)
+    }
+    const inTrash = 2 * (deployed.length - model.stored.length)
+    expect((await admin('trash', {})).total.files).toBe(inTrash)
+  }
+  for (let count = 0; count < FIRST_BUILDS; count++) {
+    await steps.deploy('core')
+    await steps.deploy('lib', count + 1)
+  }
+  return { steps, check }
+}
+
+/** Has each exemption once, so that no seed misses any. */
+const EACH_EXEMPTION = [
+  ['cleanUp', 1, 'scheduled'],
+  ['release', 'lib', 1],
+  ['run', 'core', 2],
+  ['block', 'lib', 4],
+  ['cleanUp', 1, 'manual', ['core']],
+  ['cleanUp', 1, 'manual'],
+  ['restore'],
+]
+
+test('a manual cleanup moves exactly the surplus builds that nothing needs to the trash', async () => {
+  const property = fc.asyncProperty(fc.array(anyStep, { minLength: 8 }), async (sequence) => {
+    const { steps, check } = await openWorld()
+    for (const [name, ...values] of sequence) {
+      await steps[name](...values)
+      await check()
+    }
+  })
+  await fc.assert(property, { numRuns: 6, examples: [[EACH_EXEMPTION]], endOnFailure: true })
+})
+
+test('a version without a POM stays listed, and an unfinished deploy keeps its files', async () => {
+  const { put, get, runCleanup, versions, pass } = await openLifecycle()
+  const name = async (path, inner) =>
+    put(`g/${path}/maven-metadata.xml`, `<metadata><versioning>${inner}</versioning></metadata>`)
+  for (const number of [1, 2, 3, 4]) {
+    pass(1)
+    await put(`${stemOf('lib', number)}.zip`, `${number}`)
+    if (number === 2) continue
+    const build = `<timestamp>20230101.0000${10 + number}</timestamp><buildNumber>${number}</buildNumber>`
+    await name('lib/1.0-SNAPSHOT', `<snapshot>${build}</snapshot>`)
+    await name('lib', '<versions><version>1.0-SNAPSHOT</version></versions>')
+  }
+  expect(unwrap(await runCleanup({ snapshotBuildsMax: 1 })).surplus.builds).toBe(2)
+  expect(await get(`${stemOf('lib', 2)}.zip`)).toBe('2')
+  expect(await versions('g:lib')).toEqual(['1.0-SNAPSHOT'])
+})
+
+test('an application that runs an unknown build of a version keeps all its builds', async () => {
+  const { put, runCleanup } = await openLifecycle()
+  for (const number of [1, 2])
+    await put(`${stemOf('lib', number)}.pom`, '<project><packaging>pom</packaging></project>')
+  const report = unwrap(
+    await runCleanup({ snapshotBuildsMax: 1 }, { inUse: ['g:lib:1.0-SNAPSHOT'] }),
+  )
+  expect(report).toMatchObject({
+    surplus: { builds: 0 },
+    needed: [{ artifact: 'g:lib:1.0-SNAPSHOT' }],
+  })
+})
