@@ -14,6 +14,7 @@ const BENCHMARKS = {
   data: () => import('./data.ts'),
   files: () => import('./files.ts'),
   findings: () => import('./findings.ts'),
+  history: () => import('./history.ts'),
   import: () => import('./import.ts'),
   java: () => import('./java.ts'),
   lifecycle: () => import('./lifecycle.ts'),
@@ -30,6 +31,7 @@ const BENCHMARKS = {
   soak: () => import('./soak.ts'),
   stages: () => import('./stages.ts'),
   storage: () => import('./storage.ts'),
+  year: () => import('./year.ts'),
 }
 
 const [name] = process.argv.splice(2, 1)

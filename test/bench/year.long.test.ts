@@ -1,0 +1,46 @@
+/**
+ * The short form of `npm run bench -- year`. It asserts counts and bytes, which do not depend on
+ * the machine's speed. A request's allocations stand in for its CPU time.
+ * @module-tag ci
+ */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'vitest'
+import { type Month, Year } from './year-run.ts'
+
+const SIZE = { modules: 3, builds: 20, releases: 6, libraries: 10 }
+const MONTHS = 4
+
+/** LevelDB's log holds up to this much before it is compacted, whatever the content. */
+const DISK_BYTES_FIXED = 12e6
+
+test.concurrent.for([
+  ['default settings', false],
+  ['retention rules', true],
+])('a node with %s costs no more than its content', async ([, hasRules], context) => {
+  const { expect, onTestFinished } = context
+  const directory = mkdtempSync(join(tmpdir(), 'aether-year-'))
+  const year = await Year.begin({ directory, size: SIZE, hasRules })
+  onTestFinished(async () => {
+    await year.close()
+    rmSync(directory, { recursive: true })
+  })
+  const months: Month[] = []
+  while (months.length < MONTHS) months.push(await year.month())
+  console.log(hasRules, JSON.stringify(months))
+  const [second, last] = [months[1], months.at(-1)]
+  const growthOf = (of: (month: Month) => number) => of(last) / of(second)
+  const live = growthOf(({ liveBytes }) => liveBytes)
+
+  if (hasRules) expect(live).toBeLessThan(1.1)
+  else expect(live).toBeGreaterThan(1.8)
+  expect(last.disk.bytes).toBeLessThan(1.3 * last.liveBytes + DISK_BYTES_FIXED)
+  expect(growthOf(({ chunks }) => chunks.files)).toBeLessThan(1.2 * live)
+  expect(growthOf(({ heapBytes }) => heapBytes)).toBeLessThan(1.2)
+  expect(growthOf(({ series }) => series)).toBeLessThan(1.05)
+  expect(growthOf(({ metadata }) => metadata.allocatedBytes)).toBeLessThan(1.2)
+  expect(growthOf(({ snapshot }) => snapshot.allocatedBytes)).toBeLessThan(1.5)
+  expect(growthOf(({ release }) => release.allocatedBytes)).toBeLessThan(1.5)
+  if (hasRules) expect(await year.freeWhileBusy(['chunks'], 120_000)).not.toContain(Infinity)
+})
