@@ -13,7 +13,7 @@ export function accessSettingsOf(config: Config): AccessSettings {
  * further names is reachable for others, for instance through a proxy on this machine.
  */
 export function anonymousAccess(config: Config): AnonymousAccess {
-  return isForThisMachine(config) ? 'all' : accessFromElsewhere(config)
+  return isForThisMachine(config) && !config.requireTokens ? 'all' : accessFromElsewhere(config)
 }
 
 export function accessFromElsewhere({ anonymousRead }: Config): AnonymousAccess {
