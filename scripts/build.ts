@@ -25,6 +25,7 @@ import {
 import { DESCRIPTOR_PATH, parseDescriptor } from '../src/slice/service/index.ts'
 import { buildConsole } from './build-console.ts'
 import { buildJava, JAVA_OUTPUT, NO_JDK } from './build-java.ts'
+import { showBuildProgress } from './build-progress.ts'
 import { httpWithoutFetch } from './http-without-fetch.ts'
 import { buildManual } from './manual/build.ts'
 import { describeProgram, SBOM } from './sbom.ts'
@@ -66,6 +67,7 @@ type File = { readonly name: string; readonly contents: Uint8Array }
 const bundledPackages = new Set<string>()
 
 const { version } = JSON.parse(await readFile(`${root}package.json`, 'utf8')) as { version: string }
+if (quiet) showBuildProgress()
 await fill('lib/infra', await Promise.all(SERVICES.map(jarOf)))
 
 const java = await buildJava(root, version)
