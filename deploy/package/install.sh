@@ -21,10 +21,11 @@ may_run() {
   [ ! -x /usr/sbin/policy-rc.d ] || /usr/sbin/policy-rc.d aether "$1" 2>/dev/null || [ $? = 104 ]
 }
 
+# A home in the data directory would put saved tokens into every copy of the data.
 create_user() {
   getent group aether >/dev/null || groupadd --system aether
   getent passwd aether >/dev/null ||
-    useradd --system --gid aether --home-dir $DATA --no-create-home --shell /usr/sbin/nologin aether
+    useradd --system --gid aether --home-dir $SETTINGS -M --shell /usr/sbin/nologin aether
 }
 
 create_directories() {
