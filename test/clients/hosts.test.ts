@@ -17,6 +17,8 @@ import {
 } from '../hosts/bed.ts'
 import { Clients, failureOf } from '../hosts/clients.ts'
 import { Operator } from '../hosts/manual.ts'
+import { missingForSystemd } from '../package/machine.ts'
+import { SETUP_MS } from '../package/steps.ts'
 import { GROUP, Maven, missingMaven, run } from './maven.ts'
 
 const missing = missingForBed() ?? missingMaven()
@@ -58,26 +60,27 @@ test('builds and all services work across three hosts, and nothing crosses in th
   expect(secrets.filter((text) => formsOf(text).some((form) => frames.includes(form)))).toEqual([])
 })
 
-test('the manual replaces the first node and restores everything, under the systemd unit', async ({
-  skip,
-}) => {
-  skip(missing !== undefined && !isRequired, `the test bed of hosts is left out: ${missing}`)
+test('the manual replaces the first node and restores everything, under the systemd unit', {
+  timeout: SETUP_MS,
+}, async ({ skip }) => {
+  const reason = missing ?? missingForSystemd()
+  skip(reason !== undefined && !isRequired, `the test bed of hosts is left out: ${reason}`)
   const bed = new TestBed()
   const operator = new Operator(bed)
   let journals = ''
   onTestFailed(() => console.log(journals))
   onTestFinished(() => bed.close())
   await bed.prepare()
+  onTestFinished(() => operator.close())
   await operator.install()
-  onTestFinished(() => {
-    journals = NODES.map((name) => operator.journalOf(name).slice(-2_000)).join('\n')
+  onTestFinished(async () => {
+    for (const name of NODES) journals += `${(await operator.journalOf(name)).slice(-2_000)}\n`
   })
   expect(await new Maven(temporaryDirectory(), PUBLIC_URL).fetchPlugins()).toMatchObject({
     code: 0,
   })
   await operator.type('a', 'aether cluster init --advertise a.example.com')
-  await operator.type('a', 'systemctl start aether')
-  await operator.type('a', 'journalctl -u aether')
+  await operator.type('a', 'systemctl restart aether')
   await bed.startBalancer()
   for (const name of ['b', 'c']) {
     await operator.type('client', 'aether cluster invite')

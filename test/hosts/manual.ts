@@ -1,51 +1,41 @@
-/** Runs the manual's procedures on a test bed whose nodes are installed with the systemd unit. */
+/** Runs the manual's procedures on a test bed whose nodes are installed from the package. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { SystemdMachine } from '../package/machine.ts'
+import { testPackage } from '../package/packages.ts'
+import { manualBlocks, readSettings } from '../package/steps.ts'
 import { NODES, PORTS, PUBLIC_URL, type TestBed, until } from './bed.ts'
 import { DOMAIN } from './network.ts'
 
-const DOCS = join(import.meta.dirname, '../../docs')
+const TLS_FILE = '/etc/aether/tls.pem'
 
 export class Operator {
   readonly #bed: TestBed
+  readonly #machines = new Map<string, SystemdMachine>()
   #invitation = ''
 
   constructor(bed: TestBed) {
     this.#bed = bed
   }
 
-  /** Installs the program, and the unit on the nodes. All mounts are private to their machine. */
+  /** Boots systemd in the network of each node, and installs the package and the bed's settings. */
   async install(): Promise<void> {
-    const { directory, network } = this.#bed
-    for (const name of [...NODES, 'client']) {
-      await network.machine(name).administer(`
-        mkdir bin mnt
-        echo '#!/bin/sh\nexec ${directory}/node ${directory}/program/bin/aether.mjs "$@"' >bin/aether
-        echo '#!/bin/sh\ncat /var/lib/systemd/journal' >bin/journalctl
-        cp ${directory}/program/test/hosts/systemctl.sh bin/systemctl
-        chmod 755 bin/*
-        mount --bind mnt /mnt`)
-    }
-    for (const machine of NODES.map((name) => network.machine(name))) {
-      await machine.administer(`
-        echo aether:x:${machine.uid}:${machine.uid}::/nonexistent:/bin/false >>etc/passwd
-        mkdir -p root/etc/systemd/system root/etc/aether root/lib/systemd root/opt/aether
-        cp etc/* root/etc
-        cp aether.toml root/etc/aether
-        cp ${directory}/program/deploy/aether.service root/etc/systemd/system
-        cp -r bin root/opt/aether
-        mount --bind root/lib /var/lib
-        mount --bind root/opt /opt
-        mount --bind root/etc /etc`)
-    }
+    const { directory, client } = this.#bed
+    await client.administer(`
+      mkdir bin mnt
+      echo '#!/bin/sh\nexec ${directory}/node ${directory}/program/bin/aether.mjs "$@"' >bin/aether
+      chmod 755 bin/aether
+      mount --bind mnt /mnt`)
+    const deb = await testPackage('deb')
+    for (const name of NODES) await this.#installNode(name, deb)
+    this.#bed.token = await this.#machine(NODES[0]!).run('cat /etc/aether/admin.token')
   }
 
   /** Runs the first block of commands below a heading, each on the machine that a comment names. */
   async follow(page: string, heading: string): Promise<void> {
-    const [, section] = readFileSync(join(DOCS, page), 'utf8').split(`# ${heading}\n`)
-    const [, block] = /```sh\n([^`]*)\n```/.exec(section!)!
+    const [block] = manualBlocks(page, heading, 'sh')
     let machine = ''
-    for (const line of block!.split('\n')) {
+    for (const line of block!.trim().split('\n')) {
       const [, place] = /^# On (\w+)/.exec(line) ?? []
       if (place === undefined) await this.type(machine, line)
       else machine = NODES.includes(place) ? place : 'client'
@@ -55,38 +45,65 @@ export class Operator {
   /** Types a line as root. Like a person, pastes invitations and tokens, and waits for a start. */
   async type(name: string, line: string): Promise<string> {
     const bed = this.#bed
-    const login = `export AETHER_SERVER=${PUBLIC_URL} AETHER_TOKEN=${bed.token}`
-    if (name === 'client') await this.#untilReady(PUBLIC_URL)
-    const output = await bed.network.machine(name).administer(`
-      export PATH=$PWD/bin:$PATH NODE_EXTRA_CA_CERTS=${bed.authority}
-      ${name === 'client' ? login : 'cd /'}
-      ${line.replace(/\S+…/, this.#invitation)}`)
+    const command = line.replace(/\S+…/, this.#invitation)
+    const output = await (name === 'client'
+      ? this.#runOnClient(command)
+      : this.#machine(name).run(command))
     if (line === 'aether cluster invite') this.#invitation = output.trim().split(' ').at(-1)!
-    if (line.startsWith('systemctl start')) {
+    if (/^systemctl (re)?start/.test(line)) {
       await this.#untilReady(`https://${name}.${DOMAIN}:${PORTS.node}`)
     }
     if (line.startsWith('journalctl')) {
-      const token = () =>
-        this.journalOf(name)
-          .match(/aether_[\w-]{20,}/g)
-          ?.at(-1)
-      await until(() => (token() && token() !== bed.token ? undefined : 'no new token'))
-      bed.token = token()!
+      const token = async () => (await this.journalOf(name)).match(/aether_[\w-]{40,}/g)?.at(-1)
+      await until(async () => ((await token()) ? undefined : 'no new token'))
+      bed.token = (await token())!
     }
     return output
   }
 
-  journalOf(name: string): string {
-    const path = join(this.#bed.directory, name, 'root/lib/systemd/journal')
-    return readFileSync(path, { encoding: 'utf8', flag: 'a+' })
+  journalOf(name: string): Promise<string> {
+    return this.#machine(name).journal()
   }
 
   /** Kills the node and empties its disk. Resolves when the unit has restarted it, and it waits. */
   async loseDisk(name: string): Promise<void> {
-    const { length } = this.journalOf(name)
-    await this.type(name, 'systemctl kill aether; mv /var/lib/aether "$(mktemp -d -p /var/lib)"')
-    const isWaiting = () => this.journalOf(name).includes('belongs to no cluster', length)
-    await until(() => (isWaiting() ? undefined : `${name} does not wait`))
+    const machine = this.#machine(name)
+    const invocation = '$(systemctl show --property InvocationID --value aether)'
+    const killed = await machine.run(`echo ${invocation}
+      systemctl kill --signal=KILL aether
+      mv /var/lib/aether "$(mktemp -d -p /var/lib)"`)
+    await machine.until(`test ${invocation} != ${killed}
+      journalctl --output cat _SYSTEMD_INVOCATION_ID=${invocation} | grep 'belongs to no cluster'`)
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#machines.values()].map((machine) => machine.close()))
+  }
+
+  async #installNode(name: string, deb: string): Promise<void> {
+    const { directory, pid } = this.#bed.network.machine(name)
+    const read = (path: string) => readFileSync(join(directory, path), 'utf8')
+    const machine = new SystemdMachine({ hostname: name, networkOf: pid })
+    this.#machines.set(name, machine)
+    await machine.start()
+    machine.write('/etc/hosts', read('etc/hosts'))
+    await machine.install(deb)
+    const settings = read('aether.toml').replaceAll(join(directory, 'tls.pem'), TLS_FILE)
+    machine.write(TLS_FILE, read('tls.pem'))
+    machine.write('/etc/aether/aether.toml', readSettings(machine) + settings)
+  }
+
+  #machine(name: string): SystemdMachine {
+    return this.#machines.get(name)!
+  }
+
+  async #runOnClient(command: string): Promise<string> {
+    const { client, authority, token } = this.#bed
+    await this.#untilReady(PUBLIC_URL)
+    return client.administer(`
+      export PATH=$PWD/bin:$PATH NODE_EXTRA_CA_CERTS=${authority}
+      export AETHER_SERVER=${PUBLIC_URL} AETHER_TOKEN=${token}
+      ${command}`)
   }
 
   #untilReady(origin: string): Promise<void> {
