@@ -226,9 +226,9 @@ export class MetadataReader {
     }
     const own = parts.filter((part) => part !== undefined)
     const others = await this.#parts.proxies.metadata(repository, layout)
-    // Our own plugins are found by their prefixes while an upstream is down. A part of a shared
-    // artifact's versions would make builds choose the wrong one.
-    if (!others.ok && own.every(({ plugins }) => plugins.length === 0)) return others
+    // Our own plugins are found by their prefixes even if the upstream must not be skipped.
+    const hasPlugins = own.some(({ plugins }) => plugins.length > 0)
+    if (!others.ok && !hasPlugins && !(others.error.maySkip && own.length > 0)) return others
     const found = [...own, ...withoutPrefixesOf(own, others.ok ? others.value : [])]
     const merged = found.length === 1 ? found[0] : mergeMetadata(found)
     return this.#unblocked(repository, artifactDirectory, merged)
