@@ -28,7 +28,6 @@ test.concurrent.for([
   })
   const months: Month[] = []
   while (months.length < MONTHS) months.push(await year.month())
-  console.log(hasRules, JSON.stringify(months))
   const [second, last] = [months[1], months.at(-1)]
   const growthOf = (of: (month: Month) => number) => of(last) / of(second)
   const live = growthOf(({ liveBytes }) => liveBytes)

@@ -11,7 +11,7 @@ test('a deleted blob frees its chunks while the sweeper rests after a slow scan'
     return world.close()
   })
   const { store, maintenance } = world.node('n1')
-  const put = async () => (await store.put(Readable.from([randomBytes(100)]))).value
+  const put = async () => (await store.put(Readable.from([randomBytes(70_000)]))).value
   const [first, second, shared] = [await put(), await put(), await put()]
   await store.retain(shared.digest)
   const pass = async (seconds: number) => {
