@@ -133,7 +133,7 @@ describe('the .deb on a bare system', { ...SUITE, tags: ['ci'] }, () => {
     // is the upstream.
     await machine().run('aether repo add own --url http://127.0.0.1:8000/hello/')
     const token = '$(cat /etc/aether/admin.token)'
-    const proxied = 'https://repo.example.com/repository/own/org/lib/lib/1/lib-1.pom'
+    const proxied = 'https://repo.example.com/repository/own/org/lib/lib/1/lib-1.txt'
     expect(await machine().run(`curl -fsSk -u :${token} ${proxied}`)).toBe(applicationPid)
 
     await machine().run('aether cluster rolling-restart')
