@@ -11,8 +11,8 @@ const CLOCK = join(import.meta.dirname, 'year-clock.ts')
 
 /** A node is idle after this many quiet seconds: indexing and sweeps begin within three. */
 const QUIET_SECONDS = 4
-const QUIET_CPU_MS = 40
-const QUIET_UTILIZATION = 0.3
+const QUIET_CPU_MS = 100
+const QUIET_UTILIZATION = 0.6
 
 export type YearNodeOptions = {
   readonly directory: string

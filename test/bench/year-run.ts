@@ -33,7 +33,6 @@ const METADATA_READS = 1_000
 const IDLE_MS = 25_000
 
 const BACKUP_MS_MAX = 30 * 60_000
-const BACKUP = '[backup]\ndirectory = "backup"\nkey_file = "backup.key"\nevery = "10y"\nkeep = 2'
 
 /** The proxy and the build cache hold about the files of one month. */
 const BYTES_PER_LIBRARY = 60_000
@@ -54,13 +53,15 @@ export class Year {
   static async begin(options: YearOptions): Promise<Year> {
     const { directory, size, hasRules, cacheBytesMax = CACHE_BYTES } = options
     const upstream = await startUpstream()
-    const node = await YearNode.start({
-      directory: join(directory, hasRules ? 'rules' : 'defaults'),
-      cacheBytesMax,
-      settings: BACKUP,
-    })
+    const home = join(directory, hasRules ? 'rules' : 'defaults')
+    const backup = `directory = "${home}/backup"\nkey_file = "${home}/key"\nevery = "10y"\nkeep = 2`
+    const settings = `[backup]\n${backup}`
+    const node = await YearNode.start({ directory: home, cacheBytesMax, settings })
     const year = new Year(node, size, upstream)
-    await year.#configure(hasRules)
+    await year.#configure(hasRules).catch(async (cause) => {
+      await year.close()
+      throw cause
+    })
     return year
   }
 
@@ -169,7 +170,7 @@ export class Year {
       this.node.api('PATCH', `repositories/${name}`, rules)
     const bytesMax = BYTES_PER_LIBRARY * this.#size.libraries
     await add({ name: 'central', type: 'proxy', url: this.#upstream.url })
-    await add({ name: 'build-cache', type: 'cache', size: Math.max(bytesMax, 1e6) })
+    await add({ name: 'build-cache', type: 'cache', size: Math.max(bytesMax, 2 ** 20) })
     await this.#team.signUp()
     if (!hasRules) return
     await change('central', { storageBytesMax: bytesMax })
