@@ -292,7 +292,7 @@ async function close(running: Running, cause: StopCause | 'restart'): Promise<nu
   if (keepsInstances(last)) releaseCgroup()
   else await stopRunner(data)
   logger.info('stopped')
-  if (last !== 'restart') await systemd.show('')
+  await systemd.show(last === 'restart' ? 'Restarting' : '')
   return last === 'restart' ? EXIT_RESTART : 0
 }
 

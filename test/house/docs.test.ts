@@ -45,7 +45,7 @@ test('no message of the program leads to another one of its name, which npx woul
 })
 
 test.skipIf(spawnSync('systemd-analyze', ['--version']).status !== 0)(
-  'systemd accepts the unit',
+  'systemd accepts the units',
   () => {
     const root = mkdtempSync(join(tmpdir(), 'aether-unit-'))
     onTestFinished(() => rmSync(root, { recursive: true }))
@@ -55,11 +55,16 @@ test.skipIf(spawnSync('systemd-analyze', ['--version']).status !== 0)(
     }
     const unit = readFileSync(join(ROOT, 'deploy/aether.service'), 'utf8')
     place('etc/systemd/system/aether.service', unit)
-    place(/^ExecStart=\/(\S+)/m.exec(unit)?.[1] ?? '', '#!/bin/sh\n', 0o755)
+    const applications = 'aether-applications.service'
+    place(
+      `etc/systemd/system/${applications}`,
+      readFileSync(join(ROOT, 'deploy', applications), 'utf8'),
+    )
+    for (const program of ['sh', 'chown', 'true']) place(`bin/${program}`, '#!/bin/sh\n', 0o755)
     for (const name of ['sysinit', 'basic', 'shutdown', 'network-online', 'multi-user']) {
       place(`etc/systemd/system/${name}.target`, '[Unit]\n')
     }
-    const args = ['verify', `--root=${root}`, 'aether.service']
+    const args = ['verify', `--root=${root}`, 'aether.service', applications]
     const { status, stderr } = spawnSync('systemd-analyze', args, { encoding: 'utf8' })
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(unit).toContain('\n[Install]\n')
