@@ -9,7 +9,6 @@ import {
   type RepositoryType,
   type SettingDeclaration,
   type Values,
-  WITH_EXCLUSIVE,
 } from './setting-declaration.ts'
 
 export {
@@ -103,7 +102,7 @@ export const REPOSITORY_SETTINGS = {
       section: 'policy',
       hint: 'No other proxy fetches these Maven groups. Enter "none" for an empty list.',
     },
-    enforcedSince: WITH_EXCLUSIVE,
+    enforcedSince: '0.7.0',
     feature: 'exclusive-groups',
   },
   storageBytesMax: {

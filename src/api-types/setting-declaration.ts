@@ -30,9 +30,6 @@ export const SETTING_FEATURES = [
   'exclusive-groups',
 ] as const
 
-/** The first `artifact-repo` that enforces `exclusive`. */
-export const WITH_EXCLUSIVE = '0.6.0'
-
 export type SettingDeclaration = {
   readonly type: keyof Values
   /** The types of repository that have it. */
@@ -60,7 +57,7 @@ export type SettingDeclaration = {
     readonly hint?: string
   }
   /** The first `artifact-repo` that enforces it. While it is set, no older one may run. */
-  readonly enforcedSince?: '0.3.0' | '0.4.0' | typeof WITH_EXCLUSIVE
+  readonly enforcedSince?: '0.3.0' | '0.4.0' | '0.7.0'
   /** The feature that all nodes need before it can be set. */
   readonly feature?: (typeof SETTING_FEATURES)[number]
 }

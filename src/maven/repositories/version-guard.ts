@@ -25,12 +25,16 @@ export const WITH_STAGES = '0.5.0'
 /** The first that routes the uploads of a `stage run` by their marker. */
 export const WITH_STAGE_RUNS = '0.6.0'
 
+/** The first that enforces the `exclusive` setting of proxies. */
+const WITH_EXCLUSIVE = '0.7.0'
+
 /** Undefined when any version will do. */
 export type MinVersion =
   | typeof WITH_BLOCKS
   | typeof WITH_RULE_LIMITS
   | typeof WITH_STAGES
   | typeof WITH_STAGE_RUNS
+  | typeof WITH_EXCLUSIVE
   | undefined
 
 /** The oldest `artifact-repo` that keeps the promise of these settings. */
@@ -44,9 +48,14 @@ export function minVersionOf(settings: RepositorySettings[string] | undefined): 
 }
 
 export function newestOf(versions: readonly MinVersion[]): MinVersion {
-  return ([WITH_STAGE_RUNS, WITH_STAGES, WITH_RULE_LIMITS, WITH_BLOCKS] as const).find((each) =>
-    versions.includes(each),
-  )
+  const newestFirst = [
+    WITH_EXCLUSIVE,
+    WITH_STAGE_RUNS,
+    WITH_STAGES,
+    WITH_RULE_LIMITS,
+    WITH_BLOCKS,
+  ] as const
+  return newestFirst.find((each) => versions.includes(each))
 }
 
 /** Older versions read `4w` as no time at all, and would keep nothing. */

@@ -7,7 +7,11 @@ import { Admin, bytesOf, jarPath, sha256, startNode } from '../../../backup/fixt
 import { LAUNCHER } from '../../../bench/aether.ts'
 import { ClusterFixture } from '../../../fixture/cluster.ts'
 import { freePort } from '../../../fixture/port.ts'
-import { unpackReleased020Program, unpackReleased030Program } from '../../../fixture/released.ts'
+import {
+  unpackReleased020Program,
+  unpackReleased030Program,
+  unpackReleased060Program,
+} from '../../../fixture/released.ts'
 import { startServer, temporaryDirectory } from '../../../fixture/server.ts'
 import { SmallDisk } from '../../../nemesis/small-disk.ts'
 import { writeJar } from '../../fixture.ts'
@@ -156,6 +160,35 @@ test('limits of rules, weeks and exemptions exclude the artifact-repo 0.3.0, and
       /would ignore this|unknown|not a setting|must be a (time|duration)/,
     )
   }
+})
+
+test('exclusive, even an empty list, excludes the artifact-repo 0.6.0', {
+  tags: ['ci'],
+}, async () => {
+  const home = temporaryDirectory()
+  const infra = join(unpackReleased060Program(home), 'lib/infra')
+  const old = readdirSync(infra).find((name) => name.startsWith('artifact-repo-'))!
+  const node = await startNode(home)
+  await node.json('infra', 'install', join(infra, old))
+  const goBack = () =>
+    node.send('PUT', '/api/v1/services/artifact-repo', JSON.stringify({ version: '0.6.0' }))
+  await node.json('repo', 'add', 'partner', '--url', 'http://127.0.0.1:1')
+  for (const groupIds of ['com.partner', '']) {
+    await node.json('repo', 'set', 'partner', '--exclusive', groupIds)
+    expect(await (await goBack()).text()).toContain('would ignore')
+  }
+  await node.json('repo', 'remove', 'partner')
+  expect((await goBack()).status).toBe(202)
+  const add = [
+    'repo',
+    'add',
+    'partner',
+    '--url',
+    'http://127.0.0.1:1',
+    '--exclusive',
+    'com.partner',
+  ]
+  expect((await node.run(...add)).stderr).toMatch(/would ignore this|unknown key exclusive/)
 })
 
 test('no rule is limited while a node of 0.3.0 would run it without the limit', async () => {
