@@ -11,5 +11,5 @@ export function proposeExclusive(proxy: string, groupIds: readonly string[]): st
 }
 
 export function exclusiveWarning(proxy: string, groupIds: readonly string[]): string {
-  return `${WITHOUT_EXCLUSIVE}. To protect whole groupIds instead, ${proposeExclusive(proxy, groupIds)}`
+  return `${WITHOUT_EXCLUSIVE}. To replace this rule, ${proposeExclusive(proxy, groupIds)}`
 }

@@ -35,6 +35,14 @@ test('a form sends only what was changed, so a rounded size stays exact', () => 
   })
 })
 
+test('a form distinguishes an empty exclusive list from one that is not set', () => {
+  const settings = formSettings('proxy', 'edit').filter(({ name }) => name === 'exclusive')
+  const changes = (exclusive, text) => changesOf(settings, { exclusive }, () => text)
+  expect([changes(undefined, ''), changes([], 'none')]).toEqual([{}, {}])
+  expect(changes(undefined, 'none')).toEqual({ exclusive: [] })
+  expect(changes(['com.partner'], '')).toEqual({ exclusive: [] })
+})
+
 test('an action takes its input from the row, and a lone field keeps its type', () => {
   const input = { id: '{id}', name: '{owner.name}/{name}', force: true }
   const row = { id: 7, name: '{id}', owner: { name: 'shop' } }

@@ -61,6 +61,15 @@ test('closes the connection to an HTTP proxy that refuses the tunnel', async () 
 })
 
 test.each([
+  [403, 'denied'],
+  [503, undefined],
+])("the cause of an HTTP proxy's %i for the tunnel is %s", async (status, cause) => {
+  const { host, url } = await serverThatSays(`HTTP/1.1 ${status} No\r\n\r\n`)
+  const answered = await new HttpRemotes('1').get({ url: `https://${host}`, httpProxy: url }, 'a')
+  expect(answered.error.cause).toBe(cause)
+})
+
+test.each([
   ['a handshake', 'https', ''],
   ['the rest of a head', 'http', 'HTTP/1.1 200 OK\r\n'],
 ])('gives up waiting for %s', async (_, scheme, text) => {

@@ -20,9 +20,10 @@ import { partitionKeyOf } from '../store/partition-key.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
 import { directoriesIn } from '../store/walk.ts'
+import { type ClaimAdviceParts, withClaimAdvice } from './claim-advice.ts'
 import type { Ownership } from './ownership.ts'
 
-type ArtifactSourcesParts = {
+type ArtifactSourcesParts = ClaimAdviceParts & {
   readonly repositories: Repositories
   readonly ownership: Ownership
   readonly store: ArtifactStore
@@ -38,7 +39,7 @@ export type Source = {
   readonly through: string
   /** Why no build gets it. */
   readonly blocked?: { readonly target: string; readonly reason: string } | undefined
-  /** Why its jar is refused by advisory, or its copy by `private_groups`. */
+  /** Why its jar is refused by advisory, or its copy by `private_groups` or `exclusive`. */
   readonly refused?: string | undefined
   /** The member that has it. `url` is that of the upstream from which it was fetched. */
   readonly found?: {
@@ -118,7 +119,8 @@ export class ArtifactSources {
     const { groupId, artifactId, version } = layout.coordinates
     const offline = verdict.value.asked.filter((proxy) => proxy.offline)
     const resting = offline.map(({ name }) => ({ repository: name, reason: 'it is offline' }))
-    const spared = verdict.value.spared.map(({ proxy, reason, remedy }) => {
+    const advised = await withClaimAdvice(this.#parts, layout, verdict.value.spared)
+    const spared = advised.map(({ proxy, reason, remedy }) => {
       return { repository: proxy.name, reason, ...(remedy !== undefined && { remedy }) }
     })
     const jar = parseLayout(artifactPath({ groupId, artifactId, version, extension: 'jar' }))
@@ -131,7 +133,7 @@ export class ArtifactSources {
     }
     let stopped: string | undefined
     for (const member of membersOf(repository)) {
-      const known = await facts.of(member.name, layout.artifactDirectory)
+      const known = await facts.ofVersion(member.name, layout.artifactDirectory, layout.baseVersion)
       if (!known.ok) return known
       const path = pathIn(known.value, version)
       if (path === undefined) continue
@@ -152,9 +154,12 @@ export class ArtifactSources {
         member.type === 'proxy'
           ? redirectTarget(this.#parts.repositories, member, origin?.redirectedTo)
           : undefined
-      const refused =
-        policy.checkBeforeFetch(member, jar) ??
-        (target && policy.checkBeforeFetch(target.proxy, jar))
+      const skipped = this.#parts.repositories
+        .proxies()
+        .filter(({ name }) => origin?.standsInFor?.includes(name))
+      const refused = [member, ...(target ? [target.proxy] : []), ...skipped]
+        .map((each) => policy.checkBeforeFetch(each, jar))
+        .find((each) => each !== undefined)
       return ok({
         ...source,
         blocked,
@@ -190,9 +195,9 @@ export class ArtifactSources {
   ): AsyncGenerator<Result<string | undefined, Refusal>, void, void> {
     for await (const directory of directoriesIn(this.#parts.tree, repository, '')) {
       if (!directory.ok) return yield directory
-      const known = await this.#parts.facts.of(repository, directory.value)
-      if (!known.ok) return yield known
-      yield ok(known.value.files.length > 0 ? nameOf(directory.value) : undefined)
+      const versions = await this.#parts.facts.versions(repository, directory.value)
+      if (!versions.ok) return yield versions
+      yield ok(versions.value.size > 0 ? nameOf(directory.value) : undefined)
     }
   }
 

@@ -1,5 +1,4 @@
 /** The guard against dependency confusion: our own groups are never fetched from an upstream. */
-import { shareCommand } from '../../api-types/claims-text.ts'
 import { proposeExclusive } from '../../api-types/exclusive-text.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { FileFact } from '../model/file-fact.ts'
@@ -17,6 +16,7 @@ import { exclusiveElsewhere, isBelow, reasonNotToAsk } from '../repositories/ups
 import type { FactSource } from '../store/facts.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
+import { DEPLOY_THE_FILE, generalRemedy, type Spared } from './claim-advice.ts'
 import { keepsItsArtifacts } from './exclusive-proposal.ts'
 
 type OwnershipParts = {
@@ -37,17 +37,6 @@ export type Verdict = {
   readonly asked: readonly ProxyRepository[]
   /** The others. */
   readonly spared: readonly Spared[]
-}
-
-/** An upstream that is not asked. */
-export type Spared = {
-  readonly proxy: ProxyRepository
-  /** A clause. */
-  readonly reason: string
-  /**
-   * What to do if the upstream should be asked; undefined for what the repository's settings say.
-   */
-  readonly remedy?: string | undefined
 }
 
 /**
@@ -121,13 +110,13 @@ export class Ownership {
       // An import or a bundle has a group's hosted files and copies in any order.
       const brought = await this.#sourcesOf(proxies, layout, ({ isBrought }) => isBrought === true)
       if (!brought.ok) return brought
-      return ok(claimedVerdict(proxies, [...shared, ...trusted, ...brought.value], claim, layout))
+      return ok(claimedVerdict(proxies, [...shared, ...trusted, ...brought.value], claim))
     }
     if (claim !== undefined) {
       const isOwn = shared.length === 0 ? ok(false) : await this.#isVersionDeployed(layout)
       if (!isOwn.ok) return isOwn
       if (isOwn.value) return ok(verdictOf(proxies, [], OWN_VERSION))
-      return ok(claimedVerdict(proxies, shared, claim, layout))
+      return ok(claimedVerdict(proxies, shared, claim))
     }
     return this.#withKeptArtifacts(proxies, [...trusted, ...shared], layout)
   }
@@ -151,7 +140,7 @@ export class Ownership {
     return ok(
       verdictOf(proxies, asked, {
         reason: `this artifact comes from '${keeper.name}', which has credentials and no exclusive setting`,
-        remedy: `To change that, ${proposeExclusive(keeper.name, groupIds)}`,
+        remedy: `To replace this rule, ${proposeExclusive(keeper.name, groupIds)}`,
       }),
     )
   }
@@ -177,9 +166,9 @@ export class Ownership {
     const named = layout.kind === 'metadata' ? layout.level : layout
     if (named.kind !== 'artifact' && named.kind !== 'version') return ok(false)
     for (const { name } of this.#parts.repositories.hosted()) {
-      const known = await this.#parts.facts.of(name, layout.artifactDirectory)
-      if (!known.ok) return known
-      if (known.value.files.some((file) => file.baseVersion === named.baseVersion)) return ok(true)
+      const versions = await this.#parts.facts.versions(name, layout.artifactDirectory)
+      if (!versions.ok) return versions
+      if (versions.value.has(named.baseVersion)) return ok(true)
     }
     return ok(false)
   }
@@ -192,7 +181,7 @@ const DEPLOY_IT = 'If you need this version, deploy it to this server.'
 
 const OWN_VERSION = {
   reason: 'this version was deployed to a hosted repository on this server',
-  remedy: 'If you need this file, deploy it to this server.',
+  remedy: DEPLOY_THE_FILE,
 }
 
 function exclusionBySettings(
@@ -213,20 +202,13 @@ function exclusionBySettings(
 function claimedVerdict(
   proxies: readonly ProxyRepository[],
   allowed: readonly ProxyRepository[],
-  { target, entry }: FoundClaim,
-  { kind, artifactDirectory }: UpstreamPath,
+  claim: FoundClaim,
 ): Verdict {
+  const { target, entry } = claim
   const what = target.kind === 'group' ? `the group ${target.name}` : target.name
   const reason = `${what} is claimed as your own, since it was deployed to '${entry.repository}'`
-  // The advice opens no more than the build needs.
-  const { name } = kind === 'other' ? target : targetAt('artifact', artifactDirectory)
-  const spared = proxies
-    .filter((proxy) => !allowed.includes(proxy))
-    .map((proxy) => {
-      const remedy = `${DEPLOY_IT} Or, if it is a third-party library, allow fetching it from the upstream: ${shareCommand(name, proxy.name)}`
-      return { proxy, reason, remedy }
-    })
-  return { asked: proxies.filter((it) => allowed.includes(it)), spared }
+  const asked = proxies.filter((proxy) => allowed.includes(proxy))
+  return verdictOf(proxies, asked, { reason, remedy: generalRemedy(target), claim })
 }
 
 function verdictOf(

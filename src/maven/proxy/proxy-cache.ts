@@ -12,8 +12,9 @@ import type { FoundFile } from '../store/found-file.ts'
 import type { Sums } from '../store/record.ts'
 import { ABSENT, type ArrivingFile, type FetchOutcome, fetchOutcomeOf } from './arriving-file.ts'
 import { AwaitedVersions, type AwaitedVersionsParts } from './awaited-versions.ts'
+import { type ClaimAdviceParts, type Spared, withClaimAdvice } from './claim-advice.ts'
+import { explainDeletion } from './deleted-release.ts'
 import { OfflineAnswers } from './offline-answers.ts'
-import type { Spared } from './ownership.ts'
 import { buildsIn } from './upstream-builds.ts'
 import { placeOf, UpstreamCopies, type UpstreamCopiesParts } from './upstream-copies.ts'
 import { UpstreamMetadata } from './upstream-metadata.ts'
@@ -21,7 +22,10 @@ import { UpstreamReport } from './upstream-report.ts'
 import { type Searched, UpstreamSearch } from './upstream-search.ts'
 import { VersionLists, type VersionListsParts } from './version-lists.ts'
 
-export type ProxyCacheParts = UpstreamCopiesParts & AwaitedVersionsParts & VersionListsParts
+export type ProxyCacheParts = UpstreamCopiesParts &
+  AwaitedVersionsParts &
+  VersionListsParts &
+  ClaimAdviceParts
 
 type UpstreamBuilds = {
   /** As if all their files were here. */
@@ -207,20 +211,23 @@ export class ProxyCache {
     fetch: (proxy: ProxyRepository) => Promise<Searched<Found>>,
   ): Promise<Searched<Found>> {
     const all = proxiesOf(repository)
-    if (all.length === 0) return this.#unasked(repository, layout, [])
-    const isFile = await this.#mayBeFile(repository, layout)
+    const isFile = all.length === 0 ? ok(true) : await this.#mayBeFile(repository, layout)
     if (!isFile.ok || !isFile.value) return fetchOutcomeOf(isFile)
     const verdict = await this.#parts.ownership.judge(all, layout)
     if (!verdict.ok) return verdict
     const { asked, spared } = verdict.value
-    if (asked.length === 0) return this.#unasked(repository, layout, spared)
     const parts = { facts: this.#parts.facts, copies: this.#copies, offline: this.#offline }
     const request = { repository, layout, upstreams: asked, fetch }
     const found = await new UpstreamSearch(parts, request).run()
     if (!found.ok || found.value.kind !== 'absent') return found
+    const isClaimed = spared.some(({ claim }) => claim !== undefined)
+    const deleted = await explainDeletion(this.#parts.store, repository, { layout, isClaimed })
+    if (deleted !== undefined) return err(deleted)
+    const advised = await withClaimAdvice(this.#parts, layout, spared)
+    if (asked.length === 0) return this.#unasked(repository, layout, advised)
     // Nothing is said of those that are never asked for such a file, as long as somebody was asked.
-    const reason = spared.find(({ remedy }) => remedy !== undefined)
-    return reason === undefined ? ABSENT : err(sparedRefusal(repository, layout, reason, spared))
+    const reason = advised.find(({ remedy }) => remedy !== undefined)
+    return reason === undefined ? ABSENT : err(sparedRefusal(repository, layout, reason, advised))
   }
 
   /** The answer for a missing file for which no upstream is asked. */

@@ -20,7 +20,7 @@ export function warningsOn(
   const hasScope = cleanupInclude?.length || cleanupExclude?.length
   const hasSnapshotRule = settings.snapshotBuildsMax || settings.dropReleasedSnapshots
   return sentences(
-    hasScope && !hasRules(settings) ? NO_RULES : undefined,
+    hasScope && !hasRules(settings) && !settings.snapshotBuildsMax ? NO_RULES : undefined,
     hasSnapshotRule && settings.versions === 'release' ? NO_SNAPSHOTS : undefined,
     warnOfMinutes('keep-age', keepAge),
     warnOfMinutes('keep-used', keepUsed),

@@ -1,4 +1,4 @@
-/** Warns of claims with which publishing would hide an upstream's versions. No upstream is asked. */
+/** Warns if publishing would hide the upstream versions of a library that a proxy has cached. */
 import { shareCommand } from '../../api-types/claims-text.ts'
 import { ok, type Result } from '../../base/result.ts'
 import type { Principal } from '../../slice/index.ts'
@@ -44,7 +44,6 @@ async function warningFor(
   const hidden = verdict.value.asked.filter(
     (proxy) => !claimed.value.some(({ entry }) => isSharedWith(entry, proxy)),
   )
-  if (hidden.length === 0) return ok(undefined)
   const ids = idsOf(artifactDirectory)
   const visible = hidden.filter(({ name }) => principal.may('read', { repository: name, ...ids }))
   for (const { name } of visible) {
@@ -52,12 +51,8 @@ async function warningFor(
     if (!isUsed.ok) return isUsed
     if (!isUsed.value) continue
     return ok(
-      `Builds currently download ${target.name} through the proxy '${name}'. Once the stage is published, builds can no longer download the upstream versions of this library. To keep those versions available, publish and then run: ${shareCommand(target.name, name)}`,
+      `Builds currently download ${target.name} through the proxy '${name}'. Once the stage is published, builds can no longer download the upstream versions of this library. To keep those versions available, publish and then have an administrator run: ${shareCommand(target.name, name)}`,
     )
   }
-  return ok(
-    `Publishing adds new artifacts to ${ids.groupId}. If an upstream has artifacts with the same names, builds can no longer download the upstream versions. ` +
-      'You need those versions only if you patched a third-party library. In that case, publish and then run: ' +
-      `${shareCommand(ids.groupId, visible[0]?.name)}`,
-  )
+  return ok(undefined)
 }

@@ -46,6 +46,14 @@ export async function wasRemovedDeliberately(
   return ok(last?.isDeliberate)
 }
 
+/** Checks only the local replica, which may be outdated or absent. */
+export function hasLocalRemovalNote(
+  store: ArtifactStore,
+  { partitionKey, path }: RecordKey,
+): boolean {
+  return [path, parentOf(path)].some((noted) => store.artifacts.peek(partitionKey, keyOf(noted)))
+}
+
 /** For each path of an artifact, the date up to which its imported files have been removed. */
 export async function readRemovedImports(
   store: ArtifactStore,

@@ -1,5 +1,5 @@
 /** What the guard against dependency confusion keeps from builds. */
-import { shareCommand } from '../../api-types/claims-text.ts'
+import { shareCommand, shareOneArtifactCommand } from '../../api-types/claims-text.ts'
 import type { Facts } from './facts.ts'
 import { type Finding, given, notChecked, orGood, warning } from './finding.ts'
 
@@ -24,11 +24,11 @@ export function checkClaims(facts: Facts): Finding[] {
     )
     const hiding = claims
       .filter(({ target }) => !opened.has(target))
-      .flatMap(({ target, hides }) =>
+      .flatMap(({ target, kind, hides }) =>
         hides.map((upstream) =>
           warning(
             `the claim on ${target} hides the upstream versions in ${upstream}`,
-            `if you own this groupId, add it to the private_groups setting; otherwise, allow the upstream versions: ${shareCommand(target, upstream)}`,
+            `if you own this groupId, add it to the private_groups setting; otherwise, allow the upstream versions: ${(kind === 'group' ? shareOneArtifactCommand : shareCommand)(target, upstream)}`,
           ),
         ),
       )
@@ -41,10 +41,7 @@ export function checkClaims(facts: Facts): Finding[] {
         ),
       )
     if (!isComplete) findings.push(notChecked('some claims were not checked', LIST))
-    return orGood(
-      findings,
-      'no claim hides upstream versions of a cached library. If you deploy a patched library, keep its upstream versions available with: aether claim share',
-    )
+    return orGood(findings, 'no claim hides upstream versions of a cached library')
   })
 }
 

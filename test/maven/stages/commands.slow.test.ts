@@ -226,7 +226,7 @@ test('promote only warns of what a stage is refused for', async () => {
   expect(await node.versions('org/p/a')).toEqual(['1'])
 })
 
-test("a patched library is announced with the command that keeps its upstream's versions", async () => {
+test('only a cached library is announced, with the command that keeps its upstream versions', async () => {
   for (const name of ['org.used:lib:1', 'org.known:sibling:1'])
     await node.get(central.artifact(name).jar)
   const libraries = ['org.known:lib', 'org.unused:lib', 'org.used:lib']
@@ -236,9 +236,8 @@ test("a patched library is announced with the command that keeps its upstream's 
     return JSON.parse((await stage('mac', 'publish', id, '--json')).stdout).warnings
   }
   const warnings = await publish('1-patched')
-  expect(warnings[2]).toContain("download org.used:lib through the proxy 'central'")
-  for (const warning of warnings) await node.json(...warning.split(': aether ')[1].split(' '))
-  for (const name of libraries)
-    expect(await node.get(central.artifact(`${name}:2`).jar)).toBe(`${name}:2`)
+  expect(warnings).toEqual([expect.stringContaining("org.used:lib through the proxy 'central'")])
+  await node.json(...warnings[0].split(': aether ')[1].split(' '))
+  expect(await node.get(central.artifact('org.used:lib:2').jar)).toBe('org.used:lib:2')
   expect(await publish('2-patched')).toEqual([])
 })

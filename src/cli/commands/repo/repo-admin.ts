@@ -104,6 +104,11 @@ export async function repoSet(
   if (CLEANUP_RULES.some((rule) => settings.value[rule])) {
     lines.push(`Cleanup runs once a day. To run it now: aether repo cleanup ${shellWord(name)}`)
   }
+  if (settings.value['snapshotBuildsMax']) {
+    lines.push(
+      `The limit applies to a SNAPSHOT version at its next deploy. To apply it to all stored versions: aether repo cleanup ${shellWord(name)}`,
+    )
+  }
   return ok({ data: changed.value, text: lines.join('\n') })
 }
 

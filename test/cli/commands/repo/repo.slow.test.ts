@@ -135,7 +135,7 @@ describe('repositories of this cluster', () => {
 
 describe('a remote repository', () => {
   test('is asked with a password that nobody sees again', async () => {
-    const args = ['--url', upstream.url, '--username', 'ci', '--password']
+    const args = ['--url', upstream.url, '--username', 'ci', '--password', '--exclusive', '']
     const added = await repoWith('s3cret\n', 'add', 'private', ...args)
     expect(added).toMatchObject({ exitCode: 0, stderr: '' })
     await client.get('private/org/lib/lib/2.0/lib-2.0.pom')

@@ -14,7 +14,7 @@ test('a proxy is ok only while the answers of its upstream show that', async () 
     return all.filter(({ check }) => check === 'upstreams')
   }
 
-  await admin.ok(`repo add vendor --url ${base}/relases --bearer`, token)
+  await admin.ok(`repo add vendor --url ${base}/relases --bearer --exclusive com.vendor`, token)
   expect([await state(), await findings()]).toEqual(['not asked', []])
   expect(await fetchVersion(1)).toBe(404)
   expect(await state()).toBe('nothing found')

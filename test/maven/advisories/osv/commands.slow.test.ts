@@ -173,6 +173,25 @@ describe('a repository that refuses', () => {
     await expect.poll(why).toContain("'central' rejects")
   })
 
+  test('also holds for a member that stands in for it', async () => {
+    await node.load(LOG4SHELL)
+    await refuse('critical')
+    const mirror = await Publisher.start()
+    onTestFinished(() => mirror.upstream.close())
+    const name = `${LOG4J}:2.14.0`
+    central.upstream.answer(mirror.artifact(name).jar, {
+      status: 429,
+      headers: { 'Retry-After': '60' },
+    })
+    onTestFinished(() => node.json('repo', 'reset', 'central'))
+    await node.json('repo', 'add', 'mirror', '--url', mirror.upstream.url)
+    onTestFinished(() => node.json('repo', 'remove', 'mirror'))
+    expect((await get(name)).statusText).toContain('CVE-2021-44228')
+    await expect
+      .poll(async () => (await node.run('why', name)).stdout)
+      .toContain("'central' rejects")
+  })
+
   test('has a preview of whose builds it would break', async () => {
     await node.load(LOG4SHELL)
     const { token } = await node.json('token', 'create', 'team-a', '--role', 'read')

@@ -1,0 +1,158 @@
+/**
+ * Explains the 404 that a claim causes. Sharing a claim on the team's own library would allow
+ * dependency confusion, so `claim share` is suggested only with signs of a third-party library.
+ */
+import { shareCommand } from '../../api-types/claims-text.ts'
+import { ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
+import { isMainFile } from '../model/file-fact.ts'
+import type { ArtifactPath, OtherPath } from '../model/layout.ts'
+import type { Refusal } from '../model/refusal.ts'
+import { isSnapshot } from '../model/version.ts'
+import { type EvidenceParts, hasCopies } from '../policy/claims/claim-evidence.ts'
+import { type ClaimTarget, targetAt, withGroup } from '../policy/claims/claim-target.ts'
+import type { Claims, FoundClaim } from '../policy/claims/claims.ts'
+import type { ProxyRepository } from '../repositories/repository.ts'
+import type { FactSource } from '../store/facts.ts'
+
+export type ClaimAdviceParts = EvidenceParts & {
+  readonly facts: FactSource
+  readonly claims: Claims
+}
+
+/** An upstream that is not asked. */
+export type Spared = {
+  readonly proxy: ProxyRepository
+  /** A clause. */
+  readonly reason: string
+  /** What the user can do. Undefined if the reason is a setting of this proxy. */
+  readonly remedy?: string | undefined
+  /** Present if the reason is a claim. */
+  readonly claim?: FoundClaim
+}
+
+/** A team's own groupId soon has more artifacts or versions than anybody uploads by hand. */
+const UPLOADED_ARTIFACTS_MAX = 10
+const UPLOADED_VERSIONS_MAX = 3
+
+/** A public version with a suffix that is no usual qualifier, such as `1.0-acme`. */
+const PATCHED_VERSION = /^[\d.]+[-.](?!(?:alpha|beta|m|rc|final|release|snapshot)(?![a-z]))[a-z]/i
+const PLAIN_VERSION = /^[\d.]+$/
+
+type Advice = { readonly reason?: string; readonly remedy: (proxy: string) => string }
+
+/** Replaces the general explanation for the upstreams that a claim excludes. */
+export async function withClaimAdvice(
+  parts: ClaimAdviceParts,
+  layout: ArtifactPath | OtherPath,
+  spared: readonly Spared[],
+): Promise<readonly Spared[]> {
+  const claim = spared.find((each) => each.claim)?.claim
+  if (claim === undefined || layout.kind !== 'artifact') return spared
+  const advice = await (claim.target.kind === 'group'
+    ? adviceForSibling(parts, claim, layout)
+    : adviceForClaimed(parts, claim.target, layout))
+  if (!advice.ok || advice.value === undefined) return spared
+  const { reason, remedy } = advice.value
+  return spared.map((each) =>
+    each.claim ? { ...each, reason: reason ?? each.reason, remedy: remedy(each.proxy.name) } : each,
+  )
+}
+
+/** The remedy that is harmless for every claim. */
+export function generalRemedy({ kind, name }: ClaimTarget): string {
+  const deploy = kind === 'group' ? '' : 'If you need this version, deploy it to this server. '
+  return `${deploy}To see the claim: aether claim list ${shellWord(name)}`
+}
+
+async function adviceForClaimed(
+  parts: ClaimAdviceParts,
+  target: ClaimTarget,
+  { baseVersion, artifactDirectory }: ArtifactPath,
+): Promise<Result<Advice | undefined, Refusal>> {
+  const versions = await deployedVersions(parts, artifactDirectory)
+  if (!versions.ok) return versions
+  if (versions.value.includes(baseVersion)) return ok({ remedy: () => DEPLOY_THE_FILE })
+  const isPatched =
+    PLAIN_VERSION.test(baseVersion) &&
+    versions.value.length > 0 &&
+    versions.value.every((version) => PATCHED_VERSION.test(version))
+  const isThirdParty = isPatched ? ok(true) : await wasFetched(parts, target)
+  if (!isThirdParty.ok) return isThirdParty
+  if (!isThirdParty.value) return ok(undefined)
+  return ok({
+    remedy: (proxy) =>
+      `If it is a third-party library, an administrator can allow its upstream versions: ${shareCommand(target.name, proxy)}`,
+  })
+}
+
+export const DEPLOY_THE_FILE = 'If you need this file, deploy it to this server.'
+
+/** Checks whether the artifact, or its groupId before the first deploy, came from an upstream. */
+async function wasFetched(
+  { store, repositories, claims }: ClaimAdviceParts,
+  target: ClaimTarget,
+): Promise<Result<boolean, Refusal>> {
+  for (const { name: repository } of repositories.proxies()) {
+    const has = await hasCopies(store, { repository, artifactDirectory: target.directory })
+    if (!has.ok || has.value) return has
+  }
+  const found = await claims.find(withGroup(target))
+  return found.ok ? ok(found.value.some(({ entry }) => entry.kind === 'foreign')) : found
+}
+
+async function adviceForSibling(
+  parts: ClaimAdviceParts,
+  claim: FoundClaim,
+  { baseVersion, artifactDirectory }: ArtifactPath,
+): Promise<Result<Advice | undefined, Refusal>> {
+  const upload = isSnapshot(baseVersion) ? ok(undefined) : await findUploadedJar(parts, claim)
+  if (!upload.ok) return upload
+  if (upload.value === undefined) return ok(undefined)
+  const { name } = targetAt('artifact', artifactDirectory)
+  return ok({
+    reason: `the group ${claim.target.name} is claimed as your own, since ${upload.value} was uploaded to '${claim.entry.repository}'`,
+    remedy: (proxy) =>
+      `If that upload is a third party's, an administrator can allow this one library: ${shareCommand(name, proxy)}`,
+  })
+}
+
+/** Returns the `g:a:v` of a jar in a claimed groupId, unless the team evidently develops there. */
+async function findUploadedJar(
+  parts: ClaimAdviceParts,
+  { target, entry }: FoundClaim,
+): Promise<Result<string | undefined, Refusal>> {
+  const { tree, facts } = parts
+  const limit = UPLOADED_ARTIFACTS_MAX + 1
+  const names = await tree.directories(entry.repository, target.directory, limit)
+  if (!names.ok) return names
+  if (names.value.length === limit) return ok(undefined)
+  let upload: string | undefined
+  for (const name of names.value) {
+    const directory = `${target.directory}/${name}`
+    const versions = await deployedVersions(parts, directory)
+    if (!versions.ok) return versions
+    if (versions.value.length > UPLOADED_VERSIONS_MAX || versions.value.some(isSnapshot)) {
+      return ok(undefined)
+    }
+    if (upload !== undefined) continue
+    const known = await facts.of(entry.repository, directory)
+    if (!known.ok) return known
+    const jar = known.value.files.find(isMainFile)
+    upload = jar && `${target.name}:${name}:${jar.baseVersion}`
+  }
+  return ok(upload)
+}
+
+async function deployedVersions(
+  { repositories, facts }: ClaimAdviceParts,
+  artifactDirectory: string,
+): Promise<Result<readonly string[], Refusal>> {
+  const versions = new Set<string>()
+  for (const { name } of repositories.hosted()) {
+    const own = await facts.versions(name, artifactDirectory)
+    if (!own.ok) return own
+    for (const version of own.value.keys()) versions.add(version)
+  }
+  return ok([...versions])
+}

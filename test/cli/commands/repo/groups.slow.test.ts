@@ -1,0 +1,125 @@
+/** The setting `exclusive` and the advice in a group's errors, on a real node. */
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { pomOf } from '../../fixture.ts'
+import { Publisher, Side } from '../mirror/sides.ts'
+
+let node: Side
+let central: Publisher
+
+beforeAll(async () => {
+  ;[node, central] = await Promise.all([Side.start(), Publisher.start()])
+  await node.json('repo', 'add', 'central', '--url', central.upstream.url)
+})
+
+afterAll(() => Promise.all([node.stop(), central.upstream.close()]))
+
+function stemOf(name: string): string {
+  const [group, artifact, version] = name.split(':')
+  return `${group.replaceAll('.', '/')}/${artifact}/${version}/${artifact}-${version}`
+}
+
+async function deploy(name: string) {
+  const repository = name.endsWith('SNAPSHOT') ? 'snapshots' : 'releases'
+  await node.client.put(`${repository}/${stemOf(name)}.jar`, name)
+  await node.client.put(`${repository}/${stemOf(name)}.pom`, pomOf(...name.split(':')))
+}
+
+async function errorFor(name: string, repository = 'public'): Promise<string> {
+  const { body } = await node.client.get(`${repository}/${stemOf(name)}.jar`)
+  return JSON.parse(body.toString()).detail
+}
+
+const follow = (advice: string) => node.json(...advice.split(': aether ')[1].split(' '))
+
+async function addUpstream(name: string, ...flags: string[]) {
+  const publisher = await Publisher.start()
+  onTestFinished(() => publisher.upstream.close())
+  const args = ['repo', 'add', name, '--url', publisher.upstream.url, ...flags]
+  const added = await node.run(args, { stdin: 'secret\n' })
+  onTestFinished(() => node.json('repo', 'remove', name))
+  return { publisher, added }
+}
+
+test('repo add, doctor and the 404 propose exclusive until it is set, even to empty', async () => {
+  const { publisher, added } = await addUpstream('partner', '--username', 'ci', '--password')
+  expect(added.stderr).toContain('aether repo set partner --exclusive <groupIds>')
+  await node.get(publisher.artifact('com.partner:sdk:1').jar)
+  const command = 'aether repo set partner --exclusive com.partner'
+  await expect.poll(async () => (await node.run(['repo', 'list'])).stderr).toContain(command)
+  expect((await node.run(['doctor'])).stdout).toContain(command)
+  const [sdk, tool] = ['sdk', 'tool'].map((it) => central.artifact(`com.partner:${it}:99`).jar)
+  await follow(await errorFor('com.partner:sdk:99'))
+  expect([await node.get(sdk), await node.get(tool)]).toEqual([404, 404])
+  expect((await node.run(['why', 'com.partner:tool:99'])).stdout).toContain('exclusive to')
+
+  const emptied = await node.run(['repo', 'set', 'partner', '--exclusive', ''])
+  expect(emptied).toMatchObject({ stderr: '', stdout: expect.stringContaining('exclusive (none)') })
+  expect(await node.get(sdk)).toBe('com.partner:sdk:99')
+  expect((await node.run(['doctor'])).stdout).not.toContain('exclusive')
+  expect((await node.run(['config', 'export'])).stdout).toMatch(/^exclusive = \[ ?\]$/m)
+})
+
+test('an exclusive groupId that no proxy may fetch gets a warning', async () => {
+  const { added } = await addUpstream('narrow', '--allow', 'com.a', '--exclusive', 'com.a.b,com.c')
+  expect(added.stderr).toContain('excludes com.c, and exclusive')
+})
+
+test("no 404 suggests sharing the team's own groupId or library", async () => {
+  for (const name of ['com.acme:api:1.0', 'com.acme:api:1.1-SNAPSHOT']) await deploy(name)
+  for (const name of ['com.acme:api:2.0', 'com.acme:other:1.0']) {
+    const text = (await errorFor(name)) + (await node.run(['why', name])).stdout
+    expect(text).toContain('is claimed as your own')
+    expect(text).not.toContain('claim share')
+  }
+})
+
+test('the 404 of a sibling names the uploaded jar, and opens only that sibling', async () => {
+  await deploy('com.db:sqljdbc4:4.0')
+  const [wanted, other] = ['jdbc', 'other'].map((it) => central.artifact(`com.db:${it}:12`).jar)
+  const advice = await errorFor('com.db:jdbc:12')
+  expect(advice).toContain("com.db:sqljdbc4:4.0 was uploaded to 'releases'")
+  expect(advice).not.toMatch(/deploy/i)
+  await follow(advice)
+  expect([await node.get(wanted), await node.get(other)]).toEqual(['com.db:jdbc:12', 404])
+})
+
+test('the 404 of a library that was patched before any download suggests sharing it', async () => {
+  await deploy('org.patched:lib:1.0-acme')
+  const { jar } = central.artifact('org.patched:lib:2.0')
+  await follow(await errorFor('org.patched:lib:2.0'))
+  expect(await node.get(jar)).toBe('org.patched:lib:2.0')
+})
+
+test('a shared library lists its deployed versions while the upstream is skipped', async () => {
+  await deploy('org.shared:lib:1.0-acme')
+  await node.json('claim', 'share', 'org.shared:lib', '--with', 'central')
+  const limited = { status: 429, headers: { 'Retry-After': '60' } }
+  central.upstream.answer('org/shared/lib/maven-metadata.xml', limited)
+  onTestFinished(() => node.json('repo', 'reset', 'central'))
+  expect(await node.versions('org/shared/lib')).toEqual(['1.0-acme'])
+})
+
+test('the 404 of a deleted release names the trash, to those who may see it', async () => {
+  const name = 'com.gone:api:1.0'
+  await deploy(name)
+  await node.json('delete', name)
+  const advice = await errorFor(name)
+  expect(advice).toContain('is in the trash')
+  expect(advice).not.toContain('claim')
+  expect(await errorFor(name, 'releases')).toBe(advice)
+  const flags = ['--role', 'read', '--repository', 'central']
+  const { token } = await node.json('token', 'create', 'outsider', ...flags)
+  const headers = { Authorization: `Bearer ${token}` }
+  const hidden = await fetch(`${node.server.url}/repository/public/${stemOf(name)}.jar`, {
+    headers,
+  })
+  expect(await hidden.text()).not.toMatch(/trash|deleted/)
+  await follow(advice)
+  expect(await node.get(`${stemOf(name)}.jar`)).toBe(name)
+})
+
+test("a slow upstream's 503 names timeout_seconds", async () => {
+  const { publisher } = await addUpstream('slow', '--timeout-seconds', '1')
+  publisher.upstream.stream(`${stemOf('org.slow:lib:1')}.jar`, () => {})
+  expect(await errorFor('org.slow:lib:1')).toMatch(/timeout_seconds: aether repo set slow --time/)
+})
