@@ -9,6 +9,7 @@ export { EffectivePoms } from './dependencies/effective-poms.ts'
 export { parseArtifactList } from './dependencies/lists/list.ts'
 export { ofType, type Project, type Wanted } from './dependencies/lists/wanted.ts'
 export { isValidGav } from './dependencies/pom-source.ts'
+export { isArchetypeCatalog } from './model/archetype-catalog.ts'
 export {
   CHECKSUM_ALGORITHMS,
   type ChecksumAlgorithm,
@@ -36,7 +37,13 @@ export { parseVersionRange, type VersionRange } from './model/version-range.ts'
 export { childrenOf, decodeXml, parseXml, textOf, textsOf, type XmlElement } from './model/xml.ts'
 export { groupIdOfDirectory, groupIdOfFile } from './policy/access/group-id.ts'
 export { blockReason, parseBlockTarget } from './policy/blocks/blocks.ts'
-export { isRateLimit, retryAfterMsOf } from './proxy/classification.ts'
+export {
+  allowsSkipping,
+  classify,
+  hasCredentials,
+  isRateLimit,
+  retryAfterMsOf,
+} from './proxy/classification.ts'
 export { resumedBody } from './proxy/resumed-body.ts'
 export { hasRules } from './repositories/cleanup-rules.ts'
 export { faultOfRepository, RepositorySchema } from './repositories/settings.ts'

@@ -1,7 +1,7 @@
 /** What the other server has, as far as the plan and the comparison of answers need it. */
 import { hash } from 'node:crypto'
 import { LOOKUP_FILES_MAX } from '../api-types/import.ts'
-import { checkPath, isSnapshot, parseLayout } from '../maven/index.ts'
+import { checkPath, isArchetypeCatalog, isSnapshot, parseLayout } from '../maven/index.ts'
 import type { LeftOut, Source, SourceFile } from './import/source.ts'
 import type { StoredFiles } from './import/stored-files.ts'
 
@@ -85,7 +85,8 @@ export class Inventory {
     const holdings = this.of(repository)
     const layout = parseLayout(path)
     if (layout.kind === 'metadata') holdings.metadata.add(path)
-    else this.#offerToSample(holdings, file)
+    // Each server generates its own archetype catalog, so the bytes differ.
+    else if (!isArchetypeCatalog(layout)) this.#offerToSample(holdings, file)
     if (layout.kind === 'artifact') {
       holdings.artifacts.add(layout.artifactDirectory)
       holdings.examples[isSnapshot(layout.baseVersion) ? 'snapshot' : 'release'] ??= path

@@ -2,22 +2,14 @@
 
 import { listClaims } from '../api-types/claims.ts'
 import { shareCommand } from '../api-types/claims-text.ts'
-import { getUpstreamChecksum } from '../api-types/repositories.ts'
 import { signInMethod } from '../api-types/users.ts'
 import { shellWord } from '../base/shell-word.ts'
 import { callApi, callRepository } from '../client/api.ts'
-import type { Caller } from '../client/caller.ts'
 import type { Server } from '../client/server.ts'
-import type { Configuration, RepositoryEntry } from '../configuration/configuration.ts'
-import { encodePath } from '../maven/index.ts'
-import { VERSION } from '../node/program-version.ts'
-import { HttpRemotes } from '../node/remotes.ts'
 import type { Product } from './catalog.ts'
 import { artifactAt, type Endpoint, holdsArtifact, storesIn } from './endpoints.ts'
 import type { Inventory } from './inventory.ts'
 import type { Translation } from './translation.ts'
-
-type Repositories = Configuration['repositories']
 
 /** A screenful. */
 const SHOWN_MAX = 20
@@ -84,7 +76,7 @@ const HIDING =
   'These artifacts are both hosted and available through a proxy, as with a patched library. In Aether, builds cannot get upstream versions of a hosted artifact. Each command below allows the upstream versions of one library. After the migration, run the commands for third-party libraries:'
 
 const CLAIMED =
-  'These groupIds and artifacts were found only in hosted repositories, so Aether never requests them from upstreams. If any of them belongs to a third party, allow a proxy to fetch its upstream versions: aether claim share <name> --with <proxy repository>'
+  'These groupIds and artifacts were found only in hosted repositories, so Aether never requests them from upstreams. If one of their artifacts belongs to a third party, allow a proxy to fetch its upstream versions: aether claim share <groupId:artifactId> --with <proxy repository>'
 
 function groupAt(directory: string): string {
   return artifactAt(directory).replace(/:.*/, '')
@@ -100,46 +92,6 @@ function byOrganisation(names: readonly string[]): readonly string[] {
 
 /** As many as fit into a line. */
 const ALIKE_MAX = 3
-
-/** A name that tells an upstream nothing. */
-const NEUTRAL_PATH = 'org/apache/maven/maven/3.0/maven-3.0.pom'
-
-/**
- * The proxies whose upstreams fail, each with its command. This server asks for those in `existing`,
- * and this machine for the others.
- */
-export async function remarksOnUpstreams(
-  endpoints: readonly Endpoint[],
-  repositories: Repositories,
-  existing: Repositories,
-  { server, environment }: Caller,
-): Promise<readonly string[]> {
-  const remotes = new HttpRemotes(VERSION, environment.env)
-  const askHere = async (
-    { url = '', httpProxy, certificateAuthority }: RepositoryEntry,
-    path: string,
-  ) => {
-    const answer = await remotes.get({ url, httpProxy, certificateAuthority }, encodePath(path))
-    if (!answer.ok) return `from this machine: ${answer.error.reason}`
-    answer.value.discard()
-    return answer.value.status >= 500 ? `it returned ${answer.value.status}` : undefined
-  }
-  const askServer = async (repository: string, path: string) => {
-    const answer = await callRepository(server, getUpstreamChecksum, { repository, path })
-    return answer.ok ? undefined : answer.error.message.replace(/\.? \(\d{3} for .*/, '')
-  }
-  const remarks = storesIn(endpoints).map(async ({ here, holdings }) => {
-    const entry = repositories.get(here)
-    if (entry?.type !== 'proxy' || entry.offline) return []
-    const path = holdings.examples.release ?? holdings.examples.snapshot ?? NEUTRAL_PATH
-    const isKnown = existing.get(here)?.url === entry.url
-    const why = await (isKnown ? askServer(here, path) : askHere(entry, `${path}.sha1`))
-    if (why === undefined) return []
-    const failing = endpoints.filter(({ stores }) => stores.some((it) => it.here === here))
-    return `Requests to the upstream of ${here} fail (${why}). Aether does not skip a failing upstream, so ${failing.map((it) => it.here).join(', ')} would return 503 for new libraries.\nIf the upstream is permanently gone, serve only the cached files: aether repo set ${shellWord(here)} --offline`
-  })
-  return (await Promise.all(remarks)).flat()
-}
 
 const REALMS: Readonly<Record<Product, string>> = {
   Nexus: 'Sonatype Nexus Repository Manager',

@@ -102,9 +102,9 @@ async function pageOf(
   for await (const found of all) {
     if (!found.ok) return found
     const file = found.value
-    if (kind === 'components' && file.layout.kind === 'metadata') continue
+    if (kind === 'components' && file.layout.kind !== 'artifact') continue
     const last = files.length < PAGE_FILES ? undefined : files.at(-1)
-    if (last && (kind === 'assets' || unitOf(last) !== unitOf(file))) {
+    if (last && (kind === 'assets' || directoryOf(last) !== directoryOf(file))) {
       return ok({ files, hasMore: true })
     }
     files.push(file)
@@ -112,11 +112,10 @@ async function pageOf(
   return ok({ files, hasMore: false })
 }
 
-/** Names what a page never splits: a version, or a raw file. */
-function unitOf({ repository, layout }: RepositoryFile): string {
-  return `${repository}/${layout.kind === 'artifact' ? layout.directory : layout.path}`
+function directoryOf({ repository, layout: { path } }: RepositoryFile): string {
+  return `${repository}/${path.slice(0, path.lastIndexOf('/'))}`
 }
 
 function buildOf(file: RepositoryFile): string {
-  return `${unitOf(file)}:${file.layout.kind === 'artifact' ? file.layout.fileVersion : ''}`
+  return `${directoryOf(file)}:${file.layout.kind === 'artifact' ? file.layout.fileVersion : ''}`
 }

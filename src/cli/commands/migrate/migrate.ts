@@ -28,11 +28,11 @@ import {
   fittedToContent,
   remarksOnClaims,
   remarksOnRealm,
-  remarksOnUpstreams,
   someLines,
 } from '../../../migration/stricter.ts'
 import { remarksOnTarget } from '../../../migration/target-remarks.ts'
 import type { Translation } from '../../../migration/translation.ts'
+import { remarksOnExclusive, remarksOnUpstreams } from '../../../migration/upstream-remarks.ts'
 import { besideFile, writeFiles } from '../../../migration/written-files.ts'
 import { askLine, askYesNo } from '../../input/prompt.ts'
 import type { Outcome, Session } from '../../session/session.ts'
@@ -282,6 +282,7 @@ class Migration implements Disposable {
         state.repositories,
         this.#session,
       )),
+      ...remarksOnExclusive(endpoints, file.repositories, state.repositories),
       ...(await remarksOnRealm(this.#translated.product, server)),
       ...ofLeftovers.value,
       ...ofTarget.value,

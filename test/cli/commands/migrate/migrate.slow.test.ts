@@ -127,6 +127,35 @@ describe('the plan', () => {
     const ofGroup = nexus.requests.filter(({ line }) => line.includes('/repository/public/'))
     expect(ofGroup.filter(({ line }) => /secret|other/.test(line))).toEqual([])
   })
+
+  test('says which failures of an upstream stop the members after it', async () => {
+    const path = publish('vendor', 'org.lib:lib:2.0')
+    const remarkFor = async (status: number) => {
+      for (const each of [path, `${path}.sha1`]) vendor.upstream.answer(each, { status })
+      return /upstream of vendor fail .*/.exec(await migrate('--dry-run'))?.[0]
+    }
+    const skipped = 'Aether skips it, but public would return 503 instead of 404'
+    const stopped = 'denies requests, so public could not fetch new libraries'
+    for (const status of [401, 403]) expect(await remarkFor(status)).toContain(stopped)
+    for (const status of [429, 501]) expect(await remarkFor(status)).toContain(skipped)
+    expect(await remarkFor(404)).toBeUndefined()
+    await migrate()
+    expect(await remarkFor(403)).toContain(stopped)
+    expect(await remarkFor(503)).toContain(skipped)
+  })
+
+  test('proposes exclusive for an upstream with credentials, and accepts its 401', async () => {
+    const path = publish('partner', 'com.partner:sdk:1')
+    vendor.upstream.answer(`partner/${path}`, { status: 401 })
+    const dryRun = () => migrate('--dry-run', { env: { PARTNER_PASSWORD: 'secret' } })
+    expect(await dryRun()).not.toContain('--exclusive')
+    nexus.named('public').group.memberNames = ['vendor', 'partner', 'releases']
+    const plan = await dryRun()
+    expect(plan).toMatch(/partner has credentials.*\n.*aether repo set partner --exclusive/)
+    expect(plan).not.toContain('upstream of partner fail')
+    vendor.upstream.answer(`partner/${path}`, { status: 503 })
+    expect(await dryRun()).toContain('Aether does not skip an upstream with credentials')
+  })
 })
 
 describe('a repeated run', () => {

@@ -1,0 +1,133 @@
+/** What the upstreams of the migrated proxies mean for the builds that use their groups. */
+import { proposeExclusive } from '../api-types/exclusive-text.ts'
+import { getUpstreamChecksum } from '../api-types/repositories.ts'
+import { shellWord } from '../base/shell-word.ts'
+import { callRepository } from '../client/api.ts'
+import type { Caller } from '../client/caller.ts'
+import type { Server } from '../client/server.ts'
+import type { Configuration, RepositoryEntry } from '../configuration/configuration.ts'
+import { allowsSkipping, classify, encodePath, hasCredentials } from '../maven/index.ts'
+import { VERSION } from '../node/program-version.ts'
+import { HttpRemotes } from '../node/remotes.ts'
+import { type Endpoint, storesIn } from './endpoints.ts'
+
+type Repositories = Configuration['repositories']
+
+/** `outage`: a group skips an upstream that has no credentials. `error`: any other failure. */
+type Failure = { readonly kind: 'outage' | 'denial' | 'error'; readonly why: string }
+
+/** A name that tells an upstream nothing. */
+const NEUTRAL_PATH = 'org/apache/maven/maven/3.0/maven-3.0.pom'
+
+/** A repository for SNAPSHOTs rejects `NEUTRAL_PATH` with these, and a group continues. */
+const VERSION_POLICY_STATUSES = [400, 409]
+
+/**
+ * Names the proxies whose upstreams fail, each with its command. The server tests the proxies in
+ * `existing`, and this machine tests the others.
+ */
+export async function remarksOnUpstreams(
+  endpoints: readonly Endpoint[],
+  repositories: Repositories,
+  existing: Repositories,
+  { server, environment }: Caller,
+): Promise<readonly string[]> {
+  const remotes = new HttpRemotes(VERSION, environment.env)
+  const remarks = storesIn(endpoints).map(async ({ here, holdings }) => {
+    const entry = repositories.get(here)
+    if (entry?.type !== 'proxy' || entry.offline) return []
+    const path = holdings.examples.release ?? holdings.examples.snapshot ?? NEUTRAL_PATH
+    const isKnown = existing.get(here)?.url === entry.url
+    const ofServer = isKnown ? await failureOnServer(server, here, path) : undefined
+    if (isKnown && ofServer === undefined) return []
+    // The server's error does not say which kind of failure it has.
+    const local = await localFailure(remotes, entry, path)
+    const why = ofServer ?? local?.why
+    if (why === undefined) return []
+    const affected = endpoints.filter(({ stores }) => stores.some((store) => store.here === here))
+    const groups = affected.map((endpoint) => endpoint.here).join(', ')
+    return [
+      `Requests to the upstream of ${here} fail (${why}). ${consequenceOf(local?.kind, entry, groups)}`,
+      ...(local?.kind === 'denial' ? remediesForDenial(here) : []),
+      `If the upstream is permanently gone, serve only the cached files: aether repo set ${shellWord(here)} --offline`,
+    ].join('\n')
+  })
+  return (await Promise.all(remarks)).flat()
+}
+
+function consequenceOf(
+  kind: Failure['kind'] | undefined,
+  entry: RepositoryEntry,
+  groups: string,
+): string {
+  const stops = `so ${groups} could not fetch new libraries from it or from the members after it.`
+  if (hasCredentials(entry)) return `Aether does not skip an upstream with credentials, ${stops}`
+  switch (kind) {
+    case 'outage':
+      return `Aether skips it, but ${groups} would return 503 instead of 404 for files that no other member has.`
+    case 'denial':
+      return `Aether does not skip an upstream that denies requests, ${stops}`
+    case 'error':
+      return `Aether does not skip an upstream after such an error, ${stops}`
+    case undefined:
+      return `The same request succeeds from this machine, so check the server's network. Until then, ${groups} cannot fetch new libraries from this upstream.`
+  }
+}
+
+function remediesForDenial(proxy: string): readonly string[] {
+  const command = `aether repo set ${shellWord(proxy)}`
+  return [
+    `If the upstream requires a password: ${command} --username <name> --password`,
+    `If it returns this status for missing files: ${command} --not-found-statuses <status>`,
+  ]
+}
+
+async function failureOnServer(server: Server, repository: string, path: string) {
+  const response = await callRepository(server, getUpstreamChecksum, { repository, path })
+  return response.ok ? undefined : response.error.message.replace(/\.? \(\d{3} for .*/, '')
+}
+
+/** Requests the file without credentials, which this machine may not have. */
+async function localFailure(
+  remotes: HttpRemotes,
+  entry: RepositoryEntry,
+  path: string,
+): Promise<Failure | undefined> {
+  const { url = '', httpProxy, certificateAuthority, notFoundStatuses = [] } = entry
+  const response = await remotes.get({ url, httpProxy, certificateAuthority }, encodePath(path))
+  if (!response.ok) {
+    const { reason, cause } = response.error
+    return { kind: cause === 'denied' ? 'error' : 'outage', why: `from this machine: ${reason}` }
+  }
+  response.value.discard()
+  const { status } = response.value
+  const why = `it returned ${status}`
+  if (allowsSkipping(response.value)) return { kind: 'outage', why }
+  switch (classify(response.value, { proxy: { notFoundStatuses }, path })) {
+    case 'found':
+    case 'not-found':
+      return undefined
+    case 'denied':
+      return hasCredentials(entry) ? undefined : { kind: 'denial', why }
+    case 'rate-limited':
+    case 'failed':
+      return VERSION_POLICY_STATUSES.includes(status) ? undefined : { kind: 'error', why }
+  }
+}
+
+/** Names the proxies with credentials that would keep their artifacts from a group's other proxies. */
+export function remarksOnExclusive(
+  endpoints: readonly Endpoint[],
+  repositories: Repositories,
+  existing: Repositories,
+): readonly string[] {
+  const withSeveralProxies = endpoints.filter(
+    ({ stores }) => stores.filter(({ isProxy }) => isProxy).length > 1,
+  )
+  return storesIn(withSeveralProxies).flatMap(({ here }) => {
+    const entry = repositories.get(here)
+    const exclusive = entry?.exclusive ?? existing.get(here)?.exclusive
+    if (entry?.type !== 'proxy' || !hasCredentials(entry) || exclusive !== undefined) return []
+    return `${here} has credentials, so Aether does not request an artifact from other upstreams once ${here} has supplied it.\nAfter the migration, ${proposeExclusive(here, [])}`
+  })
+}
