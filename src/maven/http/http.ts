@@ -23,6 +23,7 @@ import { isVisibleDirectory } from '../read/listing.ts'
 import type { Reader } from '../read/reader.ts'
 import type { HostedRepository, Repository } from '../repositories/repository.ts'
 import type { Archetypes } from '../search/archetypes.ts'
+import type { FactSource } from '../store/facts.ts'
 import { preconditionOf } from '../store/precondition.ts'
 import type { Tree } from '../store/tree.ts'
 import { type AnnouncedSums, announcedSums, CheckedBody } from '../write/deploy/announced-sums.ts'
@@ -48,6 +49,7 @@ export type MavenHttpParts = DeleteRequestParts & {
   readonly archetypes: Archetypes
   readonly deployer: Deployer
   readonly cacheImport: CacheImport
+  readonly facts: FactSource
   readonly tree: Tree
   readonly policy: DownloadPolicy
   /** Whether all nodes know that an imported file may have been in use since its date. */

@@ -9,17 +9,13 @@ import { isSnapshot, sortVersions } from '../model/version.ts'
 import { isVersionNumber } from '../model/version-membership.ts'
 import { maySeeDirectory, maySeeFile, withoutHiddenMetadata } from '../policy/access/readable.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
-import {
-  type FileBelow,
-  isDirectory,
-  leadsSomewhere,
-  storedBelow,
-  under,
-} from '../repositories/directories.ts'
+import { type FileBelow, isDirectory, leadsSomewhere, under } from '../repositories/directories.ts'
 import { hostedOf, type Member, membersOf, type Repository } from '../repositories/repository.ts'
+import type { FactSource } from '../store/facts.ts'
 import { publishedMs, timesOf } from '../store/published.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import type { Tree } from '../store/tree.ts'
+import { listedFiles } from './listed-files.ts'
 
 export type Child = {
   readonly name: string
@@ -30,6 +26,7 @@ export type Child = {
 
 export type ListingParts = {
   readonly store: ArtifactStore
+  readonly facts: FactSource
   readonly tree: Tree
   readonly policy: DownloadPolicy
   readonly reader: {
@@ -62,17 +59,12 @@ export async function listDirectory(
   const directories = new Set<string>()
   const versions = new Map<string, number>()
   for (const member of membersOf(repository)) {
-    // A version's files are kept with the artifact above it, all others with their own directory.
-    for (const artifactDirectory of new Set([directory, parentOf(directory)])) {
-      const stored = await storedBelow(parts.store, member, artifactDirectory, directory)
-      if (!stored.ok) return stored
-      for (const { path, record } of shownOf(parts.policy, member, directory, stored.value)) {
-        if (!maySeeFile(principal, member, under(directory, path))) continue
-        const slash = path.indexOf('/')
-        const timeMs = publishedMs(timesOf(record))
-        if (slash >= 0) addVersion(versions, path.slice(0, slash), timeMs)
-        else if (!files.has(path)) files.set(path, timeMs)
-      }
+    const stored = await publishedBelow(parts, member, directory, principal)
+    if (!stored.ok) return stored
+    for (const { path, timeMs } of stored.value) {
+      const slash = path.indexOf('/')
+      if (slash >= 0) addVersion(versions, path.slice(0, slash), timeMs)
+      else if (!files.has(path)) files.set(path, timeMs)
     }
     const below = await parts.tree.directories(member.name, directory)
     if (!below.ok) return below
@@ -112,6 +104,35 @@ export async function listDirectory(
       return names.map((name) => ({ name, isDirectory: false, timeMs: files.get(file) }))
     }),
   ])
+}
+
+/** Returns the member's visible files and versions below a directory, with their times. */
+async function publishedBelow(
+  { store, policy, facts }: ListingParts,
+  member: Member,
+  directory: string,
+  principal: Principal,
+): Promise<Result<readonly { path: string; timeMs: number }[], Refusal>> {
+  const visibleOf = (files: readonly FileBelow[]) =>
+    shownOf(policy, member, directory, files).filter(({ path }) =>
+      maySeeFile(principal, member, under(directory, path)),
+    )
+  const published: { path: string; timeMs: number }[] = []
+  // A version's files are kept with the artifact above it, all others with their own directory.
+  for (const artifactDirectory of new Set([directory, parentOf(directory)])) {
+    const key = { repository: member.name, artifactDirectory }
+    const listed = await listedFiles(store, key, directory, (file) => visibleOf([file]).length > 0)
+    if (!listed.ok) return listed
+    for (const { path, record } of visibleOf(listed.value.files)) {
+      published.push({ path, timeMs: publishedMs(timesOf(record)) })
+    }
+    for (const version of listed.value.abridged) {
+      const recent = await facts.recent(member.name, artifactDirectory, version)
+      if (!recent.ok) return recent
+      for (const { timeMs } of recent.value.files) published.push({ path: `${version}/`, timeMs })
+    }
+  }
+  return ok(published)
 }
 
 /** A release is as old as its first file, and a SNAPSHOT as its last. */

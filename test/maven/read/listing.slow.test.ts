@@ -44,3 +44,32 @@ test('lists a directory of several pages while files come into it', async () => 
   expect(listed).toEqual(expect.arrayContaining(names))
   await close()
 })
+
+test('reads little of the builds of a SNAPSHOT, and dates it by its last', async () => {
+  const parts = await openRepository('snapshot')
+  const { repository, store, put, pass, close } = parts
+  const deploy = (version: number, build: number) =>
+    put(`g/app/${version}-SNAPSHOT/app-${version}-20240102.030405-${build}.jar`, 'jar')
+  await Promise.all(Array.from({ length: 600 }, (_, build) => deploy(1, build + 1)))
+  await deploy(2, 1)
+  pass(24 * 60)
+  await deploy(1, 601)
+  const list = async () => (await listDirectory(parts, repository, 'g/app', READER)).value
+  await list()
+  const scan = store.artifacts.scan.bind(store.artifacts)
+  let entries = 0
+  store.artifacts.scan = async (...range) => {
+    const page = await scan(...range)
+    entries += page.value.entries.length
+    return page
+  }
+  const days = (await list())
+    .filter(({ isDirectory }) => isDirectory)
+    .map(({ name, timeMs }) => [name, new Date(timeMs).getUTCDate()])
+  expect(days).toEqual([
+    ['1-SNAPSHOT', 3],
+    ['2-SNAPSHOT', 2],
+  ])
+  expect(entries).toBeLessThan(150)
+  await close()
+})

@@ -1,0 +1,62 @@
+/** Reads the records that a listing needs, without the history of SNAPSHOT builds. */
+import { err, ok, type Result } from '../../base/result.ts'
+import { type Refusal, storeRefusal } from '../model/refusal.ts'
+import { isSnapshot } from '../model/version.ts'
+import type { FileBelow } from '../repositories/directories.ts'
+import { type ArtifactKey, partitionKeyOf } from '../store/partition-key.ts'
+import { decodeRecord, isFileKey, isMarkKey, isQuarantined } from '../store/record.ts'
+import type { ArtifactStore } from '../store/store.ts'
+
+export type ListedFiles = {
+  readonly files: readonly FileBelow[]
+  /** The SNAPSHOT versions of which only the first files were read. */
+  readonly abridged: readonly string[]
+}
+
+/** At most this many records of a SNAPSHOT version are read in vain. */
+const PAGE_ENTRIES = 128
+
+/** Sorts after every name, so a scan continues after all keys with the same beginning. */
+const LAST_CHARACTER = '\u{10ffff}'
+
+/**
+ * Returns the readable files below `directory` that are stored with the artifact. One file that
+ * `isShown` is enough to list a SNAPSHOT version, so its other builds are skipped.
+ */
+export async function listedFiles(
+  store: ArtifactStore,
+  { repository, artifactDirectory }: ArtifactKey,
+  directory: string,
+  isShown: (file: FileBelow) => boolean,
+): Promise<Result<ListedFiles, Refusal>> {
+  const partitionKey = partitionKeyOf(repository, artifactDirectory)
+  const prefix = directory === '' ? '' : `${directory}/`
+  const files: FileBelow[] = []
+  const abridged: string[] = []
+  let after: string | undefined
+  do {
+    const options = { limit: PAGE_ENTRIES, ...(after !== undefined && { after }) }
+    const page = await store.artifacts.scan(partitionKey, prefix, options)
+    if (!page.ok) return err(storeRefusal(page.error))
+    const read = page.value.entries
+      .filter(({ sortKey }) => isFileKey(sortKey))
+      .map(({ sortKey, value }) => ({
+        path: sortKey.slice(prefix.length),
+        record: decodeRecord(value),
+      }))
+      .filter(({ record }) => !isQuarantined(record))
+    files.push(...read)
+    after = page.value.next
+    if (after === undefined) break
+    const [name = '', fileName] = after.slice(prefix.length).split('/')
+    const isInSnapshot = fileName !== undefined && isSnapshot(name)
+    if (isInSnapshot && read.some((file) => file.path.startsWith(`${name}/`) && isShown(file))) {
+      abridged.push(name)
+      after = `${prefix}${name}/${LAST_CHARACTER}`
+    } else if (isMarkKey(after)) {
+      // Each build has a mark too.
+      after = after.slice(0, after.lastIndexOf(':') + 1) + LAST_CHARACTER
+    }
+  } while (after !== undefined)
+  return ok({ files, abridged })
+}
