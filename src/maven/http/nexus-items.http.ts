@@ -52,10 +52,10 @@ export class NexusItems {
     return ok(new NexusItems(parts.rootUrlOf(request), pathPrefix, lastUses))
   }
 
-  /** `files` are those of one release or one build of a SNAPSHOT, or one raw file. */
+  /** `files` are those of one release, or of one build of a SNAPSHOT. */
   component(files: readonly RepositoryFile[]) {
     const [first] = files
-    if (first?.layout.kind !== 'artifact') return first && this.rawComponent(first)
+    if (first?.layout.kind !== 'artifact') return undefined
     const { repository } = first
     const { groupId, artifactId, version } = first.layout.coordinates
     return {

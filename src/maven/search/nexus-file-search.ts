@@ -8,7 +8,7 @@ import { parseLayout } from '../model/layout.ts'
 import { checkPath } from '../model/path.ts'
 import { type Refusal, refusal } from '../model/refusal.ts'
 import { parentOf } from '../model/selector.ts'
-import type { Scope } from '../policy/access/scope.ts'
+import { Scope } from '../policy/access/scope.ts'
 import { fileAt, filesWith, type RepositoryFile } from '../read/repository-files.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
 import { fits, type NexusQuery } from './nexus-query.ts'
@@ -36,17 +36,20 @@ const TOO_MANY_TO_SORT = refusal(
 
 export async function findFiles(
   parts: SearchParts,
-  scope: Scope,
+  { principal, members }: Scope,
   query: NexusQuery,
   range: FileRange,
 ): Promise<Result<FilePage, Refusal>> {
-  if (query.rawFiles === 'none') return ok({ files: [], next: undefined })
+  // A repository with a version policy is a Maven repository. Its cleanup scripts expect versions.
+  const searched = members.filter(({ versions }) => versions === 'any' || query.rawFiles === 'all')
+  if (query.rawFiles === 'none' || searched.length === 0) return ok({ files: [], next: undefined })
+  const scope = new Scope(principal, searched)
   const page = new PageBuilder(query, range)
   const path = withoutRoot(query.artifactId)
-  const searched = path.includes('*')
+  const stopped = path.includes('*')
     ? await searchDirectories(parts, scope, query, page)
     : await searchPath(parts, scope, path, page)
-  return searched.ok ? ok(page.finish(searched.value)) : searched
+  return stopped.ok ? ok(page.finish(stopped.value)) : stopped
 }
 
 /** Needs no index, so a script finds its upload immediately. */
@@ -58,7 +61,7 @@ async function searchPath(
 ): Promise<Result<undefined, Refusal>> {
   if (!checkPath(path).ok) return ok(undefined)
   const layout = parseLayout(path)
-  for (const repository of scope.repositories) {
+  for (const { name: repository } of scope.members) {
     const found = await fileAt(parts, scope, repository, layout)
     if (!found.ok) return found
     if (found.value !== undefined) page.offer(found.value)

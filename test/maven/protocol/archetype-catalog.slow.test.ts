@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { childrenOf, parseXml, textOf } from '../../../src/maven/model/xml.ts'
 import { Upstream } from '../../fixture/upstream.ts'
 import { type Actor, pomPath, startCompany } from '../../node/access/fixture.ts'
@@ -56,7 +56,7 @@ test('a hosted repository lists its archetypes, except blocked and deleted versi
   for (const version of ['10', '2', '3', '4']) await deploy('templates', `com.first:web:${version}`)
   await admin.ok('block com.first:web:3 --reason broken')
   expect((await admin.send('DELETE', 'templates/com/first/web/4/')).status).toBe(204)
-  expect(await namesIn('templates')).toEqual(['com.first:web:2', 'com.first:web:10'])
+  await expect.poll(() => namesIn('templates')).toEqual(['com.first:web:2', 'com.first:web:10'])
   expect((await admin.get(`templates/${CATALOG}`)).text).toContain('>Shops &amp; more<')
 })
 
@@ -66,7 +66,7 @@ test('an uploaded catalog is extended by the hosted archetypes', async () => {
   await admin.send('PUT', `curated/${CATALOG}`, uploaded)
   expect((await admin.get(`curated/${CATALOG}`)).text).toBe(uploaded)
   await deploy('curated', 'com.second:web:1')
-  expect(await namesIn('curated')).toEqual(['com.second:web:1', 'org.elsewhere:app:1'])
+  await expect.poll(() => namesIn('curated')).toEqual(['com.second:web:1', 'org.elsewhere:app:1'])
 })
 
 describe('a group', () => {
@@ -77,14 +77,22 @@ describe('a group', () => {
     await deploy('snapshots', 'com.acme:web:2-SNAPSHOT')
     await addProxy('large', { body: catalogOf(...many, 'com.acme:web:99') })
     await addProxy('vendor', { body: catalogOf(many[0], 'org.vendor:app:1') })
-    await addProxy('cut', { body: catalogOf('org.cut:app:1', 'org.cut:app:2').slice(0, -60) })
+    await admin.ok('repo add cut --type hosted --no-public')
+    const cut = catalogOf('org.cut:app:1', 'org.cut:app:2').slice(0, -60)
+    await admin.send('PUT', `cut/${CATALOG}`, cut)
     await addProxy('down', { status: 500 })
     await admin.ok('repo add all --members releases,snapshots,down,large,vendor,cut')
+    await vi.waitUntil(
+      async () => (await admin.get(`all/${CATALOG}`)).text.includes('SNAPSHOT'),
+      60_000,
+    )
   })
 
   test('merges its members, and takes no upstream version of a hosted archetype', async () => {
     const hosted = ['com.acme:web:1', 'com.acme:web:2-SNAPSHOT']
-    expect(await namesIn('all')).toEqual([...hosted, ...many, 'org.vendor:app:1', 'org.cut:app:1'])
+    await expect
+      .poll(() => namesIn('all'))
+      .toEqual([...hosted, ...many, 'org.vendor:app:1', 'org.cut:app:1'])
   })
 
   test.each(['sha1', 'md5'])('has the %s of the merged catalog', async (algorithm) => {
@@ -94,7 +102,7 @@ describe('a group', () => {
 
   test('leaves out the members that a token may not read', async () => {
     const reader = await admin.createToken('reader --role read --repository releases')
-    expect(await namesIn('all', reader)).toEqual(['com.acme:web:1'])
+    await expect.poll(() => namesIn('all', reader)).toEqual(['com.acme:web:1'])
   })
 
   test('is unavailable if its only catalog is', async () => {

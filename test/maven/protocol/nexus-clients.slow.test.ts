@@ -37,20 +37,21 @@ test.each([
 })
 
 test("an upload below /artifactory/ gets the JSON that JFrog's plugins read", async () => {
+  await admin.ok('repo add frogs --type hosted')
   const path = '/com/acme/frog/1-SNAPSHOT/frog-1-SNAPSHOT.jar'
-  const { status, text } = await admin.send('PUT', `/artifactory/snapshots${path};build=7`, 'jar')
+  const { status, text } = await admin.send('PUT', `/artifactory/frogs${path};build=7`, 'jar')
   expect([status, JSON.parse(text)]).toMatchObject([
     201,
     {
-      repo: 'snapshots',
+      repo: 'frogs',
       path: expect.stringMatching(/^\/com\/acme\/frog\/1-SNAPSHOT\/frog-1-[\d.]+-1\.jar$/),
       size: '3',
       checksums: { sha1: hex('sha1', 'jar'), sha256: hex('sha256', 'jar') },
     },
   ])
-  const sum = await admin.send('PUT', `/artifactory/snapshots${path}.sha1`, hex('sha1', 'jar'))
+  const sum = await admin.send('PUT', `/artifactory/frogs${path}.sha1`, hex('sha1', 'jar'))
   expect(JSON.parse(sum.text)).toMatchObject({ checksums: {} })
-  expect((await admin.send('PUT', `snapshots${path}`, 'next')).text).toBe('')
+  expect((await admin.send('PUT', `frogs${path}`, 'next')).text).toBe('')
 })
 
 test.each([

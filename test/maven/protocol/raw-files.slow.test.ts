@@ -1,5 +1,5 @@
 /** What scripts for a raw repository of Nexus 3 get. */
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { type Actor, startCompany } from '../../node/access/fixture.ts'
 import { hex } from './client.ts'
 
@@ -20,6 +20,7 @@ beforeAll(async () => {
     await admin.ok(`repo add ${name} --type hosted --no-public`)
   }
   for (const path of [SETUP, LIKE_MAVEN, README]) await admin.send('PUT', `files/${path}`, path)
+  await vi.waitUntil(async () => (await pathsFor('format=raw')).length === 3, 60_000)
 })
 afterAll(() => company.server.stop())
 
@@ -101,8 +102,14 @@ test.each([
   expect(await pathsFor(`repository=files&${query}`)).toEqual(paths)
 })
 
+test('a repository with a version policy shows its other files only to a search by path', async () => {
+  await admin.send('PUT', 'releases/site/index.html', 'site')
+  expect(await pathsFor('repository=releases')).toEqual([])
+  await expect.poll(() => pathsFor('repository=releases&group=/site')).toEqual(['site/index.html'])
+})
+
 test('a search hides the files that its sender may not read', async () => {
-  const other = await admin.createToken('other --role read --repository releases')
+  const other = await admin.createToken('other --role read --repository snapshots')
   expect(await pathsFor('format=raw', other)).toEqual([])
   expect(await pathsFor(`name=${SETUP}`, other)).toEqual([])
 })
@@ -122,21 +129,19 @@ test('pages return each version and each file once', async () => {
   const logs = Array.from({ length: 120 }, (_, index) => `logs/${index % 2}/${index}.log`)
   const all = [...versions, ...logs].sort()
   await Promise.all(all.map((path) => admin.send('PUT', `many/${path}`, path)))
-  expect((await pathsFor('repository=many')).sort()).toEqual(all)
+  await expect.poll(async () => (await pathsFor('repository=many')).sort()).toEqual(all)
   expect(await pathsFor('repository=many&format=raw&sort=name')).toEqual(all)
   expect(await pathsFor('repository=many&format=raw&sort=name&direction=desc')).toEqual(
     all.toReversed(),
   )
-  expect(await itemsAt('components?repository=many')).toHaveLength(all.length)
 })
 
-test('a raw component is listed, read and deleted by its id', async () => {
+test('a raw component is read and deleted by its id', async () => {
   await upload('old', { 'a.txt': 'A', 'b.txt': 'B' })
   const [found] = await itemsAt('search?repository=uploads&name=old/a.txt')
   expect(found).toMatchObject({ format: 'raw', group: '/old', name: 'old/a.txt', version: null })
-  expect((await itemsAt('components?repository=uploads')).map(({ id }) => id)).toContain(found.id)
   const read = await admin.get(`${API}/components/${found.id}`)
   expect(JSON.parse(read.text).assets).toMatchObject([{ path: '/old/a.txt' }])
   expect((await admin.send('DELETE', `${API}/components/${found.id}`)).status).toBe(204)
-  expect(await pathsFor('repository=uploads&group=/old')).toEqual(['old/b.txt'])
+  await expect.poll(() => pathsFor('repository=uploads&group=/old')).toEqual(['old/b.txt'])
 })

@@ -52,9 +52,9 @@ export class Scope {
     this.#readsAll = principal.may('read')
   }
 
-  /** The names of all repositories in the scope, whatever is visible in them. */
-  get repositories(): readonly string[] {
-    return [...this.#names]
+  /** All repositories in the scope, whatever is visible in them. */
+  get members(): readonly Member[] {
+    return this.#members
   }
 
   /** Whether the artifact is visible in that repository. */
