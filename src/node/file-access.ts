@@ -50,8 +50,8 @@ function adviceOnDirectory(data: string, { code }: NodeJS.ErrnoException): strin
 
 function chownCommand(directory: string, quotedOption: '' | ' -R'): string {
   const owner = `${process.getuid?.()}:${process.getgid?.()}`
-  const chown = `chown${quotedOption} ${shellWord(owner)} ${shellWord(directory)}`
-  return existsSync(directory) ? chown : `mkdir -p ${shellWord(directory)} && ${chown}`
+  const quotedChown = `chown${quotedOption} ${shellWord(owner)} ${shellWord(directory)}`
+  return existsSync(directory) ? quotedChown : `mkdir -p ${shellWord(directory)} && ${quotedChown}`
 }
 
 function creationDenial(path: string): NodeJS.ErrnoException | undefined {
