@@ -6,6 +6,7 @@ import { Readable, Writable } from 'node:stream'
 import { setTimeout } from 'node:timers/promises'
 import { pino } from 'pino'
 import { Registry } from 'prom-client'
+import { formatToml } from '../../src/base/toml.ts'
 import { runCli } from '../../src/cli/program.ts'
 import { readConfig } from '../../src/node/config/config.ts'
 import { startNode } from '../../src/node/index.ts'
@@ -14,8 +15,8 @@ import { code, page, sentence, table } from './markdown.ts'
 
 const SERVICES = ['caching', 'messaging', 'files']
 
-/** How the names of metrics begin that services report. */
-const REPORTED = ['cache_', 'files_', 'aether_router_']
+/** How the names of metrics begin that appear only some time after the start. */
+const REPORTED = ['cache_', 'files_', 'aether_router_', 'aether_backup_age']
 
 /** Services report their metrics every few seconds. */
 const REPORT_SECONDS_MAX = 120
@@ -49,7 +50,14 @@ function recordLabels(): ReadonlyMap<string, readonly string[]> {
 }
 
 async function askNode(directory: string, port: number): Promise<Served> {
-  const config = readConfig({ data: join(directory, 'data'), port }, {})
+  // Only a node with a schedule has the metrics of backups.
+  const settings = join(directory, 'aether.toml')
+  const key = join(directory, 'backup.key')
+  writeFileSync(
+    settings,
+    formatToml({ backup: { directory: join(directory, 'backups'), key_file: key } }),
+  )
+  const config = readConfig({ config: settings, data: join(directory, 'data'), port }, {})
   if (!config.ok) throw new Error(config.error.detail)
   const node = await openNode({ config: config.value, logger: pino({ level: 'silent' }) })
   try {
