@@ -32,6 +32,7 @@ import { usageMethod } from './policy/usage/usage-admin.ts'
 import { publicProxies } from './repositories/public-proxies.ts'
 import { settings } from './repositories/settings.ts'
 import { catalogMethods } from './search/feature.driver.ts'
+import { spaceMethod } from './space/space-monitor.ts'
 import { stageMethods } from './stages/stage-feature.ts'
 import { serverActor } from './write/entry-points.ts'
 import { trashMethods } from './write/trash/trash-admin.ts'
@@ -74,6 +75,7 @@ export const slice = defineSlice({
     promotionMethod(core, (versions, reader) => advisories().warnings.ofVersions(versions, reader)),
     ...stageMethods(() => active().stages),
     usageMethod(core),
+    spaceMethod(() => active().space),
     ...catalogMethods(catalog),
     ...advisoryMethods(core, () => advisories().updates),
     ...contentsMethods(catalog, core, () => advisories().contents),

@@ -17,6 +17,7 @@ import { decompress } from './proxy/decompress.driver.ts'
 import { LocationBackfill } from './read/location-backfill.ts'
 import { ArtifactCatalog } from './search/feature.driver.ts'
 import { ArtifactService } from './service.ts'
+import { SpaceMonitor } from './space/space-monitor.ts'
 import { stageFeature } from './stages/stage-feature.ts'
 import { OutboxRecovery } from './write/outbox-recovery.ts'
 import { trashFeature } from './write/trash/trash-feature.ts'
@@ -48,6 +49,7 @@ export function createFeatures(context: InlineContext) {
   add(caches)
   add(trashFeature(core, caches.eviction))
   add(usageFeature(core))
+  const space = add(new SpaceMonitor({ ...core, pace }, catalog.search, caches))
   const claimDerivation = add(new ClaimDerivation({ ...core, pace }))
   add(new LocationBackfill({ ...core, pace }))
   const recovery = new OutboxRecovery(core)
@@ -60,6 +62,7 @@ export function createFeatures(context: InlineContext) {
     advisories,
     cleanup,
     stages,
+    space,
     claimDerivation,
     service,
     jsonService: new JsonService(service, core.repositories),

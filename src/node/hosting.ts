@@ -1,4 +1,4 @@
-import { type DiskSpace, majorityDisk } from '../base/disk-shortage.ts'
+import { majorityDisk } from '../base/disk-shortage.ts'
 import type { RequestId } from '../base/ids.ts'
 import { err, ok } from '../base/result.ts'
 import type { Cluster } from '../cluster/cluster.driver.ts'
@@ -10,7 +10,7 @@ import {
   setMinVersion,
 } from '../platform/index.ts'
 import { waitForFeature } from '../platform/state/wait-for-feature.driver.ts'
-import type { Hosting, Reclaim } from '../slice/index.ts'
+import type { Hosting, MemberDisk, Reclaim } from '../slice/index.ts'
 import { localDisk } from '../storage/disk.ts'
 import { RESTORE } from './backup/control-keys.ts'
 import { generationOf } from './generation.ts'
@@ -39,7 +39,8 @@ export function hostingFor(
   const { control } = cluster
   const isKnownByAll = () => cluster.isKnownByAll('min-version')
   return {
-    freeSpace: async () => decidingDisk(cluster, await localDisk.freeSpace(data)),
+    freeSpace: async () => majorityDisk((await disksOf(cluster, data)).map(({ space }) => space)),
+    disks: () => disksOf(cluster, data),
     reclaim: reclaimOf(cluster),
     artifactsInUse: () => artifactsInUse(control, cluster.blobs),
     runningJars: () => runningJars(control),
@@ -57,15 +58,15 @@ export function hostingFor(
   }
 }
 
-function decidingDisk(cluster: HostingParts['cluster'], own: DiskSpace): DiskSpace {
+async function disksOf(cluster: HostingParts['cluster'], data: string): Promise<MemberDisk[]> {
+  const own = await localDisk.freeSpace(data)
   const { self, members } = cluster.members.status()
-  const disks = members.map(({ id, state, vitals }) => {
-    if (id === self) return own
+  return members.map(({ id: node, state, vitals }) => {
+    if (node === self) return { node, space: own }
     // The report of a member that is out of reach may be old.
-    if (state !== 'up' || vitals === undefined) return undefined
-    return { freeBytes: vitals.diskFreeBytes, totalBytes: vitals.diskTotalBytes }
+    if (state !== 'up' || !vitals?.diskTotalBytes) return { node, space: undefined }
+    return { node, space: { freeBytes: vitals.diskFreeBytes, totalBytes: vitals.diskTotalBytes } }
   })
-  return majorityDisk(disks)
 }
 
 function reclaimOf({ members, transfer, offloadStatus }: HostingParts['cluster']): Reclaim {

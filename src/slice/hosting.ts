@@ -10,6 +10,8 @@ export type Hosting = {
    * nodes up to 0.3.0 it is their own.
    */
   freeSpace(): Promise<DiskSpace>
+  /** The disk of each member, as of its last heartbeat. Absent on nodes up to 0.6.0. */
+  readonly disks?: () => Promise<readonly MemberDisk[]>
   /** Absent on nodes up to 0.3.0. */
   readonly reclaim?: Reclaim
   /** The coordinates of the jars that blueprints and services run. */
@@ -34,6 +36,9 @@ export type Hosting = {
    */
   requireVersion(version: string | undefined): Promise<Result<void, VersionRefusal>>
 }
+
+/** `space` is undefined for a member that is down, or has not reported it yet. */
+export type MemberDisk = { readonly node: string; readonly space: DiskSpace | undefined }
 
 /** Whether a deletion for space would bring any. */
 export type Reclaim = {

@@ -43,6 +43,7 @@ export {
 } from './definition.ts'
 export type {
   Hosting,
+  MemberDisk,
   PinnedJar,
   Reclaim,
   RunningBuild,

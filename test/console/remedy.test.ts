@@ -8,6 +8,7 @@ test.each([
     'group:qa may not:',
     { grant: { subject: 'group:qa', action: 'read', repository: 'new' } },
   ],
+  ['see what takes the space: aether storage', 'see what takes the space:', { href: '/storage' }],
   ['for each: aether repo set <name> --quota <size>', '', { href: '/repositories' }],
   [
     'otherwise: aether claim share org.lib:lib --with central',

@@ -36,6 +36,7 @@ try {
   await cluster.close()
   rmSync(directory, { recursive: true, force: true })
 }
+await import('./storage-screenshot.ts')
 
 async function download(urls: readonly string[]): Promise<void> {
   for (let second = 0; second < LOAD_SECONDS; second++) {

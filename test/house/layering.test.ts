@@ -118,6 +118,7 @@ const ROOMS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
     'admin',
     'http',
     'build-cache',
+    'space',
   ]),
   cluster: {
     time: ['rabia', 'membership'],

@@ -57,6 +57,12 @@ export const ADMIN_ROUTES: readonly PageRoute[] = [
     isAllowed: isAdministrator,
   },
   {
+    path: '/storage',
+    load: async () => (await import('./pages.ts')).StoragePage,
+    isAllowed: isAdministrator,
+    link: { section: ADMINISTRATION, label: 'Storage', href: '/storage', icon: 'pie' },
+  },
+  {
     path: '/trash',
     load: async () => (await import('./pages.ts')).TrashPage,
     isAllowed: (session) => session.maySomewhere('delete'),

@@ -14,6 +14,7 @@ const PATHS = {
   book: 'M12 6c-2-2-6-2-9-1v14c3-1 7-1 9 1 2-2 6-2 9-1V5c-3-1-7-1-9 1v14',
   server: 'M4 4h16v7H4zM4 13h16v7H4zM8 7.5h.01M8 16.5h.01',
   database: 'M4 6c0-4 16-4 16 0s-16 4-16 0v12c0 4 16 4 16 0V6M4 12c0 4 16 4 16 0',
+  pie: 'M3 12a9 9 0 1 0 18 0 9 9 0 1 0-18 0M12 3v9h9',
   grid: 'M4 4h6v6H4zM14 4h6v6h-6zM4 14h6v6H4zM14 14h6v6h-6z',
   layers: 'M12 4l9 5-9 5-9-5zM3 14.5l9 5 9-5',
   activity: 'M3 12h4l3-8 4 16 3-8h4',

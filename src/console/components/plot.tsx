@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import uPlot from 'uplot'
-import { showDateTime, showNumber } from '../format.ts'
+import { showBytes, showDateTime, showNumber } from '../format.ts'
 
 export type Series = {
   readonly label: string
@@ -18,6 +18,8 @@ type PlotProps = {
   readonly show?: (value: number) => string
   /** Bars for counts by day; otherwise lines. */
   readonly isDaily?: boolean
+  /** For lines that may span days. */
+  readonly showsDates?: boolean
   readonly heightPx?: number
 }
 
@@ -25,7 +27,7 @@ const COLORS = ['accent', 'warning', 'good', 'violet', 'bad', 'faint'] as const
 
 /** Values over time. The legend has those under the pointer, or else the latest. */
 export function Plot(props: PlotProps) {
-  const { label, timesMs, series, show = showNumber, isDaily = false } = props
+  const { label, timesMs, series, show = showNumber, isDaily = false, showsDates = false } = props
   const box = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot>()
   const [pointedAt, setPointedAt] = useState<number>()
@@ -53,6 +55,7 @@ export function Plot(props: PlotProps) {
 
   const at = pointedAt ?? timesMs.length - 1
   const timeMs = timesMs[at]
+  const time = showDateTime(timeMs ?? 0)
   return (
     <div class="plot">
       <div ref={box} role="img" aria-label={label} />
@@ -63,7 +66,7 @@ export function Plot(props: PlotProps) {
           </span>
         ))}
         {timeMs !== undefined && (
-          <time>{isDaily ? dayOf(timeMs) : showDateTime(timeMs).slice(11)}</time>
+          <time>{isDaily ? dayOf(timeMs) : showsDates ? time.slice(5, 16) : time.slice(11)}</time>
         )}
       </p>
     </div>
@@ -71,7 +74,7 @@ export function Plot(props: PlotProps) {
 }
 
 function optionsOf(
-  { series, show = showNumber, isDaily, heightPx = 140 }: PlotProps,
+  { series, show = showNumber, isDaily, showsDates, heightPx = 140 }: PlotProps,
   element: HTMLElement,
   onPoint: (index: number | undefined) => void,
 ): uPlot.Options {
@@ -82,7 +85,10 @@ function optionsOf(
     font: '11px system-ui, sans-serif',
     ticks: { show: false },
   }
-  const showTime = (ms: number) => (isDaily ? dayOf(ms).slice(5) : showDateTime(ms).slice(11, 16))
+  const showTime = (ms: number) => {
+    const time = showDateTime(ms).slice(11, 16)
+    return isDaily || (showsDates && time === '00:00') ? dayOf(ms).slice(5) : time
+  }
   const drawn = series.map(({ color }, index): uPlot.Series => {
     const stroke = colorOf(color ?? COLORS[index % COLORS.length] ?? 'accent')
     const bars = isDaily ? uPlot.paths.bars?.({ size: [0.7, 24] }) : undefined
@@ -109,12 +115,13 @@ function optionsOf(
         size: 24,
         space: 70,
         grid: { show: false },
-        incrs: isDaily ? DAY_STEPS_MS : MINUTE_STEPS_MS,
+        incrs: isDaily ? DAY_STEPS_MS : [...MINUTE_STEPS_MS, ...DAY_STEPS_MS],
         values: (_, times) => times.map(showTime),
       },
       {
         ...axis,
         size: 56,
+        ...(show === showBytes && { incrs: BYTE_STEPS }),
         grid: { stroke: colorOf('line'), width: 1 },
         values: (_, values) => values.map((value) => show(value)),
       },
@@ -132,6 +139,9 @@ function lonePoints({ data }: uPlot, series: number): number[] {
 
 const MINUTE_STEPS_MS = [1, 2, 5, 10, 15, 30, 60, 180, 360, 720].map((count) => count * 60_000)
 const DAY_STEPS_MS = [1, 2, 7, 14, 28, 56, 112].map((count) => count * 86_400_000)
+
+/** Round numbers in the units of `showBytes`. */
+const BYTE_STEPS = Array.from({ length: 53 }, (_, power) => 2 ** power)
 
 function dayOf(timeMs: number): string {
   return showDateTime(timeMs).slice(0, 10)

@@ -14,11 +14,12 @@ const PAGES: readonly (readonly [command: RegExp, label: string, href: string])[
   [/^user (?:add|list|reset|remove)/, 'Open Users', '/access/users'],
   [/^access list/, 'Open Grants', '/access/grants'],
   [
-    /^repo (?:status|set \S+ --(?:quota|storage-bytes-max|url) )/,
+    /^repo (?:status|set \S+ --(?:exclusive|quota|storage-bytes-max|url) )/,
     'Open Repositories',
     '/repositories',
   ],
   [/^cluster status\.?$/, 'Open Cluster', '/cluster'],
+  [/^storage\.?$/, 'Open Storage', '/storage'],
   [/^infra list/, 'Open Services', '/services'],
 ]
 

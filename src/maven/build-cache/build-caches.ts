@@ -9,7 +9,7 @@ import { eachPiece, type Source } from '../store/content.ts'
 import type { ArtifactStore } from '../store/store.ts'
 import { type Content, receiveBody, tooLarge } from '../write/deploy/request-body.ts'
 import { BUILD_INFO, type EntryPath, NamedFiles } from './entry-path.ts'
-import { type CachedFile, EntryStore } from './entry-store.ts'
+import { type CachedFile, EntryStore, type Usage } from './entry-store.ts'
 import { Eviction, type EvictionParts } from './eviction.ts'
 import { RequestCounts } from './request-counts.ts'
 
@@ -142,6 +142,10 @@ export class BuildCaches {
   /** Resolves with whether there was such an entry. */
   remove({ name }: CacheRepository, { key }: EntryPath): Promise<Result<boolean, Refusal>> {
     return this.#entries.remove({ cache: name, key })
+  }
+
+  usage(name: string): Promise<Result<Usage, Refusal>> {
+    return this.#entries.usage(name)
   }
 
   /** What `aether repo list` and the console show of a cache; nothing that cannot be read now. */

@@ -6,7 +6,7 @@ import { SingleFlight } from '../../base/single-flight.ts'
 import { isSameVersion } from '../../base/write-version.ts'
 import { type Refusal, storeRefusal } from '../model/refusal.ts'
 import type { ArtifactKey } from '../store/partition-key.ts'
-import { pagesIn } from '../store/walk.ts'
+import { pagesIn, type Stream } from '../store/walk.ts'
 import { BUCKETS, CATALOG } from './index-store.ts'
 
 /** An artifact in one repository. Without `versions`: a directory's files outside the layout. */
@@ -96,6 +96,16 @@ export class Catalog {
     for (let seen = 0; seen !== this.#uses; await this.#sleep(IDLE_MS)) seen = this.#uses
     this.#uses = 0
     this.#buckets.clear()
+  }
+}
+
+/** Reads the catalog shard by shard, without keeping it. */
+export async function* catalogShards(space: MapSpace): Stream<readonly CatalogEntry[]> {
+  for (const bucket of BUCKETS) {
+    for await (const page of pagesIn(space, bucket, CATALOG)) {
+      if (!page.ok) return yield page
+      for (const { value } of page.value) yield ok(rowsOf(value).map(parseLine))
+    }
   }
 }
 

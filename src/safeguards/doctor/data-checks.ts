@@ -129,7 +129,7 @@ export function checkClocks({ cluster }: Facts): Finding[] {
 }
 
 export function checkDisks({ cluster }: Facts): Finding[] {
-  const next = 'increase the disk size, or check disk usage: aether usage'
+  const next = 'increase the disk size, or see what takes the space: aether storage'
   return given(cluster, ({ members }) => {
     const findings = members.flatMap(({ id, state, vitals }) => {
       if (state === 'down' || !vitals?.diskTotalBytes) return unanswered([id])

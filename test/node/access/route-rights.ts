@@ -253,6 +253,7 @@ export const ADMIN_METHODS = {
   'artifact-repo/signing-key': ADMIN,
   'artifact-repo/start-recording': DEPLOY,
   'artifact-repo/share-claim': ADMIN,
+  'artifact-repo/space': ADMIN,
   'artifact-repo/stopped-copies': ADMIN,
   'artifact-repo/trash': READ_PART,
   'artifact-repo/trust-key': ADMIN,

@@ -53,7 +53,7 @@ describe.each(SERVERS)('with %s as the store', (server) => {
     const summary = async () => (await admin.run('storage')).stdout
     const chunksOnDisks = () => nodes.flatMap(({ data }) => chunksIn(data))
     for (const sizeBytes of [300, 100_000, 9 * MiB]) await deploy(sizeBytes)
-    expect(await summary()).toMatch(/^No node has an object store/)
+    expect(await summary()).toMatch(/^No node has an object store/m)
 
     const storage = `[storage]\ns3 = "s3://${BUCKET}/chunks"`
     await configure(storage)

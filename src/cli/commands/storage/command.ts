@@ -8,6 +8,8 @@ export function defineStorage(
 ): void {
   program
     .command('storage')
-    .description('show object store and disk usage; exits with 1 on a failure')
+    .description(
+      'show what takes the space, when disks will be full, and the object store; exits with 1 on a failure',
+    )
     .action(() => run(async (session) => (await import('./status.ts')).status(session)))
 }

@@ -1,3 +1,5 @@
+import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
+import { getSpace } from '../../../api-types/space.ts'
 import { getStorageStatus, type StorageStatus } from '../../../api-types/storage.ts'
 import { showBytes } from '../../../base/quantity.ts'
 import { ok } from '../../../base/result.ts'
@@ -5,25 +7,42 @@ import { callApi } from '../../../client/api.ts'
 import { plain } from '../../../client/plain.ts'
 import { failuresOf } from '../../../safeguards/doctor/storage.ts'
 import { plainTable } from '../../output/table.ts'
+import { callAdmin } from '../../session/call-admin.ts'
 import type { Outcome, Session } from '../../session/session.ts'
+import { describeSpace } from './space.ts'
 
 const NONE = 'No node has an object store. To use one, set s3 = "s3://bucket/prefix" in [storage].'
 
 const UNCHECKED =
   'Either the store is slow or unresponsive, or those nodes run an older Aether version.'
 
+const OLDER_SERVER = 'the server runs an older version of artifact-repo. See aether infra list.'
+
 const COUNTING = 'The nodes are still calculating sizes.'
 
-/** `aether storage`: a row for each node, and what remains to be done. */
-export async function status({ server }: Session): Outcome {
-  const answer = await callApi(server, getStorageStatus)
+/** `aether storage`: the disks, what takes their space, and the object store. */
+export async function status(session: Session): Outcome {
+  const answer = await callApi(session.server, getStorageStatus)
   if (!answer.ok) return answer
-  const data = answer.value
-  const failures = data.nodes.flatMap(failuresOf).map(plain)
+  const space = await callAdmin(session, ARTIFACT_REPO, getSpace, {})
+  const failures = answer.value.nodes.flatMap(failuresOf).map(plain)
+  const objectStore = describeObjectStore(answer.value, failures)
   const exitCode = failures.length > 0 ? 1 : 0
+  if (space.ok) {
+    const text = [...describeSpace(space.value), objectStore].join('\n\n')
+    return ok({ data: { ...answer.value, space: space.value }, text, exitCode })
+  }
+  const isOlder = space.error.statusCode === 404
+  const spaceFailure = isOlder ? OLDER_SERVER : space.error.message
+  const text = `${plain(`The used space was not measured: ${spaceFailure}`)}\n\n${objectStore}`
+  return ok({ data: { ...answer.value, spaceFailure }, text, exitCode: isOlder ? exitCode : 1 })
+}
+
+/** Returns a row for each node, and what remains to be done. */
+function describeObjectStore(data: StorageStatus, failures: readonly string[]): string {
   if (data.silent.length === 0 && data.nodes.every(({ storage }) => storage === undefined)) {
     const summary = data.nodes.some(({ isCounting }) => isCounting) ? COUNTING : NONE
-    return ok({ data, text: failures.length > 0 ? failures.join('\n') : summary, exitCode })
+    return failures.length > 0 ? failures.join('\n') : summary
   }
   const rows = data.nodes.map(({ node, storage }) => {
     if (storage === undefined) return [node, 'none', '', '', '']
@@ -32,7 +51,7 @@ export async function status({ server }: Session): Outcome {
     return [node, isMovingBack ? `${url}, moving back` : url, ...sizes]
   })
   const table = plainTable(['node', 'store', 'in the store', 'on disks', 'cached'], rows)
-  return ok({ data, text: [table, '', ...failures, summaryOf(data)].join('\n'), exitCode })
+  return [table, '', ...failures, summaryOf(data)].join('\n')
 }
 
 /** Claims that a move is complete only when every node has said so, and can read the store. */

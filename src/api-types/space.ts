@@ -1,0 +1,80 @@
+/** The admin method of `artifact-repo` behind `aether storage` and the console's Storage page. */
+import * as z from 'zod/mini'
+import { adminSpec } from '../slice/index.ts'
+import type { Infer } from './endpoint.ts'
+
+/** `removed` is a repository whose files have outlasted it. `stages` are the unpublished releases. */
+const Kind = z.enum(['hosted', 'proxy', 'cache', 'removed', 'stages', 'trash'])
+export type SpaceKind = Infer<typeof Kind>
+
+/** The average change over the period that ends now. Absent while the history is too short. */
+const Growth = z.optional(z.object({ bytesPerDay: z.number(), periodMs: z.number() }))
+export type Growth = NonNullable<Infer<typeof Growth>>
+
+/** The command that reduces the size, or a sentence where no command does. */
+const Remedy = z.optional(z.string())
+
+const Consumer = z.object({
+  kind: Kind,
+  /** Absent for the stages and the trash. */
+  repository: z.optional(z.string()),
+  bytes: z.number(),
+  /** The quota or size limit. */
+  limitBytes: z.optional(z.number()),
+  growth: Growth,
+  remedy: Remedy,
+})
+export type SpaceConsumer = Infer<typeof Consumer>
+
+const Artifact = z.object({
+  /** `g:a`, or the directory of files that belong to no version. */
+  name: z.string(),
+  repository: z.string(),
+  versions: z.int(),
+  files: z.int(),
+  bytes: z.number(),
+  remedy: Remedy,
+})
+export type LargeArtifact = Infer<typeof Artifact>
+
+const Disk = z.object({
+  node: z.string(),
+  freeBytes: z.number(),
+  totalBytes: z.number(),
+  /** Of everything on the file system, also of what other programs store. */
+  growth: Growth,
+  /** Until the node rejects uploads. Absent if the growth is unknown or not positive. */
+  fullInMs: z.optional(z.number()),
+})
+export type DiskForecast = Infer<typeof Disk>
+
+const HistoryPoint = z.object({
+  timeMs: z.number(),
+  /** Absent if the search index was being updated. */
+  bytesByKind: z.optional(z.partialRecord(Kind, z.number())),
+  diskUsedBytes: z.array(z.object({ node: z.string(), bytes: z.number() })),
+})
+
+export const getSpace = adminSpec({
+  name: 'space',
+  description:
+    'Measure what takes the space, how fast it grows, and when the disks will be full. Sizes are those of the files, without replicas and deduplication',
+  right: 'administer',
+  readOnly: true,
+  input: z.strictObject({}),
+  output: z.object({
+    measuredMs: z.number(),
+    /** The search index is being updated, so sizes may be outdated, and their growth is absent. */
+    isIndexing: z.boolean(),
+    /** The largest first. */
+    consumers: z.array(Consumer),
+    total: z.object({ bytes: z.number(), growth: Growth }),
+    largestArtifacts: z.array(Artifact),
+    disks: z.array(Disk),
+    /** Members that are down, or have not reported their disk. */
+    unmeasuredNodes: z.array(z.string()),
+    /** The oldest first. The last point is this measurement. */
+    history: z.array(HistoryPoint),
+  }),
+})
+export type SpaceReport = Infer<typeof getSpace.output>

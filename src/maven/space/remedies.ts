@@ -1,0 +1,74 @@
+/** What reduces each size. As it is printed, no command deletes a file that was deployed. Pure. */
+import { shellWord } from '../../base/shell-word.ts'
+import { isSnapshot } from '../model/version.ts'
+import { idsOf } from '../policy/access/scope.ts'
+import { hasRules } from '../repositories/cleanup-rules.ts'
+import type { HostedRepository, Repositories } from '../repositories/repository.ts'
+import type { CatalogEntry } from '../search/catalog.ts'
+import type { Size } from './inventory.ts'
+
+export function remedyOfSize(
+  repositories: Repositories,
+  { kind, repository: name = '' }: Size,
+): string {
+  switch (kind) {
+    case 'hosted':
+      return cleanupOf(repositories, repositories.hostedOrRemoved(name))
+    case 'proxy':
+      return change(repositories, name, 'storage_bytes_max')
+    case 'cache':
+      return change(repositories, name, 'size')
+    case 'removed':
+      return `aether repo evict ${shellWord(name)}`
+    case 'stages':
+      return 'aether stage drop <id>'
+    case 'trash':
+      return 'aether trash purge <group:artifact>'
+  }
+}
+
+export function remedyOfArtifact(repositories: Repositories, artifact: CatalogEntry): string {
+  const { repository: name, latest, versions } = artifact
+  const found = repositories.find(name)
+  if (!found.ok) return remedyOfSize(repositories, { ...artifact, kind: 'removed' })
+  const hosted = found.value.type === 'hosted' ? found.value : undefined
+  if (hosted && isSnapshot(latest) && keepsAllBuilds(hosted)) return cleanupOf(repositories, hosted)
+  const version = hosted && versions > 0 ? ':<version>' : ''
+  const quotedTarget = shellWord(artifactName(artifact)) + version
+  return `aether delete ${quotedTarget} --repository ${shellWord(name)} --dry-run`
+}
+
+/** Returns `g:a`, or the directory of files that belong to no version. */
+export function artifactName({ artifactDirectory, versions }: CatalogEntry): string {
+  if (versions === 0) return `${artifactDirectory}/`
+  const { groupId, artifactId } = idsOf(artifactDirectory)
+  return `${groupId}:${artifactId}`
+}
+
+function cleanupOf(repositories: Repositories, repository: HostedRepository): string {
+  const { name } = repository
+  if (repository.versions === 'snapshot' && keepsAllBuilds(repository)) {
+    return change(repositories, name, 'snapshot_builds_max')
+  }
+  if (hasRules(repository)) return `aether repo cleanup ${shellWord(name)} --dry-run`
+  return change(repositories, name, 'keep_versions')
+}
+
+function keepsAllBuilds({ snapshotBuildsMax }: HostedRepository): boolean {
+  return !snapshotBuildsMax
+}
+
+/** The flags that change each setting. Those of cleanup rules only show what they would remove. */
+const FLAGS = {
+  storage_bytes_max: '--storage-bytes-max <size>',
+  size: '--size <size>',
+  snapshot_builds_max: '--snapshot-builds-max 5 --dry-run',
+  keep_versions: '--keep-versions 10 --dry-run',
+}
+
+/** Only its node's settings can change a declared repository. */
+function change(repositories: Repositories, name: string, setting: keyof typeof FLAGS): string {
+  if (repositories.isDeclared(name)) return `set ${setting} in aether.toml`
+  const quotedFlags = FLAGS[setting]
+  return `aether repo set ${shellWord(name)} ${quotedFlags}`
+}
