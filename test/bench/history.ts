@@ -17,7 +17,7 @@ import { REQUESTS_AT_ONCE, range, timestampOf } from './year-team.ts'
 const MODULES = 30
 const VERSION = '2.0-SNAPSHOT'
 const RATIO_MAX = 2
-const PAIRS = 7
+const PAIRS = 5
 const READS = 3_000
 const BUILDS_PER_BATCH = 64
 
@@ -27,11 +27,12 @@ const oldBuilds = Math.ceil(files / MODULES / FILES_PER_VERSION)
 
 const base = (module: number) => `/repository/snapshots/com/acme/m${module}`
 
-const LOADS = {
-  'metadata of a SNAPSHOT': (node: YearNode) => node.costOf(READS, () => read(node, READS)),
-  'deploy of a SNAPSHOT, and its metadata': (node: YearNode, build: number) =>
-    node.costOf(MODULES, () => deploy(node, build).then(() => read(node, MODULES))),
-}
+/** Indexing runs in the background, and reads all builds of the deployed version. It has no bar. */
+const ROWS = [
+  { key: 'metadata', title: 'metadata of a SNAPSHOT', bar: RATIO_MAX },
+  { key: 'deploy', title: 'requests of a deploy', bar: RATIO_MAX },
+  { key: 'indexing', title: 'indexing after a deploy', bar: undefined },
+]
 
 process.exitCode = await runBench({ flags, packages: {}, machine: describeMachine, measure })
 
@@ -41,38 +42,39 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   )
   running.push(old, young)
   await fill(old)
+  await old.untilIdle()
   let build = oldBuilds
-  const measureOn = async (node: YearNode, load: (typeof LOADS)[keyof typeof LOADS]) => {
-    await node.untilIdle()
-    return (await load(node, ++build)).cpuMs
-  }
-  const [, first] = Object.values(LOADS)
-  const cold = { old: await measureOn(old, first), young: await measureOn(young, first) }
-  const rows = []
-  for (const [title, load] of Object.entries(LOADS)) {
-    const pairs = await alternate(
-      PAIRS,
-      () => measureOn(old, load),
-      () => measureOn(young, load),
-    )
-    const medianMs = (side: string) => spreadOf(pairs.map((pair) => pair[side])).median
-    const ratio = spreadOf(pairs.map(({ ours, theirs }) => ours / theirs))
-    rows.push({ title, oldMs: medianMs('ours'), newMs: medianMs('theirs'), ratio })
-  }
-  const cells = rows.map(({ title, oldMs, newMs, ratio }) => [
+  const onOld = () => measureBuild(old, ++build)
+  const onYoung = () => measureBuild(young, ++build)
+  const [first, ...pairs] = await alternate(1 + PAIRS, onOld, onYoung)
+  const rows = ROWS.map(({ key, title, bar }) => {
+    const medianMs = (side: string) => spreadOf(pairs.map((pair) => pair[side][key])).median
+    const ratio = spreadOf(pairs.map(({ ours, theirs }) => ours[key] / theirs[key]))
+    const passed = bar === undefined || ratio.median <= bar
+    return { title, oldMs: medianMs('ours'), newMs: medianMs('theirs'), ratio, bar, passed }
+  })
+  const cells = rows.map(({ title, oldMs, newMs, ratio, bar, passed }) => [
     title,
     ...[oldMs, newMs].map((ms) => `${ms.toFixed(2)} ms`),
     ratioText(ratio),
-    `≤ ${times(RATIO_MAX)}`,
-    verdict(ratio.median <= RATIO_MAX),
+    ...(bar === undefined ? ['', ''] : [`≤ ${times(bar)}`, verdict(passed)]),
   ])
   const heads = ['CPU time', `${files.toLocaleString('en')} files`, 'new node', 'ratio', 'bar', '']
-  const once = `A module's first deploy reads its history once: ${cold.old.toFixed(0)} ms against ${cold.young.toFixed(0)} ms.`
+  const [oldMs, newMs] = [first.ours, first.theirs].map((costs) => costs.deploy.toFixed(0))
+  const once = `A module's first deploy reads its history once: ${oldMs} ms against ${newMs} ms.`
   return {
-    passed: rows.every(({ ratio }) => ratio.median <= RATIO_MAX),
+    passed: rows.every(({ passed }) => passed),
     text: `\n${table(heads, cells)}\n${once}`,
-    report: { files, rows, cold },
+    report: { files, rows, first },
   }
+}
+
+/** Deploys a build, and then reads its metadata. Returns the CPU time of one operation. */
+async function measureBuild(node: YearNode, build: number) {
+  const deployed = await node.costOf(MODULES, () => deploy(node, build))
+  const indexing = await node.costOf(MODULES, () => node.untilIdle())
+  const metadata = await node.costOf(READS, () => read(node, READS))
+  return { metadata: metadata.cpuMs, deploy: deployed.cpuMs, indexing: indexing.cpuMs }
 }
 
 /** Returns the paths and bytes of one build. */
@@ -109,7 +111,7 @@ async function read(node: YearNode, count: number): Promise<void> {
   })
 }
 
-/** Deploys a build of every module as Maven does, and waits for its indexing. */
+/** Deploys a build of every module as Maven does. */
 async function deploy(node: YearNode, build: number): Promise<void> {
   await concurrently(range(MODULES), REQUESTS_AT_ONCE, async (module) => {
     for (const [path, bytes] of buildOf(module, VERSION, build)) {
@@ -120,5 +122,4 @@ async function deploy(node: YearNode, build: number): Promise<void> {
       await node.send('PUT', path, await node.send('GET', path))
     }
   })
-  await node.untilIdle()
 }

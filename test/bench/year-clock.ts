@@ -1,13 +1,14 @@
 /**
- * Preloaded into the node of `npm run bench -- year`. It moves the node's clock, and reports on its
- * heap. The date and the uptime advance together, as after a suspend, so the node sees no jump.
+ * Preloaded into the node of `npm run bench -- year`. It moves the node's clock, and reports its
+ * costs. The date and the uptime advance together, as after a suspend, so the node sees no jump.
  */
 import { createServer } from 'node:http'
 import { syncBuiltinESMExports } from 'node:module'
 import os from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { getHeapStatistics, writeHeapSnapshot } from 'node:v8'
+import { writeHeapSnapshot } from 'node:v8'
 import { isMainThread } from 'node:worker_threads'
+import { Level } from 'level'
 
 /** Longer timers belong to the hourly and daily jobs. */
 const LONG_TIMER_MS = 30_000
@@ -52,6 +53,19 @@ globalThis.setInterval = (run, ms, ...args) => {
   return real.setInterval(run, ms, ...args)
 }
 
+let scannedEntries = 0
+const { iterator } = Level.prototype
+Level.prototype.iterator = function (...options) {
+  const opened = iterator.apply(this, options)
+  const nextv = opened.nextv.bind(opened)
+  opened.nextv = async (...sizes) => {
+    const entries = await nextv(...sizes)
+    scannedEntries += entries.length
+    return entries
+  }
+  return opened
+}
+
 const COMMANDS = {
   async advance(ms: string) {
     aheadMs += Number(ms)
@@ -73,8 +87,7 @@ const COMMANDS = {
   },
   async totals() {
     const { user, system } = process.cpuUsage()
-    const allocatedBytes = getHeapStatistics().total_allocated_bytes
-    return { cpuMs: (user + system) / 1_000, allocatedBytes }
+    return { cpuMs: (user + system) / 1_000, scannedEntries }
   },
   async heap() {
     await globalThis.gc({ type: 'major', execution: 'async' })

@@ -94,14 +94,14 @@ export class YearNode {
     }
   }
 
-  /** Measures the node's CPU time and allocations for each of `count` operations. */
+  /** Measures the node's CPU time and scanned entries for each of `count` operations. */
   async costOf(count: number, work: () => Promise<unknown>) {
     const before = await this.control('totals')
     await work()
     const after = await this.control('totals')
     return {
       cpuMs: (after.cpuMs - before.cpuMs) / count,
-      allocatedBytes: (after.allocatedBytes - before.allocatedBytes) / count,
+      scannedEntries: (after.scannedEntries - before.scannedEntries) / count,
     }
   }
 

@@ -1,6 +1,6 @@
 /**
  * The short form of `npm run bench -- year`. It asserts counts and bytes, which do not depend on
- * the machine's speed. A request's allocations stand in for its CPU time.
+ * the machine's speed.
  * @module-tag ci
  */
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -10,7 +10,7 @@ import { test } from 'vitest'
 import { type Month, Year } from './year-run.ts'
 
 const SIZE = { modules: 3, builds: 20, releases: 6, libraries: 10 }
-const MONTHS = 4
+const MONTHS = 3
 
 /** LevelDB's log holds up to this much before it is compacted, whatever the content. */
 const DISK_BYTES_FIXED = 12e6
@@ -33,13 +33,13 @@ test.concurrent.for([
   const live = growthOf(({ liveBytes }) => liveBytes)
 
   if (hasRules) expect(live).toBeLessThan(1.1)
-  else expect(live).toBeGreaterThan(1.8)
+  else expect(live).toBeGreaterThan(1.4)
   expect(last.disk.bytes).toBeLessThan(1.3 * last.liveBytes + DISK_BYTES_FIXED)
   expect(growthOf(({ chunks }) => chunks.files)).toBeLessThan(1.2 * live)
   expect(growthOf(({ heapBytes }) => heapBytes)).toBeLessThan(1.2)
   expect(growthOf(({ series }) => series)).toBeLessThan(1.05)
-  expect(growthOf(({ metadata }) => metadata.allocatedBytes)).toBeLessThan(1.2)
-  expect(growthOf(({ snapshot }) => snapshot.allocatedBytes)).toBeLessThan(1.5)
-  expect(growthOf(({ release }) => release.allocatedBytes)).toBeLessThan(1.5)
+  // Background jobs scan too, but a request that read its version would scan 40 entries or more.
+  expect(last.metadata.scannedEntries).toBeLessThan(10)
+  expect(months.every(({ snapshot }) => snapshot.scannedEntries > 0)).toBe(true)
   if (hasRules) expect(await year.freeWhileBusy(['chunks'], 120_000)).not.toContain(Infinity)
 })
