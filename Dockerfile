@@ -21,7 +21,7 @@ RUN npm run compile -- --release \
 FROM scratch
 LABEL org.opencontainers.image.title=Aether \
   org.opencontainers.image.description="A Maven repository that runs what you deploy to it" \
-  org.opencontainers.image.version=0.6.0 \
+  org.opencontainers.image.version=0.7.0 \
   org.opencontainers.image.licenses=Apache-2.0
 COPY --from=build /image/runtime /
 COPY --from=build /image/packages /
