@@ -11,13 +11,16 @@ export function readableLine(line: string): string {
 /** Builds cause these all the time: a challenge before credentials, and a probe for a file. */
 const ORDINARY_STATUSES = [401, 404]
 
+/** The greeting already says that the start has succeeded. */
+const START_MESSAGES = ['slice active', 'ready']
+
 /**
  * Formats a log line of a node that runs in a terminal, with its line break. Returns an empty text
  * for what would bury the greeting: ordinary requests, unless `showsAll`.
  */
 export function terminalLine(line: string, showsAll: boolean): string {
   const entry = parse(line)
-  if (entry?.['msg'] === 'ready' && !showsAll) return ''
+  if (START_MESSAGES.includes(`${entry?.['msg']}`) && !showsAll) return ''
   if (entry?.['msg'] !== 'request') return `${readableLine(line.trimEnd())}\n`
   const { level, time, method, url, status, durationMs, principal } = entry
   const hasFailed = Number(status) >= 400 && !ORDINARY_STATUSES.includes(Number(status))
