@@ -1,7 +1,6 @@
 /** Takes one node through a year, and measures it after each month. */
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { concurrently } from '../../src/base/concurrently.ts'
 import { anonymousBytesOf } from './process.ts'
 import { until, YearNode } from './year-node.ts'
@@ -29,8 +28,9 @@ const CACHE_BYTES = 1_000_000
 
 const METADATA_READS = 1_000
 
-/** A node returns its spare memory within this time of idling. */
-const IDLE_MS = 25_000
+/** A node returns its spare memory in steps, which are less than this apart while it idles. */
+const SETTLED_SECONDS = 30
+const SETTLED_SHARE = 0.98
 
 const BACKUP_MS_MAX = 30 * 60_000
 
@@ -115,10 +115,15 @@ export class Year {
     if (!(await until(isDone, BACKUP_MS_MAX))) throw new Error('the backup did not finish')
   }
 
+  /** Measures private memory once it has stopped falling. */
   async idleMemoryBytes(): Promise<number> {
-    await this.node.untilIdle()
-    await sleep(IDLE_MS)
-    return anonymousBytesOf(this.node.server.process.pid)
+    const read = () => anonymousBytesOf(this.node.server.process.pid)
+    let bytes = read()
+    for (let before = Infinity; bytes < SETTLED_SHARE * before; bytes = read()) {
+      before = bytes
+      await this.node.untilIdle(SETTLED_SECONDS)
+    }
+    return bytes
   }
 
   /**
