@@ -56,6 +56,9 @@ const IDLE_GROUPS_MAX = 50
 /** Each idle check allows this many steps, so collections take under 1% of an idle node's time. */
 const IDLE_STEPS = 20
 
+/** An engine that stays busy collects after this many checks, or more if its keys take longer. */
+const BUSY_CHECKS_MIN = 12
+
 /**
  * An idle engine rewrites a file for this share of garbage, and this many bytes. Less is not worth
  * writing all its other values again.
@@ -89,6 +92,10 @@ export class ValueCollector {
   /** The newest value file of earlier runs. */
   readonly #newestAtStart: number
   #idleChecks = 0
+  /** Consecutive checks that were skipped, since the engine was busy. */
+  #busyChecks = 0
+  /** The steps of the latest collection. */
+  #collectionSteps = 0
   #isClosed = false
 
   constructor(parts: ValueCollectorParts) {
@@ -119,12 +126,14 @@ export class ValueCollector {
     })
   }
 
-  /** Call it every `IDLE_CHECK_MS`. */
+  /** Call it every `IDLE_CHECK_MS`. An engine that has been busy for minutes counts as idle once. */
   collectIfIdle(): void {
     const isIdle = this.#recentGroups < IDLE_GROUPS_MAX
     this.#recentGroups = 0
-    if (!isIdle) return
-    this.#idleChecks++
+    const busyChecksMax = Math.max(BUSY_CHECKS_MIN, this.#collectionSteps / IDLE_STEPS)
+    if (!isIdle && ++this.#busyChecks < busyChecksMax) return
+    this.#idleChecks += Math.max(1, this.#busyChecks)
+    this.#busyChecks = 0
     this.#readsOwed = Math.max(0, this.#readsOwed - IDLE_STEPS)
     if (!this.#mayCollect || !this.#mayHaveGarbage) return
     this.#mayHaveGarbage = false
@@ -144,6 +153,7 @@ export class ValueCollector {
   }
 
   async #collect(work: () => Promise<void>): Promise<void> {
+    this.#collectionSteps = 0
     try {
       await work()
     } catch (error) {
@@ -286,6 +296,7 @@ export class ValueCollector {
       const range = { ...ALL_KEYS, gte, limit: COLLECT_STEP }
       const entries = await this.#parts.scan(range)
       this.#readsOwed++
+      this.#collectionSteps++
       for (const { key, value: sealed } of entries) {
         const value = openSealed(key, sealed)
         if (!(value instanceof Uint8Array)) yield { key, sealed, pointer: value }

@@ -105,3 +105,14 @@ test('values that are written while the newest file is freed stay', async () => 
   await expect.poll(() => disk.list('/values')).not.toContain('1-0')
   for (const number of later) expect(engine.get(keyOf(number))).toEqual(bytesOf(number))
 })
+
+test('an engine that stays busy gives back space after two minutes', async () => {
+  const { engine, disk, clock } = await open()
+  await engine.commit(upTo(15).map(remove))
+  for (let check = 0; check < 12; check++) {
+    expect(await valuesOnDisk(disk)).toBe(40)
+    for (const _ of upTo(60)) await engine.commit([{ ...put(99), value: utf8('small') }])
+    await clock.advance(IDLE_CHECK_MS)
+  }
+  await expect.poll(() => valuesOnDisk(disk)).toBe(25)
+})
