@@ -90,6 +90,8 @@ export const readPage = endpoint({
     after: z.optional(z.string().check(z.regex(/^[0-9a-f-]{36}\.[0-9a-f]{1,8400}$/))),
     /** The head names damaged entries. Without this they fail the request. */
     damage: z.optional(z.literal('list')),
+    /** An update may contain deletions. Without this, a deletion returns all entries. */
+    deletions: z.optional(z.literal('list')),
   }),
   response: BYTES,
 })

@@ -6,8 +6,8 @@ import { type Digest, isDigest } from '../base/ids.ts'
 import { parseJson } from '../base/json.ts'
 import { err, ok, type Result } from '../base/result.ts'
 
-/** Raised when a backup gets something that earlier programs would restore wrongly. */
-export const FORMAT = 1
+/** A new format is needed when a backup gets something that earlier programs would restore wrongly. */
+export const FORMATS = { withoutDeletions: 1, withDeletions: 2 } as const
 
 /**
  * The groups of sections, in the order in which a backup reads them. A record's directory and blob
@@ -24,7 +24,7 @@ const Section = z.object({
   /** Names the state of the partition that was read; only the server understands it. */
   cursor: z.string(),
   pages: z.array(Sha256).readonly(),
-  /** How many of the pages were appended by later backups. */
+  /** The number of backups since an update was first appended to the pages; 0 without updates. */
   updates: z.int().nonnegative(),
   sizeBytes: z.int().nonnegative(),
 })
@@ -35,7 +35,7 @@ export type Section = z.output<typeof Section>
 const Sections = z.array(Section).readonly()
 
 const Contents = z.object({
-  format: z.literal(FORMAT),
+  format: z.literal(Object.values(FORMATS)),
   /** When the backup began: it has everything that was acknowledged before. */
   createdMs: z.int().nonnegative().max(8.64e15),
   aetherVersion: z.string(),
@@ -95,7 +95,8 @@ export function decodeContents(id: string, text: string): Result<Backup, 'damage
   const json = parseJson(text)
   const parsed = Contents.safeParse(json)
   if (parsed.success) return ok({ ...parsed.data, id })
-  return err(z.object({ format: z.int().gt(FORMAT) }).safeParse(json).success ? 'newer' : 'damaged')
+  const Newer = z.object({ format: z.int().gt(FORMATS.withDeletions) })
+  return err(Newer.safeParse(json).success ? 'newer' : 'damaged')
 }
 
 /** What the key vouches for besides the control state: through their digests, all other data. */

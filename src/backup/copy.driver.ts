@@ -1,10 +1,11 @@
 import { concurrently } from '../base/concurrently.ts'
 import type { Digest } from '../base/ids.ts'
 import { CHUNK_BYTES_MAX, type Chunk } from './blob-list.ts'
-import type { Contents, Group, Section, Unreadable } from './contents.ts'
+import { type Contents, FORMATS, type Group, type Section, type Unreadable } from './contents.ts'
 import { type BackupDirectory, digestOf, type ListedObjects } from './directory.driver.ts'
 import { backupFailure } from './failure.ts'
 import type { BackupSource, OnProgress, SourcePage } from './port.ts'
+import { SectionWriter } from './section-writer.driver.ts'
 
 export type CopyOptions = {
   readonly source: BackupSource
@@ -13,7 +14,10 @@ export type CopyOptions = {
   readonly signal?: AbortSignal
 }
 
-/** A section is read whole again after this many updates, which drops the replaced entries. */
+/**
+ * A section is read whole again this many backups after its first update, even if it has not
+ * changed since. That drops the values of deleted entries.
+ */
 const UPDATES_MAX = 16
 
 /** An attempt fails when the partition's primary changes, or its snapshot expires. */
@@ -46,6 +50,7 @@ export class BackupCopy {
   readonly #archived: ReadonlySet<Digest>
   readonly #unreadableBlobs = new Set<Digest>()
   readonly #unreadableRecords = new Set<string>()
+  #hasDeletions = false
 
   /** Takes ownership of `present`. Archived objects count as absent, and are written again. */
   constructor(directory: BackupDirectory, present: ListedObjects, options: CopyOptions) {
@@ -58,7 +63,7 @@ export class BackupCopy {
   async run(
     previous: Contents | undefined,
     lastPartitions: readonly number[] = [],
-  ): Promise<Pick<Contents, 'sizeBytes' | 'sections'> & Unreadable> {
+  ): Promise<Pick<Contents, 'format' | 'sizeBytes' | 'sections'> & Unreadable> {
     const isLast = (partition: number) => lastPartitions.includes(partition)
     const records = [
       ...(await this.#copyGroup('records', previous, { skips: isLast })),
@@ -84,7 +89,9 @@ export class BackupCopy {
     await this.#copyChunks(wanted.filter(({ blob }) => !this.#unreadableBlobs.has(blob)))
     for (const digest of this.#archived) if (!this.#used.has(digest)) this.unused.add(digest)
     for (const section of [...records, ...directories, ...blobs]) sizeBytes += section.sizeBytes
+    const inherited = previous?.format ?? FORMATS.withoutDeletions
     return {
+      format: this.#hasDeletions ? FORMATS.withDeletions : inherited,
       sizeBytes,
       sections: { records, directories, blobs },
       unreadableBlobs: [...this.#unreadableBlobs].sort(),
@@ -108,7 +115,8 @@ export class BackupCopy {
       if (cursor === '' || skips?.(partition)) return
       signal?.throwIfAborted()
       const old = known.get(partition)
-      let section = old?.cursor === cursor ? old : await this.#copySection(group, partition, old)
+      const isCurrent = old?.cursor === cursor && old.updates < UPDATES_MAX
+      let section = isCurrent ? aged(old) : await this.#copySection(group, partition, old)
       if (!(await accept(section))) {
         section = await this.#copySection(group, partition, undefined, { overwrites: true })
         if (!(await accept(section))) throw backupFailure(NOT_WRITTEN, CHECK_DISK)
@@ -125,36 +133,47 @@ export class BackupCopy {
     old: Section | undefined,
     { overwrites } = { overwrites: false },
   ): Promise<Section> {
-    const { source, signal, onProgress } = this.#options
+    const { source, signal } = this.#options
     const since = old !== undefined && old.updates < UPDATES_MAX ? old.cursor : undefined
+    const first = await source.page({ group, partition, since, deletions: 'list' })
+    if (first?.isUpdate && old !== undefined) return this.#withUpdate(old, first)
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-      let page = await source.page({ group, partition, since })
-      const base = page?.isUpdate ? old : undefined
-      const pages = [...(base?.pages ?? [])]
-      let { updates, sizeBytes } = base ?? { updates: 0, sizeBytes: 0 }
+      const writer = new SectionWriter(this.#directory, this.#storePage.bind(this), overwrites)
+      if (old !== undefined) await writer.compareWith(old)
+      let page = attempt === 0 ? first : await source.page({ group, partition })
       let isWhole = true
       while (page !== undefined) {
-        const { bytes, next } = page
         if (this.#noteDamage(page)) isWhole = false
-        const cursor = isWhole ? page.cursor : CURSOR_DAMAGED
-        if (bytes.length > 0) {
-          const digest = await digestOf(bytes)
-          const isPresent = this.unused.has(digest) || this.#used.has(digest)
-          if (overwrites || !isPresent) await this.#write(digest, bytes)
-          onProgress?.('records', this.addedBytes)
-          pages.push(digest)
-          sizeBytes += bytes.length
-          if (base !== undefined) updates++
+        await writer.add(page.bytes)
+        if (page.next === undefined) {
+          const cursor = isWhole ? page.cursor : CURSOR_DAMAGED
+          return { partition, cursor, updates: 0, ...(await writer.finish()) }
         }
-        if (next === undefined) return { partition, cursor, pages, updates, sizeBytes }
         signal?.throwIfAborted()
-        page = await source.page({ group, partition, after: next })
+        page = await source.page({ group, partition, after: page.next })
       }
     }
     throw backupFailure(
       `partition ${partition} kept moving between nodes, or changed too fast, while the backup was reading it`,
       'See aether cluster status, and run the backup again. Data that was already copied is kept.',
     )
+  }
+
+  /** Appends an update, which is always one page. */
+  async #withUpdate(old: Section, { cursor, bytes, hasDeletions }: SourcePage): Promise<Section> {
+    if (bytes.length === 0) return { ...aged(old), cursor }
+    if (hasDeletions) this.#hasDeletions = true
+    const pages = [...old.pages, await this.#storePage(bytes, false)]
+    const sizeBytes = old.sizeBytes + bytes.length
+    return { partition: old.partition, cursor, pages, updates: old.updates + 1, sizeBytes }
+  }
+
+  async #storePage(bytes: Uint8Array, overwrites: boolean): Promise<Digest> {
+    const digest = await digestOf(bytes)
+    const isPresent = this.unused.has(digest) || this.#used.has(digest)
+    if (overwrites || !isPresent) await this.#write(digest, bytes)
+    this.#options.onProgress?.('records', this.addedBytes)
+    return digest
   }
 
   /** Whether the page lacks anything. */
@@ -201,6 +220,10 @@ export class BackupCopy {
     if (this.unused.delete(digest)) this.#used.add(digest)
     return this.#used.has(digest)
   }
+}
+
+function aged(section: Section): Section {
+  return section.updates === 0 ? section : { ...section, updates: section.updates + 1 }
 }
 
 function byPartition(a: Section, b: Section): number {

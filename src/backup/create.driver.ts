@@ -5,13 +5,7 @@
  */
 import { shellWord } from '../base/shell-word.ts'
 import type { ObjectStore } from '../storage/s3-client/index.ts'
-import {
-  type Backup,
-  type Contents,
-  type ControlRecord,
-  countUnreadable,
-  FORMAT,
-} from './contents.ts'
+import { type Backup, type Contents, type ControlRecord, countUnreadable } from './contents.ts'
 import { BackupCopy } from './copy.driver.ts'
 import type { BackupDirectory } from './directory.driver.ts'
 import { backupFailure } from './failure.ts'
@@ -126,7 +120,6 @@ async function write(
   }
   await lock.refresh()
   const contents: Contents = {
-    format: FORMAT,
     createdMs,
     aetherVersion,
     origin,

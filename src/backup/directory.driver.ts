@@ -129,15 +129,21 @@ export class BackupDirectory {
     return this.storage.remove(objectFile(digest))
   }
 
+  async readPage(digest: Digest): Promise<Result<{ entries: Entry[]; sizeBytes: number }, Damage>> {
+    const bytes = await this.readObject(digest)
+    if (!bytes.ok) return bytes
+    const entries = decodePage(bytes.value)
+    if (entries === undefined) return err({ file: objectFile(digest), problem: 'damaged' })
+    return ok({ entries, sizeBytes: bytes.value.length })
+  }
+
   /** The entries of all its pages, in order. */
   async readSection({ pages }: Section): Promise<Result<Entry[], Damage>> {
     const decoded: Entry[][] = []
     for (const digest of pages) {
-      const bytes = await this.readObject(digest)
-      if (!bytes.ok) return bytes
-      const entries = decodePage(bytes.value)
-      if (entries === undefined) return err({ file: objectFile(digest), problem: 'damaged' })
-      decoded.push(entries)
+      const page = await this.readPage(digest)
+      if (!page.ok) return page
+      decoded.push(page.value.entries)
     }
     return ok(decoded.flat())
   }

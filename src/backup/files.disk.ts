@@ -9,16 +9,6 @@ export async function writeSynced(path: string, content: Uint8Array | string): P
   await file.datasync()
 }
 
-/** Makes the names in a directory durable, where the file system can: SMB shares cannot. */
-export async function syncDirectory(path: string): Promise<void> {
-  try {
-    await using directory = await open(path, 'r')
-    await directory.sync()
-  } catch (error) {
-    if (!['EINVAL', 'ENOTSUP', 'EISDIR', 'EPERM'].includes(codeOf(error))) throw error
-  }
-}
-
 /** The names in a directory; none if it does not exist. */
 export async function namesIn(path: string): Promise<string[]> {
   return (await unlessMissing(readdir(path))) ?? []

@@ -11,5 +11,5 @@ export {
   type Unreadable,
 } from './contents.ts'
 export { backupFailure } from './failure.ts'
-export { batches, byPartitionKey, decodePage, type Entry, encodePage } from './page.ts'
+export { batches, byPartitionKey, decodePage, deletionOf, type Entry, encodePage } from './page.ts'
 export type * from './port.ts'

@@ -6,11 +6,12 @@ import { basename, dirname, join, sep } from 'node:path'
 import * as z from 'zod'
 import { hex, utf8 } from '../base/bytes.ts'
 import { makeDirectory } from '../base/directory.disk.ts'
+import { syncDirectory } from '../base/durable-file.disk.ts'
 import { hmacSha256 } from '../base/hash.ts'
 import { parseJson } from '../base/json.ts'
 import { authenticatedText, type Contents, ControlRecord } from './contents.ts'
 import { backupFailure } from './failure.ts'
-import { syncDirectory, unlessMissing, writeSynced } from './files.disk.ts'
+import { unlessMissing, writeSynced } from './files.disk.ts'
 
 const NONCE_BYTES = 12
 const TAG_BYTES = 16

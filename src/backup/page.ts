@@ -15,14 +15,38 @@ export type Entry = {
   /** Orders the entries of one partition key. Equal for those that were written together. */
   readonly version: Version
   readonly value: Uint8Array
+  /** The entry only removes the earlier entries of its key. Format 2. */
+  readonly isDeleted?: true
 }
 
+type EntryKey = Pick<Entry, 'space' | 'partitionKey' | 'sortKey'>
+
 const EVENTUAL = 1
+const DELETED = 2
+
+/** The flags, four sizes and the version. */
+const ENTRY_OVERHEAD_BYTES = 27
+
+export function deletionOf({ space, partitionKey, sortKey }: EntryKey): Entry {
+  const empty = { isEventual: false, version: { epoch: 0, seq: 0 }, value: new Uint8Array() }
+  return { space, partitionKey, sortKey, ...empty, isDeleted: true }
+}
+
+/** Returns a text that differs for any two keys. Space names have no slash. */
+export function entryName({ space, partitionKey, sortKey }: EntryKey): string {
+  return `${space}/${partitionKey.length}/${partitionKey}${sortKey}`
+}
+
+/** Returns the entry's size in a page; a little less if its key is not ASCII. */
+export function encodedBytes({ space, partitionKey, sortKey, value }: Entry): number {
+  return ENTRY_OVERHEAD_BYTES + space.length + partitionKey.length + sortKey.length + value.length
+}
 
 export function encodePage(entries: readonly Entry[]): Uint8Array {
   return encodeBinary((writer) => {
-    for (const { isEventual, space, partitionKey, sortKey, version, value } of entries) {
-      writer.uint8(isEventual ? EVENTUAL : 0)
+    for (const { isEventual, space, partitionKey, sortKey, version, value, isDeleted } of entries) {
+      const flags = isEventual ? EVENTUAL : 0
+      writer.uint8(isDeleted ? DELETED : flags)
       writer.sizedText(space).sizedText(partitionKey).sizedText(sortKey)
       writeVersion(writer, version).sizedBytes(value)
     }
@@ -36,15 +60,16 @@ export function decodePage(bytes: Uint8Array): Entry[] | undefined {
   try {
     while (!reader.isAtEnd) {
       const flags = reader.uint8()
-      if (flags > EVENTUAL) return undefined
-      entries.push({
+      if (flags > DELETED) return undefined
+      const entry = {
         isEventual: flags === EVENTUAL,
         space: reader.sizedText(),
         partitionKey: reader.sizedText(),
         sortKey: reader.sizedText(),
         version: readVersion(reader),
         value: reader.sizedBytes(),
-      })
+      }
+      entries.push(flags === DELETED ? { ...entry, isDeleted: true } : entry)
     }
   } catch {
     return undefined
@@ -54,13 +79,15 @@ export function decodePage(bytes: Uint8Array): Entry[] | undefined {
 
 /**
  * Groups entries by partition key, each group in the order in which it was written. Of several
- * entries with the same key the last one counts.
+ * entries with the same key the last one counts, and deleted keys are left out.
  */
 export function byPartitionKey(entries: readonly Entry[]): Entry[][] {
   const groups = Map.groupBy(entries, ({ space, partitionKey }) => `${space}/${partitionKey}`)
-  return Array.from(groups.values(), (group) => {
+  return [...groups.values()].flatMap((group) => {
     const latest = new Map(group.map((entry) => [entry.sortKey, entry]))
-    return [...latest.values()].sort((a, b) => compareWriteVersions(a.version, b.version))
+    const live = [...latest.values()].filter(({ isDeleted }) => !isDeleted)
+    live.sort((a, b) => compareWriteVersions(a.version, b.version))
+    return live.length === 0 ? [] : [live]
   })
 }
 

@@ -46,12 +46,15 @@ export type PageQuery = {
   readonly since?: string | undefined
   /** The `next` of the previous page. */
   readonly after?: string | undefined
+  /** An update may contain deletions. Without this, a deletion makes the server send all entries. */
+  readonly deletions?: 'list' | undefined
 }
 
 export type SourcePage = {
   readonly cursor: string
   /** The page has the changes after `since`, and is not the beginning of all entries. */
   readonly isUpdate: boolean
+  readonly hasDeletions?: boolean | undefined
   readonly next?: string | undefined
   readonly bytes: Uint8Array
   /** What the page lacks, since it is damaged on the server: paths of files, or other records. */

@@ -3,7 +3,8 @@ import { readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { concurrently } from '../base/concurrently.ts'
 import { makeDirectory } from '../base/directory.disk.ts'
-import { namesIn, syncDirectory, unlessMissing, writeSynced } from './files.disk.ts'
+import { syncDirectory } from '../base/durable-file.disk.ts'
+import { namesIn, unlessMissing, writeSynced } from './files.disk.ts'
 import type { BackupStorage, ListedFile } from './storage.ts'
 
 /** Where files are written before they get their names. */

@@ -317,9 +317,8 @@ test('names a damaged small file, keeps the last whole backup, and takes in its 
   const files = new Map(['bad', 'good'].map((name) => [jarPath('app', name), bytesOf(name, 9e3)]))
   for (const [path, bytes] of files) await first.deploy(path, bytes)
   const whole = await first.json('backup', 'create', 'out')
-  // A deletion makes the next backup read the partition again.
-  await first.deploy(jarPath('app', 'gone'), bytesOf('gone', 10))
-  await first.json('delete', 'com.acme:app:gone', '--purge')
+  // Changes of more than a page make the next backup read the partition again.
+  for (let at = 0; at < 20; at++) await first.deploy(jarPath('app', `${at}`), bytesOf(`${at}`, 6e4))
   await first.server.stop()
   const { data } = first.server
   for (const file of filesIn(join(data, 'values'))) {
@@ -390,7 +389,7 @@ test('refuses wrong keys, directories and servers before it changes anything', a
   expect(await refusal(next, 'restore', 'out', altered, '--key', 'right.key')).toContain(
     'was modified after it was created',
   )
-  expect(await refusal(next, 'restore', 'out', forge({ format: 2 }))).toContain('a later version')
+  expect(await refusal(next, 'restore', 'out', forge({ format: 3 }))).toContain('a later version')
 
   // As it comes back from an editor on Windows.
   const key = readFileSync(at('right.key'), 'utf8').trim().toUpperCase()

@@ -1,7 +1,13 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { listBlobs } from '../../src/backup/blob-list.ts'
-import { batches, byPartitionKey, decodePage, encodePage } from '../../src/backup/page.ts'
+import {
+  batches,
+  byPartitionKey,
+  decodePage,
+  deletionOf,
+  encodePage,
+} from '../../src/backup/page.ts'
 import { hex, utf8 } from '../../src/base/bytes.ts'
 
 const anyEntry = fc.record({
@@ -45,6 +51,14 @@ test('any other bytes are a page or are refused', () => {
 test('the last entry of a key counts, and entries follow in the order of their writes', () => {
   const entries = [entry('a', 1), entry('b', 2), entry('x', 1, '', 'q'), entry('a', 3)]
   expect(byPartitionKey(entries)).toEqual([[entries[1], entries[3]], [entries[2]]])
+})
+
+test('a deletion has the documented bytes, and removes the earlier entries of its key', () => {
+  const deletion = deletionOf(entry('k', 2))
+  const documented = '02 0000000173 0000000170 000000016b 00000000 000000000000 00000000'
+  expect(hex(encodePage([deletion]))).toBe(documented.replaceAll(' ', ''))
+  expect(byPartitionKey(decodePage(encodePage([entry('k', 1), deletion])))).toEqual([])
+  expect(byPartitionKey([entry('k', 1), deletion, entry('k', 3)])).toEqual([[entry('k', 3)]])
 })
 
 test('batches never part entries that were written together', () => {

@@ -1,6 +1,6 @@
 /** What `npm run bench -- scale` asks of a node. Each job gives one or more rows. */
 import { hash } from 'node:crypto'
-import { rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { Agent } from 'node:http'
 import { join } from 'node:path'
 import { concurrently } from '../../src/base/concurrently.ts'
@@ -21,7 +21,19 @@ import { untilIndexed } from './scale-fill.ts'
 import { sendBy, timed } from './server.ts'
 
 /** `cpuMs` are the node's. Both are for one request or command. */
-export type Row = { readonly name: string; readonly ms: number; readonly cpuMs: number }
+export type Row = {
+  readonly name: string
+  readonly ms: number
+  readonly cpuMs: number
+  /** Only in the rows of backups. */
+  readonly backup?: {
+    /** By how much the directory has grown, with the table of contents. */
+    readonly addedBytes: number
+    /** The size of the files that were deployed since the previous backup. */
+    readonly deployedBytes: number
+    readonly commandCpuMs: number
+  }
+}
 
 export type Site = Command & {
   readonly files: number
@@ -40,6 +52,8 @@ const ROUNDS = 5
 const CACHED_GETS = 10_000
 const UNCACHED_GETS = 1_000
 const DEPLOYED_VERSIONS = 250
+
+export const SECOND_BACKUP = `second backup, after ${DEPLOYED_VERSIONS} deploys`
 
 export const agent = new Agent({ keepAlive: true })
 const send = sendBy(agent)
@@ -135,12 +149,15 @@ async function cleanup(site: Site): Promise<Row[]> {
   return rows
 }
 
-async function deploy(site: Site): Promise<Row[]> {
+function newVersions(): ScaleVersion[] {
   const version = `2.${Date.now()}`
-  const all = Array.from({ length: DEPLOYED_VERSIONS }, (_, at) => ({
+  return Array.from({ length: DEPLOYED_VERSIONS }, (_, at) => ({
     ...serviceAt(SHARED_SERVICES + at),
     version,
   }))
+}
+
+async function deploy(site: Site, all = newVersions()): Promise<Row[]> {
   const row = await measured(site, 'deploy of a version with four files', all.length, () =>
     concurrently(all, CLIENTS, (each) => deployVersion(site, each)),
   )
@@ -150,12 +167,30 @@ async function deploy(site: Site): Promise<Row[]> {
 
 async function backup(site: Site): Promise<Row[]> {
   const directory = join(site.scratch, 'backup')
-  const create = (name: string) => command(site, name, 'backup', 'create', directory)
-  const first = await create(FIRST_BACKUP)
-  await deploy(site)
-  const second = await create(`second backup, after ${DEPLOYED_VERSIONS} deploys`)
+  let sizeBytes = 0
+  async function create(name: string, deployedBytes: number): Promise<Row> {
+    const took = await runCommand(site, 'backup', 'create', directory)
+    const addedBytes = directoryBytes(directory) - sizeBytes
+    sizeBytes += addedBytes
+    const backup = { addedBytes, deployedBytes, commandCpuMs: 1_000 * took.commandCpuSeconds }
+    return { name, ms: 1_000 * took.seconds, cpuMs: 1_000 * took.cpuSeconds, backup }
+  }
+  const first = await create(FIRST_BACKUP, 0)
+  const deployed = newVersions()
+  await deploy(site, deployed)
+  const files = deployed.flatMap(scaleFiles)
+  const second = await create(
+    SECOND_BACKUP,
+    files.reduce((sum, [, bytes]) => sum + bytes.length, 0),
+  )
   rmSync(directory, { recursive: true })
   return [first, second]
+}
+
+function directoryBytes(directory: string): number {
+  return readdirSync(directory, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .reduce((sum, { parentPath, name }) => sum + statSync(join(parentPath, name)).size, 0)
 }
 
 async function deployVersion({ node }: Site, version: ScaleVersion) {

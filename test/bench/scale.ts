@@ -30,7 +30,7 @@ import {
   storedFiles,
   untilIndexed,
 } from './scale-fill.ts'
-import { agent, FIRST_BACKUP, JOBS, PREVIEWS, type Row } from './scale-jobs.ts'
+import { agent, FIRST_BACKUP, JOBS, PREVIEWS, type Row, SECOND_BACKUP } from './scale-jobs.ts'
 import { type Memory, memoryOf, mostOf, withPeak } from './scale-memory.ts'
 import type { Server } from './server.ts'
 
@@ -41,6 +41,14 @@ const MEMORY_MB_MAX = 700
 
 /** The time of a cleanup preview, in first backups. */
 const PREVIEW_RATIO_MAX = 2
+
+/** What a second backup may add: this many times what was deployed, and a table of contents. */
+const ADDED_RATIO_MAX = 2
+const ADDED_MB_EXTRA = 1
+
+/** The time of a second backup, in first backups, from this many files on. */
+const SECOND_RATIO_MAX = 0.05
+const SECOND_RATIO_FILES = 2_000_000
 
 const { values: flags } = parseArgs({
   options: {
@@ -134,14 +142,37 @@ function barsOf(rows: readonly Row[], memory: Readonly<Record<string, Memory>>) 
     },
   ]
   const backup = rows.find(({ name }) => name === FIRST_BACKUP)
+  const second = rows.find(({ name }) => name === SECOND_BACKUP)
+  if (backup === undefined || second === undefined) return bars
+  bars.push(...secondBackupBars(backup, second))
   // In a small repository the start of the command takes most of the time.
-  if (backup === undefined || flags.quick) return bars
+  if (flags.quick) return bars
   for (const { name, ms } of rows.filter((row) => PREVIEWS.includes(row.name))) {
     const ratio = ms / backup.ms
     const text = `${name}: within ${PREVIEW_RATIO_MAX} times a first backup (${times(ratio)})`
     bars.push({ text, isMet: ratio <= PREVIEW_RATIO_MAX })
   }
   return bars
+}
+
+function secondBackupBars(first: Row, second: Row) {
+  const [firstMB, addedMB] = [first, second].map(({ backup }) => backup.addedBytes / 1e6)
+  const deployedMB = second.backup.deployedBytes / 1e6
+  const [firstCpuMs, secondCpuMs] = [first, second].map((it) => it.cpuMs + it.backup.commandCpuMs)
+  const ratio = second.ms / first.ms
+  const sizes = `${addedMB.toFixed(2)} MB for ${deployedMB.toFixed(2)} MB; the first has ${round(firstMB)} MB`
+  const ratios = `${ratio.toFixed(3)}×; CPU of node and command ${(secondCpuMs / firstCpuMs).toFixed(3)}×`
+  const bytesBar = {
+    text: `A second backup adds at most ${ADDED_RATIO_MAX} times what was deployed, plus ${ADDED_MB_EXTRA} MB (${sizes})`,
+    isMet: addedMB <= ADDED_RATIO_MAX * deployedMB + ADDED_MB_EXTRA,
+  }
+  const timeBar = {
+    text: `A second backup takes at most ${SECOND_RATIO_MAX} times a first backup (${ratios})`,
+    isMet: ratio <= SECOND_RATIO_MAX,
+  }
+  if (files >= SECOND_RATIO_FILES) return [bytesBar, timeBar]
+  console.log(`second backup against the first, without a bar at this size: ${ratios}`)
+  return [bytesBar]
 }
 
 /** With default settings. `runBench` stops it if nobody else does. */

@@ -17,6 +17,8 @@ export type ExportQuery = {
   readonly since: string | undefined
   /** The `next` of the previous page; undefined for the first one. */
   readonly after: string | undefined
+  /** An update may name deleted entries. Feature `export-deletions`. */
+  readonly listsDeleted?: boolean | undefined
 }
 
 /** An entry of the map with its whole key. */
@@ -35,13 +37,15 @@ export type EntryKey = Pick<MapEntry, 'space' | 'partitionKey' | 'sortKey'>
 export type ExportPage = {
   /** Names that state: a partition with the same cursor has the same entries. */
   readonly cursor: string
-  /** The entries are those written after `since`, and none was deleted. Otherwise they are all. */
+  /** The entries are those written after `since`. Otherwise they are all. */
   readonly isUpdate: boolean
   readonly entries: readonly MapEntry[]
   /** Undefined on the last page. */
   readonly next: string | undefined
   /** Entries that are left out, since no replica has a good copy. Feature `export-damage`. */
   readonly damaged?: readonly EntryKey[] | undefined
+  /** The entries that were deleted after `since`, in an update with `listsDeleted`. */
+  readonly deleted?: readonly EntryKey[] | undefined
 }
 
 /** The cursor of a partition that never had an entry. */
@@ -63,12 +67,21 @@ const next = maybe(word<string>(1, NEXT_UNITS_MAX), undefined)
 const space = word<string>(1, 64)
 const key = word<string>(0, KEY_BYTES_MAX)
 
-export const EXPORT_QUERY = record<ExportQuery>({
+const QUERY = {
   spaces: list(space),
   isInverted: flag,
   since: maybe(CURSOR, undefined),
   after: next,
-})
+}
+
+const plainQuery = record<Omit<ExportQuery, 'listsDeleted'>>(QUERY)
+const deletedQuery = record<ExportQuery>({ ...QUERY, listsDeleted: maybe(flag, undefined) })
+
+/** Only a query for deleted entries has a fifth part, which older nodes reject. */
+export const EXPORT_QUERY: Field<ExportQuery> = {
+  pack: (query) => (query.listsDeleted ? deletedQuery : plainQuery).pack(query),
+  unpack: (packed) => (partsOf(packed) > 4 ? deletedQuery : plainQuery).unpack(packed),
+}
 
 const entry = record<MapEntry>({
   space,
@@ -81,16 +94,24 @@ const entry = record<MapEntry>({
 
 const PAGE = { cursor: CURSOR, isUpdate: flag, entries: list(entry), next }
 
-const wholePage = record<Omit<ExportPage, 'damaged'>>(PAGE)
+const keys = maybe(list(record<EntryKey>({ space, partitionKey: key, sortKey: key })), undefined)
 
-const damagedPage = record<ExportPage>({
-  ...PAGE,
-  damaged: maybe(list(record<EntryKey>({ space, partitionKey: key, sortKey: key })), undefined),
-})
+const wholePage = record<Omit<ExportPage, 'damaged' | 'deleted'>>(PAGE)
+const damagedPage = record<Omit<ExportPage, 'deleted'>>({ ...PAGE, damaged: keys })
+const deletedPage = record<ExportPage>({ ...PAGE, damaged: keys, deleted: keys })
 
-/** Only a page with damage has a fifth part, which older nodes refuse. */
+/** Only a page with damage or deletions has further parts, which older nodes reject. */
 export const EXPORT_PAGE: Field<ExportPage> = {
-  pack: (page) => (page.damaged === undefined ? wholePage : damagedPage).pack(page),
-  unpack: (packed) =>
-    (Array.isArray(packed) && packed.length > 4 ? damagedPage : wholePage).unpack(packed),
+  pack(page) {
+    if (page.deleted !== undefined) return deletedPage.pack(page)
+    return (page.damaged === undefined ? wholePage : damagedPage).pack(page)
+  },
+  unpack(packed) {
+    if (partsOf(packed) > 5) return deletedPage.unpack(packed)
+    return (partsOf(packed) > 4 ? damagedPage : wholePage).unpack(packed)
+  },
+}
+
+function partsOf(packed: unknown): number {
+  return Array.isArray(packed) ? packed.length : 0
 }

@@ -3,7 +3,7 @@
  *
  * A partition's cursor is the hash of its last write record that changed an entry. The record has
  * a unique request id, so a cursor matches no other cluster's data. While the retained records
- * reach back to a cursor, they also name the entries written since.
+ * reach back to a cursor, they also name the entries written or deleted since.
  *
  * A replica can lack entries until a repair, which leaves no write record. So in a cluster a cursor
  * holds only for the process that gave it, and until that repairs the partition.
@@ -63,6 +63,8 @@ const SNAPSHOTS_MAX = 64
 const SNAPSHOT_IDLE_MS = 60_000
 
 type ExportResult<T> = Promise<Result<T, MapRefusal>>
+
+type Changes = Pick<ExportPage, 'entries' | 'deleted'>
 
 /** An export whose last page has not been read. */
 type OpenExport = {
@@ -124,8 +126,8 @@ export class PartitionExport {
     const id = randomUUID()
     const update = await this.#readCommitted(partition, ({ seq }) => {
       const cursor = this.#cursorAt(partition, seq)
-      const entries = this.#changes(partition, seq, query)
-      if (entries !== undefined) return { cursor, isUpdate: true, entries, next: undefined }
+      const changes = this.#changes(partition, seq, query)
+      if (changes !== undefined) return { cursor, isUpdate: true, ...changes, next: undefined }
       const timer = setTimeout(() => this.#release(id), SNAPSHOT_IDLE_MS).unref()
       const snapshot = this.#parts.engine.snapshot(boundsOf(partition, query))
       this.#open.set(id, { partition, cursor, snapshot, timer })
@@ -155,14 +157,14 @@ export class PartitionExport {
     return outcome.ok ? ok(value) : outcome
   }
 
-  /** Undefined for a damaged value too, which makes the export read the whole partition. */
-  #get(partition: PartitionId, key: Uint8Array): Uint8Array | undefined {
+  /** A damaged value makes the export read the whole partition. */
+  #get(partition: PartitionId, key: Uint8Array): Uint8Array | 'damaged' | undefined {
     try {
       return this.#parts.engine.get(key)
     } catch (fault) {
       if (!isDamage(fault)) throw fault
       this.#parts.repair.suspect(partition)
-      return undefined
+      return 'damaged'
     }
   }
 
@@ -172,7 +174,7 @@ export class PartitionExport {
     const replica = utf8(isAlone ? '' : `${this.#boot} ${repair.repairsOf(partition)}`)
     for (let wanted = seq; wanted > 0; wanted--) {
       const bytes = this.#get(partition, recordKey(partition, wanted, RECORDS_RETAINED))
-      if (bytes === undefined) return
+      if (bytes === undefined || bytes === 'damaged') return
       const record = decodeRecord(bytes)
       if (record.version.seq !== wanted) return
       yield { record, cursor: hex(sha256(concat([bytes, replica])).subarray(0, 16)) }
@@ -190,25 +192,33 @@ export class PartitionExport {
   }
 
   /**
-   * The entries written after `query.since`. Undefined when the whole partition has to be read: the
-   * records do not reach back, the changes exceed a page, or an entry was deleted.
+   * The entries written and deleted after `query.since`. Undefined when the whole partition has to
+   * be read: the records do not reach back, the changes exceed a page or include a damaged value, or
+   * an entry was deleted and the query does not allow that.
    */
-  #changes(partition: PartitionId, seq: number, query: ExportQuery): MapEntry[] | undefined {
+  #changes(partition: PartitionId, seq: number, query: ExportQuery): Changes | undefined {
     if (query.since === undefined) return undefined
-    const changed = new Map<string, MapEntry>()
+    const seen = new Set<string>()
+    const entries: MapEntry[] = []
+    const deleted: EntryKey[] = []
     let sizeBytes = 0
     for (const { record, cursor } of this.#records(partition, seq)) {
-      if (cursor === query.since) return [...changed.values()]
-      if (!isWanted(record.space, query)) continue
-      const prefix = entryPrefix(partition, record.space, record.partitionKey)
-      for (const sortKey of record.sortKeys) {
+      if (cursor === query.since) return deleted.length === 0 ? { entries } : { entries, deleted }
+      const { space, partitionKey, sortKeys } = record
+      if (!isWanted(space, query)) continue
+      const prefix = entryPrefix(partition, space, partitionKey)
+      for (const sortKey of sortKeys) {
         const key = entryKey(prefix, sortKey)
-        if (changed.has(hex(key))) continue
+        if (seen.has(hex(key))) continue
+        seen.add(hex(key))
         const value = this.#get(partition, key)
-        const entry = value && liveEntry(partition, { key, value })
+        if (value === 'damaged') return undefined
         sizeBytes += key.length + (value?.length ?? 0)
-        if (entry === undefined || sizeBytes > PAGE_BYTES) return undefined
-        changed.set(hex(key), entry)
+        if (sizeBytes > PAGE_BYTES) return undefined
+        const entry = value && liveEntry(partition, { key, value })
+        if (entry !== undefined) entries.push(entry)
+        else if (query.listsDeleted) deleted.push({ space, partitionKey, sortKey })
+        else return undefined
       }
     }
     return undefined

@@ -3,6 +3,8 @@ import {
   type BackupSource,
   type BackupStart,
   type ControlRecord,
+  deletionOf,
+  type Entry,
   encodePage,
   type PageQuery,
   type SourcePage,
@@ -81,15 +83,24 @@ export class ClusterSource implements BackupSource {
     return cursors
   }
 
-  async page({ group, partition, since, after }: PageQuery): Promise<SourcePage | undefined> {
-    const { transfer } = this.#parts
+  async page({
+    group,
+    partition,
+    since,
+    after,
+    deletions,
+  }: PageQuery): Promise<SourcePage | undefined> {
+    const { transfer, isKnownByAll } = this.#parts
     requireFeature(this.#parts)
-    const query = { ...spacesOf(group, this.#parts), since, after }
+    const listsDeleted = deletions === 'list' && isKnownByAll('export-deletions')
+    const query = { ...spacesOf(group, this.#parts), since, after, listsDeleted }
     const page = unwrap(await transfer.map.page(partition as PartitionId, query))
     if (page === undefined) return undefined
-    const { entries, damaged = [], ...head } = page
+    const { cursor, isUpdate, next, entries, damaged = [], deleted = [] } = page
+    const head = { cursor, isUpdate, next, hasDeletions: deleted.length > 0 }
+    const encode = (live: readonly Entry[]) => encodePage([...live, ...deleted.map(deletionOf)])
     if (group !== 'blobs') {
-      return { ...head, bytes: encodePage(entries), unreadableRecords: damaged.map(recordName) }
+      return { ...head, bytes: encode(entries), unreadableRecords: damaged.map(recordName) }
     }
     // A blob whose references are damaged is restored without them, and then never deleted.
     const unreadableBlobs = damaged
@@ -101,7 +112,7 @@ export class ClusterSource implements BackupSource {
       const description = transfer.describeBlob(entry)
       return description ? [{ ...entry, value: utf8(JSON.stringify(description)) }] : []
     })
-    return { ...head, bytes: encodePage(described), unreadableBlobs }
+    return { ...head, bytes: encode(described), unreadableBlobs }
   }
 
   async readBlob(digest: Digest, start: number, into: Uint8Array): Promise<boolean> {

@@ -83,7 +83,8 @@ export class ClusterTarget implements RestoreTarget {
     const { map, internalSpaces } = this.#parts.transfer
     await this.#requireRunning(backup)
     const entries = decodePage(page)
-    if (entries === undefined || entries.some(({ space }) => internalSpaces.includes(space))) {
+    const isInvalid = ({ space, isDeleted }: Entry) => isDeleted || internalSpaces.includes(space)
+    if (entries === undefined || entries.some(isInvalid)) {
       return unwrap(
         err({ kind: 'invalid', reason: 'the request body is not a valid batch of backup records' }),
       )

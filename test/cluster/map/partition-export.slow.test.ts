@@ -95,6 +95,16 @@ test('gives only the changes since a cursor, unless an entry was deleted', async
   expect([whole?.isUpdate, whole?.values]).toEqual([false, { a: '1', b: '3' }])
 })
 
+test('names the deleted entries in an update, if the query allows it', async () => {
+  await write({ a: '1', b: '1', c: '1' })
+  const since = (await page())?.cursor
+  await write({ a: undefined, b: undefined, d: '2' })
+  await write({ b: '3', d: undefined })
+  const update = await page({ since, listsDeleted: true })
+  expect([update?.isUpdate, update?.values]).toEqual([true, { b: '3' }])
+  expect(update?.deleted?.map(({ sortKey }) => sortKey).sort()).toEqual(['a', 'd'])
+})
+
 test('gives everything for a cursor that its records do not reach', async () => {
   await write({ a: '1' })
   const since = (await page())?.cursor

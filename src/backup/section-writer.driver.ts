@@ -1,0 +1,102 @@
+import type { Digest } from '../base/ids.ts'
+import type { Section } from './contents.ts'
+import type { BackupDirectory } from './directory.driver.ts'
+import { backupFailure } from './failure.ts'
+import { decodePage, type Entry, encodedBytes, encodePage } from './page.ts'
+import { PageReuse, type StoredPage } from './page-reuse.ts'
+
+/** Stores a page. With `overwrites`, also when the directory has a file of that name. */
+export type StorePage = (bytes: Uint8Array, overwrites: boolean) => Promise<Digest>
+
+/** The size of the server's pages. */
+const PAGE_BYTES = 1_024 * 1_024
+
+/**
+ * The most keys of a section that are compared with the previous backup: about 100 MB of memory,
+ * and ten times the keys that a partition has with two million files.
+ */
+const COMPARED_KEYS_MAX = 250_000
+
+/** Writes the section of a partition that is read whole, and reuses the previous section's pages. */
+export class SectionWriter {
+  readonly #directory: BackupDirectory
+  readonly #storePage: StorePage
+  readonly #written: StoredPage[] = []
+  #overwrites: boolean
+  #reuse: PageReuse | undefined
+  #pending: Entry[] = []
+  #pendingBytes = 0
+
+  constructor(directory: BackupDirectory, storePage: StorePage, overwrites: boolean) {
+    this.#directory = directory
+    this.#storePage = storePage
+    this.#overwrites = overwrites
+  }
+
+  /** Reads the previous section. Call it before `add`. */
+  async compareWith({ pages }: Section): Promise<void> {
+    const reuse = new PageReuse()
+    for (const digest of pages) {
+      const page = await this.#directory.readPage(digest)
+      if (page.ok) reuse.addOld({ digest, sizeBytes: page.value.sizeBytes }, page.value.entries)
+      // The same page may be written again, and must then replace the damaged file.
+      else this.#overwrites = true
+      if (reuse.keyCount > COMPARED_KEYS_MAX) return
+    }
+    this.#reuse = reuse
+  }
+
+  /** Takes the server's next page. */
+  async add(bytes: Uint8Array): Promise<void> {
+    const reuse = this.#reuse
+    if (reuse === undefined) return this.#write(bytes)
+    const entries = decodePage(bytes)
+    if (entries === undefined) throw backupFailure('the server sent a malformed page', RUN_AGAIN)
+    await this.#append(entries.filter((entry) => reuse.isChanged(entry)))
+  }
+
+  async finish(): Promise<Pick<Section, 'pages' | 'sizeBytes'>> {
+    const kept = this.#reuse === undefined ? [] : await this.#keepPages(this.#reuse)
+    const pages = [...kept, ...this.#written]
+    const sizeBytes = pages.reduce((sum, page) => sum + page.sizeBytes, 0)
+    return { pages: pages.map(({ digest }) => digest), sizeBytes }
+  }
+
+  async #keepPages(reuse: PageReuse): Promise<readonly StoredPage[]> {
+    const { kept, dropped } = reuse.plan()
+    for (const old of dropped) {
+      const page = await this.#directory.readPage(old.digest)
+      if (!page.ok) {
+        const { file, problem } = page.error
+        throw backupFailure(`${file} in ${this.#directory.path} is ${problem}`, RUN_AGAIN)
+      }
+      await this.#append(reuse.currentIn(old, page.value.entries))
+    }
+    await this.#flush()
+    return kept
+  }
+
+  async #append(entries: readonly Entry[]): Promise<void> {
+    for (const entry of entries) {
+      // The value is a view of its page, which would otherwise stay in memory whole.
+      this.#pending.push({ ...entry, value: new Uint8Array(entry.value) })
+      this.#pendingBytes += encodedBytes(entry)
+      if (this.#pendingBytes >= PAGE_BYTES) await this.#flush()
+    }
+  }
+
+  #flush(): Promise<void> {
+    const bytes = encodePage(this.#pending)
+    this.#pending = []
+    this.#pendingBytes = 0
+    return this.#write(bytes)
+  }
+
+  async #write(bytes: Uint8Array): Promise<void> {
+    if (bytes.length === 0) return
+    const digest = await this.#storePage(bytes, this.#overwrites)
+    this.#written.push({ digest, sizeBytes: bytes.length })
+  }
+}
+
+const RUN_AGAIN = 'Run the backup again. Data that was already copied is kept.'

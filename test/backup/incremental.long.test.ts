@@ -1,0 +1,103 @@
+import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { expect, test } from 'vitest'
+import { unpackReleased060Program } from '../fixture/released.ts'
+import { temporaryDirectory } from '../fixture/server.ts'
+import { type Admin, bytesOf, filesIn, jarPath, sha256, startNode } from './fixture.ts'
+
+/** Small enough to be stored in pages. */
+const JAR_BYTES = 30_000
+
+const jarOf = (version: number) => bytesOf(`${version}`, JAR_BYTES)
+const pathOf = (version: number) => jarPath('lib', `1.${version}`)
+
+async function deploy(node: Admin, first: number, last: number): Promise<void> {
+  for (let at = first; at <= last; at++) await node.deploy(pathOf(at), jarOf(at))
+}
+
+function formatOf(node: Admin, id: string): number {
+  return JSON.parse(readFileSync(join(node.home, 'out/backups', `${id}.json`), 'utf8')).format
+}
+
+/** Restores a backup, and checks that it has these of the versions up to `last`. */
+async function expectVersions(node: Admin, id: string, last: number, has: (at: number) => boolean) {
+  const restored = await startNode(node.home)
+  await restored.json('backup', 'restore', 'out', id)
+  for (let at = 1; at <= last; at++) {
+    expect(await restored.digest(pathOf(at)), pathOf(at)).toBe(has(at) ? sha256(jarOf(at)) : 404)
+  }
+  await restored.server.kill()
+}
+
+test('a backup adds about what was deployed, after few writes or many', {
+  tags: ['ci'],
+}, async () => {
+  const node = await startNode()
+  await deploy(node, 1, 100)
+  await node.json('backup', 'create', 'out')
+
+  await deploy(node, 101, 101)
+  const second = await node.json('backup', 'create', 'out')
+  expect(second.addedBytes).toBeLessThan(2 * JAR_BYTES)
+
+  // More writes than a partition remembers, so it is read whole.
+  await deploy(node, 102, 251)
+  const third = await node.json('backup', 'create', 'out')
+  expect(third.addedBytes).toBeLessThan(1.2 * 150 * JAR_BYTES)
+
+  await node.json('delete', 'com.acme:lib:1.50', '--purge')
+  const fourth = await node.json('backup', 'create', 'out')
+  expect(fourth.addedBytes).toBeLessThan(JAR_BYTES)
+
+  await node.json('backup', 'verify', 'out')
+  await expectVersions(node, second.id, 102, (at) => at <= 101)
+  await expectVersions(node, fourth.id, 251, (at) => at !== 50)
+})
+
+test('the bytes of a deleted small file leave the backups of an unchanged partition', async () => {
+  const node = await startNode()
+  await deploy(node, 1, 3)
+  const isStored = () =>
+    filesIn(join(node.home, 'out')).some((file) => readFileSync(file).includes(jarOf(2)))
+  await node.json('backup', 'create', 'out')
+  await node.json('delete', 'com.acme:lib:1.2', '--purge')
+  for (let count = 0; count < 16; count++) await node.json('backup', 'create', 'out', '--keep', '1')
+  const { id } = await node.json('backup', 'create', 'out', '--keep', '1')
+  expect(isStored()).toBe(false)
+  await expectVersions(node, id, 3, (at) => at !== 2)
+})
+
+test('backups of 0.6.0 and of this version share a directory', { tags: ['ci'] }, async () => {
+  const launcher = join(unpackReleased060Program(temporaryDirectory()), 'bin/aether.mjs')
+  const old = await startNode(temporaryDirectory(), { launcher })
+  async function createWith060({ env, home }: Admin): Promise<{ id: string }> {
+    const args = [launcher, 'backup', 'create', 'out', '--json']
+    const { stdout } = await promisify(execFile)(process.execPath, args, { env, cwd: home })
+    return JSON.parse(stdout)
+  }
+  await deploy(old, 1, 5)
+  const first = await createWith060(old)
+
+  // Either side may be upgraded first, and neither then gets a deletion.
+  await old.json('delete', 'com.acme:lib:1.1', '--purge')
+  const ofOldNode = await old.json('backup', 'create', 'out')
+  await old.server.stop()
+  const upgraded = await startNode(old.home, { data: old.server.data })
+  const node = Object.assign(upgraded, { token: old.token })
+  await node.untilBackupsWork()
+  await node.json('delete', 'com.acme:lib:1.2', '--purge')
+  const ofOldCommand = await createWith060(node)
+
+  await node.json('delete', 'com.acme:lib:1.3', '--purge')
+  const last = await node.json('backup', 'create', 'out')
+  const backups = [first, ofOldNode, ofOldCommand, last]
+  expect(backups.map(({ id }) => formatOf(node, id))).toEqual([1, 1, 1, 2])
+  await expect(createWith060(node)).rejects.toThrow('has a format that this version')
+
+  await node.json('backup', 'verify', 'out')
+  for (const [deleted, { id }] of backups.entries()) {
+    await expectVersions(node, id, 5, (at) => at > deleted)
+  }
+})
