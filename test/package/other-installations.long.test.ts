@@ -44,9 +44,9 @@ describe('two packaged machines', SUITE, () => {
   test('the first machine creates a cluster from its data', async () => {
     const deb = await testPackage('deb')
     await Promise.all([a().install(deb), b().install(deb)])
-    await a().run(`${DEPLOY}
-      aether cluster init --advertise ${network.machine('a').address}
-      systemctl restart aether`)
+    await a().run(DEPLOY)
+    const output = await a().run(`aether cluster init --advertise ${network.machine('a').address}`)
+    await a().run(/systemctl .*/.exec(output)![0])
     joinCommand = await a().run('aether cluster invite 2>/dev/null')
   })
 
@@ -94,7 +94,7 @@ describe('two packaged machines', SUITE, () => {
 describe('a manual installation of 0.6.0', SUITE, () => {
   const home = '/opt/aether/lib/node_modules/aether'
   const machine = machineForSuite(() => ({
-    mounts: { '/opt/aether/lib/node_modules/node_modules': join(ROOT, 'node_modules') },
+    mounts: { '/opt/node_modules': join(ROOT, 'node_modules') },
   }))
   let token = ''
   let applicationPid = ''
@@ -106,8 +106,7 @@ describe('a manual installation of 0.6.0', SUITE, () => {
     })
     copyFileSync(process.execPath, machine().path('/usr/local/bin/node'))
     await machine().run(`apt-get install -y libatomic1
-      mkdir ${home}/node_modules /opt/aether/bin
-      ln -s ../../node_modules/level ../../node_modules/msgpackr ${home}/node_modules
+      mkdir /opt/aether/bin
       ln -s ../lib/node_modules/aether/bin/aether.mjs /opt/aether/bin/aether
       useradd --system aether
       cp ${home}/deploy/aether.service /etc/systemd/system/
@@ -137,7 +136,7 @@ describe('a manual installation of 0.6.0', SUITE, () => {
   })
 
   test('needs nothing of the old installation after a reboot', async () => {
-    await machine().run(`rm -r /usr/local/bin/node /opt/aether/bin ${home}`)
+    await machine().run('rm -r /usr/local/bin/node /opt/aether')
     await machine().reboot()
     await machine().until(ASK_APPLICATION)
     expect(await machine().run('aether versions com.acme:hello')).toContain('1')

@@ -119,8 +119,12 @@ function describeFiles({ config, data, keyFiles, isOpened }: SetUp): string[] {
   ]
 }
 
-function startOf({ config, isUnit }: SetUp, { environment }: Session): string {
-  if (isUnit) return 'systemctl start aether'
+function startOf(
+  { config, isUnit, hasData }: SetUp & { readonly hasData?: boolean },
+  { environment }: Session,
+): string {
+  // A node that has data may be running, and would ignore a start.
+  if (isUnit) return `systemctl ${hasData ? 'restart' : 'start'} aether`
   if (config === join(environment.cwd, CONFIG_FILE)) return 'aether start'
   return `aether start --config ${shellWord(config)}`
 }
