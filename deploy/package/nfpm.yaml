@@ -14,6 +14,7 @@ contents:
   - { src: "${PROGRAM}", dst: /usr/lib/aether, type: tree, expand: true }
   - { src: ../lib/aether/bin/aether, dst: /usr/bin/aether, type: symlink }
   - { src: "${PROGRAM}/deploy/*.service", dst: /usr/lib/systemd/system/, expand: true }
+  - { dst: /usr/share/doc/aether, type: dir, file_info: { mode: 0755 } }
   - { src: "${PROGRAM}/LICENSE", dst: /usr/share/doc/aether/copyright, expand: true }
   - src: completion.bash
     dst: /usr/share/bash-completion/completions/aether
