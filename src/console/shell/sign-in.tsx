@@ -114,7 +114,8 @@ function TokenForm({ onToken }: FormProps) {
       </Form>
       <p class="faint small">
         An administrator creates tokens under Access. The admin token was printed when the server
-        first started; <code>aether start --new-admin-token</code> replaces it.
+        first started, or is in <code>/etc/aether/admin.token</code> if you installed the package.{' '}
+        <code>aether start --new-admin-token</code> replaces it.
       </p>
     </>
   )
