@@ -5,8 +5,8 @@ export const WITHOUT_EXCLUSIVE =
   'exclusive is not set, so an artifact that this proxy has supplied with its credentials is not requested from other upstreams'
 
 export function proposeExclusive(proxy: string, groupIds: readonly string[]): string {
-  const list = groupIds.length === 0 ? '<groupIds>' : shellWord(groupIds.join(','))
-  const command = `aether repo set ${shellWord(proxy)} --exclusive ${list}`
+  const quotedList = groupIds.length === 0 ? '<groupIds>' : shellWord(groupIds.join(','))
+  const command = `aether repo set ${shellWord(proxy)} --exclusive ${quotedList}`
   return `list all groupIds that only this upstream may supply (or '' for none): ${command}`
 }
 

@@ -15,6 +15,7 @@ import { AwaitedVersions, type AwaitedVersionsParts } from './awaited-versions.t
 import { type ClaimAdviceParts, type Spared, withClaimAdvice } from './claim-advice.ts'
 import { explainDeletion } from './deleted-release.ts'
 import { OfflineAnswers } from './offline-answers.ts'
+import type { Verdict } from './ownership.ts'
 import { buildsIn } from './upstream-builds.ts'
 import { placeOf, UpstreamCopies, type UpstreamCopiesParts } from './upstream-copies.ts'
 import { UpstreamMetadata } from './upstream-metadata.ts'
@@ -215,33 +216,34 @@ export class ProxyCache {
     if (!isFile.ok || !isFile.value) return fetchOutcomeOf(isFile)
     const verdict = await this.#parts.ownership.judge(all, layout)
     if (!verdict.ok) return verdict
-    const { asked, spared } = verdict.value
     const parts = { facts: this.#parts.facts, copies: this.#copies, offline: this.#offline }
-    const request = { repository, layout, upstreams: asked, fetch }
+    const request = { repository, layout, upstreams: verdict.value.asked, fetch }
     const found = await new UpstreamSearch(parts, request).run()
     if (!found.ok || found.value.kind !== 'absent') return found
+    return this.#missing(repository, layout, verdict.value)
+  }
+
+  /** Explains why no member has the file. */
+  async #missing(
+    repository: Repository,
+    layout: ArtifactPath | OtherPath,
+    { asked, spared }: Verdict,
+  ): Promise<Searched<never>> {
+    const isUnasked = asked.length === 0
+    const ifUnknown = isUnasked
+      ? await this.#offline.refusalOf(proxiesOf(repository), layout)
+      : undefined
+    if (isUnasked && layout.kind === 'artifact') {
+      const awaited = await this.#awaited.check(repository, layout, ifUnknown)
+      if (awaited) return err(awaited)
+    }
     const isClaimed = spared.some(({ claim }) => claim !== undefined)
     const deleted = await explainDeletion(this.#parts.store, repository, { layout, isClaimed })
     if (deleted !== undefined) return err(deleted)
     const advised = await withClaimAdvice(this.#parts, layout, spared)
-    if (asked.length === 0) return this.#unasked(repository, layout, advised)
-    // Nothing is said of those that are never asked for such a file, as long as somebody was asked.
-    const reason = advised.find(({ remedy }) => remedy !== undefined)
-    return reason === undefined ? ABSENT : err(sparedRefusal(repository, layout, reason, advised))
-  }
-
-  /** The answer for a missing file for which no upstream is asked. */
-  async #unasked(
-    repository: Repository,
-    layout: ArtifactPath | OtherPath,
-    spared: readonly Spared[],
-  ): Promise<Result<FetchOutcome, Refusal>> {
-    const ifUnknown = await this.#offline.refusalOf(proxiesOf(repository), layout)
-    const awaited =
-      layout.kind === 'artifact' && (await this.#awaited.check(repository, layout, ifUnknown))
-    if (awaited) return err(awaited)
-    const reason = spared.find(({ remedy }) => remedy !== undefined) ?? spared[0]
-    if (reason) return err({ ...sparedRefusal(repository, layout, reason, spared), ifUnknown })
+    // A proxy's own settings are worth mentioning only if no upstream was queried.
+    const reason = advised.find(({ remedy }) => remedy) ?? (isUnasked ? advised[0] : undefined)
+    if (reason) return err({ ...sparedRefusal(repository, layout, reason, advised), ifUnknown })
     const hasUpstreams = this.#parts.repositories.proxies().length > 0
     return hasUpstreams ? ABSENT : withoutUpstreams(repository, layout)
   }

@@ -14,6 +14,8 @@ type Row = {
   readonly reply: Reply
   /** For a file that was not fetched before. */
   readonly status: number
+  /** A group continues with its next member. */
+  readonly isSkipped?: boolean
   /** Further settings of the repository. */
   readonly settings?: string
 }
@@ -28,18 +30,24 @@ const PASSWORD = 'username = "ci"\npassword_variable = "PASSWORD"'
 const ROWS: Readonly<Record<string, Row>> = {
   'has no such file (404)': { reply: { status: 404 }, status: 404 },
   'has it no longer (410)': { reply: { status: 410 }, status: 404 },
-  'fails (500)': { reply: { status: 500 }, status: 503 },
-  'is behind a gateway that fails (502)': { reply: { status: 502, body: PAGE }, status: 503 },
-  'is overloaded (503)': { reply: { status: 503 }, status: 503 },
-  'did not wait for the request (408)': { reply: { status: 408 }, status: 503 },
-  'resets the connection': { reply: { fault: 'no-answer' }, status: 503 },
+  'fails (500)': { reply: { status: 500 }, status: 503, isSkipped: true },
+  'is behind a gateway that fails (502)': {
+    reply: { status: 502, body: PAGE },
+    status: 503,
+    isSkipped: true,
+  },
+  'is overloaded (503)': { reply: { status: 503 }, status: 503, isSkipped: true },
+  'did not wait for the request (408)': { reply: { status: 408 }, status: 503, isSkipped: true },
+  'resets the connection': { reply: { fault: 'no-answer' }, status: 503, isSkipped: true },
   'ends in the middle of the file': {
     reply: { body: jar, headers: sum, fault: 'cut' },
     status: 503,
+    isSkipped: true,
   },
   'wants fewer requests (429)': {
     reply: { status: 429, headers: { 'Retry-After': '600' } },
     status: 503,
+    isSkipped: true,
   },
   'refuses a request without password (403)': {
     reply: { status: 403, headers: { 'Retry-After': '600' } },
@@ -57,6 +65,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   'sends less than it said': {
     reply: { body: jar, headers: { ...sum, 'Content-Length': '9' } },
     status: 503,
+    isSkipped: true,
   },
   'sends a page instead of the file': { reply: { body: PAGE }, status: 503 },
   'sends half a zip file': { reply: { body: 'PK\u0003\u0004' }, status: 503 },
@@ -118,7 +127,7 @@ afterAll(async () => {
 
 test.each(NAMES)('the other server %s', async (name) => {
   const index = NAMES.indexOf(name)
-  const { reply, status } = ROWS[name] as Row
+  const { reply, status, isSkipped } = ROWS[name] as Row
   const artifactDirectory = `org/lib/lib${index}`
   const [metadata, file] = [
     `${artifactDirectory}/maven-metadata.xml`,
@@ -127,13 +136,12 @@ test.each(NAMES)('the other server %s', async (name) => {
   upstream.answer(`r${index}/${metadata}`, { body: METADATA })
   expect((await client.get(`r${index}/${metadata}`)).status).toBe(200)
 
-  // Nothing of a later member is served while an earlier one cannot tell.
   upstream.answer(`later/${file}`, { body: jar, headers: sum })
   upstream.answer(`r${index}/${file}`, reply)
   // A server that wants a password wants it for the file that is known too.
   if (reply.status === 401) upstream.answer(`r${index}/${metadata}`, reply)
   const answer = await client.get(`group${index}/${file}`)
-  expect(answer.status).toBe(status === 404 ? 200 : status)
+  expect(answer.status).toBe(status === 404 || isSkipped ? 200 : status)
   const direct = await client.get(`r${index}/${file}`)
   expect(direct.status).toBe(status)
   if (status !== 404) expect(detailOf(direct)).toContain(upstream.url)
