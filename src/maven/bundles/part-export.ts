@@ -14,6 +14,7 @@ import {
   renderSet,
 } from '../../bundle-format/index.ts'
 import { PomAbout } from '../dependencies/pom-about.ts'
+import { isArchetypeCatalog } from '../model/archetype-catalog.ts'
 import { artifactPath } from '../model/coordinates.ts'
 import { isMainFile } from '../model/file-fact.ts'
 import { type ArtifactPath, type MetadataPath, parseLayout } from '../model/layout.ts'
@@ -220,6 +221,9 @@ export class PartExport {
     if (layout.kind === 'checksum') return ok({ kind: 'plugins', plugins: [] })
     if (layout.kind === 'metadata') return this.#prefixesIn(repository.value, layout)
     const found = await this.#parts.reader.file(repository.value, layout)
+    // The site generates a catalog of hosted archetypes itself.
+    const isGenerated = isArchetypeCatalog(layout) && !found.ok && found.error.kind === 'not-found'
+    if (isGenerated) return ok({ kind: 'plugins', plugins: [] })
     if (!found.ok) return found
     // A build of a SNAPSHOT may inherit the file from an earlier one, which the site does not know.
     const isOfBuild = layout.kind === 'artifact' && layout.snapshot?.kind === 'timestamped'

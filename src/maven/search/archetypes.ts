@@ -43,7 +43,7 @@ const LAYOUT: OtherPath = {
   version: undefined,
 }
 
-/** Catalogs are merged in memory, and a larger one is left out. Central's has about 16 MiB. */
+/** Catalogs are merged in memory, and a larger one is left out. */
 const CATALOG_BYTES_MAX = 64 * 1_024 * 1_024
 
 /** Parsing this much takes a few milliseconds. Then other requests get their turn. */

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { childrenOf, parseXml, textOf } from '../../../src/maven/model/xml.ts'
 import { Upstream } from '../../fixture/upstream.ts'
-import { type Actor, pomPath, startCompany } from '../../node/access/fixture.ts'
+import { Actor, pomPath, startCompany } from '../../node/access/fixture.ts'
 import { pomOf } from '../dependencies/poms.ts'
 import { hex } from './client.ts'
 
@@ -103,6 +103,14 @@ describe('a group', () => {
   test('leaves out the members that a token may not read', async () => {
     const reader = await admin.createToken('reader --role read --repository releases')
     await expect.poll(() => namesIn('all', reader)).toEqual(['com.acme:web:1'])
+  })
+
+  test('is not reported as missing by an export, since the site generates it', async () => {
+    const recording = await admin.send('POST', '/api/v1/mirror/recordings', '{"site":"plant"}')
+    const build = new Actor(admin.url, JSON.parse(recording.text).token)
+    expect(await build.status(`public/${CATALOG}`)).toBe(200)
+    expect(await build.status(`public/${pomPath('com.acme:web:1')}`)).toBe(200)
+    expect((await admin.json(`mirror export --for plant -o ${admin.home}`)).gone).toEqual([])
   })
 
   test('is unavailable if its only catalog is', async () => {
