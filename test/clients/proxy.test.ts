@@ -97,7 +97,7 @@ describe.skipIf(missing !== undefined && !isRequired)('Builds with a proxy repos
     await build('second', join(cwd, 'settings.xml'))
   })
 
-  describe.each(['installed', '3.9.16', '4.0.0-rc-5'])('Maven %s', (version) => {
+  describe.each(['installed', '3.9.16', '3.10.3', '4.0.0-rc-5'])('Maven %s', (version) => {
     let client: Maven
     beforeAll(async () => {
       client = version === 'installed' ? maven : await maven.fetchMaven(version)
