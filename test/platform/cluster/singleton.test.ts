@@ -19,7 +19,7 @@ async function running(name: string, main: string, settings: string): Promise<vo
 /** A file to which each process of the singleton writes its number, twenty times a second. */
 function sharedFile(): string {
   const shared = join(site.directory, 'shared')
-  mkdirSync(shared)
+  mkdirSync(shared, { recursive: true })
   chmodSync(shared, 0o777)
   const notes = join(shared, 'notes')
   // It has another user on each node.
@@ -52,6 +52,25 @@ test('a singleton whose node is cut off ends there before it starts elsewhere', 
   expect(turns).toEqual([...new Set(lines)])
   expect(turns.length).toBeGreaterThan(1)
   expect(turns.slice(0, turns.indexOf(pid)).filter(isRunning)).toEqual([])
+})
+
+test('a singleton whose node is stopped gets its stop_timeout before it starts elsewhere', async () => {
+  const notes = sharedFile()
+  // Only the first process is slow to stop: slower than its lease, and than the default timeout.
+  const job = `import { appendFileSync, readFileSync } from 'node:fs'
+    const note = (text) => appendFileSync('${notes}', text + '\\n')
+    const finish = () => { note('finished'); process.exit() }
+    const delayMs = readFileSync('${notes}').length === 0 ? 12_000 : 0
+    const stop = () => setTimeout(finish, delayMs)
+    note('started')
+    setInterval(() => process.removeAllListeners('SIGTERM').on('SIGTERM', stop), 50)`
+  await running('slow', job, 'singleton = true\nstop_timeout = "1m"')
+  const [{ node: home }] = await site.healthy('slow')
+  const node = site.arena.node(home)
+  process.kill(node.pid, 'SIGINT')
+  await until(() => !node.isRunning)
+  await site.movedFrom(home, 'slow', 1)
+  expect(readFileSync(notes, 'utf8')).toMatch(/^started\nfinished\nstarted\n/)
 })
 
 test('a node that is back after the takeover ends what it still runs', async () => {
