@@ -10,8 +10,6 @@ import type { ArtifactKey } from './partition-key.ts'
 import type { ArtifactStore } from './store.ts'
 import { ViewCache } from './view-cache.ts'
 
-export { factOf, factsIn } from './fact-entry.ts'
-
 /** The sizes of the caches, in facts of some 700 bytes each. */
 const ALL_FILES_MAX = 25_000
 const RECENT_FILES_MAX = 40_000

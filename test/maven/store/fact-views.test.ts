@@ -9,8 +9,8 @@ import {
   nextSnapshotBuild,
   SnapshotBuilds,
 } from '../../../src/maven/model/metadata/snapshot-builds.ts'
+import { factOf } from '../../../src/maven/store/fact-entry.ts'
 import { FilesView, RecentView } from '../../../src/maven/store/fact-views.ts'
-import { factOf } from '../../../src/maven/store/facts.ts'
 
 const HOME = 'com/acme/app'
 const VERSION = '1.0-SNAPSHOT'

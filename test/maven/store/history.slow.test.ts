@@ -85,6 +85,13 @@ describe('an artifact with 1,500 builds of one SNAPSHOT', { shuffle: false }, ()
     expect(files.length).toBeLessThan(100)
   })
 
+  test('applies a limit of builds to another version without reading them', async () => {
+    const limited = { ...opened.repository, snapshotBuildsMax: 1 }
+    const prune = () => opened.remover.prune(limited, HOME, { baseVersion: '2.0-SNAPSHOT' })
+    expect(await entriesScannedBy(prune)).toBeLessThan(FEW_ENTRIES)
+    expect((await opened.facts.ofVersion('r', HOME, '2.0-SNAPSHOT')).value.files).toHaveLength(2)
+  })
+
   test('has the same metadata on another node, which reads only the changes', async () => {
     const other = opened.startCore()
     const both = (node) =>

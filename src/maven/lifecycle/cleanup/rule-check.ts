@@ -20,7 +20,7 @@ import {
 import { type Candidate, isRemovable } from '../../repositories/cleanup-rules.ts'
 import type { HostedRepository, Repositories } from '../../repositories/repository.ts'
 import type { Amount } from '../../store/entry-move.ts'
-import { factOf } from '../../store/facts.ts'
+import { factOf } from '../../store/fact-entry.ts'
 import { partitionKeyOf } from '../../store/partition-key.ts'
 import { decodeRecord, type FileRecord } from '../../store/record.ts'
 import type { ArtifactStore, Entry } from '../../store/store.ts'

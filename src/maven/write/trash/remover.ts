@@ -252,7 +252,7 @@ export class Remover {
       { artifactDirectory, version, path, files, marked },
       options,
     )
-    if (!removed.ok) return removed
+    if (!removed.ok || staying.length > 0) return removed
     const forgotten = await this.#forgetIfEmpty(repository, artifactDirectory)
     return forgotten.ok ? removed : forgotten
   }
