@@ -42,6 +42,8 @@ export const SearchHit = z.object({
   blocked: Blocked,
   /** The version that was asked for, if it is not here. */
   missingVersion: Text,
+  /** `version` is only the highest that a proxy has cached. Its upstream may have newer ones. */
+  isHighestCached: z.optional(z.boolean()),
   /** The path of the file with the checksum. */
   path: Text,
   /** The first few classes that match, with their packages. */
@@ -173,6 +175,8 @@ export const ArtifactDetails = z.object({
   badgePath: z.string(),
   /** Only what builds can resolve from a hosted repository has one. */
   hasBadge: z.optional(z.boolean()),
+  /** Only proxies have it, so `versions` are the cached ones. `library` lists the others. */
+  isProxied: z.optional(z.boolean()),
 })
 export type ArtifactDetails = Infer<typeof ArtifactDetails>
 
@@ -253,6 +257,9 @@ export const PomDetails = z.object({
   description: Text,
   url: Text,
   scmUrl: Text,
+  packaging: Text,
+  /** It has a `<dependencyManagement>`, or inherits one. */
+  managesVersions: z.optional(z.boolean()),
   licenses: z.array(z.object({ name: z.string(), spdx: Text, url: Text })),
   /** `g:a:v`. */
   parent: Text,

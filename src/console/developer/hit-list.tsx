@@ -26,22 +26,27 @@ function moveFocus(event: KeyboardEvent): void {
 
 function Hit({ hit }: { readonly hit: SearchHit }) {
   const { groupId, artifactId, version, versions, description, name, missingVersion } = hit
+  const isCached = hit.isHighestCached === true
   const matches = hit.path === undefined ? (hit.classes ?? []) : [hit.path]
   const about = description ?? (name === artifactId ? undefined : name)
   return (
     <li>
       <div class="row">
-        <Link href={artifactHref(hit, version)} data-result>
+        <Link href={artifactHref(hit, isCached ? undefined : version)} data-result>
           <span class="faint">{groupId}:</span>
           <strong>{artifactId}</strong>
         </Link>
-        <Badge>{version}</Badge>
+        <Badge>{isCached ? `${version} cached` : version}</Badge>
         <BlockedBadge blocked={hit.blocked} />
-        {missingVersion && <Badge tone="warning">{missingVersion} was not found</Badge>}
+        {missingVersion && (
+          <Badge tone="warning">
+            {missingVersion} {isCached ? 'is not cached' : 'was not found'}
+          </Badge>
+        )}
       </div>
       <div class="faint small">
-        {showCount(versions, 'version')} in {hit.repositories.join(', ')} ·{' '}
-        <Time ms={hit.updatedMs} />
+        {showCount(versions, isCached ? 'cached version' : 'version')} in{' '}
+        {hit.repositories.join(', ')} · <Time ms={hit.updatedMs} />
       </div>
       {about && <p class="clipped faint">{about}</p>}
       {matches.map((match) => (

@@ -72,8 +72,20 @@ function wantedClass(text: string): WantedClass | undefined {
   return { name, inPackage: text.slice(0, Math.max(0, dot)).toLowerCase() }
 }
 
+/** The first notation that fits counts. */
+const NOTATIONS = [
+  inXml,
+  inPackageUrl,
+  inSbt,
+  inNamedFields,
+  inNameAndVersion,
+  inColons,
+  inPath,
+  inFileName,
+]
+
 function artifactIn(text: string): WantedArtifact | undefined {
-  for (const read of [inXml, inPackageUrl, inSbt, inNamedFields, inColons, inPath, inFileName]) {
+  for (const read of NOTATIONS) {
     const [groupId = '', artifactId = '', version] = read(text) ?? []
     if (groupId === '' && artifactId === '') continue
     // A property, a range or a placeholder stands for no version that could be looked up.
@@ -112,6 +124,12 @@ function inNamedFields(text: string): Parts {
   if (name?.includes(':')) return [...name.split(':', 2), version]
   const group = field('group|org')
   return group === undefined || name === undefined ? undefined : [group, name, version]
+}
+
+/** `log4j-core:2.14.1`. After a dotted name, `2` or `3d` is the beginning of an artifactId. */
+function inNameAndVersion(text: string): Parts {
+  const found = /^([\w.-]+):(\d+\.[\w.+-]*)$/.exec(text) ?? /^([\w-]+):(\d[\w+-]*)$/.exec(text)
+  return found ? ['', found[1], found[2]?.replace(/\.$/, '')] : undefined
 }
 
 /** Between the artifactId and the version, these are Maven's order: `g:a:jar:1.0:compile`. */

@@ -13,6 +13,8 @@ import type { WantedArtifact, WantedClass } from './query.ts'
 export type Match = {
   readonly artifactDirectory: string
   readonly rank: number
+  /** Orders matches of the same rank: more use is better. */
+  readonly use?: number
   /** The version that was asked for, or that has the checksum. */
   readonly version?: string | undefined
   /** Those that match, and the repository that has them. */
@@ -41,7 +43,7 @@ export class BestMatches {
   offer(match: Match): void {
     if (this.#worst !== undefined && compareMatches(match, this.#worst) > 0) return
     const known = this.#kept.get(match.artifactDirectory)
-    if (known !== undefined && known.rank <= match.rank) return
+    if (known !== undefined && compareMatches(known, match) <= 0) return
     this.#kept.set(match.artifactDirectory, match)
     if (this.#kept.size < 2 * this.#count) return
     const best = this.sorted()
@@ -55,7 +57,11 @@ export class BestMatches {
 }
 
 function compareMatches(a: Match, b: Match): number {
-  return a.rank - b.rank || compareText(a.artifactDirectory, b.artifactDirectory)
+  return (
+    a.rank - b.rank ||
+    (b.use ?? 0) - (a.use ?? 0) ||
+    compareText(a.artifactDirectory, b.artifactDirectory)
+  )
 }
 
 /** The last word is most likely the artifact's name. Undefined when a word is missing. */

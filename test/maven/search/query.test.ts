@@ -47,6 +47,12 @@ test.each([
   ['"com.acme" % "app" % appVersion', 'com.acme', 'app', undefined],
   ['com.acme:app:1-20240102.030405-6', 'com.acme', 'app', '1-SNAPSHOT'],
   ['<artifactId>app</artifactId><version>\u0024{v}</version>', '', 'app', undefined],
+  ['log4j-core:2.14.1', '', 'log4j-core', '2.14.1'],
+  ['jakarta.inject-api:2.0', '', 'jakarta.inject-api', '2.0'],
+  ['json:20240303', '', 'json', '20240303'],
+  ['app:1-SNAPSHOT', '', 'app', '1-SNAPSHOT'],
+  ['com.acme:2fa', 'com.acme', '2fa', undefined],
+  ['junit:junit', 'junit', 'junit', undefined],
   ['log4j-1.2.17-sources.jar', '', 'log4j', '1.2.17'],
 ])('reads what there is of coordinates in %j', (text, groupId, artifactId, version) => {
   expect(parseQuery(text)).toEqual({ kind: 'coordinates', groupId, artifactId, version })

@@ -69,9 +69,16 @@ export class DownloadStore {
     const prefix = only === undefined ? `${artifactDirectory}:` : `${artifactDirectory}:${only}:`
     for await (const page of pagesIn(this.#space, bucketOf(artifactDirectory), prefix)) {
       if (!page.ok) return yield page
-      for (const { sortKey, value } of page.value) {
-        const [, version = '', repository = ''] = sortKey.split(':')
-        yield ok({ repository, artifactDirectory, version, counts: decode(value) })
+      for (const { sortKey, value } of page.value) yield ok(countedOf(sortKey, value))
+    }
+  }
+
+  /** Reads the counts of all versions and the repositories' totals, page by page. */
+  async *all(): Stream<readonly Counted[]> {
+    for (let bucket = 0; bucket < BUCKETS; bucket++) {
+      for await (const page of pagesIn(this.#space, String(bucket), '')) {
+        if (!page.ok) return yield page
+        yield ok(page.value.map(({ sortKey, value }) => countedOf(sortKey, value)))
       }
     }
   }
@@ -129,6 +136,11 @@ function bucketOf(artifactDirectory: string): string {
 /** No path and no repository's name has a colon. */
 export function sortKeyOf({ repository, artifactDirectory, version }: VersionKey): string {
   return `${artifactDirectory}:${version}:${repository}`
+}
+
+function countedOf(sortKey: string, value: Uint8Array): Counted {
+  const [artifactDirectory = '', version = '', repository = ''] = sortKey.split(':')
+  return { repository, artifactDirectory, version, counts: decode(value) }
 }
 
 function decode(bytes: Uint8Array): Downloads {

@@ -88,7 +88,12 @@ export async function describeArtifact(
     deployments: deployments.value,
     badgePath: `badge/${groupId}/${artifactId}.svg`,
     hasBadge: badge.value !== undefined,
+    isProxied: areProxies(scope, repositories),
   })
+}
+
+export function areProxies({ members }: Scope, repositories: readonly string[]): boolean {
+  return members.every(({ name, type }) => type === 'proxy' || !repositories.includes(name))
 }
 
 export async function findVersion(
