@@ -17,11 +17,49 @@ test('declares a dependency for each build tool', () => {
   ])
 })
 
-test('knows BOMs, plugins and libraries for Scala', () => {
-  const [maven, kotlin] = textsOf({ packaging: 'pom' })
-  expect(maven).toContain('<type>pom</type>')
-  expect(kotlin).toBe('implementation(platform("com.acme:app:1.0"))')
-  expect(textsOf({ packaging: 'maven-plugin' })[0]).toMatch(/^<plugin>/)
+const pomWith = (more) => ({ pom: { packaging: 'pom', dependencies: [], ...more } })
+
+test.each([
+  [
+    'a BOM',
+    pomWith({ managesVersions: true, dependencies: [{ scope: 'test' }] }),
+    /^<dependencyManagement>.*<type>pom<\/type><scope>import<\/scope>/,
+    'implementation(platform("com.acme:app:1.0"))',
+  ],
+  [
+    'a POM that brings libraries',
+    pomWith({ managesVersions: true, dependencies: [{ scope: 'compile' }] }),
+    /^<dependency>.*<type>pom<\/type><\/dependency>/,
+    'implementation("com.acme:app:1.0")',
+  ],
+  [
+    'a parent that manages versions',
+    { artifactId: 'app-parent', ...pomWith({ managesVersions: true }) },
+    /^<parent>/,
+    'implementation(platform("com.acme:app-parent:1.0"))',
+  ],
+  ['any other parent', pomWith({}), /^<parent>/, undefined],
+  [
+    'a distribution',
+    { ...pomWith({}), files: [{ extension: 'pom' }, { extension: 'zip', classifier: 'bin' }] },
+    /<type>zip<\/type><classifier>bin<\/classifier>/,
+    'implementation("com.acme:app:1.0:bin@zip")',
+  ],
+  ['a war', { packaging: 'war' }, /<type>war</, 'implementation("com.acme:app:1.0@war")'],
+  ['a Maven plugin', pomWith({ packaging: 'maven-plugin' }), /^<plugin>/, undefined],
+  ['an archetype', { packaging: 'maven-archetype' }, /^mvn archetype:generate/, undefined],
+  [
+    'a Gradle plugin',
+    { artifactId: 'com.acme.gradle.plugin', ...pomWith({}) },
+    /^plugins {id\("com.acme"\) version "1.0"}$/,
+    "plugins {id 'com.acme' version '1.0'}",
+  ],
+])('declares %s', (_, dependency, first, second) => {
+  expect(textsOf(dependency)[0]).toMatch(first)
+  expect(textsOf(dependency)[1]).toBe(second)
+})
+
+test('knows libraries for Scala', () => {
   expect(textsOf({ artifactId: 'app_2.13' })[3]).toContain('"com.acme" %% "app" %')
 })
 

@@ -54,6 +54,8 @@ export async function describePom(
     description: proseOf(pom.description),
     url: webUrlOf(pom.url),
     scmUrl: webUrlOf(pom.scmUrl),
+    packaging: proseOf(pom.packaging),
+    managesVersions: pom.managed.length + pom.imports.length > 0,
     licenses: pom.licences.slice(0, LICENCES_MAX).map(({ name, url }) => ({
       name: proseOf(name ?? url) ?? 'unnamed',
       spdx: spdxOf(name, url),
