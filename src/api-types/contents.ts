@@ -244,12 +244,15 @@ export const listGaps = adminSpec({
 
 const OfVersion = z.strictObject({ artifact: Name, version: Name, repository: Text })
 
+/** Considers only the version's own files and what they bundle, without its dependencies. */
+export const OwnOnly = { ownOnly: z.optional(z.boolean()) }
+
 export const getContents = adminSpec({
   name: 'contents',
   description: 'List the libraries that a version contains or depends on, with their licences',
   right: 'read:somewhere',
   readOnly: true,
-  input: OfVersion,
+  input: z.strictObject({ ...OfVersion.shape, ...OwnOnly }),
   output: LicensedContents,
   aliases: [{ method: 'GET', path: '/artifacts/{artifact}/versions/{version}/contents' }],
 })

@@ -1,23 +1,49 @@
 /** The admin methods of `artifact-repo` that join advisories with what versions contain. */
 import * as z from 'zod/mini'
 import { adminSpec } from '../slice/index.ts'
-import { Finding, SetStatus } from './advisories.ts'
-import { Coverage, GapWeight, Inventory, RunningSlice } from './contents.ts'
+import { AdvisorySummary, Finding, SetStatus, Severity } from './advisories.ts'
+import { Coverage, GapWeight, Inventory, OwnOnly, RunningSlice } from './contents.ts'
 import type { Infer } from './endpoint.ts'
 
 const Texts = z.array(z.string())
 const Name = z.string().check(z.minLength(1), z.maxLength(1_024))
 
-/** A finding in a library, and what has that library without having dismissed the finding. */
-export const ListedFinding = z.extend(Finding, {
+/** What has a library without having dismissed its findings. */
+const Holders = {
   /** `<blueprint>.<slice>` */
   running: Texts,
   /** The first ten hosted artifacts, as `g:a`. */
   artifacts: Texts,
   totalArtifacts: z.int(),
   totalVersions: z.int(),
-})
+}
+
+export const ListedFinding = z.extend(Finding, Holders)
 export type ListedFinding = Infer<typeof ListedFinding>
+
+export const Upgrade = z.object({
+  /** `g:a:v` */
+  component: z.string(),
+  /** The lowest higher version whose advisories all have no fix. Absent if none has a fix now. */
+  to: z.optional(z.string()),
+  /** The number of advisories that remain. */
+  unfixed: z.int(),
+})
+export type Upgrade = Infer<typeof Upgrade>
+
+/** The open findings in all versions of a library. */
+export const ListedLibrary = z.object({
+  /** `g:a` */
+  library: z.string(),
+  isProbable: z.optional(z.boolean()),
+  /** Of the first of `advisories`, which is the worst. */
+  severity: Severity,
+  advisories: z.array(AdvisorySummary),
+  /** One for each version with findings, the lowest first. */
+  upgrades: z.array(Upgrade),
+  ...Holders,
+})
+export type ListedLibrary = Infer<typeof ListedLibrary>
 
 export const listFindings = adminSpec({
   name: 'findings',
@@ -33,6 +59,9 @@ export const listFindings = adminSpec({
   output: z.object({
     findings: z.array(ListedFinding),
     total: z.int(),
+    /** The same findings by library. `limit` applies to each list. Absent before 0.7.0. */
+    libraries: z.optional(z.array(ListedLibrary)),
+    totalLibraries: z.optional(z.int()),
     /** Findings that are dismissed wherever they occur. */
     dismissed: z.int(),
     /** Sentences that say what was not checked. */
@@ -51,6 +80,8 @@ export const Checked = z.object({
   findings: z.array(LocatedFinding),
   /** Matches by a file's name alone. They are apart, since clients fail a build for `findings`. */
   probable: z.optional(z.array(LocatedFinding)),
+  /** One for each component with an open finding. Absent before 0.7.0. */
+  upgrades: z.optional(z.array(Upgrade)),
   components: z.int(),
   /** Clauses that say what could not be checked, worst first. */
   doubts: Texts,
@@ -66,7 +97,12 @@ export const checkVersion = adminSpec({
   description: 'List advisories for a version, its contents and its dependencies',
   right: 'read:somewhere',
   readOnly: true,
-  input: z.strictObject({ artifact: Name, version: Name, repository: z.optional(Name) }),
+  input: z.strictObject({
+    artifact: Name,
+    version: Name,
+    repository: z.optional(Name),
+    ...OwnOnly,
+  }),
   output: CheckedArtifact,
 })
 

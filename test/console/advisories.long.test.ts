@@ -42,10 +42,12 @@ const open = (path, refusals?) => openConsole(server.url, path, { token: server.
 test('leads from the findings to an advisory, and to what has it', async () => {
   const page = await open('/findings')
   await rows(page, 'Findings', 'critical', '2.14.1', '2.15.0', 'shop.shop').waitFor()
+  expect(await rows(page, 'Findings', 'log4j-core').count()).toBe(1)
   await see(page, /2 advisories from all.zip/)
   await checkPage(page, 'findings')
   await follow(page, 'Running')
-  await expect.poll(() => rows(page, 'Findings', 'log4j-core').count()).toBe(1)
+  await rows(page, 'Findings', '2.11.0').waitFor({ state: 'detached' })
+  await rows(page, 'Findings', '2.14.1 → 2.15.0').waitFor()
   await page.getByRole('link', { name: 'CVE-2021-44228' }).click()
   await rows(page, 'Hosted', 'com.acme:billing').waitFor()
   await see(page, /CC BY 4.0/)

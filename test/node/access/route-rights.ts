@@ -192,6 +192,7 @@ export const ADMIN_METHODS = {
   'artifact-repo/claims': READ_PART,
   'artifact-repo/check-jar': READ_PART,
   'artifact-repo/check-version': READ_PART,
+  'artifact-repo/library': READ_PART,
   'artifact-repo/clean-up': ADMIN,
   'artifact-repo/dismiss': ADMIN,
   'artifact-repo/dismissals': READ_PART,

@@ -13,10 +13,12 @@ import {
   type Checked,
   checkJar,
   checkVersion,
+  type ListedLibrary,
   type LocatedFinding,
   listFindings,
 } from '../../../api-types/findings.ts'
 import { ARTIFACT_REPO } from '../../../api-types/repositories.ts'
+import { describeUpgrades, librariesIn, libraryOf } from '../../../api-types/upgrades-text.ts'
 import { utf8 } from '../../../base/bytes.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
@@ -41,7 +43,8 @@ export type CheckFlags = {
 /** A shaded jar may have hundreds of unknown packages. `--json` has all. */
 const DOUBTS_SHOWN = 10
 
-const HEADINGS = ['severity', 'advisory', 'library', 'fixed in']
+const LIBRARY_HEADINGS = ['severity', 'library', 'upgrade', 'advisories', 'running']
+const FINDING_HEADINGS = ['severity', 'advisory', 'library', 'fixed in', 'where']
 
 /** `aether advisories list --running` */
 export async function list(flags: ListFlags, session: Session): Outcome {
@@ -50,13 +53,14 @@ export async function list(flags: ListFlags, session: Session): Outcome {
   if (!listed.ok) return listed
   const { findings, total, dismissed, doubts, advisories } = listed.value
   if (advisories === undefined) return err(refused(NO_ADVISORIES))
-  const rows = findings.map((it) => [...cellsOf(it), firstOf(it.running), describeHosted(it)])
-  const headings = [...HEADINGS, 'running', ...(flags.running ? [] : ['hosted'])]
+  const { libraries, total: totalRows } = librariesIn(listed.value)
+  const rows = libraries.map(libraryCells)
+  const headings = [...LIBRARY_HEADINGS, ...(flags.running ? [] : ['hosted'])]
   const [worst] = findings
   const lines = [
     ...(worst ? [plainTable(headings, rows)] : []),
-    ...(total > rows.length
-      ? [`and ${total - rows.length} more: --limit ${shellWord(total)}`]
+    ...(totalRows > rows.length
+      ? [`and ${totalRows - rows.length} more: --limit ${shellWord(totalRows)}`]
       : []),
     `${countsText(total, dismissed)}.`,
     ...doubts.map(plain),
@@ -82,7 +86,8 @@ export async function check(target: string, flags: CheckFlags, session: Session)
   const rows = open.map((it) => [...cellsOf(it), it.where])
   const counts = countsText(open.length, findings.length - open.length)
   const lines = [
-    ...(rows.length > 0 ? [plainTable([...HEADINGS, 'where'], rows)] : []),
+    ...(rows.length > 0 ? [plainTable(FINDING_HEADINGS, rows)] : []),
+    ...upgradeLines(checked.value),
     ...findings.flatMap(dismissalText),
     plain(`${counts} in ${showCount(components, 'known component')} of ${target}.`),
     ...doubts.slice(0, DOUBTS_SHOWN).map((doubt) => plain(`Not checked: ${doubt}`)),
@@ -146,6 +151,24 @@ async function ask(target: string, { as }: CheckFlags, session: Session) {
   }
   const input = { artifact: `${groupId}:${artifactId}`, version, repository }
   return callAdmin(session, ARTIFACT_REPO, checkVersion, input)
+}
+
+function libraryCells(listed: ListedLibrary): string[] {
+  const { severity, library, isProbable, upgrades, advisories, running } = listed
+  return [
+    severity,
+    isProbable ? `${library} (probable)` : library,
+    describeUpgrades(upgrades),
+    firstOf(advisories.map(commonName), 1),
+    firstOf(running),
+    describeHosted(listed),
+  ]
+}
+
+function upgradeLines({ upgrades = [] }: Checked): string[] {
+  return upgrades
+    .filter(({ to }) => to !== undefined)
+    .map((it) => plain(`Upgrade ${libraryOf(it.component)}: ${describeUpgrades([it])}`))
 }
 
 function cellsOf({ advisory, component, fixedIn, isProbable }: Finding): string[] {

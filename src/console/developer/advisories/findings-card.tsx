@@ -8,6 +8,7 @@ import {
 } from '../../../api-types/advisories-text.ts'
 import type { dismissFinding } from '../../../api-types/advisory-methods.ts'
 import type { Checked, LocatedFinding } from '../../../api-types/findings.ts'
+import { libraryKeyOf, libraryOf } from '../../../api-types/upgrades-text.ts'
 import { showCount } from '../../../base/text.ts'
 import { callRepository } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
@@ -19,6 +20,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import { announceWarnings } from '../../components/warning-list.tsx'
 import { showDateTime } from '../../format.ts'
 import { FINDING_COLUMNS, keyOfFinding } from './columns.tsx'
+import { Advisories, LIBRARY_COLUMNS, type VulnerableLibrary } from './library-columns.tsx'
 import { Doubts } from './set-status.tsx'
 
 type Props = {
@@ -42,14 +44,47 @@ export function findingCount(all: readonly Checked[]): number | undefined {
   return length === 0 && all.some(({ doubts }) => doubts.length > 0) ? undefined : length
 }
 
+type FoundLibrary = VulnerableLibrary & { readonly findings: readonly LocatedFinding[] }
+
+/** Groups the open findings by library, worst first. */
+function librariesOf(checked: Checked): FoundLibrary[] {
+  return [...Map.groupBy(openFindings(checked), libraryKeyOf).values()].flatMap((findings) => {
+    const [worst] = findings
+    if (worst === undefined) return []
+    const components = new Set(findings.map(({ component }) => component))
+    // An `artifact-repo` before 0.7.0 names only the fix of each advisory.
+    const upgrades =
+      checked.upgrades?.filter(({ component }) => components.has(component)) ??
+      findings.map(({ component, fixedIn }) => ({ component, to: fixedIn, unfixed: 0 }))
+    return {
+      library: libraryOf(worst.component),
+      isProbable: worst.isProbable,
+      severity: worst.advisory.severity,
+      advisories: [...new Map(findings.map(({ advisory }) => [advisory.id, advisory])).values()],
+      upgrades,
+      findings,
+    }
+  })
+}
+
 export function FindingsCard({ title, artifact, checked, onChange }: Props) {
   const mayDismiss = useSession().may('administer')
   const { components, doubts } = checked
   const dismissed = allFindings(checked).filter(({ dismissal }) => dismissal !== undefined)
-  const actions: Column<LocatedFinding> = {
-    title: 'Actions',
-    kind: 'actions',
-    cell: (finding) => <DismissButton finding={finding} artifact={artifact} onChange={onChange} />,
+  const advisories: Column<FoundLibrary> = {
+    title: 'Advisories',
+    sortBy: ({ advisories }) => advisories.length,
+    cell: ({ advisories, findings }) => (
+      <Advisories
+        advisories={advisories}
+        actionFor={({ id }) => {
+          const finding = mayDismiss && findings.find(({ advisory }) => advisory.id === id)
+          return (
+            finding && <DismissButton finding={finding} artifact={artifact} onChange={onChange} />
+          )
+        }}
+      />
+    ),
   }
   const unchecked = doubts.slice(0, DOUBTS_SHOWN).map((doubt) => `Not checked: ${doubt}.`)
   if (doubts.length > DOUBTS_SHOWN)
@@ -60,9 +95,9 @@ export function FindingsCard({ title, artifact, checked, onChange }: Props) {
       <Card title={title}>
         <Table
           label={title}
-          columns={[...FINDING_COLUMNS, WHERE, ...(mayDismiss ? [actions] : [])]}
-          rows={openFindings(checked)}
-          keyOf={keyOfFinding}
+          columns={[...LIBRARY_COLUMNS, advisories, WHERE]}
+          rows={librariesOf(checked)}
+          keyOf={({ library, isProbable }) => `${library} ${isProbable}`}
           empty={
             <Empty title={`No open findings in ${showCount(components, 'known component')}`} />
           }
@@ -107,9 +142,13 @@ export function FindingsNotice({ checked, href }: NoticeProps) {
   )
 }
 
-const WHERE: Column<LocatedFinding> = {
+const WHERE: Column<FoundLibrary> = {
   title: 'Where',
-  cell: ({ where }) => <span class="small anywhere">{where}</span>,
+  cell: ({ findings }) => (
+    <span class="small anywhere">
+      {[...new Set(findings.map(({ where }) => where))].join('; ')}
+    </span>
+  ),
 }
 
 const DISMISSAL: Column<LocatedFinding> = {

@@ -2,7 +2,8 @@ import { useState } from 'preact/hooks'
 import type { Dismissal } from '../../../api-types/advisories.ts'
 import { describeHosted, firstOf } from '../../../api-types/advisories-text.ts'
 import type { listDismissals, undismissFinding } from '../../../api-types/advisory-methods.ts'
-import type { ListedFinding, listFindings } from '../../../api-types/findings.ts'
+import type { ListedLibrary, listFindings } from '../../../api-types/findings.ts'
+import { librariesIn } from '../../../api-types/upgrades-text.ts'
 import { ConfirmButton } from '../../admin/components/confirm-button.tsx'
 import { callRepository } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
@@ -13,9 +14,10 @@ import { type Column, Table } from '../../components/table.tsx'
 import { TabLinks } from '../../components/tabs.tsx'
 import { showDateTime, showNumber } from '../../format.ts'
 import type { PageProps } from '../../page-route.ts'
-import { AdvisoryLink, FINDING_COLUMNS, keyOfFinding } from './columns.tsx'
+import { AdvisoryLink } from './columns.tsx'
 import { Exemptions } from './exemptions.tsx'
 import { Gaps } from './gaps.tsx'
+import { Advisories, LIBRARY_COLUMNS } from './library-columns.tsx'
 import { LoadAdvisoriesButton } from './load-button.tsx'
 import { Doubts, NoAdvisories, SetAge } from './set-status.tsx'
 
@@ -39,7 +41,7 @@ export function FindingsPage({ params: { tab } }: PageProps<'tab'>) {
   return (
     <Page
       title="Findings"
-      description="Known vulnerabilities in running and hosted artifacts, most severe first."
+      description="Vulnerable libraries in running and hosted artifacts, and the lowest version that fixes each."
       actions={<LoadAdvisoriesButton onLoaded={() => setLoads(loads + 1)} />}
     >
       <TabLinks label="Findings" tabs={tabs} />
@@ -61,28 +63,14 @@ function Findings({ running }: { readonly running: boolean }) {
   )
   return (
     <Loaded from={listed}>
-      {({ findings, total, doubts, advisories }) =>
+      {({ doubts, advisories, ...listing }) =>
         advisories === undefined ? (
           <NoAdvisories />
         ) : (
           <>
             <SetAge status={advisories} />
             <Doubts doubts={doubts} />
-            <Card>
-              <Table
-                label="Findings"
-                columns={[...FINDING_COLUMNS, RUNNING, ...(running ? [] : [HOSTED])]}
-                rows={findings}
-                keyOf={keyOfFinding}
-                empty={
-                  <Empty title="No open findings in the components that could be identified" />
-                }
-                isStacked
-              />
-            </Card>
-            {total > findings.length && (
-              <p>There are {showNumber(total)} findings. Only the most severe are shown.</p>
-            )}
+            <Libraries {...librariesIn(listing)} />
             <p class="faint small anywhere">{advisories.attribution.join(' ')}</p>
           </>
         )
@@ -91,16 +79,45 @@ function Findings({ running }: { readonly running: boolean }) {
   )
 }
 
-const RUNNING: Column<ListedFinding> = {
-  title: 'Running',
-  sortBy: ({ running }) => running.length,
-  cell: ({ running }) => firstOf(running),
+function Libraries({ libraries, total }: ReturnType<typeof librariesIn>) {
+  return (
+    <>
+      <Card>
+        <Table
+          label="Findings"
+          columns={[...LIBRARY_COLUMNS, ADVISORIES, AFFECTED]}
+          rows={libraries}
+          keyOf={(it) => `${it.upgrades[0]?.component} ${it.advisories[0]?.id} ${it.isProbable}`}
+          empty={<Empty title="No open findings in the components that could be identified" />}
+          isStacked
+        />
+      </Card>
+      {total > libraries.length && (
+        <p>{showNumber(total)} libraries have findings. Only the most severe are shown.</p>
+      )}
+    </>
+  )
 }
 
-const HOSTED: Column<ListedFinding> = {
-  title: 'Hosted',
-  sortBy: ({ totalVersions }) => totalVersions,
-  cell: (finding) => <span class="small anywhere">{describeHosted(finding)}</span>,
+const ADVISORIES: Column<ListedLibrary> = {
+  title: 'Advisories',
+  sortBy: ({ advisories }) => advisories.length,
+  cell: ({ advisories }) => <Advisories advisories={advisories} />,
+}
+
+const AFFECTED: Column<ListedLibrary> = {
+  title: 'Affected',
+  sortBy: ({ running, totalVersions }) => running.length + totalVersions,
+  cell: (listed) => (
+    <div class="small">
+      {listed.running.length > 0 && (
+        <div>
+          <Badge tone="info">running</Badge> {firstOf(listed.running)}
+        </div>
+      )}
+      {describeHosted(listed)}
+    </div>
+  ),
 }
 
 type Listed = Dismissal & { readonly hasEnded: boolean }

@@ -8,6 +8,7 @@ import { TabLinks } from '../../components/tabs.tsx'
 import { href, NODE_URL, useQueryParameter } from '../../location.ts'
 import type { PageProps } from '../../page-route.ts'
 import { FindingsNotice } from '../advisories/findings-card.tsx'
+import { LibraryPage, NewestBadge } from '../library/library-page.tsx'
 import { type ArtifactId, artifactHref, browseCrumbs } from '../links.ts'
 import { ClaimCard } from './claim-card.tsx'
 import { Contents } from './contents.tsx'
@@ -33,7 +34,12 @@ export function Artifact({ params }: PageProps<'group' | 'artifact' | 'version'>
   )
   if (loading.problem?.status === 404) return <NotHere id={id} version={params.version} />
   return (
-    <Loaded from={loading}>{(shown) => <Details shown={shown} onChange={loading.reload} />}</Loaded>
+    <Loaded from={loading}>
+      {(shown) => {
+        const View = shown.artifact.isProxied && !shown.isOneVersion ? LibraryPage : Details
+        return <View shown={shown} onChange={loading.reload} />
+      }}
+    </Loaded>
   )
 }
 
@@ -61,6 +67,9 @@ function Details({ shown, onChange }: DetailsProps) {
   const own = artifactHref(artifact, isOneVersion ? version.version : undefined)
   const links = tabs.map(({ id, label, count }) => {
     const query = queryOf({ tab: id || undefined, repository: repository || undefined })
+    // The library's page also lists the versions that are not cached.
+    if (id === 'versions' && artifact.isProxied)
+      return { label, href: artifactHref(artifact) + query, isCurrent: false }
     return { label, count, href: own + query, isCurrent: id === current }
   })
   const crumbs = browseCrumbs(artifact.groupId.split('.'), repository)
@@ -93,7 +102,9 @@ function Details({ shown, onChange }: DetailsProps) {
   )
 }
 
-function Latest({ shown: { artifact, version, isOneVersion } }: { readonly shown: ShownArtifact }) {
+function Latest({ shown }: { readonly shown: ShownArtifact }) {
+  const { artifact, version, isOneVersion } = shown
+  if (artifact.isProxied) return <NewestBadge shown={shown} />
   if (!isOneVersion) return <Badge tone="info">{version.version}</Badge>
   if (version.upstream !== undefined) return <Badge>cached copy</Badge>
   if (version.version === artifact.latest) return <Badge tone="good">latest</Badge>

@@ -5,15 +5,15 @@ import { ContentsCard } from '../../components/contents-card.tsx'
 import { DownloadLink } from '../../components/download-link.tsx'
 import { Loaded } from '../../components/feedback.tsx'
 import { href } from '../../location.ts'
-import type { ShownArtifact } from './shown-artifact.ts'
+import { isCheckedAlone, type ShownArtifact } from './shown-artifact.ts'
 
 /** What the version contains, and needs when it runs. */
 export function Contents({ shown }: { readonly shown: ShownArtifact }) {
   const { artifactId, version } = shown.version
-  const input = { artifact: shown.name, version }
+  const input = { artifact: shown.name, version, ownOnly: isCheckedAlone(shown) }
   const loading = useLoad(
     (signal) => callRepository<typeof getContents>('contents', input, signal),
-    [shown.name, version],
+    [input],
   )
   const sbom = (
     <DownloadLink
@@ -27,7 +27,11 @@ export function Contents({ shown }: { readonly shown: ShownArtifact }) {
   return (
     <Loaded from={loading}>
       {(contents) => (
-        <ContentsCard title={`Libraries of ${version}`} contents={contents} actions={sbom} />
+        <ContentsCard
+          title={`Libraries ${input.ownOnly ? 'bundled in' : 'of'} ${version}`}
+          contents={contents}
+          actions={sbom}
+        />
       )}
     </Loaded>
   )

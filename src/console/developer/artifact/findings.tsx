@@ -4,13 +4,16 @@ import { useLoad } from '../../api/use-load.ts'
 import { Loaded } from '../../components/feedback.tsx'
 import { FindingsCard, findingCount } from '../advisories/findings-card.tsx'
 import { NoAdvisories, SetAge } from '../advisories/set-status.tsx'
-import type { ShownArtifact } from './shown-artifact.ts'
+import { isCheckedAlone, type ShownArtifact } from './shown-artifact.ts'
 
 /** The check of the version, undefined while unknown, and the number and content of its tab. */
-export function useFindings({ name: artifact, version: { version } }: ShownArtifact) {
+export function useFindings(shown: ShownArtifact) {
+  const artifact = shown.name
+  const { version } = shown.version
+  const input = { artifact, version, ownOnly: isCheckedAlone(shown) }
   const loading = useLoad(
-    (signal) => callRepository<typeof checkVersion>('check-version', { artifact, version }, signal),
-    [artifact, version],
+    (signal) => callRepository<typeof checkVersion>('check-version', input, signal),
+    [input],
   )
   const content = (
     <Loaded from={loading}>
@@ -20,6 +23,12 @@ export function useFindings({ name: artifact, version: { version } }: ShownArtif
         ) : (
           <>
             <SetAge status={checked.advisories} />
+            {input.ownOnly && (
+              <p class="faint small">
+                These findings are in the library's own files. Findings in its dependencies are
+                shown on the pages of your artifacts that use it.
+              </p>
+            )}
             <FindingsCard
               title={`Findings in ${version}`}
               artifact={`${artifact}:${version}`}

@@ -23,7 +23,10 @@ export function Overview({ shown }: Props) {
     <div class="split">
       <div class="stack">
         <Card>
-          <Snippets label="Build tool" snippets={dependencySnippets(version)} />
+          <Snippets
+            label="Build tool"
+            snippets={dependencySnippets({ ...version, pom: shown.pom })}
+          />
         </Card>
         <Files version={version} />
         <Downloads artifact={isOneVersion ? `${shown.name}:${version.version}` : shown.name} />
@@ -38,13 +41,16 @@ export function Overview({ shown }: Props) {
   )
 }
 
-function About({ shown: { version, pom } }: Props) {
+export function About({
+  shown: { version, pom },
+  title = 'About',
+}: Props & { readonly title?: string }) {
   const isFetched = version.upstream !== undefined
   const licences = pom.licenses.map(({ name, spdx = name, url }) => (
     <div key={name}>{url === undefined ? spdx : <Outside url={url} text={spdx} />}</div>
   ))
   return (
-    <Card title="About">
+    <Card title={title}>
       <Facts
         facts={{
           Name: pom.name === version.artifactId ? undefined : pom.name,
@@ -52,7 +58,7 @@ function About({ shown: { version, pom } }: Props) {
           [isFetched ? 'Fetched' : 'Deployed']: <Time ms={version.timeMs} />,
           [isFetched ? 'From' : 'By']: originOf(version),
           Repository: version.repositories.join(', '),
-          Packaging: version.packaging,
+          Packaging: pom.packaging ?? version.packaging,
           Parent: pom.parent && <Link href={coordinatesHref(pom.parent)}>{pom.parent}</Link>,
           Website: pom.url && <Outside url={pom.url} />,
           Code: pom.scmUrl && <Outside url={pom.scmUrl} />,
@@ -97,9 +103,16 @@ function Deployments({ deployments }: { readonly deployments: readonly Deploymen
 
 function NewestVersions({ shown: { artifact } }: Props) {
   const [repository] = useQueryParameter('repository')
-  const all = <Link href={`${artifactHref(artifact)}?tab=versions`}>All {artifact.total}</Link>
+  const all = (
+    <Link href={`${artifactHref(artifact)}?tab=versions`}>
+      {artifact.isProxied ? 'All versions' : `All ${artifact.total}`}
+    </Link>
+  )
   return (
-    <Card title="Versions" actions={artifact.total > artifact.versions.length && all}>
+    <Card
+      title={artifact.isProxied ? 'Cached versions' : 'Versions'}
+      actions={artifact.total > artifact.versions.length && all}
+    >
       <ul class="pairs">
         {artifact.versions.map(({ version, timeMs, blocked }) => (
           <li key={version}>

@@ -53,6 +53,16 @@ export async function loadArtifact(
   return { name, isOneVersion: named !== '', artifact, version, pom }
 }
 
+/**
+ * Whether only the version's own files are checked. Which dependencies of a proxied library are
+ * used, and in which versions, depends on the project that uses it.
+ */
+export function isCheckedAlone({ artifact, version }: ShownArtifact): true | undefined {
+  // An `artifact-repo` before 0.7.0 has no `isProxied`, and cannot check a version alone.
+  const isFetched = artifact.isProxied !== undefined && version.upstream !== undefined
+  return artifact.isProxied || isFetched || undefined
+}
+
 /** The rest of the page is of use without the POM. */
 function unreadablePom(cause: unknown): PomDetails {
   return { licenses: [], dependencies: [], problem: problemOf(cause).detail }

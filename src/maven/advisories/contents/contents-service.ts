@@ -48,7 +48,11 @@ export type RunningContents = {
   readonly isHidden: boolean
 }
 
-type VersionRequest = { readonly artifact: string; readonly version: string }
+type VersionRequest = {
+  readonly artifact: string
+  readonly version: string
+  readonly ownOnly?: boolean | undefined
+}
 
 type FoundVersion = { readonly origin: Member; readonly own: Gav; readonly content: VersionContent }
 
@@ -85,7 +89,9 @@ export class ContentsService {
     const found = await this.#find(scope, request)
     if (!found.ok) return found
     const { origin, content } = found.value
-    const analysis = await orRefusal(this.#analysisOf(found.value))
+    const analysis = await orRefusal(
+      request.ownOnly ? this.#ownAnalysisOf(found.value) : this.#analysisOf(found.value),
+    )
     if (!analysis.ok) return analysis
     const file = mainFileOf(content.files)
     return ok({ ...visibleTo(scope.principal, analysis.value), repository: origin.name, file })
@@ -96,7 +102,11 @@ export class ContentsService {
     const found = await this.#find(scope, request)
     if (!found.ok) return found
     const caller = withPublicUpstreams(this.#parts.repositories, scope.principal)
-    const analysis = await orRefusal(this.#analysisOf(found.value, caller))
+    const analysis = await orRefusal(
+      request.ownOnly
+        ? this.#ownAnalysisOf(found.value, caller)
+        : this.#analysisOf(found.value, caller),
+    )
     return analysis.ok ? ok(checkedBy(caller, analysis.value)) : analysis
   }
 
@@ -242,6 +252,21 @@ export class ContentsService {
     const work = async () => {
       const { subject } = await subjectOf(this.#parts, own, content)
       return (await analyse({ libraries, inventories }, subject)).analysis
+    }
+    return this.#withLibraries(work, libraries)
+  }
+
+  /** Analyses a version as if it ran alone, so that its POM only helps to identify what it bundles. */
+  async #ownAnalysisOf({ origin, own, content }: FoundVersion, caller?: Principal) {
+    const { inventories, refresh } = this.#parts
+    const libraries = new StoredLibraries(this.#parts, { origin, caller })
+    await refresh()
+    const work = async () => {
+      const { subject } = await subjectOf(this.#parts, own, content)
+      // Its other gaps and its SBOMs concern the dependencies.
+      const gaps = (subject.gaps ?? []).filter(({ weight }) => weight === 'aborted')
+      const alone = { ...subject, classPath: [], sboms: [], gaps }
+      return (await analyse({ libraries, inventories }, alone)).analysis
     }
     return this.#withLibraries(work, libraries)
   }

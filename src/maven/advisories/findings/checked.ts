@@ -23,9 +23,12 @@ export function check(matcher: Matcher, contents: Contents): Checked {
     })
     .filter(({ component }) => !chains.has(component))
     .sort((a, b) => compareAdvisories(a.advisory, b.advisory))
+  const open = allFindings({ findings, probable }).filter(isOpen)
+  const vulnerable = new Set(open.map(({ component }) => component))
   return {
     findings,
     probable,
+    upgrades: Array.from(vulnerable, (component) => matcher.upgradeOf(component)),
     components: components.length,
     doubts: describeDoubts(contents),
     worstGap,

@@ -1,9 +1,10 @@
-/** The admin methods behind `aether advisories list` and `check`. */
+/** The admin methods behind `aether advisories list` and `check`, and a library's page. */
 
 import type { SetStatus } from '../../../api-types/advisories.ts'
 import { type Contents, listGaps } from '../../../api-types/contents.ts'
 import type { Infer } from '../../../api-types/endpoint.ts'
 import * as api from '../../../api-types/findings.ts'
+import { getLibrary } from '../../../api-types/library.ts'
 import { concat, text } from '../../../base/bytes.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { Semaphore } from '../../../base/semaphore.ts'
@@ -16,20 +17,14 @@ import {
 import { formatGav } from '../../model/coordinates.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
 import { type Scope, scopeOf } from '../../policy/access/scope.ts'
-import type { Repositories } from '../../repositories/repository.ts'
 import { orRefusal } from '../../store/read-failure.ts'
-import type { ContentsService } from '../contents/contents-service.ts'
 import { isIndexable, parseGav } from '../contents/names.ts'
-import type { AdvisoryStore } from '../osv/advisory-store.ts'
+import { describeLibrary, type LibraryParts } from '../library/library-versions.ts'
 import type { Matcher } from '../osv/matcher.ts'
 import { check } from './checked.ts'
 import { findAll } from './finding-list.ts'
 
-export type FindingsOptions = {
-  readonly advisories: AdvisoryStore
-  readonly contents: ContentsService
-  readonly repositories: Repositories
-}
+export type FindingsOptions = Pick<LibraryParts, 'advisories' | 'contents' | 'repositories'>
 
 type Answer<T> = Promise<Result<T, Refusal>>
 
@@ -45,7 +40,7 @@ const BUSY = refusal('unavailable', 'Too many concurrent requests to list findin
 const NOT_CHECKED = { findings: [], components: 0, doubts: [] }
 
 /** The getter is called for each request, since the service may be started again. */
-export function findingMethods(options: () => FindingsOptions): AdminMethod[] {
+export function findingMethods(options: () => LibraryParts): AdminMethod[] {
   const listings = new Semaphore(LISTINGS_AT_ONCE, LISTINGS_WAITING_MAX)
 
   /** Does no work while there are no advisories. */
@@ -73,8 +68,14 @@ export function findingMethods(options: () => FindingsOptions): AdminMethod[] {
         const found = (await (running ? find() : listings.take(find))) ?? err(BUSY)
         if (signal.aborted) return err(refusal('unavailable', 'The node is stopping. Try again.'))
         if (!found.ok) return found
-        const { findings } = found.value
-        return ok({ ...found.value, findings: findings.slice(0, limit), total: findings.length })
+        const { findings, libraries } = found.value
+        return ok({
+          ...found.value,
+          findings: findings.slice(0, limit),
+          total: findings.length,
+          libraries: libraries.slice(0, limit),
+          totalLibraries: libraries.length,
+        })
       })
     }),
 
@@ -82,6 +83,12 @@ export function findingMethods(options: () => FindingsOptions): AdminMethod[] {
       const scope = scopeOf(options().repositories, principal, repository)
       if (!scope.ok) return scope
       return (await listings.take(() => options().contents.gaps(scope.value, limit))) ?? err(BUSY)
+    }),
+
+    defineAdminMethod(getLibrary, async (input, { principal }) => {
+      // The library's users are in hosted repositories, whichever repository is browsed.
+      const scope = scopeOf(options().repositories, principal, undefined)
+      return scope.ok ? describeLibrary(options(), scope.value, input) : scope
     }),
 
     defineAdminMethod(api.checkVersion, ({ repository, ...version }, { principal }) =>

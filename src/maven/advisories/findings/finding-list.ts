@@ -3,7 +3,7 @@ import type { Finding } from '../../../api-types/advisories.ts'
 import { allFindings, compareSeverities } from '../../../api-types/advisories-text.ts'
 import type { Coverage } from '../../../api-types/contents.ts'
 import { describeCoverage } from '../../../api-types/contents-text.ts'
-import type { ListedFinding } from '../../../api-types/findings.ts'
+import type { ListedFinding, ListedLibrary } from '../../../api-types/findings.ts'
 import type { Gav } from '../../model/coordinates.ts'
 import type { Scope } from '../../policy/access/scope.ts'
 import { orThrow } from '../../store/read-failure.ts'
@@ -13,9 +13,7 @@ import { compareAdvisories } from '../osv/advisory-set.ts'
 import type { Matcher } from '../osv/matcher.ts'
 import { check, isOpen } from './checked.ts'
 import { hostedHolders } from './hosted-holders.ts'
-
-/** Named for each finding. `aether affected` has all. */
-const ARTIFACTS_SHOWN = 10
+import { ARTIFACTS_SHOWN, LibraryTally } from './library-tally.ts'
 
 export type FindingQuery = {
   readonly scope: Scope
@@ -26,6 +24,7 @@ export type FindingQuery = {
 export type FindingList = {
   /** Worst first; of equal ones, those that run. */
   readonly findings: readonly ListedFinding[]
+  readonly libraries: readonly ListedLibrary[]
   readonly dismissed: number
   readonly doubts: readonly string[]
   readonly coverage: Coverage | undefined
@@ -38,12 +37,14 @@ export async function findAll(
   { scope, parts, signal }: FindingQuery,
 ): Promise<FindingList> {
   const tally = new Tally()
+  const byLibrary = new LibraryTally()
   const runningIncomplete = new Set<string>()
   const running = parts.includes('running') ? orThrow(await contents.running(scope)) : undefined
   for (const slice of running?.slices ?? []) {
     const name = `${slice.blueprint}.${slice.slice}`
     const checked = check(matcher, slice.contents)
     for (const { where: _, ...finding } of allFindings(checked)) tally.addRunning(finding, name)
+    byLibrary.addRunning(allFindings(checked).filter(isOpen), name)
     if (checked.doubts.length > 0) runningIncomplete.add(name)
   }
 
@@ -51,7 +52,8 @@ export async function findAll(
   if (hosted !== undefined) {
     const isWanted = (library: Gav) => matcher.findings([library]).length > 0
     const query = { scope, set: matcher.set, isWanted, signal }
-    for await (const groups of hostedHolders(contents, query)) addHolders(tally, matcher, groups)
+    for await (const groups of hostedHolders(contents, query))
+      addHolders({ tally, byLibrary }, matcher, groups)
   }
   const doubts = describeCoverage({
     coverage: hosted?.coverage ?? NO_VERSIONS,
@@ -60,7 +62,13 @@ export async function findAll(
     isLimited: running?.isHidden === true || !scope.principal.may('read'),
   })
   const { coverage } = hosted ?? {}
-  return { findings: tally.findings(), dismissed: tally.dismissed(), doubts, coverage }
+  return {
+    findings: tally.findings(),
+    libraries: byLibrary.libraries(matcher),
+    dismissed: tally.dismissed(),
+    doubts,
+    coverage,
+  }
 }
 
 /** Without the lists of all artifacts, which would stay in memory during the walk. */
@@ -71,15 +79,22 @@ async function indexStateOf(contents: ContentsService, scope: Scope) {
 
 const NO_VERSIONS = { versions: 0, notIndexed: 0, incomplete: 0, incompleteArtifacts: [] }
 
-function addHolders(tally: Tally, matcher: Matcher, groups: readonly HolderGroup[]): void {
+function addHolders(
+  { tally, byLibrary }: { readonly tally: Tally; readonly byLibrary: LibraryTally },
+  matcher: Matcher,
+  groups: readonly HolderGroup[],
+): void {
   const known = new Map<HolderGroup['versions'], readonly Product[]>()
   for (const [artifact, ofArtifact] of Map.groupBy(groups, nameOf)) {
     const counted = new Set<string>()
+    const addToLibraries = byLibrary.ofArtifact(artifact)
     for (const group of ofArtifact) {
       const products = known.get(group.versions) ?? productsOf(matcher, group)
       known.set(group.versions, products)
       for (const { gav, versions } of products) {
-        for (const finding of matcher.findings([group.holding], gav)) {
+        const findings = matcher.findings([group.holding], gav)
+        addToLibraries(findings.filter(isOpen), versions)
+        for (const finding of findings) {
           const key = keyOf(finding)
           const isNew = isOpen(finding) && !counted.has(key)
           if (isNew) counted.add(key)

@@ -1,10 +1,11 @@
 /** Joins components with the advisories and the dismissals that are in force. */
 import type { Exemption, Finding, SetStatus } from '../../../api-types/advisories.ts'
 import { NO_ADVISORIES } from '../../../api-types/advisories-text.ts'
+import type { Upgrade } from '../../../api-types/findings.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { formatGav, type Gav } from '../../model/coordinates.ts'
 import { type Refusal, refusal } from '../../model/refusal.ts'
-import { baseVersionOf } from '../../model/version.ts'
+import { baseVersionOf, sortVersions } from '../../model/version.ts'
 import { namesOf, summaryOf } from './advisory.ts'
 import { type AdvisorySet, compareAdvisories, type IndexedAdvisory } from './advisory-set.ts'
 import type { Dismissals } from './dismissals.ts'
@@ -70,6 +71,23 @@ export class Matcher {
     return [...byComponent.values()]
       .flat()
       .sort((a, b) => compareAdvisories(a.advisory, b.advisory))
+  }
+
+  /**
+   * Finds the lowest version above `g:a:v` that has no advisory with a fix. A fix may have
+   * advisories of its own, which move the version further.
+   */
+  upgradeOf(component: string): Upgrade {
+    const [groupId = '', artifactId = '', start = ''] = component.split(':')
+    let to: string | undefined
+    for (;;) {
+      const matches = this.set.match(`${groupId}:${artifactId}`, to ?? baseVersionOf(start))
+      const next = sortVersions(matches.flatMap(({ fixedIn }) => fixedIn ?? [])).at(-1)
+      if (next === undefined) break
+      to = next
+    }
+    const left = this.#findingsOf({ groupId, artifactId, version: to ?? start }, undefined)
+    return { component, to, unfixed: left.length }
   }
 
   #probableOf({ artifactId, version }: Gav, product: Gav | undefined): Finding[] {

@@ -46,12 +46,11 @@ test('without advisories a check fails, and apply says nothing', () => {
   })
 })
 
-test('lists findings worst first, with their fixes and with what has them', async () => {
+test('lists libraries worst first, with their upgrades and with what has them', async () => {
   const listed = await node.run('advisories', 'list')
   expect(rowsOf(listed)).toEqual([
-    `critical | CVE-2021-44228 | ${LOG4J}:2.14.1 | 2.15.0 | shop.shop | 2 versions of com.acme:shop`,
-    `critical | CVE-2021-44228 | ${LOG4J}:2.11.0 | 2.12.2 | 1 version of org.other:tool`,
-    'moderate | X-yaml | org.y:yaml:1 | none | shop.shop | 3 versions of com.acme:next, com.acme:shop and 1 more',
+    `critical | ${LOG4J} | 2.11.0 → 2.12.2; 2.14.1 → 2.15.0 | CVE-2021-44228 | shop.shop | 3 versions of com.acme:shop, org.other:tool`,
+    'moderate | org.y:yaml | 1 (no fix is known) | X-yaml | shop.shop | 3 versions of com.acme:next, com.acme:shop and 1 more',
   ])
   expect(listed.stdout).toMatch(/2 advisories from all.zip, last checked/)
   expect(rowsOf(await node.run('advisories', 'list', '--running'))).toHaveLength(2)
@@ -94,7 +93,7 @@ test('a dismissal for one version leaves the others reported', async () => {
   })
   expect((await check('com.acme:shop:1.0')).exitCode).toBe(1)
   expect(rowsOf(await node.run('advisories', 'list'))).toContain(
-    `critical | CVE-2021-44228 | ${LOG4J}:2.14.1 | 2.15.0 | 1 version of com.acme:shop`,
+    `critical | ${LOG4J} | 2.11.0 → 2.12.2; 2.14.1 → 2.15.0 | CVE-2021-44228 | 2 versions of com.acme:shop, org.other:tool`,
   )
 })
 

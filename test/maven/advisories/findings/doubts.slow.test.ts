@@ -61,7 +61,9 @@ test('a match by file name is a probable finding, and a webhook names each relea
     probable: [hit],
   })
   expect(await check('com.vendor:web:2.0', '--strict')).toMatchObject({ exitCode: 1, failing: 1 })
-  expect((await node.run('advisories', 'list')).stdout).toMatch(/2.13.0 \(probable\).*2 versions/)
+  expect((await node.run('advisories', 'list')).stdout).toMatch(
+    /log4j-core \(probable\) +2.13.0 →.*2 versions/,
+  )
 
   const receiver = await startReceiver()
   const { secret } = await node.json('webhook', 'add', 'a', receiver.url, '--event', 'advisory')

@@ -28,6 +28,7 @@ export function clientOf(urlOf: () => string, token: string) {
   return {
     directory,
     token,
+    urlOf,
     run,
     runAs,
     json,

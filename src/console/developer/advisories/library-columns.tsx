@@ -1,0 +1,82 @@
+/** The cells of the tables that have one row for each vulnerable library. */
+import type { ComponentChildren } from 'preact'
+import { Link } from 'wouter-preact'
+import type { AdvisorySummary } from '../../../api-types/advisories.ts'
+import { commonName, SEVERITIES } from '../../../api-types/advisories-text.ts'
+import type { ListedLibrary } from '../../../api-types/findings.ts'
+import { upgradeSteps } from '../../../api-types/upgrades-text.ts'
+import { Badge } from '../../components/feedback.tsx'
+import type { Column } from '../../components/table.tsx'
+import { href } from '../../location.ts'
+import { AdvisoryLink, SeverityBadge } from './columns.tsx'
+
+export type VulnerableLibrary = Pick<
+  ListedLibrary,
+  'library' | 'isProbable' | 'severity' | 'advisories' | 'upgrades'
+>
+
+export const LIBRARY_COLUMNS: readonly Column<VulnerableLibrary>[] = [
+  {
+    title: 'Severity',
+    sortBy: ({ severity }) => SEVERITIES.indexOf(severity),
+    cell: ({ severity }) => <SeverityBadge severity={severity} />,
+  },
+  {
+    title: 'Library',
+    sortBy: ({ library }) => library,
+    cell: ({ library, isProbable }) => {
+      const [groupId, artifactId] = library.split(':')
+      return (
+        <div class="library-name">
+          <Link href={href`/search?q=${library}`}>{artifactId}</Link>{' '}
+          {isProbable && <Badge>probable</Badge>}
+          <div class="faint small">{groupId}</div>
+        </div>
+      )
+    },
+  },
+  {
+    title: 'Upgrade',
+    cell: ({ upgrades }) => (
+      <ul class="upgrades">
+        {upgradeSteps(upgrades).map(({ from, to, caveat }) => (
+          <li key={from}>
+            {from} {to !== undefined && <strong class="nowrap">→ {to}</strong>}
+            {caveat !== undefined && <div class="faint small">{caveat}</div>}
+          </li>
+        ))}
+      </ul>
+    ),
+  },
+]
+
+type AdvisoriesProps = {
+  readonly advisories: readonly AdvisorySummary[]
+  readonly actionFor?: ((advisory: AdvisorySummary) => ComponentChildren) | undefined
+}
+
+/** Folds all advisories if there are several. */
+export function Advisories({ advisories, actionFor }: AdvisoriesProps) {
+  const isSeveral = advisories.length > 1
+  const list = (
+    <ul class="advisory-list">
+      {advisories.map((advisory) => (
+        <li key={advisory.id}>
+          <div class="row">
+            <AdvisoryLink name={commonName(advisory)} />
+            {isSeveral && <SeverityBadge severity={advisory.severity} />}
+            {actionFor?.(advisory)}
+          </div>
+          <div class="faint small anywhere">{advisory.summary}</div>
+        </li>
+      ))}
+    </ul>
+  )
+  if (!isSeveral) return list
+  return (
+    <details>
+      <summary class="nowrap">{advisories.length} advisories</summary>
+      {list}
+    </details>
+  )
+}

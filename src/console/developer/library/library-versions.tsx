@@ -1,0 +1,77 @@
+import { Link } from 'wouter-preact'
+import { firstOf } from '../../../api-types/advisories-text.ts'
+import type { Library, LibraryVersion } from '../../../api-types/library.ts'
+import { queryOf } from '../../api/client.ts'
+import { Badge } from '../../components/feedback.tsx'
+import { type Column, Table } from '../../components/table.tsx'
+import { useQueryParameter } from '../../location.ts'
+import { SeverityBadge } from '../advisories/columns.tsx'
+import type { ShownArtifact } from '../artifact/shown-artifact.ts'
+import { artifactHref } from '../links.ts'
+import { BlockedBadge } from '../marks.tsx'
+
+type Props = {
+  readonly label: string
+  readonly shown: ShownArtifact
+  readonly library: Library
+  readonly versions: readonly LibraryVersion[]
+}
+
+/** A cached version links to its own page, and any other version to its snippet. */
+export function LibraryVersions({ label, shown, library, versions }: Props) {
+  const [repository] = useQueryParameter('repository')
+  const hrefOf = ({ version, cached }: LibraryVersion) =>
+    cached === undefined
+      ? artifactHref(shown.artifact) + queryOf({ version, repository: repository || undefined })
+      : artifactHref(shown.artifact, version, repository)
+  const isPom = shown.pom.packaging === 'pom'
+  const columns: Column<LibraryVersion>[] = [
+    {
+      title: 'Version',
+      cell: (it) => (
+        <span class="row">
+          <Link href={hrefOf(it)}>{it.version}</Link>
+          {it.version === library.newest && <Badge tone="good">newest</Badge>}
+          <BlockedBadge blocked={it.blocked} />
+        </span>
+      ),
+    },
+    {
+      title: 'Cached',
+      cell: ({ cached }) => {
+        if (cached === undefined) return <span class="faint">no</span>
+        return cached === 'files' || isPom ? 'yes' : <span class="faint nowrap">POM only</span>
+      },
+    },
+    USED_BY,
+  ]
+  return (
+    <Table
+      label={label}
+      columns={library.hasAdvisories ? [...columns, ADVISORIES] : columns}
+      rows={versions}
+      keyOf={({ version }) => version}
+    />
+  )
+}
+
+const USED_BY: Column<LibraryVersion> = {
+  title: 'Used by',
+  cell: ({ usedBy, totalUsedBy }) => {
+    const names = usedBy.map((name) => name.slice(name.indexOf(':') + 1))
+    return <span title={usedBy.join(', ')}>{firstOf(names, 3, totalUsedBy)}</span>
+  },
+}
+
+const ADVISORIES: Column<LibraryVersion> = {
+  title: 'Advisories',
+  cell: ({ findings }) =>
+    findings === undefined ? (
+      <span class="faint">none</span>
+    ) : (
+      <span class="row">
+        <SeverityBadge severity={findings.severity} />
+        {findings.count > 1 && <span class="faint nowrap">and {findings.count - 1} more</span>}
+      </span>
+    ),
+}

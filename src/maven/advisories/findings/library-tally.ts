@@ -1,0 +1,99 @@
+/** Sums up the open findings by library, with the upgrades that fix them. */
+import type { AdvisorySummary, Finding } from '../../../api-types/advisories.ts'
+import { compareSeverities } from '../../../api-types/advisories-text.ts'
+import type { ListedLibrary } from '../../../api-types/findings.ts'
+import { libraryKeyOf, libraryOf } from '../../../api-types/upgrades-text.ts'
+import { sortVersions } from '../../model/version.ts'
+import { parseGav } from '../contents/names.ts'
+import { compareAdvisories } from '../osv/advisory-set.ts'
+import type { Matcher } from '../osv/matcher.ts'
+
+/** Named for each finding and each library. `aether affected` has all. */
+export const ARTIFACTS_SHOWN = 10
+
+type Row = {
+  readonly first: Finding
+  readonly advisories: Map<string, AdvisorySummary>
+  readonly versions: Set<string>
+  readonly running: Set<string>
+  readonly artifacts: string[]
+  totalArtifacts: number
+  totalVersions: number
+}
+
+/** Takes only open findings. */
+export class LibraryTally {
+  readonly #rows = new Map<string, Row>()
+
+  addRunning(findings: readonly Finding[], slice: string): void {
+    for (const row of this.#rowsOf(findings)) row.running.add(slice)
+  }
+
+  /**
+   * Returns a function that adds some versions of a hosted artifact, with their findings. The
+   * artifact counts once for each library.
+   */
+  ofArtifact(artifact: string): (findings: readonly Finding[], versions: number) => void {
+    const counted = new Set<Row>()
+    return (findings, versions) => {
+      for (const row of this.#rowsOf(findings)) {
+        row.totalVersions += versions
+        if (counted.has(row)) continue
+        counted.add(row)
+        if (row.totalArtifacts++ < ARTIFACTS_SHOWN) row.artifacts.push(artifact)
+      }
+    }
+  }
+
+  /** Lists the worst first; of equal ones, those that run. */
+  libraries(matcher: Matcher): ListedLibrary[] {
+    return Array.from(this.#rows.values(), (row) => listed(matcher, row)).sort(
+      (a, b) =>
+        compareSeverities(a.severity, b.severity) ||
+        Math.sign(b.running.length) - Math.sign(a.running.length) ||
+        a.library.localeCompare(b.library, 'en'),
+    )
+  }
+
+  #rowsOf(findings: readonly Finding[]): Set<Row> {
+    const rows = new Set<Row>()
+    for (const finding of findings) {
+      const key = libraryKeyOf(finding)
+      const row = this.#rows.get(key) ?? emptyRow(finding)
+      this.#rows.set(key, row)
+      row.advisories.set(finding.advisory.id, finding.advisory)
+      row.versions.add(parseGav(finding.component).version)
+      rows.add(row)
+    }
+    return rows
+  }
+}
+
+function emptyRow(first: Finding): Row {
+  return {
+    first,
+    advisories: new Map(),
+    versions: new Set(),
+    running: new Set(),
+    artifacts: [],
+    totalArtifacts: 0,
+    totalVersions: 0,
+  }
+}
+
+function listed(matcher: Matcher, row: Row): ListedLibrary {
+  const { first, totalArtifacts, totalVersions } = row
+  const library = libraryOf(first.component)
+  const advisories = [...row.advisories.values()].sort(compareAdvisories)
+  return {
+    library,
+    isProbable: first.isProbable,
+    severity: (advisories[0] ?? first.advisory).severity,
+    advisories,
+    upgrades: sortVersions(row.versions).map((it) => matcher.upgradeOf(`${library}:${it}`)),
+    running: [...row.running].sort(),
+    artifacts: row.artifacts.sort(),
+    totalArtifacts,
+    totalVersions,
+  }
+}

@@ -1,0 +1,154 @@
+/** The versions of a proxied library: those that builds are offered, are cached, and are used. */
+import type { Library, LibraryVersion } from '../../../api-types/library.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import type { Gav } from '../../model/coordinates.ts'
+import { METADATA_FILE, parseLayout } from '../../model/layout.ts'
+import { type Refusal, refusal } from '../../model/refusal.ts'
+import type { ArtifactSelector } from '../../model/selector.ts'
+import { sortVersions } from '../../model/version.ts'
+import { findReadable, redact } from '../../policy/access/readable.ts'
+import { idsOf, type Scope } from '../../policy/access/scope.ts'
+import type { DownloadPolicy } from '../../policy/download-policy.ts'
+import type { Reader } from '../../read/reader.ts'
+import { blockOnVersion, readVersions, type VersionFile } from '../../read/stored-versions.ts'
+import { membersOf, PUBLIC, type Repositories } from '../../repositories/repository.ts'
+import { parseArtifact } from '../../search/details/artifact-details.ts'
+import type { ArtifactStore } from '../../store/store.ts'
+import type { ContentsService } from '../contents/contents-service.ts'
+import { isOpen } from '../findings/checked.ts'
+import type { AdvisoryStore } from '../osv/advisory-store.ts'
+import type { Matcher } from '../osv/matcher.ts'
+import { newestRelease } from './newest-release.ts'
+
+export type LibraryParts = {
+  readonly store: ArtifactStore
+  readonly reader: Reader
+  readonly policy: DownloadPolicy
+  readonly repositories: Repositories
+  readonly advisories: AdvisoryStore
+  readonly contents: ContentsService
+  readonly sleep: (ms: number) => Promise<void>
+}
+
+type LibraryRequest = {
+  readonly artifact: string
+  readonly repository?: string | undefined
+  readonly offline?: boolean | undefined
+}
+
+type Offered = { readonly versions: readonly string[]; readonly problem?: string }
+
+/** A person is waiting. A healthy upstream responds well within this time. */
+const UPSTREAM_WAIT_MS = 10_000
+
+/** Named for each version. `affected` lists all. */
+const USERS_SHOWN = 10
+
+/** Requires a cached file, so it sends an upstream no name that builds have not requested. */
+export async function describeLibrary(
+  parts: LibraryParts,
+  scope: Scope,
+  request: LibraryRequest,
+): Promise<Result<Library, Refusal>> {
+  const parsed = parseArtifact(request.artifact)
+  if (!parsed.ok) return parsed
+  const library = parsed.value
+  const { artifactDirectory } = library
+  const proxies = scope.membersFor(artifactDirectory).filter(({ type }) => type === 'proxy')
+  const repositories = proxies.map(({ name }) => name)
+  const cached = await readVersions(parts.store, { repositories, artifactDirectory })
+  if (!cached.ok) return cached
+  const holder = [...cached.value.values()][0]?.[0]?.repository
+  if (holder === undefined)
+    return err(refusal('not-found', `No proxy has cached a version of ${request.artifact}.`))
+
+  const repository = request.repository ?? usualRepository(parts.repositories, holder)
+  const [offered, users, matcher] = await Promise.all([
+    request.offline ? undefined : offeredVersions(parts, scope, repository, library),
+    usersByVersion(parts.contents, scope, library),
+    parts.advisories.current(),
+  ])
+  if (!users.ok) return users
+  if (!matcher.ok) return matcher
+
+  const { byVersion, isIndexing } = users.value
+  const all = new Set([...(offered?.versions ?? []), ...cached.value.keys(), ...byVersion.keys()])
+  const describe = (version: string): LibraryVersion => {
+    const files = cached.value.get(version)
+    const usedBy = [...(byVersion.get(version) ?? [])].sort()
+    return {
+      version,
+      cached: files && (files.some(isUsable) ? 'files' : 'pom'),
+      usedBy: usedBy.slice(0, USERS_SHOWN),
+      totalUsedBy: usedBy.length,
+      findings: findingsOf(matcher.value, { ...library, version }),
+      blocked: files && blockOnVersion(parts.policy, files),
+    }
+  }
+  return ok({
+    repository,
+    newest: offered && newestRelease(offered.versions),
+    versions: sortVersions(all).reverse().map(describe),
+    problem: offered?.problem,
+    hasAdvisories: matcher.value.status !== undefined,
+    isIndexing,
+  })
+}
+
+/** Finds the repository through which builds reach `holder`, preferably `public`. */
+function usualRepository(repositories: Repositories, holder: string): string {
+  const groups = repositories
+    .all()
+    .filter((it) => it.type === 'group' && membersOf(it).some(({ name }) => name === holder))
+    .map(({ name }) => name)
+  return groups.includes(PUBLIC) ? PUBLIC : (groups[0] ?? holder)
+}
+
+/** Reads the version list as this reader's builds would get it. */
+async function offeredVersions(
+  { repositories, reader, sleep }: LibraryParts,
+  { principal }: Scope,
+  name: string,
+  { groupId, artifactId, artifactDirectory }: ArtifactSelector,
+): Promise<Offered> {
+  const layout = parseLayout(`${artifactDirectory}/${METADATA_FILE}`)
+  if (layout.kind !== 'metadata') return { versions: [] }
+  const readable = findReadable(repositories, principal, name, { groupId, artifactId })
+  if (!readable.ok) return { versions: [], problem: readable.error.detail }
+  const listed = await Promise.race([
+    reader.listedVersions(readable.value, layout),
+    sleep(UPSTREAM_WAIT_MS),
+  ])
+  if (listed === undefined) {
+    const problem = `The upstream did not respond within ${UPSTREAM_WAIT_MS / 1_000} seconds.`
+    return { versions: [], problem }
+  }
+  if (listed.ok) return { versions: listed.value }
+  const { detail } = redact(repositories, principal, { name, layout }, listed.error)
+  return { versions: [], problem: detail }
+}
+
+/** Finds the `g:a` of the hosted artifacts that have each version of the library. */
+async function usersByVersion(contents: ContentsService, scope: Scope, library: ArtifactSelector) {
+  const caughtUp = await contents.catchUp(scope)
+  if (!caughtUp.ok) return caughtUp
+  const holdings = await contents.holdings(scope, library)
+  if (!holdings.ok) return holdings
+  const byVersion = new Map<string, Set<string>>()
+  for (const { version, artifact } of holdings.value) {
+    if (artifact.artifactDirectory === library.artifactDirectory) continue
+    const { groupId, artifactId } = idsOf(artifact.artifactDirectory)
+    byVersion.set(version, (byVersion.get(version) ?? new Set()).add(`${groupId}:${artifactId}`))
+  }
+  return ok({ byVersion, isIndexing: caughtUp.value.isIndexing })
+}
+
+function findingsOf(matcher: Matcher, version: Gav): LibraryVersion['findings'] {
+  const open = matcher.findings([version]).filter(isOpen)
+  return open[0] && { count: open.length, severity: open[0].advisory.severity }
+}
+
+function isUsable({ layout }: VersionFile): boolean {
+  const { extension } = layout.coordinates
+  return layout.signatureOf === undefined && extension !== 'pom' && extension !== 'module'
+}
