@@ -73,6 +73,8 @@ export const findArtifacts = adminSpec({
   input: z.strictObject({
     q: z.string().check(z.maxLength(QUERY_LENGTH_MAX)),
     ...InRepository,
+    /** Leaves out the cached files of proxies. */
+    hostedOnly: z.optional(z.boolean()),
     limit: paging(30, 200).limit,
   }),
   output: SearchAnswer,
