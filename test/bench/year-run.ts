@@ -32,6 +32,7 @@ const METADATA_READS = 1_000
 const SETTLED_SECONDS = 30
 const SETTLED_SHARE = 0.98
 
+const EXPIRY_MS_MAX = 3 * 60_000
 const BACKUP_MS_MAX = 30 * 60_000
 
 /** The proxy and the build cache hold about the files of one month. */
@@ -90,6 +91,7 @@ export class Year {
     )
     const metadata = await node.costOf(METADATA_READS, () => team.readMetadata(METADATA_READS))
     await node.pass(30 * DAY_MS)
+    await this.#untilTrashExpired()
     const metrics = `${await node.send('GET', '/metrics')}`
     return {
       liveBytes: await this.#liveBytes(),
@@ -182,6 +184,17 @@ export class Year {
     await change('releases', { keepVersions: 5, keepAge: '20d' })
     const snapshotBuildsMax = Math.min(10, Math.ceil(this.#size.builds / 2))
     await change('snapshots', { snapshotBuildsMax, keepVersions: 1 })
+  }
+
+  /** The expiry is polled, and so may begin after the node has seemed idle. */
+  async #untilTrashExpired(): Promise<void> {
+    const isExpired = async () => {
+      const { items } = await this.node.api('GET', 'services/artifact-repo/trash')
+      return items.every(({ expiresMs }) => expiresMs > Date.now() + this.node.aheadMs)
+    }
+    if (await isExpired()) return
+    if (!(await until(isExpired, EXPIRY_MS_MAX))) throw new Error('the trash did not expire')
+    await this.node.untilIdle()
   }
 
   /** Adds up all repositories, the build cache and the trash. */
