@@ -32,7 +32,7 @@ const METADATA_READS = 1_000
 const SETTLED_SECONDS = 30
 const SETTLED_SHARE = 0.98
 
-const EXPIRY_MS_MAX = 3 * 60_000
+const EXPIRY_HOURS_MAX = 5
 const BACKUP_MS_MAX = 30 * 60_000
 
 /** The proxy and the build cache hold about the files of one month. */
@@ -186,15 +186,16 @@ export class Year {
     await change('snapshots', { snapshotBuildsMax, keepVersions: 1 })
   }
 
-  /** The expiry is polled, and so may begin after the node has seemed idle. */
+  /** The hourly expiry finds nothing if it runs before the node has accepted the new time. */
   async #untilTrashExpired(): Promise<void> {
     const isExpired = async () => {
       const { items } = await this.node.api('GET', 'services/artifact-repo/trash')
       return items.every(({ expiresMs }) => expiresMs > Date.now() + this.node.aheadMs)
     }
-    if (await isExpired()) return
-    if (!(await until(isExpired, EXPIRY_MS_MAX))) throw new Error('the trash did not expire')
-    await this.node.untilIdle()
+    for (let hours = 0; !(await isExpired()); hours++) {
+      if (hours === EXPIRY_HOURS_MAX) throw new Error('the trash did not expire')
+      await this.node.pass(DAY_MS / 24)
+    }
   }
 
   /** Adds up all repositories, the build cache and the trash. */
