@@ -45,8 +45,8 @@ function Hit({ hit }: { readonly hit: SearchHit }) {
         )}
       </div>
       <div class="faint small">
-        {showCount(versions, isCached ? 'cached version' : 'version')} in{' '}
-        {hit.repositories.join(', ')} · <Time ms={hit.updatedMs} />
+        {showCount(versions, 'version')} in {hit.repositories.join(', ')} ·{' '}
+        <Time ms={hit.updatedMs} />
       </div>
       {about && <p class="clipped faint">{about}</p>}
       {matches.map((match) => (

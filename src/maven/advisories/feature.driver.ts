@@ -32,7 +32,7 @@ export function advisoriesFeature(parts: Parts, catalog: ArtifactCatalog) {
     }),
   })
   catalog.follower = contents.index
-  const findings = { ...parts, contents }
+  const findings = { ...parts, contents, search: catalog.search }
   return {
     updates,
     contents,

@@ -70,7 +70,7 @@ function UpstreamNotice({ library }: Pick<Props, 'library'>) {
     <Notice tone={upstreamProblem === undefined ? 'info' : 'warning'}>
       <p class="anywhere">
         Newer versions may exist: only cached and used versions are shown.{' '}
-        {upstreamProblem ?? `${value?.repository} lists no versions of this library.`}
+        {upstreamProblem ?? 'Builds are offered no version list for this library.'}
       </p>
     </Notice>
   )
@@ -105,7 +105,7 @@ function LibraryOverview({ shown, library }: Props) {
 function describeChoice(version: string, library: Library | undefined): string {
   if (library?.newest === undefined) return ''
   return version === library.newest
-    ? `${version} is the newest release that ${library.repository} offers to builds.`
+    ? `${version} is the newest release that builds get from the repository “${library.repository}”.`
     : `The newest release is ${library.newest}.`
 }
 

@@ -7,12 +7,14 @@ import { type Refusal, refusal } from '../../model/refusal.ts'
 import type { ArtifactSelector } from '../../model/selector.ts'
 import { sortVersions } from '../../model/version.ts'
 import { findReadable, redact } from '../../policy/access/readable.ts'
-import { idsOf, type Scope } from '../../policy/access/scope.ts'
+import { type Ids, idsOf, type Scope } from '../../policy/access/scope.ts'
 import type { DownloadPolicy } from '../../policy/download-policy.ts'
 import type { Reader } from '../../read/reader.ts'
 import { blockOnVersion, readVersions, type VersionFile } from '../../read/stored-versions.ts'
 import { membersOf, PUBLIC, type Repositories } from '../../repositories/repository.ts'
 import { parseArtifact } from '../../search/details/artifact-details.ts'
+import { listDependents } from '../../search/details/dependents.ts'
+import type { SearchParts } from '../../search/search.ts'
 import type { ArtifactStore } from '../../store/store.ts'
 import type { ContentsService } from '../contents/contents-service.ts'
 import { isOpen } from '../findings/checked.ts'
@@ -27,6 +29,7 @@ export type LibraryParts = {
   readonly repositories: Repositories
   readonly advisories: AdvisoryStore
   readonly contents: ContentsService
+  readonly search: SearchParts
   readonly sleep: (ms: number) => Promise<void>
 }
 
@@ -43,6 +46,9 @@ const UPSTREAM_WAIT_MS = 10_000
 
 /** Named for each version. `affected` lists all. */
 const USERS_SHOWN = 10
+
+/** One page of `dependents`. Each costs a read. */
+const DEPENDENTS_MAX = 500
 
 /** Requires a cached file, so it sends an upstream no name that builds have not requested. */
 export async function describeLibrary(
@@ -65,7 +71,7 @@ export async function describeLibrary(
   const repository = request.repository ?? usualRepository(parts.repositories, holder)
   const [offered, users, matcher] = await Promise.all([
     request.offline ? undefined : offeredVersions(parts, scope, repository, library),
-    usersByVersion(parts.contents, scope, library),
+    usersByVersion(parts, scope, library),
     parts.advisories.current(),
   ])
   if (!users.ok) return users
@@ -128,19 +134,37 @@ async function offeredVersions(
   return { versions: [], problem: detail }
 }
 
-/** Finds the `g:a` of the hosted artifacts that have each version of the library. */
-async function usersByVersion(contents: ContentsService, scope: Scope, library: ArtifactSelector) {
+/**
+ * Finds the `g:a` of the hosted artifacts that have each version of the library at run time, or
+ * whose latest POM names it, also as a parent, a BOM or a test dependency.
+ */
+async function usersByVersion(
+  { contents, search }: LibraryParts,
+  scope: Scope,
+  library: ArtifactSelector,
+) {
   const caughtUp = await contents.catchUp(scope)
   if (!caughtUp.ok) return caughtUp
   const holdings = await contents.holdings(scope, library)
   if (!holdings.ok) return holdings
+  const artifact = nameOf(library)
+  const direct = await listDependents(search, scope, { artifact, limit: DEPENDENTS_MAX })
+  if (!direct.ok) return direct
   const byVersion = new Map<string, Set<string>>()
-  for (const { version, artifact } of holdings.value) {
-    if (artifact.artifactDirectory === library.artifactDirectory) continue
-    const { groupId, artifactId } = idsOf(artifact.artifactDirectory)
-    byVersion.set(version, (byVersion.get(version) ?? new Set()).add(`${groupId}:${artifactId}`))
+  const add = (version: string, user: Ids) => {
+    if (nameOf(user) !== artifact)
+      byVersion.set(version, (byVersion.get(version) ?? new Set()).add(nameOf(user)))
+  }
+  for (const it of holdings.value) add(it.version, idsOf(it.artifact.artifactDirectory))
+  for (const { requires, ...user } of direct.value.dependents) {
+    // A range or an unresolved property is no version.
+    if (requires !== undefined && /^\w[\w.+-]*$/.test(requires)) add(requires, user)
   }
   return ok({ byVersion, isIndexing: caughtUp.value.isIndexing })
+}
+
+function nameOf({ groupId, artifactId }: Ids): string {
+  return `${groupId}:${artifactId}`
 }
 
 function findingsOf(matcher: Matcher, version: Gav): LibraryVersion['findings'] {

@@ -84,7 +84,8 @@ export class Matcher {
       const matches = this.set.match(`${groupId}:${artifactId}`, to ?? baseVersionOf(start))
       const next = sortVersions(matches.flatMap(({ fixedIn }) => fixedIn ?? [])).at(-1)
       if (next === undefined) break
-      to = next
+      // Guava's advisories name its Android flavor, which sorts first.
+      to = start.endsWith('-jre') ? next.replace(/-android$/, '-jre') : next
     }
     const left = this.#findingsOf({ groupId, artifactId, version: to ?? start }, undefined)
     return { component, to, unfixed: left.length }

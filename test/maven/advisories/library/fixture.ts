@@ -37,7 +37,11 @@ export async function proxyLibraries(node): Promise<Upstream> {
 
   const shop = 'com.acme:shop:1'
   await node.send('PUT', fileOf('releases', shop), await zipOf(propertiesOf(shop)))
-  await node.send('PUT', fileOf('releases', shop, '.pom'), pomOf(shop, { needs: [`${TEXT}:2.0`] }))
+  await node.send(
+    'PUT',
+    fileOf('releases', shop, '.pom'),
+    pomOf(shop, { needs: [`${TEXT}:2.0`], parent: 'org.lib:lib-bom:1' }),
+  )
   await indexed(node)
   await node.load(
     record('X-own', 'MODERATE', [affected(TEXT, 'introduced 0', 'fixed 2.1')]),

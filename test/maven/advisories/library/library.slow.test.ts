@@ -40,6 +40,11 @@ test('lists the offered, cached and used versions, with their own advisories', a
   ])
 })
 
+test('counts an artifact as a user of its parent', async () => {
+  const { versions } = await call('library', { artifact: 'org.lib:lib-bom', offline: true })
+  expect(versions).toMatchObject([{ version: '1', usedBy: ['com.acme:shop'] }])
+})
+
 test('the newest version is one that builds are offered', async () => {
   await node.json('block', `${TEXT}:2.1`, '--reason', 'broken')
   onTestFinished(() => node.json('unblock', `${TEXT}:2.1`))

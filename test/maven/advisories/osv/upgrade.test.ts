@@ -32,6 +32,12 @@ test('the upgrade is the lowest higher version without an advisory', () => {
   )
 })
 
+test("keeps Guava's flavor", () => {
+  const matcher = matcherOf([{ fixed: '32.0.0-android' }])
+  expect(matcher.upgradeOf('g:a:30.1-jre').to).toBe('32.0.0-jre')
+  expect(matcher.upgradeOf('g:a:30.1-android').to).toBe('32.0.0-android')
+})
+
 test('counts the advisories that no upgrade fixes', () => {
   const matcher = matcherOf([{ fixed: '2' }, { introduced: '1' }, { lastAffected: '1.5' }])
   expect(matcher.upgradeOf('g:a:1')).toMatchObject({ to: '2', unfixed: 1 })
