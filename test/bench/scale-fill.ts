@@ -92,7 +92,8 @@ export async function fill(node: Server, options: FillOptions): Promise<void> {
     if (count === 0) return
     const { result, peak } = await withPeak(node.process.pid, async () => {
       const copy = await runCommand({ node, nodeFlags }, 'import', source)
-      if (!copy.output.includes(` ${count} files`)) throw new Error(`import: ${copy.output}`)
+      const expected = ` ${count.toLocaleString('en-US')} files`
+      if (!copy.output.includes(expected)) throw new Error(`import: ${copy.output}`)
       return { copy, index: await timed(node, () => untilIndexed(node)) }
     })
     const { copy, index } = result
