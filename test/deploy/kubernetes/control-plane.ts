@@ -49,10 +49,10 @@ export class ControlPlane {
       '--authorization-mode=RBAC',
       '--service-cluster-ip-range=10.96.0.0/24',
     ])
-    await vi.waitFor(() => this.call('GET', '/api/v1/namespaces/default'), {
-      timeout: 180_000,
-      interval: 500,
-    })
+    // The controller manager exits if the API server is not healthy yet.
+    for (const path of ['/healthz', '/api/v1/namespaces/default']) {
+      await vi.waitFor(() => this.#request('GET', path), { timeout: 180_000, interval: 500 })
+    }
     this.#run('kube-controller-manager', [
       '--kubeconfig=kubeconfig',
       `--controllers=${CONTROLLERS}`,
@@ -69,6 +69,10 @@ export class ControlPlane {
 
   /** Rejects unless the answer is a success. */
   async call(method: string, path: string, body?: object) {
+    return JSON.parse(await this.#request(method, path, body))
+  }
+
+  async #request(method: string, path: string, body?: object): Promise<string> {
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
     const content = body === undefined ? '' : JSON.stringify(body)
     const headers = {
@@ -80,7 +84,7 @@ export class ControlPlane {
     const [response] = await once(asked, 'response')
     const answer = await text(response)
     if (response.statusCode >= 300) throw new Error(`${method} ${path}: ${answer}`)
-    return JSON.parse(answer)
+    return answer
   }
 
   /** Rejects with what Helm has said, if it fails. */
