@@ -1,5 +1,6 @@
 import { type Command, Help } from 'commander'
 import { withoutServer } from '../input/global-options.ts'
+import { defineAliases } from './aliases.ts'
 import { EXAMPLES } from './examples.ts'
 import { GROUPS } from './groups.ts'
 import { TOPICS } from './topics.ts'
@@ -13,8 +14,9 @@ Get started:
 
 Each command shows its options and examples with --help.`
 
-/** Groups the commands, and gives them their examples. Call it when all others are defined. */
+/** Groups the commands, and gives them aliases and examples. Call it when all are defined. */
 export function defineHelp(program: Command): void {
+  defineAliases(program)
   for (const [name, text] of Object.entries(TOPICS)) {
     const topic = withoutServer(program.command(name)).configureHelp({ formatHelp: () => text })
     topic.action(() => topic.outputHelp())
