@@ -114,7 +114,7 @@ test('creates a personal token and changes the password', async () => {
   await signIn(page, 'dev')
   await submit(page, 'New token', { Name: 'laptop' })
   expect(await new Actor(admin.url, await shownSecret(page)).status(JAR)).toBe(200)
-  await press(page, 'Close')
+  await press(page, 'Done')
   await submit(page, 'Change password', {
     'Old password': 'a password',
     'New password': 'a better one',

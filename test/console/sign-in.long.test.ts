@@ -53,7 +53,7 @@ test.skipIf(isSlapdMissing)('a person of the directory makes and revokes a token
   await page.getByRole('tab', { name: 'Gradle', exact: true }).click()
   await page.getByRole('tab', { name: 'aether.gradle' }).waitFor()
   await checkPage(page, 'token-created')
-  await page.keyboard.press('Escape')
+  await page.getByRole('button', { name: 'Done' }).click()
   await checkPage(page, 'tokens')
 
   await page.getByRole('button', { name: 'Revoke laptop' }).click()

@@ -3,6 +3,8 @@ import { Icon, type IconName } from './icon.tsx'
 
 export type ButtonProps = {
   readonly kind?: 'plain' | 'primary' | 'danger' | 'quiet' | 'link' | undefined
+  /** Shows a plain or quiet button in red. */
+  readonly isDestructive?: boolean | undefined
   readonly icon?: IconName | undefined
   /** For screen readers, where the text alone is missing or says too little. */
   readonly label?: string | undefined
@@ -19,7 +21,7 @@ export function Button(props: ButtonProps) {
   return (
     <button
       type={type}
-      class={`button ${kind}`}
+      class={`button ${kind}${props.isDestructive ? ' destructive' : ''}`}
       aria-label={label}
       title={props.children === undefined ? label : undefined}
       aria-busy={isBusy}

@@ -6,11 +6,12 @@ import { Form, type FormProps, type FormValues } from './form.tsx'
 type DialogProps = {
   readonly title: string
   readonly isWide?: boolean | undefined
-  readonly onClose: () => void
+  /** Without it, only a button among the children can close the dialog. */
+  readonly onClose?: () => void
   readonly children: ComponentChildren
 }
 
-/** A modal dialog, open for as long as it is rendered. Escape closes it. */
+/** A modal dialog, open for as long as it is rendered. Escape calls `onClose`. */
 export function Dialog({ title, isWide, onClose, children }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null)
   const titleId = useId()
@@ -21,11 +22,19 @@ export function Dialog({ title, isWide, onClose, children }: DialogProps) {
     // Closing gives the focus back to where it was; removing the element does not.
     return () => element?.close()
   }, [])
+  // Browsers let a page cancel only the first Escape.
+  const reopen = () => dialog.current?.isConnected && dialog.current.showModal()
   return (
-    <dialog ref={dialog} class={isWide ? 'wide' : ''} aria-labelledby={titleId} onClose={onClose}>
+    <dialog
+      ref={dialog}
+      class={isWide ? 'wide' : ''}
+      aria-labelledby={titleId}
+      onCancel={(event) => onClose ?? event.preventDefault()}
+      onClose={onClose ?? reopen}
+    >
       <div class="card-head">
         <h2 id={titleId}>{title}</h2>
-        <Button kind="quiet" icon="close" label="Close" onClick={onClose} />
+        {onClose && <Button kind="quiet" icon="close" label="Close" onClick={onClose} />}
       </div>
       {children}
     </dialog>
@@ -52,6 +61,7 @@ export function DialogButton(props: DialogButtonProps) {
     <>
       <Button
         kind={kind}
+        isDestructive={isDangerous}
         icon={icon}
         label={label}
         disabled={disabled}

@@ -40,7 +40,9 @@ export function DeleteButton(props: DeleteProps) {
   if (props.repositories.length === 0) return null
   return (
     <>
-      <Button onClick={() => setOpen(true)}>Delete</Button>
+      <Button isDestructive onClick={() => setOpen(true)}>
+        Delete
+      </Button>
       {isOpen && <DeleteDialog {...props} onClose={() => setOpen(false)} />}
     </>
   )

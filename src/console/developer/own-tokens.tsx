@@ -10,11 +10,12 @@ import type {
 import { shellWord } from '../../base/shell-word.ts'
 import { ADMIN_TOKEN_IN_BUILDS } from '../../safeguards/credentials.ts'
 import { describePermission } from '../../slice/principal.ts'
+import { SecretDialog } from '../admin/components/secret-dialog.tsx'
 import { type Answer, call } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
 import { CodeBlock } from '../components/code.tsx'
-import { Dialog, DialogButton } from '../components/dialog.tsx'
+import { DialogButton } from '../components/dialog.tsx'
 import { Badge, Empty, Loaded } from '../components/feedback.tsx'
 import { Field, type FormValues, Select } from '../components/form.tsx'
 import { Card, Page } from '../components/page.tsx'
@@ -173,7 +174,12 @@ function NewToken({ onCreated }: { readonly onCreated: (token: Created) => void 
         hint="Lowercase letters, digits, - and _"
         required
       />
-      <Select label="Role" name="role" options={roles.filter(({ isHeld }) => isHeld)} />
+      <Select
+        label="Role"
+        name="role"
+        value="deploy"
+        options={roles.filter(({ isHeld }) => isHeld)}
+      />
       <Field
         label="Only for these Maven groups"
         name="groupIds"
@@ -201,14 +207,20 @@ function CreatedToken({
   const { publicUrl, may } = useSession()
   const isAdministrator = role === 'admin' && may('administer')
   const variables = `export AETHER_SERVER=${shellWord(publicUrl)}\nexport AETHER_TOKEN=${shellWord(token)}`
-  return (
-    <Dialog title="Your new token" isWide onClose={onClose}>
-      <p>Copy it now: it is shown only once.</p>
-      <CodeBlock text={token} label="the token" />
+  const instructions = (
+    <>
       <CodeBlock text={variables} label="the shell variables" />
       <WarningList warnings={[warning, isAdministrator ? ADMIN_TOKEN_IN_BUILDS : undefined]} />
       <BuildSetup token={token} />
-    </Dialog>
+    </>
+  )
+  return (
+    <SecretDialog
+      title="Your new token"
+      secret={token}
+      instructions={instructions}
+      onClose={onClose}
+    />
   )
 }
 
