@@ -31,6 +31,19 @@ export function parseDuration(text: string | number): number | undefined {
   return ms > 0 ? ms : undefined
 }
 
+/**
+ * Rewrites `30 days` as `30d`, which `parseDuration` of every release reads. A month has 30 days.
+ * Returns any other text unchanged.
+ */
+export function abbreviateDuration(text: string): string {
+  const [, digits, word = ''] = SPELT_DURATION.exec(text.trim()) ?? []
+  if (digits === undefined) return text
+  const unit = word.toLowerCase()
+  return unit === 'month' ? `${Math.round(Number(digits) * 30)}d` : `${digits}${unit[0]}`
+}
+
+const SPELT_DURATION = /^(\d+(?:\.\d+)?)\s*(second|minute|hour|day|week|month|year)s?$/i
+
 const UNITS_MS: Readonly<Record<string, number>> = {
   ms: 1,
   s: 1_000,

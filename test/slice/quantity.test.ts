@@ -1,6 +1,6 @@
 import { route } from 'aether/slice'
 import { expect, test } from 'vitest'
-import { parseBytes, parseDuration } from '../../src/base/quantity.ts'
+import { abbreviateDuration, parseBytes, parseDuration } from '../../src/base/quantity.ts'
 
 type Limits = { readonly timeout?: number | string; readonly maxBody?: number | string }
 
@@ -38,4 +38,17 @@ test('authors of slices write times and sizes as operators do', () => {
   // Numbers are milliseconds and bytes.
   expect([1_500, 0.4, 0, Number.NaN].map(msOf)).toEqual([1_500, 1, undefined, undefined])
   expect([512, 0].map(bytesOf)).toEqual([512, undefined])
+})
+
+test.each([
+  ['30 days', '30d'],
+  ['1 Week', '1w'],
+  ['1.5 hours', '1.5h'],
+  ['10 minutes', '10m'],
+  ['6 months', '180d'],
+  ['2years', '2y'],
+  ['500ms', '500ms'],
+  ['some days', 'some days'],
+])('%s is abbreviated as %s', (text, abbreviated) => {
+  expect(abbreviateDuration(text)).toBe(abbreviated)
 })

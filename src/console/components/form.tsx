@@ -1,8 +1,10 @@
-import type { ComponentChildren, InputHTMLAttributes } from 'preact'
-import { useEffect, useId, useRef, useState } from 'preact/hooks'
+import { type ComponentChildren, createContext, type InputHTMLAttributes } from 'preact'
+import { useContext, useEffect, useId, useRef, useState } from 'preact/hooks'
+import { ApiError, problemOf } from '../api/api-error.ts'
 import { useAction } from '../api/use-action.ts'
 import { Button } from './button.tsx'
 import { ProblemNotice } from './feedback.tsx'
+import { FieldError, type FormField, type PlacedErrors, placeErrors } from './field-errors.ts'
 
 /** What was entered, by the names of the fields. */
 export type FormValues = {
@@ -26,7 +28,7 @@ export type FormProps = {
   /** The text of the button. */
   readonly submit: string
   readonly isDangerous?: boolean | undefined
-  /** What it throws is shown in the form. */
+  /** What it throws is shown in the form, at the field that it is about. */
   readonly onSubmit: (values: FormValues) => unknown
   /** Runs first. If it returns warnings, the form is submitted only after a confirmation. */
   readonly review?: ((values: FormValues) => Promise<Warnings>) | undefined
@@ -35,17 +37,38 @@ export type FormProps = {
   readonly children?: ComponentChildren
 }
 
+const NO_ERRORS: PlacedErrors['byField'] = new Map()
+
+const FieldErrors = createContext(NO_ERRORS)
+
 export function Form(props: FormProps) {
   const { submit, isDangerous, isDisabled, review, onSubmit, onCancel, children } = props
+  const form = useRef<HTMLFormElement>(null)
   const [warnings, setWarnings] = useState<readonly string[]>([])
-  const { run, isBusy, problem } = useAction(async (values: FormValues) => {
+  const [errors, setErrors] = useState(NO_ERRORS)
+  const reviewAndSubmit = async (values: FormValues) => {
     const found = (await review?.(values))?.filter((warning) => warning !== undefined) ?? []
     const isConfirmed = values.isChecked('is-confirmed') && found.join() === warnings.join()
     setWarnings(found)
     if (found.length === 0 || isConfirmed) await onSubmit(values)
+  }
+  /** Throws what belongs to no field. */
+  const showAtFields = (cause: unknown) => {
+    if (cause instanceof FieldError) return setErrors(new Map([[cause.field, cause.message]]))
+    const problem = problemOf(cause)
+    if (problem.status !== 400 || problem.faults !== undefined) throw cause
+    const { byField, rest } = placeErrors(problem.detail, fieldsOf(form.current))
+    setErrors(byField)
+    if (rest !== '') throw new ApiError({ ...problem, title: '', detail: rest })
+  }
+  const { run, isBusy, problem } = useAction((values: FormValues) => {
+    setErrors(NO_ERRORS)
+    return reviewAndSubmit(values).catch(showAtFields)
   })
+  useEffect(() => focusInvalidField(form.current), [errors])
   return (
     <form
+      ref={form}
       class="form"
       onSubmit={(event) => {
         event.preventDefault()
@@ -53,7 +76,7 @@ export function Form(props: FormProps) {
         void run(valuesOf(new FormData(event.currentTarget)))
       }}
     >
-      {children}
+      <FieldErrors.Provider value={errors}>{children}</FieldErrors.Provider>
       {warnings.length > 0 && <Confirmation key={warnings.join()} warnings={warnings} />}
       <ProblemNotice problem={problem} />
       <div class="form-actions">
@@ -69,6 +92,23 @@ export function Form(props: FormProps) {
       </div>
     </form>
   )
+}
+
+function fieldsOf(form: HTMLFormElement | null): FormField[] {
+  const controls = form?.querySelectorAll<HTMLInputElement>('[aria-invalid]') ?? []
+  return [...controls].map(({ name, labels, value }) => ({
+    name,
+    label: labels?.[0]?.textContent ?? name,
+    value: value.trim(),
+  }))
+}
+
+function focusInvalidField(form: HTMLFormElement | null): void {
+  const invalid = [...(form?.querySelectorAll<HTMLElement>('[aria-invalid="true"]') ?? [])]
+  for (const control of invalid) control.closest('details')?.setAttribute('open', '')
+  invalid[0]?.focus()
+  // The buttons of a dialog cover its lower edge.
+  invalid[0]?.scrollIntoView({ block: 'center' })
 }
 
 function Confirmation({ warnings }: { readonly warnings: readonly string[] }) {
@@ -100,17 +140,31 @@ function valuesOf(data: FormData): FormValues {
 
 type Labelled = { readonly label: string; readonly name: string; readonly hint?: ComponentChildren }
 
-type ControlProps = { readonly id: string; readonly 'aria-describedby': string | undefined }
+type ControlProps = {
+  readonly id: string
+  readonly 'aria-describedby': string | undefined
+  readonly 'aria-invalid': boolean
+}
 
 function Labelled(
-  props: Omit<Labelled, 'name'> & { readonly children: (ids: ControlProps) => ComponentChildren },
+  props: Labelled & { readonly children: (ids: ControlProps) => ComponentChildren },
 ) {
   const id = useId()
+  const error = useContext(FieldErrors).get(props.name)
+  const errorId = error === undefined ? undefined : `${id}-error`
   const hintId = props.hint === undefined ? undefined : `${id}-hint`
+  const describedBy = [errorId, hintId].join(' ').trim() || undefined
   return (
     <div class="field">
       <label for={id}>{props.label}</label>
-      {props.children({ id, 'aria-describedby': hintId })}
+      {props.children({ id, 'aria-describedby': describedBy, 'aria-invalid': error !== undefined })}
+      {errorId && (
+        <div role="alert">
+          <small id={errorId} class="field-error">
+            {error}
+          </small>
+        </div>
+      )}
       {hintId && <small id={hintId}>{props.hint}</small>}
     </div>
   )
@@ -119,7 +173,7 @@ function Labelled(
 /** A line of text, with all attributes of `<input>`. */
 export function Field({ label, hint, ...input }: Labelled & InputHTMLAttributes<HTMLInputElement>) {
   return (
-    <Labelled label={label} hint={hint}>
+    <Labelled label={label} name={input.name} hint={hint}>
       {(ids) => (
         <input autocomplete="off" autocapitalize="off" spellcheck={false} {...ids} {...input} />
       )}
@@ -138,7 +192,7 @@ type SelectProps = Labelled & {
 export function Select({ label, hint, name, options, value, onChange, required }: SelectProps) {
   const choices = options.map((it) => (typeof it === 'string' ? { value: it, label: it } : it))
   return (
-    <Labelled label={label} hint={hint}>
+    <Labelled label={label} name={name} hint={hint}>
       {(ids) => (
         <select
           {...ids}
@@ -166,7 +220,7 @@ type TextAreaProps = Labelled & {
 
 export function TextArea({ label, hint, rows = 8, ...area }: TextAreaProps) {
   return (
-    <Labelled label={label} hint={hint}>
+    <Labelled label={label} name={area.name} hint={hint}>
       {(ids) => <textarea spellcheck={false} rows={rows} {...ids} {...area} />}
     </Labelled>
   )

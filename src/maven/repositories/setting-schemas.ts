@@ -2,7 +2,7 @@
 
 import * as z from 'zod/mini'
 import type { SettingDeclaration } from '../../api-types/repository-settings.ts'
-import { parseBytes, parseDuration } from '../../base/quantity.ts'
+import { abbreviateDuration, parseBytes, parseDuration } from '../../base/quantity.ts'
 import { splitList } from '../../base/text.ts'
 import { boolean, integer, quantity } from '../../slice/index.ts'
 
@@ -71,6 +71,7 @@ const SizeOrZero = quantity(
 )
 
 const DURATION = 'must be a duration with a unit, such as "12h", "90d", "4w" or "1y"'
-const DurationText = z
-  .string({ error: DURATION })
-  .check(z.refine((text) => parseDuration(text) !== undefined, { error: DURATION }))
+const DurationText = z.string({ error: DURATION }).check(
+  z.overwrite(abbreviateDuration),
+  z.refine((text) => parseDuration(text) !== undefined, { error: DURATION }),
+)
