@@ -16,6 +16,7 @@ import { toast } from '../components/toast.tsx'
 import { WarningList } from '../components/warning-list.tsx'
 import { showNumber } from '../format.ts'
 import { useQueryParameter } from '../location.ts'
+import { DeletionDependents } from './deletion-dependents.tsx'
 import { coordinatesHref } from './links.ts'
 import { useRepositories } from './repositories.tsx'
 
@@ -134,6 +135,7 @@ function Preview({ planned }: { readonly planned: Infer<typeof deleteArtifacts.o
           ? 'The next build fetches them again, if the upstream still has them.'
           : 'Builds that need these files will fail.'}
       </p>
+      {isProxy === false && <DeletionDependents deleted={listed} hasMore={total > listed.length} />}
       <WarningList warnings={planned.warnings} />
       {remainingParent && (
         <Notice>

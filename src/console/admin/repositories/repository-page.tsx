@@ -37,7 +37,9 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
   const warnings = new Set([...(repository?.warnings ?? []), ...useWarningsOfChange()])
   const actions = repository && !repository.isDeclared && (
     <>
-      {repository.isAdded && <RemoveButton repository={repository} />}
+      {repository.isAdded && (
+        <RemoveButton repository={repository} all={listed.value?.repositories ?? []} />
+      )}
       <EditRepositoryButton repository={repository} onChange={listed.reload} />
     </>
   )
@@ -129,7 +131,10 @@ const CONSEQUENCES = {
   cache: 'Its entries are deleted. Builds that use it will run without this cache.',
 }
 
-function RemoveButton({ repository: { name, type } }: { readonly repository: Repository }) {
+type RemoveProps = { readonly repository: Repository; readonly all: readonly Repository[] }
+
+function RemoveButton({ repository: { name, type }, all }: RemoveProps) {
+  const groups = all.filter(({ members }) => members?.includes(name)).map((it) => it.name)
   const [, navigate] = useLocation()
   const remove = async () => {
     const removed = await callRepository<typeof removeRepository>('remove-repository', { name })
@@ -139,7 +144,8 @@ function RemoveButton({ repository: { name, type } }: { readonly repository: Rep
   }
   return (
     <ConfirmButton verb="Remove" subject={`repository ${name}`} kind="plain" onConfirm={remove}>
-      {CONSEQUENCES[type]}
+      {CONSEQUENCES[type]}{' '}
+      {groups.length > 0 && <strong>Builds reach it through {groups.join(', ')}.</strong>}
     </ConfirmButton>
   )
 }

@@ -1,0 +1,102 @@
+/** Names what needs the versions that are about to be deleted. */
+import { firstOf } from '../../api-types/advisories-text.ts'
+import type { listDependents } from '../../api-types/catalog.ts'
+import type { getAffected } from '../../api-types/contents.ts'
+import { showCount } from '../../base/text.ts'
+import { callRepository } from '../api/client.ts'
+import { useLoad } from '../api/use-load.ts'
+import { Loaded } from '../components/feedback.tsx'
+
+/** Each artifact takes two requests. */
+const ARTIFACTS_MAX = 10
+
+/** More names would push the list of what is deleted out of view. */
+const NAMES_MAX = 8
+
+type Dependents = { readonly names: readonly string[]; readonly isComplete: boolean }
+
+type Props = {
+  /** Versions as `g:a:v`, and other paths. */
+  readonly deleted: readonly string[]
+  /** Whether more is deleted than that. */
+  readonly hasMore: boolean
+}
+
+export function DeletionDependents({ deleted, hasMore }: Props) {
+  const versions = deleted.filter((name) => name.split(':').length === 3)
+  const found = useLoad((signal) => loadDependents(versions, signal), [versions])
+  if (versions.length === 0) return null
+  return (
+    <Loaded from={found}>
+      {({ names, isComplete }) => {
+        const caveat = isComplete && !hasMore ? '' : ' Not everything could be checked.'
+        if (names.length === 0) {
+          return <p class="faint">Nothing on this server is known to depend on it.{caveat}</p>
+        }
+        return (
+          <div class="notice warning anywhere">
+            <strong>This is needed by:</strong>
+            {names.slice(0, NAMES_MAX).map((name) => (
+              <p key={name}>{name}</p>
+            ))}
+            {names.length > NAMES_MAX && <p>and {showCount(names.length - NAMES_MAX, 'other')}</p>}
+            {caveat && <p>{caveat}</p>}
+          </div>
+        )
+      }}
+    </Loaded>
+  )
+}
+
+async function loadDependents(
+  versions: readonly string[],
+  signal: AbortSignal,
+): Promise<Dependents> {
+  const byArtifact = new Map<string, string[]>()
+  for (const name of versions) {
+    const artifact = name.slice(0, name.lastIndexOf(':'))
+    byArtifact.set(artifact, [...(byArtifact.get(artifact) ?? []), name.slice(artifact.length + 1)])
+  }
+  const deleted = new Set(versions)
+  const found = await Promise.all(
+    [...byArtifact].slice(0, ARTIFACTS_MAX).map(([artifact, own]) =>
+      // Several versions of one artifact are deleted only with the whole artifact.
+      dependentsOf(artifact, own.length === 1 ? own[0] : undefined, deleted, signal),
+    ),
+  )
+  return {
+    names: [...new Set(found.flatMap(({ names }) => names))],
+    isComplete: byArtifact.size <= ARTIFACTS_MAX && found.every(({ isComplete }) => isComplete),
+  }
+}
+
+async function dependentsOf(
+  artifact: string,
+  version: string | undefined,
+  deleted: ReadonlySet<string>,
+  signal: AbortSignal,
+): Promise<Dependents> {
+  const target = version === undefined ? artifact : `${artifact}:${version}`
+  const [affected, declared] = await Promise.all([
+    callRepository<typeof getAffected>('affected', { target }, signal),
+    callRepository<typeof listDependents>('dependents', { artifact, version }, signal),
+  ])
+  const running = affected.running.map((it) => `The running application ${it.blueprint}`)
+  const hosted = new Map<string, Set<string>>()
+  const holders = [
+    ...affected.hosted.filter(({ library }) => library.evidence !== 'itself'),
+    // These include the children of a parent POM, and the users of a BOM.
+    ...declared.dependents.map((it) => ({ ...it, versions: [it.version] })),
+  ]
+  for (const { groupId, artifactId, versions } of holders) {
+    const name = `${groupId}:${artifactId}`
+    for (const kept of versions.filter((it) => !deleted.has(`${name}:${it}`))) {
+      hosted.set(name, (hosted.get(name) ?? new Set<string>()).add(kept))
+    }
+  }
+  const isPartial = affected.isIndexing || affected.isLimited || affected.coverage.notIndexed > 0
+  return {
+    names: [...running, ...[...hosted].map(([name, kept]) => `${name} ${firstOf([...kept])}`)],
+    isComplete: !isPartial && affected.next === undefined && declared.next === undefined,
+  }
+}
