@@ -17,7 +17,7 @@ export const CHALLENGE = challengeFor(DEFAULT_REALM)
  * they are not sufficient.
  */
 export function challengeOf(
-  { isAnonymous, name, instanceOf }: Principal,
+  { isAnonymous, name, instanceOf, explainLimit }: Principal,
   needed?: Permission,
 ): {
   readonly problem: Problem
@@ -30,9 +30,15 @@ export function challengeOf(
   }
   const missing =
     needed === undefined ? '' : ` It needs permission to ${describePermission(needed)}.`
-  const hint = needed === undefined ? '' : grantHint(instanceOf)
+  const hint = needed === undefined ? '' : limitHint(explainLimit?.(needed)) + grantHint(instanceOf)
   const detail = `The token '${name}' is not allowed to make this request.${missing}${hint}`
   return { problem: { status: 403, title: 'Forbidden', detail }, headers: {} }
+}
+
+/** Says that a new token helps, and that no grant is missing. */
+export function limitHint(limit: string | undefined): string {
+  if (limit === undefined) return ''
+  return ` The user has this permission, but ${limit}. Create a token without that limit, under My tokens in the console.`
 }
 
 /** How the instances of a blueprint get rights in the repository; nothing for other principals. */

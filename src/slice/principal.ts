@@ -49,6 +49,11 @@ export type Principal = {
   readonly permissions?: readonly Permission[] | undefined
   /** The person and the name of the token, if the token comes straight from a sign-in. */
   readonly login?: { readonly user: string; readonly token: string } | undefined
+  /**
+   * Of a personal token: says how the token is limited, if its user has this permission and the
+   * token does not. It is not sent to other processes.
+   */
+  readonly explainLimit?: ((needed: Permission) => string | undefined) | undefined
   /** When an earlier user with this name was removed. Older records mean that user. */
   readonly nameReusedMs?: number | undefined
   /** The one blueprint that it may update; administrators may apply any. */

@@ -53,7 +53,10 @@ function forbiddenProblem(principal: Principal, why: Refusal): ProblemResponse {
   const { problem, headers } = challengeOf(principal, needed)
   if (principal.isAnonymous) return { problem, headers }
   if (summary !== undefined) return problemOf(why)
-  const title = `${problem.title}: the token '${principal.name}' ${lackOf(needed)}`
+  const limit = needed && principal.explainLimit?.(needed)
+  const title = limit
+    ? `${problem.title}: ${limit}, although the user may ${needed.action} this`
+    : `${problem.title}: the token '${principal.name}' ${lackOf(needed)}`
   return { problem: { ...problem, title }, headers }
 }
 

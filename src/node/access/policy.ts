@@ -1,15 +1,8 @@
 /** Role-based access control (RBAC): roles and grants become permissions. */
 import type { ExplainedPermission, Grant } from '../../api-types/grants.ts'
+import { permissionsOfRole, ROLE_ACTIONS } from '../../api-types/token-limit.ts'
 import type { Role, ScopedRole } from '../../api-types/tokens.ts'
-import { type Action, intersect, type Permission } from '../../slice/index.ts'
-
-/** No role deletes without administering: no build needs to, and deployed artifacts should stay. */
-const ROLE_ACTIONS: Readonly<Record<Role, Action>> = {
-  read: 'read',
-  deploy: 'deploy',
-  release: 'deploy',
-  admin: 'administer',
-}
+import { intersect, type Permission } from '../../slice/index.ts'
 
 /** What requests without a token may do by the node's settings. `all` is all but administering. */
 export type AnonymousAccess = 'all' | 'read' | 'none'
@@ -77,14 +70,6 @@ export class AccessPolicy {
     const open = [...anonymous, ...this.#grantedTo('authenticated')]
     return limit(open, [{ action: ROLE_ACTIONS[role] }])
   }
-}
-
-/** The action of the role on each pair of a repository and a group. */
-function permissionsOfRole({ role, repositories, groupIds }: ScopedRole): Permission[] {
-  const action = ROLE_ACTIONS[role]
-  return (repositories ?? [undefined]).flatMap((repository) =>
-    (groupIds ?? [undefined]).map((groupId) => ({ action, repository, groupId })),
-  )
 }
 
 function limit(

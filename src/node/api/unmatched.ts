@@ -6,8 +6,8 @@ import {
   type Right,
   rightsOf,
 } from '../../api-types/endpoint.ts'
-import { challengeOf } from '../../slice/challenge.http.ts'
-import type { Exchange, Principal } from '../../slice/index.ts'
+import { challengeOf, limitHint } from '../../slice/challenge.http.ts'
+import { ACTIONS, type Exchange, type Principal } from '../../slice/index.ts'
 import { isAllowed } from '../access/rights.ts'
 import { type ApiRefusal, methodNotAllowed, notFound } from './api-refusal.ts'
 import { mayUse, methodOf, patternsOf } from './matching.ts'
@@ -68,8 +68,15 @@ function lacksRight(principal: Principal, endpoint: Endpoint): ApiRefusal {
   const refusal = challengeOf(principal)
   const named = rightsOf(endpoint).flatMap((right) => GRANTABLE[right] ?? [])
   if (principal.isAnonymous || named.length === 0) return refusal
-  const detail = `${refusal.problem.detail} It needs permission to ${named.join(' or ')}.`
+  const hint = limitHint(tokenLimitOn(principal, endpoint))
+  const detail = `${refusal.problem.detail} It needs permission to ${named.join(' or ')}.${hint}`
   return { ...refusal, problem: { ...refusal.problem, detail } }
+}
+
+function tokenLimitOn(principal: Principal, endpoint: Endpoint): string | undefined {
+  const rights: readonly string[] = rightsOf(endpoint)
+  const action = ACTIONS.find((it) => rights.includes(it) || rights.includes(`${it}:somewhere`))
+  return action && principal.explainLimit?.({ action })
 }
 
 const GRANTABLE: Partial<Record<Right, string>> = {

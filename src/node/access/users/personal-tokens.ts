@@ -1,9 +1,17 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { describeTokenLimit } from '../../../api-types/token-limit.ts'
 import { PERSONAL_TOKEN, type Token } from '../../../api-types/tokens.ts'
 import { boundedMap } from '../../../base/bounded-map.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
-import { createPrincipal, type Principal, type Problem } from '../../../slice/index.ts'
+import {
+  createPrincipal,
+  type Permission,
+  PermissionIndex,
+  type Principal,
+  type Problem,
+  targetOf,
+} from '../../../slice/index.ts'
 import { type Credential, digestOf, expiredToken, type TokenVerifier } from '../credential.ts'
 import type { AccessPolicy } from '../policy.ts'
 import { makeTokenText, type TokenRecord } from '../token.ts'
@@ -102,7 +110,14 @@ export class PersonalTokens implements TokenVerifier {
       nameReusedMs: user.nameReusedMs,
       permissions: this.#options.policy().ofUser(user, token),
       login: token.isLogin ? { user: user.name, token: token.name } : undefined,
+      explainLimit: (needed) => this.#explainLimit(user, token, needed),
     })
+  }
+
+  #explainLimit(user: UserRecord, token: TokenRecord, needed: Permission): string | undefined {
+    const ofUser = new PermissionIndex(this.#options.policy().ofUser(user))
+    const limit = ofUser.find(needed.action, targetOf(needed)) && describeTokenLimit(token, needed)
+    return limit && `the token '${token.name}' of ${user.name} ${limit}`
   }
 }
 
