@@ -205,7 +205,16 @@ test('shows and offers a reader only what the token allows', async () => {
     .getByRole('navigation', { name: 'Pages' })
     .getByRole('link')
     .allTextContents()
-  expect(links).toEqual(['Home', 'Browse', 'Findings', 'My tokens', 'API', 'Blocks', 'Manual'])
+  expect(links).toEqual([
+    'Home',
+    'Browse',
+    'Findings',
+    'Build errors',
+    'My tokens',
+    'API',
+    'Blocks',
+    'Manual',
+  ])
   await page.goto(`${admin.url}/console${LEDGER_PAGE}`)
   await see(page, 'This artifact was not found')
   await page.goto(`${admin.url}/console/upload`)

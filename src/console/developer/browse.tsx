@@ -17,6 +17,7 @@ import { DeleteButton } from './delete-button.tsx'
 import { browseCrumbs, browseHref, coordinatesHref, filePath } from './links.ts'
 import { BlockedBadge, IndexingNotice } from './marks.tsx'
 import { RepositoryFilter } from './repositories.tsx'
+import { WhyForPath } from './why/why-card.tsx'
 
 export function Browse({ params }: PageProps<'rest'>) {
   const [repository] = useQueryParameter('repository')
@@ -80,6 +81,9 @@ export function Browse({ params }: PageProps<'rest'>) {
             </Card>
           )}
         </Loaded>
+      )}
+      {segments.length > 0 && (listing.problem?.status === 404 || first?.total === 0) && (
+        <WhyForPath path={`${input.path}/`} repository={repository} onChange={listing.reload} />
       )}
       <MoreButton more={listing.more} />
     </Page>

@@ -45,6 +45,13 @@ export const DEVELOPER_ROUTES: readonly PageRoute[] = [
     isAllowed: mayRead,
   },
   {
+    path: '/why',
+    load: async () => (await import('./pages.ts')).WhyPage,
+    // Someone without any grant has the most need for it.
+    isAllowed: (session) => mayRead(session) || !session.isAnonymous,
+    link: { section: '', label: 'Build errors', href: '/why', icon: 'search' },
+  },
+  {
     path: '/upload',
     load: async () => (await import('./pages.ts')).Upload,
     isAllowed: mayDeploy,

@@ -1,7 +1,7 @@
 /** The Maven rules that also run in a browser. */
-export { artifactPath, formatGav, type Gav } from './coordinates.ts'
-export { METADATA_FILE } from './layout.ts'
+export { artifactPath, formatGav, type Gav, parseCoordinates } from './coordinates.ts'
+export { METADATA_FILE, parseLayout } from './layout.ts'
 export { parseMetadataHint } from './metadata/metadata-hint.ts'
 export { POM_BYTES_MAX, parsePom } from './pom.ts'
-export { isSnapshot } from './version.ts'
+export { baseVersionOf, isSnapshot } from './version.ts'
 export { childrenOf, decodeXml, parseXml, textOf } from './xml.ts'

@@ -10,6 +10,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import type { PageProps } from '../../page-route.ts'
 import { SignIn } from '../../shell/sign-in.tsx'
 import { browseCrumbs, browseHref, filePath } from '../links.ts'
+import { WhyForPath } from '../why/why-card.tsx'
 import { type FileContent, loadFile } from './file-content.ts'
 
 /** Shows a stored file. Links to private files lead here. HTML is shown as text, and never runs. */
@@ -55,6 +56,9 @@ function StoredFile({ repository, segments }: FileProps) {
           </>
         )}
       </Loaded>
+      {(file.problem?.status === 403 || file.problem?.status === 404) && (
+        <WhyForPath path={segments.join('/')} repository={repository} onChange={file.reload} />
+      )}
     </Page>
   )
 }

@@ -1,0 +1,124 @@
+/** Explains a failure by the permissions of the signed-in user, and by the limits of their tokens. */
+import { Link } from 'wouter-preact'
+import { describeTokenLimit } from '../../../api-types/token-limit.ts'
+import type { listOwnTokens } from '../../../api-types/tokens.ts'
+import { isSnapshot } from '../../../maven/model/index.ts'
+import type { FailedRequest } from '../../../safeguards/failed-request.ts'
+import { describePermission, type Permission } from '../../../slice/principal.ts'
+import { call } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { ProblemNotice } from '../../components/feedback.tsx'
+
+type Props = { readonly request: FailedRequest }
+
+export function AccessReasons({ request }: Props) {
+  if (request.status === 401) return <NotSignedIn />
+  return request.isDeploy ? <DeployAccess request={request} /> : <ReadAccess request={request} />
+}
+
+function NotSignedIn() {
+  return (
+    <div class="advice">
+      <span>
+        <strong>The build sent no token, or a token that is not valid.</strong> In Maven's settings,
+        the id of the server must be the id of the repository or mirror.
+      </span>
+      <TokensButton />
+    </div>
+  )
+}
+
+function DeployAccess({ request }: Props) {
+  const { groupId, artifactId, version = '', status } = request
+  const { repository = isSnapshot(version) ? 'snapshots' : 'releases' } = request
+  const { name, may } = useSession()
+  const needed = { action: 'deploy', repository, groupId } as const
+  if (status !== undefined && status !== 403) {
+    return (
+      <strong>
+        The deploy failed with {status}, which is not a matter of permissions. The text after the
+        status in the build's error names the cause.
+      </strong>
+    )
+  }
+  if (!may('deploy', { repository, groupId, artifactId })) {
+    return (
+      <strong>
+        {name} has no permission to {describePermission(needed)}. Ask an administrator for a grant.
+      </strong>
+    )
+  }
+  return (
+    <>
+      <strong>
+        You may {describePermission(needed)}.{' '}
+        {status === 403 && 'The build probably uses a token with fewer permissions.'}
+      </strong>
+      <LimitedTokens needed={needed} />
+    </>
+  )
+}
+
+function ReadAccess({ request: { groupId, artifactId, status } }: Props) {
+  const { name, may, maySomewhere } = useSession()
+  const target = { groupId, artifactId }
+  if (!maySomewhere('read', target)) {
+    return (
+      <strong>
+        {name} has no permission to read {groupId}. Ask an administrator for a grant.
+      </strong>
+    )
+  }
+  return (
+    <>
+      {!may('read', target) && (
+        <p>
+          {name} may read {groupId} only in some repositories. Files in the others are not found.
+        </p>
+      )}
+      {status === 403 && <LimitedTokens needed={{ action: 'read', groupId }} />}
+    </>
+  )
+}
+
+/** The console cannot know which token the build has sent, so it lists each token that would fail. */
+function LimitedTokens({ needed }: { readonly needed: Permission }) {
+  const { me, may } = useSession()
+  const isUser = me.loginToken !== undefined
+  const { value, problem } = useLoad(
+    async (signal) =>
+      isUser ? (await call<typeof listOwnTokens>('GET', '/me/tokens', { signal })).tokens : [],
+    [isUser],
+  )
+  const limits = (value ?? []).flatMap((token) => {
+    // A build reads through a group, whose members a token may be limited to.
+    const scoped = needed.repository === undefined ? { ...token, repositories: undefined } : token
+    const limit = describeTokenLimit(scoped, needed)
+    return limit === undefined ? [] : [`Your token ${token.name} ${limit}.`]
+  })
+  return (
+    <>
+      <ProblemNotice problem={problem} />
+      {limits.length > 0 && (
+        <div class="advice">
+          <span>{limits.join(' ')}</span>
+          <TokensButton />
+        </div>
+      )}
+      {may('administer') && (
+        <p>
+          To check another user or token, open <Link href="/access/check">Check a permission</Link>.
+        </p>
+      )}
+    </>
+  )
+}
+
+function TokensButton() {
+  return (
+    <Link class="button" href="/tokens">
+      Open My tokens
+    </Link>
+  )
+}

@@ -1,0 +1,72 @@
+/** Loads the facts from which `aether why` gives its reasons. */
+import type { browse } from '../../../api-types/catalog.ts'
+import type { listTrash } from '../../../api-types/lifecycle.ts'
+import type { explainArtifact } from '../../../api-types/repositories.ts'
+import type { FailedRequest } from '../../../safeguards/failed-request.ts'
+import {
+  type Deletion,
+  deletionReason,
+  describeUpstreams,
+  type Reason,
+  reasonsFor,
+  skipReasons,
+  versionDirectory,
+} from '../../../safeguards/why.ts'
+import { problemOf } from '../../api/api-error.ts'
+import { callRepository } from '../../api/client.ts'
+
+/** The latest deletions are the likely cause. The trash lists the others. */
+const DELETIONS_MAX = 3
+
+/** Which upstreams are queried does not depend on the version, but the method requires one. */
+const ANY_VERSION = '0'
+
+export type Explanation = {
+  readonly reasons: readonly Reason[]
+  /** Whether a request for it would be passed to an upstream. */
+  readonly reachesUpstream: boolean
+}
+
+export async function loadExplanation(
+  { groupId, artifactId, version, repository = 'public' }: FailedRequest,
+  signal: AbortSignal,
+): Promise<Explanation> {
+  const name = `${groupId}:${artifactId}`
+  const artifact = `${name}:${version ?? ANY_VERSION}`
+  const input = { artifact, repository, withErrors: version !== undefined }
+  const [source, deletions, files] = await Promise.all([
+    callRepository<typeof explainArtifact>('explain', input, signal),
+    loadDeletions(version === undefined ? name : artifact, signal),
+    version === undefined ? [] : loadFiles(versionDirectory(artifact), signal),
+  ])
+  const reachesUpstream = source.asked.length > 0
+  if (version !== undefined) {
+    // A version that was deleted several times is restored from its latest deletion.
+    const reasons = reasonsFor({ source, deletions: deletions.slice(0, 1), files })
+    return { reasons, reachesUpstream }
+  }
+  const text = `If ${repository} is missing a version of ${name}, ${describeUpstreams(source)}.`
+  const reasons: readonly Reason[] = [
+    ...deletions.map(deletionReason),
+    { kind: 'missing', text },
+    ...skipReasons(source, deletions.length === 0),
+  ]
+  return { reasons, reachesUpstream }
+}
+
+export async function loadDeletions(
+  target: string,
+  signal: AbortSignal,
+): Promise<readonly Deletion[]> {
+  const input = { target, limit: DELETIONS_MAX }
+  return (await callRepository<typeof listTrash>('trash', input, signal)).items
+}
+
+async function loadFiles(path: string, signal: AbortSignal) {
+  try {
+    return (await callRepository<typeof browse>('browse', { path }, signal)).entries
+  } catch (cause) {
+    if (problemOf(cause).status === 404) return []
+    throw cause
+  }
+}

@@ -1,0 +1,104 @@
+/** The reasons of `aether why`, each with the action that fits it. */
+import { Link } from 'wouter-preact'
+import type { restoreFromTrash } from '../../../api-types/lifecycle.ts'
+import type { Deletion, Reason } from '../../../safeguards/why.ts'
+import { callRepository } from '../../api/client.ts'
+import { useSession } from '../../api/session.ts'
+import { useAction } from '../../api/use-action.ts'
+import { Advice } from '../../components/advice.tsx'
+import { Button } from '../../components/button.tsx'
+import { ProblemNotice } from '../../components/feedback.tsx'
+import { toast } from '../../components/toast.tsx'
+import { href } from '../../location.ts'
+
+type ListProps = {
+  readonly reasons: readonly Reason[]
+  /** The page of the version. */
+  readonly versionHref?: string | undefined
+  readonly onRestored: () => void
+}
+
+export function ReasonList({ reasons, versionHref, onRestored }: ListProps) {
+  return (
+    <>
+      {reasons.map((reason, at) => (
+        <div key={`${at} ${reason.text}`} class="advice">
+          {at === 0 ? <strong>{reason.text}</strong> : <span>{reason.text}</span>}
+          <Remedy reason={reason} versionHref={versionHref} onRestored={onRestored} />
+        </div>
+      ))}
+    </>
+  )
+}
+
+type RemedyProps = Omit<ListProps, 'reasons'> & { readonly reason: Reason }
+
+function Remedy({ reason, versionHref, onRestored }: RemedyProps) {
+  const isAdministrator = useSession().may('administer')
+  switch (reason.kind) {
+    case 'deleted':
+      return <RestoreButton deletion={reason.deletion} onRestored={onRestored} />
+    case 'blocked':
+      return <PageButton href="/blocks" text="Open Blocks" />
+    case 'failed':
+      if (!isAdministrator) return null
+      return (
+        <PageButton
+          href={href`/repositories/${reason.repository}`}
+          text={`Open ${reason.repository}`}
+        />
+      )
+    case 'skipped':
+      return reason.remedy === undefined ? null : <Advice text={reason.remedy} />
+    case 'found':
+    case 'elsewhere':
+      return versionHref === undefined ? null : (
+        <PageButton href={versionHref} text="Open the version" />
+      )
+    case 'refused':
+    case 'missing':
+      return null
+  }
+}
+
+function PageButton({ href, text }: { readonly href: string; readonly text: string }) {
+  return (
+    <Link class="button" href={href}>
+      {text}
+    </Link>
+  )
+}
+
+type RestoreProps = Pick<ListProps, 'onRestored'> & { readonly deletion: Deletion }
+
+function RestoreButton({ deletion: { name, repository, deletion }, onRestored }: RestoreProps) {
+  const { may, maySomewhere } = useSession()
+  const restore = useAction(async () => {
+    const input = { target: name, repository, deletion }
+    const { skipped } = await callRepository<typeof restoreFromTrash>('restore', input)
+    if (skipped[0] !== undefined) throw new Error(`It remains in the trash: ${skipped[0].reason}`)
+    toast(`Restored ${name}. Run Maven with -U, because it caches failed lookups.`)
+    onRestored()
+  })
+  const [groupId, artifactId] = name.split(':')
+  // Only the node can tell the groupId of a path.
+  const mayRestore =
+    artifactId === undefined
+      ? maySomewhere('delete', { repository })
+      : may('delete', { repository, groupId, artifactId })
+  if (!mayRestore) return <span>An administrator can restore it from the trash.</span>
+  return (
+    <>
+      <Button
+        kind="primary"
+        label={`Restore ${name}`}
+        isBusy={restore.isBusy}
+        onClick={restore.run}
+      >
+        Restore
+      </Button>
+      <Link href={href`/trash?deletion=${deletion}`}>Show all that was deleted with it</Link>
+      <ProblemNotice problem={restore.problem} />
+    </>
+  )
+}

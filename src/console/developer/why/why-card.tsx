@@ -1,0 +1,133 @@
+/** Says why a build does not get an artifact. Pages that find nothing show one of these cards. */
+import type { ComponentChildren } from 'preact'
+import { Link } from 'wouter-preact'
+import {
+  type FailedRequest,
+  readFailedRequest,
+  subjectOfPath,
+} from '../../../safeguards/failed-request.ts'
+import { deletionReason } from '../../../safeguards/why.ts'
+import { useSession } from '../../api/session.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Loaded, Notice } from '../../components/feedback.tsx'
+import { Card } from '../../components/page.tsx'
+import { artifactHref } from '../links.ts'
+import { AccessReasons } from './access-reasons.tsx'
+import { DownloadCheck } from './download-check.tsx'
+import { loadDeletions, loadExplanation } from './load-reasons.ts'
+import { ReasonList } from './reason-list.tsx'
+
+type Changing = {
+  /** Called when the artifact has been restored or fetched. */
+  readonly onChange?: (() => void) | undefined
+}
+
+type WhyProps = Changing & {
+  readonly request: FailedRequest
+  /** Follows the card, unless the artifact is in the trash. */
+  readonly children?: ComponentChildren
+}
+
+export function WhyCard({ request, onChange, children }: WhyProps) {
+  const { groupId, artifactId, version, isDeploy } = request
+  const mayRead = useSession().maySomewhere('read', { groupId, artifactId })
+  const hasDownloadReasons = mayRead && !isDeploy && request.status !== 401
+  const explanation = useLoad(
+    async (signal) => (hasDownloadReasons ? loadExplanation(request, signal) : undefined),
+    [request],
+  )
+  const reload = () => {
+    explanation.reload()
+    onChange?.()
+  }
+  const isDeleted = explanation.value?.reasons.some(({ kind }) => kind === 'deleted')
+  return (
+    <>
+      <Card title={`Why ${isDeploy ? 'a deploy' : 'a download'} fails`}>
+        <div class="stack tight anywhere">
+          <p>
+            <code>{[groupId, artifactId, version ?? []].flat().join(':')}</code>
+          </p>
+          <OtherServer host={request.host} />
+          <AccessReasons request={request} />
+          {hasDownloadReasons && (
+            <Loaded from={explanation}>
+              {(loaded) =>
+                loaded && (
+                  <>
+                    <ReasonList
+                      reasons={loaded.reasons}
+                      versionHref={artifactHref(request, version)}
+                      onRestored={reload}
+                    />
+                    {(!isDeleted || loaded.reachesUpstream) && (
+                      <DownloadCheck
+                        key={JSON.stringify(request)}
+                        request={request}
+                        reachesUpstream={loaded.reachesUpstream}
+                        onServed={reload}
+                      />
+                    )}
+                  </>
+                )
+              }
+            </Loaded>
+          )}
+        </div>
+      </Card>
+      {isDeleted === false && children}
+    </>
+  )
+}
+
+function OtherServer({ host }: Pick<FailedRequest, 'host'>) {
+  const ownHosts = [location.host, new URL(useSession().publicUrl).host]
+  if (host === undefined || ownHosts.includes(host)) return null
+  return (
+    <Notice tone="warning">
+      The request went to {host}. If that is another server, copy the{' '}
+      <Link href="/">build settings</Link>. The reasons below apply to this server.
+    </Notice>
+  )
+}
+
+type PathProps = Changing & { readonly path: string; readonly repository: string }
+
+/** For a file or a folder. A path outside Maven's layout can only be found in the trash. */
+export function WhyForPath({ path, repository, onChange }: PathProps) {
+  const subject = subjectOfPath(path)
+  if (subject === undefined) return <Deletions path={path} onChange={onChange} />
+  const request = { ...subject, repository: repository || undefined, isDeploy: false }
+  return <WhyCard request={request} onChange={onChange} />
+}
+
+function Deletions({ path, onChange }: Changing & { readonly path: string }) {
+  const { value = [], reload } = useLoad((signal) => loadDeletions(path, signal), [path])
+  if (value.length === 0) return null
+  const onRestored = () => {
+    reload()
+    onChange?.()
+  }
+  return (
+    <Card title="In the trash">
+      <div class="stack tight">
+        <ReasonList reasons={value.map(deletionReason)} onRestored={onRestored} />
+      </div>
+    </Card>
+  )
+}
+
+type SearchProps = Changing & {
+  readonly query: string
+  readonly repository: string | undefined
+  readonly hasHits: boolean
+}
+
+/** For a pasted URL or build error, and for coordinates that a search does not find. */
+export function WhyForSearch({ query, repository, hasHits, onChange }: SearchProps) {
+  const read = readFailedRequest(query)
+  const isFromBuild = read?.host !== undefined || /\s/.test(query)
+  if (read === undefined || (hasHits && !isFromBuild)) return null
+  const request = { ...read, repository: read.repository ?? repository }
+  return <WhyCard request={request} onChange={onChange} />
+}

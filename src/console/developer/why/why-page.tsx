@@ -1,0 +1,36 @@
+import { useState } from 'preact/hooks'
+import { type FailedRequest, readFailedRequest } from '../../../safeguards/failed-request.ts'
+import { FieldError } from '../../components/field-errors.ts'
+import { Form, type FormValues, TextArea } from '../../components/form.tsx'
+import { Card, Page } from '../../components/page.tsx'
+import { WhyCard } from './why-card.tsx'
+
+const NO_ARTIFACT =
+  'This text names no artifact. Paste the lines with “Could not find” or “Could not transfer”, the URL of a file in a repository, or group:artifact:version.'
+
+/** The pasted text stays in the browser and out of its history, since a log may contain secrets. */
+export function WhyPage() {
+  const [question, setQuestion] = useState<{ request: FailedRequest; count: number }>()
+  const explain = ({ text }: FormValues) => {
+    const request = readFailedRequest(text('error'))
+    setQuestion(request && { request, count: (question?.count ?? 0) + 1 })
+    if (request === undefined) throw new FieldError('error', NO_ARTIFACT)
+  }
+  return (
+    <Page title="Build errors" description="Find out why a build got 404 or 403.">
+      <Card>
+        <Form submit="Explain" onSubmit={explain}>
+          <TextArea
+            name="error"
+            label="Error message, URL or coordinates"
+            placeholder="Could not find artifact com.acme:app:jar:1.0 in …"
+            hint="From Maven, Gradle or sbt. In a whole log, the first failure is explained."
+            rows={5}
+            required
+          />
+        </Form>
+      </Card>
+      {question && <WhyCard key={question.count} request={question.request} />}
+    </Page>
+  )
+}

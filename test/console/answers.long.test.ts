@@ -1,0 +1,149 @@
+/** The console explains failed builds and wrong input, and guards against slips. */
+import { beforeAll, describe, expect, test } from 'vitest'
+import { Upstream } from '../fixture/upstream.ts'
+import { type Actor, addLocalUser, pomPath, startCompany } from '../node/access/fixture.ts'
+import { fill, follow, press, signIn, submit } from './admin-fixture.ts'
+import { checkPage, openConsole, see } from './fixture.ts'
+import { deploy, pomOf } from './sample.ts'
+
+let admin: Actor
+let bob: Actor
+let upstream: Upstream
+
+beforeAll(async () => {
+  const company = await startCompany()
+  admin = company.admin
+  upstream = await Upstream.start()
+  await admin.ok(`repo add central --url ${upstream.url}`)
+  await admin.ok('repo add staging --type hosted --no-public')
+  await admin.ok('grant group:devs deploy --group com.acme')
+  bob = await addLocalUser(admin, 'bob --member-of devs')
+  return () => upstream.close()
+})
+
+const open = (path: string, refusals = [404]) =>
+  openConsole(admin.url, path, { token: admin.token, refusals })
+
+async function explain(page, text: string) {
+  await fill(page, { 'Error message, URL or coordinates': text })
+  await press(page, 'Explain')
+}
+
+describe('why a build fails', { tags: ['ci'] }, () => {
+  test("Maven's error for a deleted release leads to Restore", async () => {
+    await admin.deploy('com.acme:gone:1.0')
+    await admin.ok('delete com.acme:gone:1.0')
+    const page = await open('/')
+    await follow(page, 'Build errors')
+    await explain(page, 'BUILD FAILURE')
+    await see(page, 'This text names no artifact')
+    await explain(
+      page,
+      `[ERROR] Could not find artifact com.acme:gone:pom:1.0 in aether (${admin.url}/repository/public/)`,
+    )
+    await see(page, 'admin deleted com.acme:gone:1.0 on')
+    expect(await admin.ok('why com.acme:gone:1.0')).toMatch(/^admin deleted com.acme:gone:1.0 on/)
+    await checkPage(page, 'why-deleted')
+    await press(page, 'Restore com.acme:gone:1.0')
+    await see(page, 'comes from releases')
+    expect(await admin.status(`public/${pomPath('com.acme:gone:1.0')}`)).toBe(200)
+  })
+
+  test('a URL is explained as by aether why, and its download can be tried', async () => {
+    await admin.deploy('com.acme:held:2', 'staging')
+    const urlOf = (name: string) => `${admin.url}/repository/public/${pomPath(name)}`
+    const reason = 'It is in staging, which builds do not reach through public.'
+    expect(await admin.ok(`why ${urlOf('com.acme:held:2')}`)).toContain(reason)
+    const page = await open('/why')
+    await explain(page, urlOf('com.acme:held:2'))
+    await see(page, reason)
+
+    await explain(page, urlOf('org.lib:late:1'))
+    await see(page, 'builds will try to get it from central')
+    await press(page, 'Try the download')
+    await page.getByRole('alert').getByText('Not found').waitFor()
+    await checkPage(page, 'why-upstream')
+    upstream.answer(pomPath('org.lib:late:1'), { body: pomOf('org.lib:late:1') })
+    await press(page, 'Try the download')
+    await see(page, 'The download works')
+  })
+
+  test.each([
+    ['file', `/files/public/${pomPath('com.acme:file:1')}`, 'Download URL'],
+    ['folder', '/browse/com/acme/folder/1', 'folder-1.pom'],
+    ['tree', '/browse/com/acme/tree', 'Updated'],
+  ])('the page of a deleted %s restores it', async (name, path, shown) => {
+    await admin.deploy(`com.acme:${name}:1`)
+    await admin.ok(`delete com.acme:${name}:1`)
+    const page = await open(path)
+    await see(page, `admin deleted com.acme:${name}:1 on`)
+    if (name !== 'tree') await checkPage(page, `why-${name}`)
+    await press(page, `Restore com.acme:${name}:1`)
+    await see(page, shown)
+  })
+
+  test('a 403 is traced to the role of a token, or to a missing grant', async () => {
+    await bob.ok('token create ide --personal --role read')
+    const page = await openConsole(admin.url, '/why', { refusals: [404] })
+    await signIn(page, 'bob')
+    const failure = (groupId: string) =>
+      `Failed to deploy artifacts: Could not transfer artifact ${groupId}:app:pom:1 from/to aether (${admin.url}/repository/releases): status code: 403`
+    await explain(page, failure('com.acme'))
+    await see(page, 'Your token ide has only the role read.')
+    await checkPage(page, 'why-token')
+    await explain(page, failure('org.other'))
+    await see(page, 'user:bob has no permission to deploy org.other in releases.')
+    await explain(page, 'org.lib:text:1')
+    await see(page, 'user:bob has no permission to read org.lib.')
+  })
+})
+
+describe('forms and dialogs', { tags: ['ci'] }, () => {
+  test('an error stands at its field, and "30 days" is a duration', async () => {
+    const label = 'Keep versions deployed within'
+    const page = await open('/repositories/staging', [400])
+    await fill(page, { [label]: 'a while' })
+    await press(page, 'Preview')
+    await page.locator('.field').getByText(`“${label}” must be a duration`).waitFor()
+    await page.locator('[name=keepAge][aria-invalid=true]:focus').waitFor()
+    expect(await page.getByRole('alert').count()).toBe(1)
+    await checkPage(page, 'field-error')
+    await fill(page, { [label]: '30 days' })
+    await press(page, 'Preview')
+    await submit(page, 'Save rules')
+    const { repositories } = await admin.json('repo list')
+    expect(repositories.find(({ name }) => name === 'staging').keepAge).toBe('30d')
+  })
+
+  test('the dialogs of Delete and Remove name what depends on the target', async () => {
+    await deploy(admin, 'com.acme:base:1', { '.jar': 'a', '.pom': pomOf('com.acme:base:1') })
+    const pom = pomOf('com.acme:shop:3', '', ['com.acme:base:1'])
+    await deploy(admin, 'com.acme:shop:3', { '.jar': 'b', '.pom': pom })
+    await expect
+      .poll(async () => (await admin.run('affected com.acme:base:1')).stdout)
+      .toContain('shop')
+    const page = await open('/artifacts/com.acme/base/1')
+    await page.locator('.destructive', { hasText: 'Delete' }).click()
+    await page.getByRole('dialog').getByText('com.acme:shop 3').waitFor()
+    await checkPage(page, 'delete-needed')
+    await page.goto(`${admin.url}/console/repositories/central`)
+    await press(page, 'Remove repository central')
+    await see(page, 'Builds reach it through public.')
+    await checkPage(page, 'remove-member')
+  })
+
+  test('a new token deploys by default, and stays on screen until Done', async () => {
+    const page = await openConsole(admin.url, '/tokens')
+    await signIn(page, 'bob')
+    await submit(page, 'New token', { Name: 'laptop' })
+    const dialog = page.getByRole('dialog', { name: 'Your new token' })
+    await dialog.waitFor()
+    for (let count = 0; count < 3; count++) await page.keyboard.press('Escape')
+    await checkPage(page, 'token-kept')
+    expect(await dialog.isVisible()).toBe(true)
+    await press(page, 'Done')
+    await dialog.waitFor({ state: 'hidden' })
+    await page.getByRole('row', { name: /laptop deploy/ }).waitFor()
+    await checkPage(page, 'tokens-revoke')
+  })
+})
