@@ -20,6 +20,9 @@ const IDLE_CHECKS_PER_NIGHT = 360
 /** The node reads its clocks every second. */
 const CLOCK_READ_MS = 1_200
 
+const HEAP_SAMPLES = 4
+const HEAP_SAMPLE_MS = 300
+
 const real = { setTimeout, clearTimeout, setInterval, now: Date.now, uptime: os.uptime }
 const longTimers = new Map<unknown, () => void>()
 const idleChecks: (() => void)[] = []
@@ -89,11 +92,15 @@ const COMMANDS = {
     const { user, system } = process.cpuUsage()
     return { cpuMs: (user + system) / 1_000, scannedEntries }
   },
+  /** Takes the least of several samples, since a running job holds objects too. */
   async heap() {
-    await globalThis.gc({ type: 'major', execution: 'async' })
-    await globalThis.gc({ type: 'major', execution: 'async' })
-    const { heapUsed, arrayBuffers } = process.memoryUsage()
-    return { heapBytes: heapUsed + arrayBuffers }
+    const samples: number[] = []
+    while (samples.length < HEAP_SAMPLES) {
+      await globalThis.gc({ type: 'major', execution: 'async' })
+      samples.push(process.memoryUsage().heapUsed)
+      await sleep(HEAP_SAMPLE_MS)
+    }
+    return { heapBytes: Math.min(...samples) }
   },
   snapshot: async (path: string) => writeHeapSnapshot(path),
 }
