@@ -12,8 +12,8 @@ import { type Month, Year } from './year-run.ts'
 const SIZE = { modules: 3, builds: 20, releases: 6, libraries: 10 }
 const MONTHS = 3
 
-/** LevelDB's log holds up to this much before it is compacted, whatever the content. */
-const DISK_BYTES_FIXED = 12e6
+/** LevelDB keeps up to two logs of 8 MiB, whatever the content. */
+const DISK_BYTES_FIXED = 16 * 2 ** 20
 
 test.concurrent.for([
   ['default settings', false],
@@ -35,6 +35,7 @@ test.concurrent.for([
   if (hasRules) expect(live).toBeLessThan(1.1)
   else expect(live).toBeGreaterThan(1.4)
   expect(last.disk.bytes).toBeLessThan(1.3 * last.liveBytes + DISK_BYTES_FIXED)
+  expect(last.chunks.bytes).toBeLessThan(1.2 * last.liveBytes)
   expect(growthOf(({ chunks }) => chunks.files)).toBeLessThan(1.2 * live)
   expect(growthOf(({ heapBytes }) => heapBytes)).toBeLessThan(1.2)
   expect(growthOf(({ series }) => series)).toBeLessThan(1.05)
