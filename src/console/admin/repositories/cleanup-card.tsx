@@ -99,23 +99,32 @@ export function CleanupCard({ repository, onChange }: CleanupProps) {
       </Card>
       {outcome?.report.dryRun && (
         <Card title="Preview" actions={nextStep(outcome)}>
-          <WarningList warnings={outcome.report.warnings} />
-          <p role="status">
-            These rules would move <strong>{amountOf(outcome.report)}</strong> to the trash, and
-            keep {keptOf(outcome.report)}.
-          </p>
-          <Table
-            label="Versions to remove"
-            columns={COLUMNS}
-            rows={outcome.report.listed.toSorted((a, b) => compareNames(a.artifact, b.artifact))}
-            keyOf={({ artifact }) => artifact}
-            rowsMax={20}
-          />
-          <Surplus report={outcome.report} />
-          <Needed report={outcome.report} />
+          <CleanupPreview report={outcome.report} />
         </Card>
       )}
       {outcome?.report.dryRun === false && <Done report={outcome.report} />}
+    </>
+  )
+}
+
+/** What the rules would remove, from the report of a dry run. */
+export function CleanupPreview({ report }: { readonly report: Report }) {
+  return (
+    <>
+      <WarningList warnings={report.warnings} />
+      <p role="status">
+        These rules would move <strong>{amountOf(report)}</strong> to the trash, and keep{' '}
+        {keptOf(report)}.
+      </p>
+      <Table
+        label="Versions to remove"
+        columns={COLUMNS}
+        rows={report.listed.toSorted((a, b) => compareNames(a.artifact, b.artifact))}
+        keyOf={({ artifact }) => artifact}
+        rowsMax={20}
+      />
+      <Surplus report={report} />
+      <Needed report={report} />
     </>
   )
 }
