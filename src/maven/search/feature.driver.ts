@@ -14,8 +14,9 @@ import {
   type Principal,
 } from '../../slice/index.ts'
 import type { Refusal } from '../model/refusal.ts'
-import { type Scope, scopeOf } from '../policy/access/scope.ts'
+import { Scope, scopeOf } from '../policy/access/scope.ts'
 import type { DownloadPolicy } from '../policy/download-policy.ts'
+import type { DownloadStore } from '../policy/usage/download-store.ts'
 import { JarReader } from '../read/jar/stored-jar.ts'
 import { Tickets } from '../read/jar/tickets.ts'
 import type { Reader } from '../read/reader.ts'
@@ -34,6 +35,7 @@ import { browse } from './details/browse.ts'
 import { listDependents } from './details/dependents.ts'
 import { describePom } from './details/pom-details.ts'
 import { SEARCH_SPACE } from './index-store.ts'
+import { Popularity } from './popularity.ts'
 import { type SearchParts, search } from './search.ts'
 import { SearchIndex, type SearchIndexParts } from './search-index.ts'
 
@@ -45,6 +47,7 @@ export type CatalogParts = {
   readonly repositories: Repositories
   readonly reader: Reader
   readonly policy: DownloadPolicy
+  readonly downloads: DownloadStore
   readonly jobs: Jobs
   readonly pace: Pace
   readonly sleep: (ms: number) => Promise<void>
@@ -89,7 +92,8 @@ export class ArtifactCatalog {
     })
     const refresh = () => this.index.refresh()
     const catalog = new Catalog(space, sleep)
-    this.search = { store, reader, space, policy, refresh, catalog }
+    const popularity = new Popularity(parts)
+    this.search = { store, reader, space, policy, refresh, catalog, popularity }
     this.details = { store, reader, policy, tickets, hosting }
     this.archetypes = new Archetypes({ search: this.search, reader, sleep })
   }
@@ -132,13 +136,22 @@ export class ArtifactCatalog {
   }
 }
 
+function hostedPartOf({ principal, members }: Scope): Scope {
+  return new Scope(
+    principal,
+    members.filter(({ type }) => type === 'hosted'),
+  )
+}
+
 /** The getter is called for each request, since the service may be started again. */
 export function catalogMethods(catalog: () => ArtifactCatalog): readonly AdminMethod[] {
   return [
-    defineAdminMethod(api.findArtifacts, ({ q: text, repository, limit }, { principal }) =>
-      catalog().within(principal, repository, (scope) =>
-        search(catalog().search, scope, { text, limit }),
-      ),
+    defineAdminMethod(
+      api.findArtifacts,
+      ({ q: text, repository, hostedOnly, limit }, { principal }) =>
+        catalog().within(principal, repository, (scope) =>
+          search(catalog().search, hostedOnly ? hostedPartOf(scope) : scope, { text, limit }),
+        ),
     ),
     defineAdminMethod(api.browse, (input, { principal }) =>
       catalog().within(principal, input.repository, (it) => browse(catalog().search, it, input)),

@@ -20,8 +20,10 @@ import type { ArtifactStore } from '../store/store.ts'
 import { pagesIn } from '../store/walk.ts'
 import type { Catalog, StoredCatalogEntry } from './catalog.ts'
 import { versionOfClass } from './class-list.ts'
+import { areProxies } from './details/artifact-details.ts'
 import { bucketOf, entryKey, versionKey } from './index-store.ts'
 import { newestVersion } from './newest-version.ts'
+import type { Popularity } from './popularity.ts'
 import { parseQuery, type Query } from './query.ts'
 import {
   BestMatches,
@@ -37,6 +39,7 @@ export type SearchParts = {
   readonly reader: Reader
   readonly space: MapSpace
   readonly catalog: Catalog
+  readonly popularity: Popularity
   readonly policy: DownloadPolicy
   /** Brings the index up to date, and resolves with whether indexing goes on. */
   readonly refresh: () => Promise<boolean>
@@ -89,7 +92,7 @@ function isVisible(scope: Scope, line: StoredCatalogEntry): boolean {
 
 /** The best first. */
 async function matchesOf(
-  { space, catalog }: SearchParts,
+  { space, catalog, popularity }: SearchParts,
   scope: Scope,
   query: Query,
   limit: number,
@@ -114,10 +117,12 @@ async function matchesOf(
   const best = new BestMatches(limit + SPARE_MATCHES + 1)
   const version = query.kind === 'coordinates' ? query.version : undefined
   const rankOf = rankerFor(query)
+  const isByTime = query.kind !== 'coordinates' && query.words.length === 0
+  const useOf = isByTime ? () => 0 : await popularity.current()
   const listed = await catalog.forEach((entry) => {
     const rank = rankOf(entry)
     if (rank === undefined || !isVisible(scope, entry)) return
-    best.offer({ artifactDirectory: entry.artifactDirectory, rank, version })
+    best.offer({ artifactDirectory: entry.artifactDirectory, rank, use: useOf(entry), version })
   })
   if (!listed.ok) return listed
   if (query.kind === 'coordinates') {
@@ -187,6 +192,7 @@ async function hitOf(
     updatedMs: Math.max(...times),
     blocked: file ? blockOnFile(parts.policy, file) : blockOnVersion(parts.policy, files),
     missingVersion: match.version === version ? undefined : match.version,
+    isHighestCached: (version !== named.value && areProxies(scope, [...holders])) || undefined,
     path: file?.place.path,
     classes: classes?.names.slice(0, CLASSES_MAX),
   })
