@@ -13,6 +13,7 @@ import { AdvisoryPage } from './advisories/advisory-page.tsx'
 import { HitList } from './hit-list.tsx'
 import { IndexingNotice } from './marks.tsx'
 import { RepositoryFilter } from './repositories.tsx'
+import { WhyForSearch } from './why/why-card.tsx'
 
 /** Keys that follow each other faster than this cause one request. */
 const TYPING_PAUSE_MS = 60
@@ -62,6 +63,12 @@ function ArtifactSearch({ q }: { readonly q: string }) {
         {(answer) => (
           <>
             <IndexingNotice isIndexing={answer.isIndexing} />
+            <WhyForSearch
+              query={answer.q}
+              repository={repository}
+              hasHits={answer.hits.length > 0}
+              onChange={found.reload}
+            />
             <Card>
               {answer.hits.length > 0 ? (
                 <HitList hits={answer.hits} />

@@ -10,6 +10,7 @@ import type { PageProps } from '../../page-route.ts'
 import { FindingsNotice } from '../advisories/findings-card.tsx'
 import { LibraryPage, NewestBadge } from '../library/library-page.tsx'
 import { type ArtifactId, artifactHref, browseCrumbs } from '../links.ts'
+import { WhyCard } from '../why/why-card.tsx'
 import { ClaimCard } from './claim-card.tsx'
 import { Contents } from './contents.tsx'
 import { Dependencies, Dependents } from './dependencies.tsx'
@@ -32,7 +33,8 @@ export function Artifact({ params }: PageProps<'group' | 'artifact' | 'version'>
     [name, params.version, repository],
     { refreshMs: REFRESH_MS },
   )
-  if (loading.problem?.status === 404) return <NotHere id={id} version={params.version} />
+  if (loading.problem?.status === 404)
+    return <NotHere id={id} version={params.version} onChange={loading.reload} />
   return (
     <Loaded from={loading}>
       {(shown) => {
@@ -131,7 +133,15 @@ function ArchiveLink({
   )
 }
 
-function NotHere({ id, version }: { readonly id: ArtifactId; readonly version: string }) {
+type NotHereProps = {
+  readonly id: ArtifactId
+  readonly version: string
+  readonly onChange: () => void
+}
+
+function NotHere({ id, version, onChange }: NotHereProps) {
+  const repository = useQueryParameter('repository')[0] || undefined
+  const request = { ...id, version: version || undefined, repository, isDeploy: false }
   const next =
     version === '' ? (
       <Link class="button" href={href`/search?q=${id.artifactId}`}>
@@ -148,12 +158,11 @@ function NotHere({ id, version }: { readonly id: ArtifactId; readonly version: s
         <Empty
           title={`This ${version === '' ? 'artifact' : 'version'} was not found`}
           action={next}
-        >
-          It was never deployed or fetched, it was deleted, or you do not have permission to read
-          it.
-        </Empty>
+        />
       </Card>
-      <ClaimCard name={`${id.groupId}:${id.artifactId}`} />
+      <WhyCard request={request} onChange={onChange}>
+        <ClaimCard name={`${id.groupId}:${id.artifactId}`} />
+      </WhyCard>
     </Page>
   )
 }
