@@ -35,6 +35,7 @@ import { defineVerify } from './commands/verify/command.ts'
 import { defineWebhook } from './commands/webhook/command.ts'
 import { defineCompletion } from './help/completion.ts'
 import { commandIn, defineHelp } from './help/help.ts'
+import { refuseUnknownCommand } from './help/unknown-command.ts'
 import { collect } from './input/collect.ts'
 import { repositoryOption, withoutServer } from './input/global-options.ts'
 import { numberFlag } from './input/number-flag.ts'
@@ -71,24 +72,14 @@ export async function runCli(
     const message = error.message.replace(/^error: /, '').replaceAll('\n', ' ')
     const command = commandIn(program, args)
     const name = command === program ? program.name() : `${program.name()} ${pathOf(command)}`
-    const isUnknown = command === program && error.code === 'commander.unknownCommand'
+    const next = `See ${name} --help.`
     const failure =
-      (isUnknown ? refuseSubcommand(program) : undefined) ??
-      badUsage(message, `See ${name} --help.`)
+      error.code === 'commander.unknownCommand'
+        ? refuseUnknownCommand(command, next)
+        : badUsage(message, next)
     return print(err(failure), args.includes('--json'), environment)
   }
   return exitCode
-}
-
-/** For a verb without its noun, such as `aether restore`. */
-function refuseSubcommand(program: Command): Failure | undefined {
-  const [verb] = program.args
-  const meant = program.commands
-    .flatMap((noun) => noun.commands)
-    .filter((command) => command.name() === verb)
-  if (meant.length === 0) return undefined
-  const message = `unknown command '${verb}' (Did you mean ${meant.map(pathOf).join(', ')}?)`
-  return badUsage(message, 'See aether --help.')
 }
 
 type GlobalFlags = { server?: string; token?: string; repository?: string[]; json?: boolean }
@@ -267,7 +258,9 @@ function defineArtifacts(program: Command, run: (work: Work) => Promise<void>): 
   program
     .command('why <group:artifact:version>')
     .addOption(repositoryOption('repository to query (default: public)'))
-    .description('explain where a version comes from, and why upstreams are not queried for it')
+    .description(
+      'explain where a version comes from, or why builds do not get it; also accepts a file URL',
+    )
     .action((artifact: string) =>
       run(async (session) => (await import('./commands/repo/why.ts')).why(artifact, session)),
     )

@@ -14,9 +14,9 @@ const MEANINGS: Readonly<Record<string, readonly string[]>> = {
   create: ['init', 'set', 'apply'],
   add: ['set', 'apply'],
   new: ['create'],
-  rm: ['purge', 'clear'],
-  remove: ['purge', 'clear'],
-  delete: ['purge', 'clear'],
+  rm: ['clear'],
+  remove: ['clear'],
+  delete: ['clear'],
   ls: ['status'],
   list: ['status'],
   show: SHOWING,
@@ -47,16 +47,16 @@ const MEANINGS: Readonly<Record<string, readonly string[]>> = {
 const TYPO_LENGTH_MIN = 4
 
 /** Rejects the first argument of `parent`, which is none of its subcommands. */
-export function refuseUnknownCommand(parent: Command): Failure {
+export function refuseUnknownCommand(parent: Command, next: string): Failure {
   const [word = ''] = parent.args
   const meant = commandsMeantBy(word.toLowerCase(), parent).map(pathOf)
   const suggestion = meant.length === 0 ? '' : ` (Did you mean ${meant.join(', ')}?)`
-  const name = parent.parent === null ? 'aether' : `aether ${pathOf(parent)}`
-  return badUsage(`unknown command '${word}'${suggestion}`, `See ${name} --help.`)
+  return badUsage(`unknown command '${word}'${suggestion}`, next)
 }
 
 function commandsMeantBy(word: string, parent: Command): readonly Command[] {
-  const visible = parent.createHelp().visibleCommands(parent)
+  const shown = parent.createHelp().visibleCommands(parent)
+  const visible = parent.commands.filter((it) => shown.includes(it))
   // A verb without its noun, such as `aether restore`.
   const withNoun = visible.flatMap((noun) => subcommandOf(noun, word) ?? [])
   if (withNoun.length > 0) return withNoun
