@@ -23,10 +23,12 @@ export function permissionsOfRole({ role, repositories, groupIds }: ScopedRole):
  * has no text from `needed`, so it can be part of a status line.
  */
 export function describeTokenLimit(token: ScopedRole, needed: Permission): string | undefined {
-  const { role, groupIds } = token
+  const { role, groupIds, repositories } = token
   const allows = (scoped: ScopedRole) =>
     new PermissionIndex(permissionsOfRole(scoped)).find(needed.action, targetOf(needed))
   if (!allows({ role })) return `has only the role ${role}`
-  if (!allows({ role, groupIds })) return 'is limited to other groupIds'
-  return allows(token) ? undefined : 'is limited to other repositories'
+  if (allows(token)) return undefined
+  const isGroupExcluded = needed.groupId !== undefined && !allows({ role, groupIds })
+  const isAboutGroups = isGroupExcluded || allows({ role, repositories })
+  return `is limited to other ${isAboutGroups ? 'groupIds' : 'repositories'}`
 }

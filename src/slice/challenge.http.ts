@@ -35,10 +35,10 @@ export function challengeOf(
   return { problem: { status: 403, title: 'Forbidden', detail }, headers: {} }
 }
 
-/** Says that a new token helps, and that no grant is missing. */
+/** Says that a personal token allows less than its user's grants. */
 export function limitHint(limit: string | undefined): string {
   if (limit === undefined) return ''
-  return ` The user has this permission, but ${limit}. Create a token without that limit, under My tokens in the console.`
+  return ` However, ${limit}. Create a token without that limit, under My tokens in the console.`
 }
 
 /** How the instances of a blueprint get rights in the repository; nothing for other principals. */

@@ -54,9 +54,8 @@ function forbiddenProblem(principal: Principal, why: Refusal): ProblemResponse {
   if (principal.isAnonymous) return { problem, headers }
   if (summary !== undefined) return problemOf(why)
   const limit = needed && principal.explainLimit?.(needed)
-  const title = limit
-    ? `${problem.title}: ${limit}, although the user may ${needed.action} this`
-    : `${problem.title}: the token '${principal.name}' ${lackOf(needed)}`
+  const cause = limit ?? `the token '${principal.name}' ${lackOf(needed)}`
+  const title = `${problem.title}: ${cause}`
   return { problem: { ...problem, title }, headers }
 }
 

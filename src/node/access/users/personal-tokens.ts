@@ -6,11 +6,11 @@ import { boundedMap } from '../../../base/bounded-map.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import {
   createPrincipal,
+  describePermission,
+  intersect,
   type Permission,
-  PermissionIndex,
   type Principal,
   type Problem,
-  targetOf,
 } from '../../../slice/index.ts'
 import { type Credential, digestOf, expiredToken, type TokenVerifier } from '../credential.ts'
 import type { AccessPolicy } from '../policy.ts'
@@ -114,10 +114,17 @@ export class PersonalTokens implements TokenVerifier {
     })
   }
 
+  /** `needed` may be a whole repository, so each grant that covers a part of it counts. */
   #explainLimit(user: UserRecord, token: TokenRecord, needed: Permission): string | undefined {
-    const ofUser = new PermissionIndex(this.#options.policy().ofUser(user))
-    const limit = ofUser.find(needed.action, targetOf(needed)) && describeTokenLimit(token, needed)
-    return limit && `the token '${token.name}' of ${user.name} ${limit}`
+    let explanation: string | undefined
+    for (const granted of this.#options.policy().ofUser(user)) {
+      const part = intersect(granted, needed)
+      if (part?.action !== needed.action) continue
+      const limit = describeTokenLimit(token, part)
+      if (limit === undefined) return undefined
+      explanation ??= `the token '${token.name}' ${limit}, although ${user.name} may ${describePermission(granted)}`
+    }
+    return explanation
   }
 }
 
