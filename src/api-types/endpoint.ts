@@ -111,6 +111,8 @@ export const ProblemBody = z.object({
   kind: z.optional(z.string()),
   /** The command to run next. */
   next: z.optional(z.string()),
+  /** The invalid inputs by name, if `detail` describes only what a valid request looks like. */
+  issues: z.optional(z.string()),
   /** All faults of a blueprint. */
   faults: z.optional(z.array(z.object({ line: z.optional(z.int()), detail: z.string() }))),
   requestId: z.optional(z.string()),

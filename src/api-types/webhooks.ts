@@ -7,7 +7,14 @@ export type WebhookEvent = Infer<typeof WebhookEvent>
 /** Those of a webhook that names none. */
 export const DEFAULT_EVENTS: readonly WebhookEvent[] = ['deploy', 'delete']
 
-const Name = z.string().check(z.regex(/^[a-z0-9][a-z0-9_-]{0,62}$/))
+const Name = z
+  .string()
+  .check(
+    z.regex(
+      /^[a-z0-9][a-z0-9_-]{0,62}$/,
+      'must contain only lowercase letters, digits, - and _ (at most 63)',
+    ),
+  )
 
 const Webhook = z.object({
   name: Word,
@@ -44,10 +51,18 @@ export const addWebhook = endpoint({
   audit: { action: 'add', subject: 'webhook {name}' },
   body: z.strictObject({
     name: Name,
-    url: z.url({ protocol: /^https?$/ }).check(z.maxLength(2_000)),
+    url: z
+      .url({ protocol: /^https?$/, error: 'must be an http or https URL' })
+      .check(z.maxLength(2_000)),
     events: z.optional(z.array(WebhookEvent).check(z.minLength(1))),
-    repository: z.optional(z.string().check(z.regex(/^[\w.-]{1,100}$/))),
-    groupId: z.optional(z.string().check(z.regex(/^[\w-]+(\.[\w-]+)*$/), z.maxLength(500))),
+    repository: z.optional(
+      z.string().check(z.regex(/^[\w.-]{1,100}$/, 'must be a repository name')),
+    ),
+    groupId: z.optional(
+      z
+        .string()
+        .check(z.regex(/^[\w-]+(\.[\w-]+)*$/, 'must be a groupId like com.acme'), z.maxLength(500)),
+    ),
   }),
   usage:
     'A webhook needs a name and an http or https URL. The name may contain lowercase letters, digits, - and _. ' +

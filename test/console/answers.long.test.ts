@@ -115,6 +115,16 @@ describe('forms and dialogs', { tags: ['ci'] }, () => {
     expect(repositories.find(({ name }) => name === 'staging').keepAge).toBe('30d')
   })
 
+  test('the errors of a token form stand at their fields', async () => {
+    const page = await open('/access/tokens', [400])
+    await press(page, 'Create token')
+    await fill(page, { Name: 'My CI', 'Maven groups': 'com.acme.*' })
+    await press(page, 'Create')
+    await see(page, '“Name” must contain only lowercase letters')
+    await see(page, '“Maven groups” must be a groupId')
+    expect(await page.getByRole('alert').count()).toBe(2)
+  })
+
   test('the dialogs of Delete and Remove name what depends on the target', async () => {
     await deploy(admin, 'com.acme:base:1', { '.jar': 'a', '.pom': pomOf('com.acme:base:1') })
     const pom = pomOf('com.acme:shop:3', '', ['com.acme:base:1'])
@@ -144,6 +154,7 @@ describe('forms and dialogs', { tags: ['ci'] }, () => {
     await press(page, 'Done')
     await dialog.waitFor({ state: 'hidden' })
     await page.getByRole('row', { name: /laptop deploy/ }).waitFor()
-    await checkPage(page, 'tokens-revoke')
+    await press(page, 'Revoke laptop')
+    await see(page, 'No use of it is recorded.')
   })
 })

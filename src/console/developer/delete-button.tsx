@@ -125,6 +125,7 @@ function Preview({ planned }: { readonly planned: Infer<typeof deleteArtifacts.o
   )
   return (
     <>
+      {isProxy === false && <DeletionDependents deleted={listed} hasMore={total > listed.length} />}
       <p role="status">
         This moves{' '}
         <strong>
@@ -135,7 +136,6 @@ function Preview({ planned }: { readonly planned: Infer<typeof deleteArtifacts.o
           ? 'The next build fetches them again, if the upstream still has them.'
           : 'Builds that need these files will fail.'}
       </p>
-      {isProxy === false && <DeletionDependents deleted={listed} hasMore={total > listed.length} />}
       <WarningList warnings={planned.warnings} />
       {remainingParent && (
         <Notice>

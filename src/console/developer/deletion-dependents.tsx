@@ -35,7 +35,7 @@ export function DeletionDependents({ deleted, hasMore }: Props) {
         }
         return (
           <div class="notice warning anywhere">
-            <strong>This is needed by:</strong>
+            <strong>What you delete is needed by:</strong>
             {names.slice(0, NAMES_MAX).map((name) => (
               <p key={name}>{name}</p>
             ))}

@@ -11,6 +11,7 @@ import { shellWord } from '../../base/shell-word.ts'
 import { ADMIN_TOKEN_IN_BUILDS } from '../../safeguards/credentials.ts'
 import { describePermission } from '../../slice/principal.ts'
 import { SecretDialog } from '../admin/components/secret-dialog.tsx'
+import { TokenUse } from '../admin/components/token-use.tsx'
 import { type Answer, call } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
@@ -113,7 +114,7 @@ function columnsOf(current: string, onRevoked: () => void): readonly Column<Toke
     {
       title: 'Actions',
       kind: 'actions',
-      cell: ({ name }) =>
+      cell: ({ name, lastUsedMs }) =>
         name !== current && (
           <DialogButton
             text="Revoke"
@@ -124,7 +125,9 @@ function columnsOf(current: string, onRevoked: () => void): readonly Column<Toke
             isDangerous
             onSubmit={() => revoke(name)}
           >
-            <p>The token stops working immediately.</p>
+            <p>
+              The token stops working immediately. <TokenUse lastUsedMs={lastUsedMs} />
+            </p>
           </DialogButton>
         ),
     },

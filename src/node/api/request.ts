@@ -99,5 +99,9 @@ function validate(
   { usage }: Endpoint,
 ): Result<unknown, ApiRefusal> {
   const parsed = z.safeParse(schema, value)
-  return parsed.success ? ok(parsed.data) : err(badRequest(usage ?? describeIssues(parsed.error)))
+  if (parsed.success) return ok(parsed.data)
+  const issues = describeIssues(parsed.error)
+  if (usage === undefined) return err(badRequest(issues))
+  const problem = { ...badRequest(usage).problem, issues }
+  return err({ problem })
 }

@@ -12,6 +12,7 @@ import { Time } from '../../components/time.tsx'
 import { WarningList } from '../../components/warning-list.tsx'
 import { ConfirmButton } from '../components/confirm-button.tsx'
 import { SecretDialog } from '../components/secret-dialog.tsx'
+import { TokenUse } from '../components/token-use.tsx'
 import { useLockoutReview } from './lockout.ts'
 import { RoleFields, RoleSummary, roleOf } from './rights-fields.tsx'
 
@@ -39,14 +40,15 @@ export function Tokens() {
   const actions: Column<Token> = {
     title: 'Actions',
     kind: 'actions',
-    cell: ({ name }) => (
+    cell: ({ name, lastUsedMs }) => (
       <ConfirmButton
         verb="Revoke"
         subject={`token ${name}`}
         review={() => review({ kind: 'revoke-token', name })}
         onConfirm={() => revoke(name)}
       >
-        The token stops working immediately, and its grants are removed.
+        The token stops working immediately, and its grants are removed.{' '}
+        <TokenUse lastUsedMs={lastUsedMs} />
       </ConfirmButton>
     ),
   }
