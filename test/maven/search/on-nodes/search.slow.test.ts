@@ -208,6 +208,8 @@ describe('details', () => {
   test('take licence and dependencies from the effective POM', async () => {
     expect(await read(admin, `artifacts/${CART}/versions/1.10/pom`)).toEqual({
       description: 'Holds what customers buy',
+      packaging: 'jar',
+      managesVersions: true,
       licenses: [{ name: 'MIT', spdx: 'MIT', url: 'https://example.com/mit' }],
       parent: 'com.acme.shop:parent:1',
       dependencies: [
