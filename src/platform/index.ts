@@ -1,4 +1,5 @@
 export { serviceOwner } from './agent/instance-token.ts'
+export { directoriesIn } from './data/directory-list.ts'
 export { artifactsInUse } from './deployments/artifacts-in-use.ts'
 export type { Author } from './deployments/checks.ts'
 export { configOf } from './deployments/instance-settings.ts'
@@ -21,6 +22,7 @@ export {
   BLUEPRINTS,
   CLIENT_KEYS,
   type ClientKeyRecord,
+  DIRECTORIES,
   decodeBlueprintRecord,
   decodeRecord,
   INSTANCE_KEY,

@@ -207,7 +207,10 @@ export class Platform {
     return new Agent({
       self,
       state,
-      prepare: (task) => preparation.prepare(task, this.#connection.runner?.isOutdated ?? false),
+      prepare: (task) =>
+        preparation
+          .prepare(task, this.#connection.runner?.isOutdated ?? false)
+          .finally(() => this.directories.notePrepared(task.id)),
       run: (specs) => void this.#connection.run(specs),
       isBusy: (id) => this.routes.isBusy(id),
       // On a single node nobody takes over, so instances keep running until it is back.

@@ -296,7 +296,7 @@ function damaged(what: string, at?: Damage): AetherError {
     'data-damaged',
     `consensus log: ${what}`,
     'A node must not vote with a damaged consensus log. The consensus log was left unchanged. ' +
-      'If the other members form a majority, these steps are enough: remove this node from the cluster, empty its data directory and add it as a new member.',
+      'If the other members form a majority, these steps are enough: remove this node from the cluster, move its data directory aside and add it as a new member.',
     at && new DamagedPlace(at),
   )
 }

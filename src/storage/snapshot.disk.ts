@@ -114,7 +114,7 @@ function unwrap(bytes: Uint8Array, path: string): Uint8Array {
     throw new AetherError(
       'data-damaged',
       `${path} is damaged`,
-      'check the disk; restore the data directory from a backup. In a cluster, you can instead empty the directory and add the node again',
+      'check the disk; restore the data directory from a backup. In a cluster, you can instead move the directory aside and add the node again',
     )
   }
   if (format[0] !== FORMAT) {

@@ -55,10 +55,11 @@ export function replacement(self: NodeId): string {
 /** The commands for a node that is no longer a member. */
 function readdition(self: NodeId): string {
   return [
-    'On this machine, stop any remaining processes with `aether stop --data <directory>` and empty the data directory.',
+    'On this machine, stop any remaining processes with `aether stop --data <directory>` and move the data directory aside.',
+    'Do not delete it: its folder `instances` has the only copy of the data of applications with `data = true`.',
     'Then run `aether cluster invite` on another node. It prints a command. Run that command on this machine, and start this node.',
     'To join without an invitation, set `join = true` in [cluster] and start this node. Then, on another node, run',
     `\`aether cluster add ${shellWord(self)}\`. The other nodes copy the data to the added node.`,
-    'If `auto_join` is set, you only need to empty the data directory and start this node.',
+    'If `auto_join` is set, you only need to move the data directory aside and start this node.',
   ].join('\n')
 }

@@ -87,7 +87,7 @@ function altered(key: string, cause: unknown): AetherError {
   return new AetherError(
     'data-damaged',
     `the encrypted value of ${key} was altered`,
-    'restore the data directory from a backup or, in a multi-node cluster, empty the directory and add the node again',
+    'restore the data directory from a backup or, in a multi-node cluster, move the directory aside and add the node again',
     cause,
   )
 }

@@ -108,6 +108,6 @@ export function logMissing(detail: string): AetherError {
   return new AetherError(
     'data-damaged',
     `the consensus log does not belong to this data directory: ${detail}`,
-    'restore the data directory from a backup or, in a multi-node cluster, empty the directory and add the node again',
+    'restore the data directory from a backup or, in a multi-node cluster, move the directory aside and add the node again',
   )
 }

@@ -298,7 +298,7 @@ function partMissing(part: string): AetherError {
   return new AetherError(
     'data-damaged',
     `${part} is missing from the data directory`,
-    'restore the data directory from a backup or, in a multi-node cluster, empty the directory and add the node again',
+    'restore the data directory from a backup or, in a multi-node cluster, move the directory aside and add the node again',
   )
 }
 

@@ -76,7 +76,7 @@ function explainStranding(
   absent: readonly NodeId[],
 ): string {
   const known = `this node has missed membership changes. Its member list is at version ${committed.epoch} and does not include ${node}. The list on ${node} is at version ${epoch}`
-  const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}. Then empty this node's data directory and join with an invitation. To join without an invitation, set \`join = true\` in [cluster] and start this node. Then run \`aether cluster add ${shellWord(self)}\` on ${node}`
+  const way = `run \`aether cluster remove ${shellWord(self)}\` on ${node}. Then move this node's data directory aside and join with an invitation. To join without an invitation, set \`join = true\` in [cluster] and start this node. Then run \`aether cluster add ${shellWord(self)}\` on ${node}`
   return `${known}. If ${listed(absent, 'or')} does not come back with its original disk, ${way}`
 }
 

@@ -297,6 +297,6 @@ function missing(slot: SlotNumber, found: SlotNumber): AetherError {
   return new AetherError(
     'data-damaged',
     `the consensus log continues with slot ${found}, but slot ${slot} was expected`,
-    'remove this node from the cluster and add it again with an empty data directory',
+    'remove this node from the cluster, move its data directory aside and add the node again',
   )
 }

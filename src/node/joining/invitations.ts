@@ -15,6 +15,7 @@ import type { Cluster } from '../../cluster/cluster.driver.ts'
 import { fingerprintOf } from '../../cluster/control/keyring.driver.ts'
 import type { Report } from '../../cluster/index.ts'
 import { type InvitationListener, parseAddress } from '../../cluster/wire/index.ts'
+import { DIRECTORIES, directoriesIn } from '../../platform/index.ts'
 import type { ClusterConfig } from '../config/cluster-section.ts'
 import type { Config } from '../config/config.ts'
 import { settingDigestsOf, sharedSettingsOf } from '../config/shared-settings.ts'
@@ -59,6 +60,9 @@ export type InviteRefusal =
 
 /** A node that was started waits this long at most. A run with nothing to do reads one key. */
 const ADD_INTERVAL_MS = 1_000
+
+/** Keeps an offer far below the size limit of a conversation. */
+const OFFERED_DIRECTORIES_MAX = 500
 
 export class Invitations implements InvitationListener {
   readonly #options: InvitationsOptions
@@ -164,6 +168,10 @@ export class Invitations implements InvitationListener {
       proxy: { publicUrl: config.publicUrl, trustedProxies: [...config.trustedProxies] },
       settings: Object.keys(config.given.all()),
       encryptionKeyId: config.encryptionKeys && fingerprintOf(config.encryptionKeys.current),
+      dataDirectories: directoriesIn(running.control.applied.list(DIRECTORIES))
+        .filter(({ node }) => !members.some((it) => it.id === node && it.isConnected))
+        .slice(0, OFFERED_DIRECTORIES_MAX)
+        .map(({ id, node }) => ({ id, node })),
     }
   }
 

@@ -5,6 +5,7 @@ import type { Server } from 'node:net'
 import { hostname } from 'node:os'
 import type { TLSSocket } from 'node:tls'
 import type * as z from 'zod'
+import { warningOnLeaving } from '../../api-types/data-directories.ts'
 import { CLOCK_OFFSET_MAX_MS } from '../../base/deletion-clock.ts'
 import { AetherError } from '../../base/fault.ts'
 import type { NodeId } from '../../base/ids.ts'
@@ -97,7 +98,10 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
       await checkHttpPort({ host, port: config.port })
     }
     const address = formatAddress(own.address)
-    conversation.send({ address, id: options.id ?? config.cluster?.id })
+    const ownId = options.id ?? config.cluster?.id
+    const dataWarning = ownId && warningOnLeaving(ownId, offer.dataDirectories ?? [])
+    if (dataWarning) options.warn(dataWarning)
+    conversation.send({ address, id: ownId })
     const answer = await receive(conversation, JoinAnswer)
     if ('refusal' in answer) throw refusal(answer.refusal.message, answer.refusal.next)
     const { id, keys, shared, isReplacement = false } = answer

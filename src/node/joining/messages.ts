@@ -34,6 +34,8 @@ export const Offer = z.object({
   /** The names of the other settings that the member was given. */
   settings: z.array(z.string()),
   encryptionKeyId: z.string().optional(),
+  /** Application data on nodes that the guest may replace. Absent from members up to 0.6.0. */
+  dataDirectories: z.array(z.object({ id: z.string(), node: z.string() })).optional(),
 })
 export type Offer = z.infer<typeof Offer>
 

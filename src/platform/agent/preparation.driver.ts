@@ -1,9 +1,11 @@
-import { chmodSync, chownSync, mkdirSync } from 'node:fs'
+import { chmodSync, existsSync, mkdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { NodeId } from '../../base/ids.ts'
 import { err, ok, type Result } from '../../base/result.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { releasedConfiguration } from '../../compat/index.ts'
 import { dataPath } from '../data/directories.disk.ts'
+import { directoriesOf, isSamePlace } from '../data/directories.ts'
 import { usesProgramSettings } from '../deployments/checks.ts'
 import { configOf, settingsOf } from '../deployments/instance-settings.ts'
 import { secretsFor } from '../deployments/secret-versions.ts'
@@ -14,10 +16,11 @@ import { clientKeyOf, variablesFor } from '../services/service-view.ts'
 import { versionsIn } from '../state/records.ts'
 import type { PlatformState } from '../state/state.driver.ts'
 import type { Launch } from './agent.driver.ts'
+import { makeDataDirectory } from './data-directory.disk.ts'
 import { makeInstanceToken, serviceOwner } from './instance-token.ts'
 import type { JarFiles } from './jars.disk.ts'
 import type { Task } from './tasks.ts'
-import { SliceUsers, type User } from './users.disk.ts'
+import { SliceUsers } from './users.disk.ts'
 
 export type PreparationOptions = {
   readonly self: NodeId
@@ -88,7 +91,10 @@ export class Preparation {
     const owner = service ? serviceOwner(slice.name) : blueprint
     const user = this.#options.hasUsers ? await this.#users.of(`${owner}.${slice.name}`) : undefined
     const data = slice.hasData ? dataPath(directory, id) : undefined
-    if (data !== undefined) makeDataDirectory(data, user)
+    if (data !== undefined) {
+      if (this.#hasExisted(task) && !existsSync(data)) return err(this.#awaitDirectory(id, data))
+      await makeDataDirectory(data, user)
+    }
     const launch = await prepareLaunch({
       jar: jar.value,
       digest: slice.jar.digest,
@@ -158,6 +164,24 @@ export class Preparation {
     return ok({ env, config: settings, listen, extraBytes })
   }
 
+  #hasExisted({ id, blueprint }: Task): boolean {
+    const { self, state } = this.#options
+    return directoriesOf(blueprint, state.records).some(
+      (it) => isSamePlace(it, { id, node: self }) && it.onDisk !== undefined,
+    )
+  }
+
+  /** Creates the folder into which a missing directory is to be moved, and says how to continue. */
+  #awaitDirectory(id: string, path: string): Refusal {
+    const { self } = this.#options
+    mkdirSync(dirname(path), { recursive: true })
+    const restore = `mv <old data directory>/instances/${id}/data ${shellWord(path)}`
+    const discard = `aether blueprint delete-data ${shellWord(`${id}@${self}`)}`
+    return {
+      detail: `it waits for its data directory, which is missing. To put the data back, run this on ${self}: \`${restore}\`. To give up the data and start empty: \`${discard}\``,
+    }
+  }
+
   #isAssigned(id: string): boolean {
     const { assignments } = this.#options.state.records
     return [...assignments.values()].some(({ record }) =>
@@ -169,13 +193,4 @@ export class Preparation {
 const OUTDATED_RUNNER = {
   detail:
     'its node still uses the aether-runner process of an older Aether version. That runner does not support "files", "ports" or "port = false". To update it, run aether stop on that node, then start the node again',
-}
-
-/** For its user alone. */
-function makeDataDirectory(path: string, user: User | undefined): void {
-  mkdirSync(path, { recursive: true, mode: 0o700 })
-  if (user === undefined) return
-  chownSync(path, user.uid, user.gid)
-  // The way there is the node's, whose log of the instance lies beside it.
-  chmodSync(dirname(path), 0o711)
 }

@@ -75,6 +75,15 @@ export class DataDirectories {
     })
   }
 
+  /** Records soon whether the directory of an instance that was just prepared exists. */
+  notePrepared(id: string): void {
+    const { state, members } = this.#options
+    const place = { id, node: members.status().self }
+    if (directoriesOf(blueprintOf(id), state.records).some((it) => isSamePlace(it, place))) {
+      this.#job?.wake()
+    }
+  }
+
   async close(): Promise<void> {
     await this.#job?.close()
   }
@@ -86,7 +95,7 @@ export class DataDirectories {
     return ok(blueprints.flatMap((blueprint) => listDirectories(blueprint, read.value)))
   }
 
-  /** Deletes a detached directory, named `<id>` or `<id>@<node>`. Its node removes the files. */
+  /** Deletes a detached or missing directory, `<id>` or `<id>@<node>`. Its node removes the files. */
   delete(name: string): Promise<Result<ListedDirectory, PlatformRefusal>> {
     return retryOnConflict(err(CONTENDED), async () => {
       const read = await this.#read()
@@ -119,7 +128,7 @@ export class DataDirectories {
     return read.ok ? read : err(unavailable(read.error.reason))
   }
 
-  /** Removes deleted directories, and adopts those that no record names. */
+  /** Removes deleted directories, records which exist, and adopts those that no record names. */
   async #scan(): Promise<JobResult> {
     const { state, disk, members, isKnownByAll } = this.#options
     // The first blueprint brings the key.
@@ -137,7 +146,11 @@ export class DataDirectories {
     for (const blueprint of new Set([...onDisk.keys(), ...records.directories.keys()])) {
       const known = directoriesOf(blueprint, records)
       const instances = records.assignments.get(blueprint)?.record.instances ?? []
-      const next = withDiskContents(known, instances, self, onDisk.get(blueprint) ?? [])
+      const ids = onDisk.get(blueprint) ?? []
+      for (const { id, node, onDisk: before } of known) {
+        if (node === self && before !== 'present' && ids.includes(id)) await disk.sync(id)
+      }
+      const next = withDiskContents(known, instances, self, ids)
       const change = directoriesChange(blueprint, records, next)
       const written = await this.#write(blueprint, records, change)
       if (written.ok) continue
@@ -195,6 +208,7 @@ function findDeletable(name: string, records: Records): Result<ListedDirectory, 
       next,
     })
   }
+  if (found.isMissing) return ok(found)
   if (found.state === 'attached') {
     const next = `First remove the instance that uses the directory: reduce the instances of ${found.slice}, and apply ${blueprint}.`
     return err({

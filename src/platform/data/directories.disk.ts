@@ -1,11 +1,14 @@
 import { lstat, readdir, rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
+import { syncDirectory } from '../../base/durable-file.disk.ts'
 import { parseInstanceId } from './directories.ts'
 
 /** The data directories of applications on this node. */
 export type DirectoryDisk = {
   /** Returns the ids of the instances that have a directory. */
   list(): Promise<readonly string[]>
+  /** Makes sure that a new directory still exists after a power loss. */
+  sync(id: string): Promise<void>
   remove(id: string): Promise<void>
 }
 
@@ -23,6 +26,11 @@ export function directoryDisk(root: string): DirectoryDisk {
         if (await lstat(dataPath(root, id)).catch(ignoreMissing)) ids.push(id)
       }
       return ids
+    },
+    async sync(id) {
+      for (const path of [dirname(dataPath(root, id)), join(root, 'instances'), root]) {
+        await syncDirectory(path)
+      }
     },
     remove: (id) => rm(dataPath(root, id), { recursive: true, force: true }),
   }

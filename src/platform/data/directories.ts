@@ -68,12 +68,15 @@ export function withAttached(
     const taken = all.filter((it) => it.slice === slice && !it.isDeleted).map((it) => it.ordinal)
     let ordinal = 0
     while (taken.includes(ordinal)) ordinal++
-    all = [...all.filter((it) => it !== known), { id, slice, node, ordinal }]
+    all = [...all.filter((it) => it !== known), { ...known, id, slice, node, ordinal }]
   }
   return all
 }
 
-/** Makes a node's detached directories match the ids on its disk. */
+/**
+ * Makes a node's directories match the ids on its disk. A directory that has disappeared is kept as
+ * missing, so that no instance gets an empty one in its place.
+ */
 export function withDiskContents(
   directories: readonly DataDirectory[],
   instances: readonly Instance[],
@@ -81,9 +84,19 @@ export function withDiskContents(
   ids: readonly string[],
 ): readonly DataDirectory[] {
   const isAttached = (place: Place) => instances.some((it) => isSamePlace(it, place))
-  const kept = directories.filter((it) => it.node !== node || isAttached(it) || ids.includes(it.id))
+  const kept = directories.flatMap((it): DataDirectory[] => {
+    if (it.node !== node) return [it]
+    if (ids.includes(it.id)) return [{ ...it, onDisk: 'present' }]
+    if (it.onDisk !== undefined && !it.isDeleted) return [{ ...it, onDisk: 'missing' }]
+    return isAttached(it) ? [it] : []
+  })
   const found = ids
-    .map((id) => ({ id, slice: parseInstanceId(id)?.slice ?? '', node }))
+    .map((id) => ({
+      id,
+      slice: parseInstanceId(id)?.slice ?? '',
+      node,
+      onDisk: 'present' as const,
+    }))
     .filter((place) => !isAttached(place) && !kept.some((it) => isSamePlace(it, place)))
     .sort((a, b) => numberOf(b) - numberOf(a))
   return [...kept, ...found.slice(0, Math.max(0, ADOPTED_MAX - kept.length))]

@@ -1,6 +1,13 @@
 /** Data directories as users see them: in lists, and in the notes on a change. */
 import type { ListedDirectory } from '../../api-types/data-directories.ts'
-import { type Deployment, type Records, sliceOf } from '../state/records.ts'
+import {
+  type DataDirectory,
+  type Deployment,
+  type DirectoriesRecord,
+  decodeRecord,
+  type Records,
+  sliceOf,
+} from '../state/records.ts'
 import { directoriesFor, directoriesOf, isSamePlace, withAttached } from './directories.ts'
 
 type DataRecords = Pick<Records, 'blueprints' | 'assignments' | 'directories'>
@@ -11,10 +18,18 @@ export function listDirectories(
   records: Omit<DataRecords, 'blueprints'>,
 ): readonly ListedDirectory[] {
   const instances = records.assignments.get(blueprint)?.record.instances ?? []
-  return directoriesOf(blueprint, records).map(({ isDeleted, ...directory }) => {
+  return directoriesOf(blueprint, records).map(({ isDeleted, onDisk, ...directory }) => {
     const use = instances.some((it) => isSamePlace(it, directory)) ? 'attached' : 'detached'
-    return { ...directory, blueprint, state: isDeleted ? 'deleting' : use }
+    const missing = onDisk === 'missing' && { isMissing: true }
+    return { ...directory, ...missing, blueprint, state: isDeleted ? 'deleting' : use }
   })
+}
+
+/** Lists the directories that are not deleted, from the values of their control keys. */
+export function directoriesIn(entries: readonly { value: string }[]): readonly DataDirectory[] {
+  return entries
+    .flatMap(({ value }) => decodeRecord<DirectoriesRecord>(value)?.directories ?? [])
+    .filter(({ isDeleted }) => !isDeleted)
 }
 
 /** Says which directories a revision detaches, and which it attaches again. */

@@ -158,6 +158,8 @@ export type DataDirectory = {
   readonly ordinal?: number | undefined
   /** Its node has yet to remove it. It is never attached again. */
   readonly isDeleted?: true | undefined
+  /** What its node found at the last scan. Absent until the directory is created, which is once. */
+  readonly onDisk?: 'present' | 'missing' | undefined
 }
 
 /** It outlasts instances, revisions and the blueprint. */

@@ -67,7 +67,7 @@ test('a disk that was rolled back is refused for good, whoever still knows that 
   await n2Node.start()
   n2Node.transport.setPeers([{ id: n1, address: setting.address, incarnation: undefined }])
   const { member, disk, close } = await startMember(setting)
-  const advice = { code: 'membership-lost', next: expect.stringContaining('empty the data dir') }
+  const advice = { code: 'membership-lost', next: expect.stringContaining('directory aside') }
   expect(await member.failed).toMatchObject(advice)
   await n2Node.transport.close()
   await close()
@@ -166,7 +166,7 @@ test('a member that was away while all others were replaced says so, and how to 
       /member list is at version 3 and does not include \S+\. The list on \S+ is at version 9/,
     )
   expect(member.unavailableReason()).toContain(
-    "run `aether cluster remove n1` on n2. Then empty this node's data",
+    "run `aether cluster remove n1` on n2. Then move this node's data",
   )
   const log = () => said.filter((line) => line.startsWith('this node has missed membership'))
   await expect.poll(log, { timeout: 10_000 }).toHaveLength(1)

@@ -65,6 +65,14 @@ test('a slice whose directory is on a lost node starts empty only after the dele
   expect(settle(world, store(1))).toEqual(['shop.web.2 n2'])
 })
 
+test('a detached directory that has disappeared is remembered until it is deleted', () => {
+  const found = withDiskContents([], [], 'n1', ['shop.web.1'])
+  const missing = withDiskContents(found, [], 'n1', [])
+  expect(missing).toMatchObject([{ id: 'shop.web.1', onDisk: 'missing' }])
+  expect(withDiskContents(missing, [], 'n1', ['shop.web.1'])).toEqual(found)
+  expect(withDiskContents(withDeleted(missing, missing, ['n1']), [], 'n1', [])).toEqual([])
+})
+
 test('directories that are found on disks are attached newest first, and their ids are not reused', () => {
   const world = new PlatformWorld(2)
   world.directories = withDiskContents([], [], 'n1', ['shop.web.1'])

@@ -147,7 +147,7 @@ function defineData(blueprint: Command, run: Run): void {
     .action((name?: string) => run(async (session) => (await admin()).listData(name, session)))
   blueprint
     .command('delete-data <directory>')
-    .description('delete a data directory and its files; the directory must not be in use')
+    .description('delete a detached data directory and its files, or give up a missing one')
     .action((id: string) => run(async (session) => (await admin()).deleteData(id, session)))
 }
 

@@ -20,7 +20,13 @@ export async function listData(blueprint: string | undefined, { server }: Sessio
     const owner = blueprint === undefined ? '' : ` for ${plain(blueprint)}`
     return ok({ data, text: `No data directories found${owner}.` })
   }
-  const rows = directories.map((it) => [it.id, it.slice, `${it.ordinal ?? ''}`, it.node, it.state])
+  const rows = directories.map((it) => [
+    it.id,
+    it.slice,
+    `${it.ordinal ?? ''}`,
+    it.node,
+    it.isMissing ? `${it.state}, missing` : it.state,
+  ])
   const table = plainTable(['directory', 'slice', 'ordinal', 'node', 'state'], rows)
   const hasDetached = directories.some(({ state }) => state === 'detached')
   return ok({ data, text: hasDetached ? `${table}\n\n${HOW_TO_DELETE}` : table })
@@ -30,6 +36,9 @@ export async function listData(blueprint: string | undefined, { server }: Sessio
 export async function deleteData(id: string, { server }: Session): Outcome {
   const deleted = await callApi(server, deleteDataDirectory, { params: { id } })
   if (!deleted.ok) return deleted
-  const text = `Deleted ${id}. Its files will be removed as soon as ${deleted.value.node} is online.`
+  const { node, isMissing } = deleted.value
+  const text = isMissing
+    ? `Gave up ${id}. An instance that needs it starts with a new, empty directory.`
+    : `Deleted ${id}. Its files will be removed as soon as ${node} is online.`
   return ok({ data: deleted.value, text: plain(text) })
 }

@@ -7,11 +7,13 @@ import {
   setReplicas,
 } from '../../../api-types/cluster.ts'
 import { weakness } from '../../../api-types/cluster-strength.ts'
+import { listDataDirectories, warningOnLeaving } from '../../../api-types/data-directories.ts'
 import { getUnreadable } from '../../../api-types/verify.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
 import { showCount } from '../../../base/text.ts'
 import { callApi } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
+import { warn } from '../../output/warn.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { describeUnreadable } from '../verify/unreadable.ts'
 import { hasUnreadable } from './copies.ts'
@@ -54,15 +56,28 @@ export async function clusterAdd(id: string, session: Session): Outcome {
 }
 
 /**
- * `aether cluster remove n4`: for good; the node may come back only with an empty data directory.
+ * `aether cluster remove n4`: for good; the node may come back only with a new data directory.
  */
 export async function clusterRemove(id: string, { force }: RemoveFlags, session: Session): Outcome {
   const invalid = checkNodeId(id)
   if (invalid !== undefined) return err(invalid)
+  await warnOfDataDirectories(id, session)
   const status = await callApi(session.server, removeMember, { params: { id }, query: { force } })
   if (!status.ok) return status
-  const text = `${id} was removed and is shutting down. It can join again with an empty data directory.`
+  const text = `${id} was removed and is shutting down. To let it join again, move its data directory aside.`
   return ok({ data: status.value, text: `${text}\n\n${formatStatus(status.value)}` })
+}
+
+/** Names the application data on a node. If the server cannot list it, the removal says why. */
+async function warnOfDataDirectories(node: string, session: Session): Promise<void> {
+  const status = await askStatus(session)
+  // Without a quorum, each attempt to read the list would wait for one.
+  if (!status.ok || !status.value.hasQuorum) return
+  const listed = await callApi(session.server, listDataDirectories)
+  if (!listed.ok) return
+  const kept = listed.value.directories.filter((it) => it.state !== 'deleting' && !it.isMissing)
+  const warning = warningOnLeaving(node, kept)
+  if (warning !== undefined) warn(session, warning)
 }
 
 /** `aether cluster replicas 5`: sets the number of copies; the cluster makes or deletes them. */

@@ -94,7 +94,7 @@ function adviseOnConflicts({ members, hasQuorum }: ClusterStatus): string[] {
     '',
     "Conflicting data is not merged: each node keeps its own copy. To extract a node's data, run this on its machine: aether salvage",
     hasQuorum
-      ? `Then remove ${member.id}, so that it can rejoin with an empty data directory: aether cluster remove ${shellWord(member.id)}`
+      ? `Then remove ${member.id}, and move its data directory aside so that it can rejoin: aether cluster remove ${shellWord(member.id)}`
       : 'If none of the nodes reports a quorum, stop all nodes, and run this on the node that you want to keep: aether cluster recover',
   ]
 }

@@ -261,6 +261,8 @@ test('add and remove ask for the change with the token, and show what came of it
   expect(removed.stdout).toMatch(/^n7 was removed.*\n\ncluster builds as seen by n1/)
   expect(server.requests.map(({ line, headers }) => [line, headers.authorization])).toEqual([
     ['POST /api/v1/cluster/members', 'Bearer secret'],
+    ['GET /api/v1/cluster', 'Bearer secret'],
+    ['GET /api/v1/data-directories', 'Bearer secret'],
     ['DELETE /api/v1/cluster/members/n7', 'Bearer secret'],
   ])
   expect(server.requests[0]?.body.toString()).toBe('{"id":"node-3"}')
@@ -296,7 +298,7 @@ test('a change of which the outcome is unknown is not tried again by itself', as
   for (const command of ['add', 'remove']) {
     expect((await aether(['cluster', command, 'n2', '--server', server.url])).exitCode).toBe(1)
   }
-  expect(server.requests).toHaveLength(2)
+  expect(server.requests.filter(({ line }) => !line.startsWith('GET'))).toHaveLength(2)
 })
 
 test.each(['', 'N4', 'n4/..', 'a b', '-n4'])('the name %j is bad usage', async (id) => {
