@@ -1,4 +1,6 @@
+import { showBytes } from '../../../base/quantity.ts'
 import { err, ok, type Result } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
 import { neededBySites } from '../../bundles/site-needs.ts'
 import type { SiteStoreParts } from '../../bundles/site-store.ts'
 import type { Needed } from '../../dependencies/stored-needs.ts'
@@ -135,6 +137,7 @@ export class Cleanup {
         ...this.#limits.warnings,
         ...this.#rules.warnings,
         ...this.#candidates.warnings,
+        ...warningsOnBuilds(surplus.value),
       ],
     })
   }
@@ -347,4 +350,14 @@ async function allOf<T>(
     values.push(result.value)
   }
   return ok(values)
+}
+
+/** The `aether` command of 0.6.0 prints warnings, but nothing else about `surplus`. */
+function warningsOnBuilds(surplus: BuildsReport | undefined): readonly string[] {
+  if (!surplus?.builds) return []
+  const builds = `${showCount(surplus.builds, 'old build')} (${showBytes(surplus.bytes)})`
+  return [
+    `A manual cleanup moves ${builds} beyond snapshot-builds-max to the trash. ` +
+      "A deploy deletes its version's old builds permanently, and without exemptions.",
+  ]
 }
