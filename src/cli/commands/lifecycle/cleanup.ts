@@ -20,6 +20,10 @@ type CleanupRequest = {
 /** A screen or two. `--json` has a thousand. */
 const ROWS_MAX = 50
 
+const OLDER_SERVER =
+  'This preview omits the builds that the limit would delete, because the server runs an older ' +
+  'version of artifact-repo. Run aether infra upgrade.'
+
 /** `aether repo cleanup snapshots`, and `aether repo set snapshots --keep-versions 5 --dry-run` */
 export async function cleanup(request: CleanupRequest, session: Session): Outcome {
   const done = await callAdmin(session, ARTIFACT_REPO, cleanUp, request)
@@ -27,6 +31,7 @@ export async function cleanup(request: CleanupRequest, session: Session): Outcom
   const { repository, dryRun, versions, files, bytes, keptVersions, listed, deletion } = done.value
   const { needed = [], neededVersions = 0, warnings = [], surplus } = done.value
   for (const warning of warnings) warn(session, warning)
+  if (request.settings?.['snapshotBuildsMax'] && surplus === undefined) warn(session, OLDER_SERVER)
   const sizes = listed.map((it) => [it.artifact, showBytes(it.bytes)])
   const reasons = needed.map((it) => [it.artifact, it.reason])
   const trimmed = surplus?.listed.map((it) => [it.artifact, `${it.builds}`, showBytes(it.bytes)])

@@ -191,6 +191,17 @@ test('exclusive, even an empty list, excludes the artifact-repo 0.6.0', {
   expect((await node.run(...add)).stderr).toMatch(/would ignore this|unknown key exclusive/)
 })
 
+test('a preview says that 0.6.0 omits the limit of builds', { tags: ['ci'] }, async () => {
+  const launcher = join(unpackReleased060Program(temporaryDirectory()), 'bin/aether.mjs')
+  const old = await startNode(temporaryDirectory(), { launcher })
+  const limits = ['--keep-versions', '5', '--snapshot-builds-max', '2']
+  const preview = await old.run('repo', 'set', 'snapshots', ...limits, '--dry-run')
+  expect(preview).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('omits the builds'),
+  })
+})
+
 test('no rule is limited while a node of 0.3.0 would run it without the limit', async () => {
   const directory = temporaryDirectory()
   const released = `${unpackReleased030Program(temporaryDirectory())}/bin/aether.mjs`
