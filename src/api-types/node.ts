@@ -9,6 +9,17 @@ export const getStatus = endpoint({
   response: z.object({ version: z.string(), ready: z.boolean() }),
 })
 
+export const getMavenCentral = endpoint({
+  method: 'GET',
+  path: '/maven-central',
+  summary: "Get the URL of Maven Central that Maven on this node's machine uses",
+  right: 'administer',
+  response: z.object({
+    /** Absent without Maven, and if the URL needs credentials. */
+    url: z.optional(z.string()),
+  }),
+})
+
 export const stopNode = endpoint({
   method: 'POST',
   path: '/stop',

@@ -70,6 +70,8 @@ export type NodeOptions = {
   /** Called when the administrator `by` asks the node to stop; closing it is up to the caller. */
   readonly onStopRequest?: (by: string) => void
   readonly restart?: Restart | undefined
+  /** Returns the URL of Maven Central that this machine's Maven uses, unless that is `ownUrl`. */
+  readonly findCentral?: ((ownUrl: string) => Promise<string | undefined>) | undefined
   /** Where root finds a token for this node; only under the systemd unit. */
   readonly runtimeDirectory?: string | undefined
 }
@@ -275,6 +277,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
     isOutdated: () => bringUp.isOutdated,
     adminServices,
     requestStop: (by: string) => options.onStopRequest?.(by),
+    findCentral: async () => options.findCentral?.(node.url()),
     access: bringUp.access,
     isInline: (service: string) => [...slices].some(({ name }) => name === service),
     auditor: parts.auditor,

@@ -22,7 +22,7 @@ import { withReachableListener } from './joining/addresses.ts'
 import { awaitsEnrollment, untilEnrolled } from './joining/await-enrollment.ts'
 import { localUrl } from './local-url.ts'
 import { type NodeLog, openLog } from './log.ts'
-import { type AetherNode, openNode } from './node.ts'
+import { type AetherNode, type NodeOptions, openNode } from './node.ts'
 import type { Restart } from './restart-check.ts'
 import { backupWarnings, checkStart, identityOf, settingsWarnings } from './start-check.ts'
 import {
@@ -57,6 +57,7 @@ export type StartOptions = {
    * finds it.
    */
   readonly keepToken?: (url: string, token: string) => void
+  readonly findCentral?: NodeOptions['findCentral']
 }
 
 /** A signal, or the name of the administrator who has asked over HTTP. */
@@ -118,6 +119,7 @@ export async function startNode(options: StartOptions): Promise<{ stopped: Promi
       requestLog: log.requests,
       recentLog: log.recentLines,
       newAdminToken: options.newAdminToken,
+      findCentral: options.findCentral,
       onStopRequest: (by) => request.resolve({ by }),
       runtimeDirectory:
         env['RUNTIME_DIRECTORY'] === RUNTIME_DIRECTORY ? RUNTIME_DIRECTORY : undefined,

@@ -37,6 +37,11 @@ export async function start(
     terminalLine: stderr.isTTY ? terminalLine : undefined,
     command: ownCommand(),
     keepToken: (url, token) => keepToken(url, token, env),
+    findCentral: async (ownUrl) => {
+      const { findCentral } = await import('../../../build-tools/maven-central.ts')
+      const found = await findCentral(env, ownUrl)
+      return found.ok ? found.value : undefined
+    },
   })
   return node.stopped
 }

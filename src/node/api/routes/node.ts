@@ -1,4 +1,4 @@
-import { getStatus, stopNode } from '../../../api-types/node.ts'
+import { getMavenCentral, getStatus, stopNode } from '../../../api-types/node.ts'
 import { err, ok } from '../../../base/result.ts'
 import { shellWord } from '../../../base/shell-word.ts'
 import type { ClusterAdmin } from '../../../cluster/membership/index.ts'
@@ -13,11 +13,20 @@ export type NodeRouteParts = {
   readonly isReady: () => boolean
   /** Ends this node and all that it runs, on behalf of a principal. */
   readonly requestStop: (by: string) => void
+  readonly findCentral: () => Promise<string | undefined>
 }
 
-export function nodeRoutes({ version, members, isReady, requestStop }: NodeRouteParts): Route[] {
+export function nodeRoutes(parts: NodeRouteParts): Route[] {
+  const { version, members, isReady, requestStop, findCentral } = parts
   return [
     route(getStatus, () => ok({ version, ready: isReady() })),
+
+    route(getMavenCentral, async () => {
+      const url = await findCentral()
+      const { username, password } = URL.parse(url ?? '') ?? {}
+      // Credentials in the Maven settings of the node's user are not for the node's administrators.
+      return ok(username || password ? {} : { url })
+    }),
 
     route(stopNode, async ({ principal, query, exchange }) => {
       const { self, members: all } = members.status()
