@@ -4,6 +4,8 @@ import { endpoint, type Infer } from './endpoint.ts'
 /** The `[backup]` of one node, and what has come of it. */
 const ScheduleStatus = z.object({
   directory: z.string(),
+  /** Absent from nodes up to 0.6.0. */
+  keyFile: z.optional(z.string()),
   everyMs: z.number(),
   keep: z.int(),
   /** Those in the directory, newest first. */

@@ -223,7 +223,7 @@ async function openOn(parts: NodeParts, options: NodeOptions): Promise<AetherNod
       diagnostics: async (): Promise<NodeDiagnostics> => {
         const { diagnosticsOf } = await import('./diagnostics.ts')
         const own = await diagnosticsOf(
-          config,
+          { ...config, backup: backups.schedule },
           http.tls?.current[0]?.untilMs,
           options.recentLog ?? [],
         )
@@ -380,7 +380,15 @@ function backupsOf(
   { config, logger: log }: NodeOptions,
 ): NodeBackups {
   const { jobs } = cluster
-  return new NodeBackups({ parts, schedule: config.backup, jobs, registry, audit: auditor, log })
+  return new NodeBackups({
+    parts,
+    schedule: config.backup,
+    settingsPath: config.given.path,
+    jobs,
+    registry,
+    audit: auditor,
+    log,
+  })
 }
 
 /** The metrics that the runner measures, and those that instances report. */

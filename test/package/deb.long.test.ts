@@ -84,15 +84,26 @@ describe('the .deb on a bare system', { ...SUITE, tags: ['ci'] }, () => {
     machine().write(`/home/${USER}/privkey.pem`, key)
     const [copy, restart] = manualBlocks(PAGE, 'Serve other machines', 'sh')
     const [tls] = manualBlocks(PAGE, 'Serve other machines', 'toml')
-    const [backup] = manualBlocks('operate/backup.md', 'Backup and restore', 'toml')
-    machine().write('/etc/aether/aether.toml', `${tls}${readSettings(machine())}${backup}`)
-    await machine().run(`sudo install -d -o aether /mnt/backup\n${copy}${restart}`, USER)
+    machine().write('/etc/aether/aether.toml', `${tls}${readSettings(machine())}`)
+    await machine().run(`${copy}${restart}`, USER)
 
     const curl = 'curl -fsS --cacert fullchain.pem --resolve repo.example.com:443:127.0.0.1'
     await machine().run(`${curl} https://repo.example.com/health/ready`, USER)
     // The name does not resolve on the machine, and no CA has signed the certificate.
     expect(await machine().run(RESOLVE, USER)).toContain('<artifactId>first</artifactId>')
-    await machine().until('aether backup verify /mnt/backup --key /etc/aether/backup.key')
+
+    const [setUpBackups] = manualBlocks('operate/backup.md', 'Backup and restore', 'sh')
+    const pid = await machine().nodePid()
+    const output = await machine().run(setUpBackups, USER)
+    expect(output).toContain('has completed the backup')
+    expect(output).toContain('Copy the key /etc/aether/backup.key to another machine')
+    expect(await machine().nodePid()).toBe(pid)
+    await machine().run('sudo aether backup create /mnt/backup', USER)
+    expect(await machine().run('aether backup verify /mnt/backup')).toMatch(/is intact\n/)
+    expect(await machine().run('find /mnt/backup /etc/aether/backup.key ! -user aether')).toBe('')
+    // A directory with other content keeps its owner.
+    expect((await machine().try('aether backup setup /var')).code).toBe(1)
+    expect(await machine().run('stat -c %U /var')).toBe('root')
   })
 
   test('an application and the artifacts are back after a reboot', async () => {

@@ -145,6 +145,7 @@ export const EXAMPLES: readonly string[] = [
   'aether cluster form --without n3 --config n1.toml',
   'aether cluster recover --config n2.toml',
   'aether cluster accept-loss',
+  'aether backup setup /mnt/backup',
   'aether backup create /mnt/backup --key backup.key --keep 7',
   'aether backup list /mnt/backup',
   'aether backup verify /mnt/backup --key backup.key',

@@ -5,6 +5,7 @@ import { pathOf } from './unused-options.ts'
 
 /** The commands that start a node, or work on its data directory. */
 const OF_A_NODE: ReadonlySet<string> = new Set([
+  'backup setup',
   'cluster form',
   'cluster init',
   'cluster join',

@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { BackupStatus, getBackupStatus, startBackup } from '../../api-types/backup-status.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { backupKeyReminder } from '../../safeguards/backup-key.ts'
 import { call } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
@@ -18,24 +19,20 @@ type Schedule = BackupStatus['schedules'][number]
 /** Each refresh has the nodes read their backup directories. */
 const REFRESH_MS = 30_000
 
-const RUNNING_REFRESH_MS = 2_000
+/** While a backup runs, or the administrator may be setting up the first schedule. */
+const WAITING_REFRESH_MS = 2_000
 
-const SCHEDULE_EXAMPLE = `[backup]
-directory = "/mnt/backup"
-key_file = "/etc/aether/backup.key"
-every = "1d"
-keep = 7`
+const SETUP_COMMAND = 'sudo aether backup setup /mnt/backup'
 
 export function BackupsPage() {
-  const { publicUrl } = useSession()
-  const [isRunning, setRunning] = useState(false)
+  const [isWaiting, setWaiting] = useState(false)
   const status = useLoad(
     (signal) => call<typeof getBackupStatus>('GET', '/backup', { signal }),
     [],
-    { refreshMs: isRunning ? RUNNING_REFRESH_MS : REFRESH_MS },
+    { refreshMs: isWaiting ? WAITING_REFRESH_MS : REFRESH_MS },
   )
   const { value } = status
-  useEffect(() => setRunning(value?.schedules.some((it) => it.isRequested) === true), [value])
+  useEffect(() => setWaiting(value !== undefined && isAboutToChange(value)), [value])
   return (
     <Page
       title="Backups"
@@ -55,32 +52,58 @@ export function BackupsPage() {
             {schedules.map((schedule) => (
               <ScheduleCard key={schedule.node} schedule={schedule} onStarted={status.reload} />
             ))}
-            {schedules.length === 0 && (
-              <Card title="No backups are scheduled">
-                <p>
-                  Add this to the <code>aether.toml</code> of a node, and restart that node:
-                </p>
-                <CodeBlock text={SCHEDULE_EXAMPLE} label="the schedule" />
-              </Card>
-            )}
-            <Card title="Back up and restore from the command line">
-              <p>
-                These commands write and read the backup on the machine where you run them. A
-                restore needs an empty node or cluster, and the backup key.
-              </p>
-              <CodeBlock
-                label="the commands"
-                text={[
-                  `aether backup create /mnt/backup --server ${shellWord(publicUrl)}`,
-                  'aether backup verify /mnt/backup',
-                  'aether backup restore /mnt/backup --server <empty node>',
-                ].join('\n')}
-              />
-            </Card>
+            {schedules.length === 0 && <SetupCard />}
+            <CommandsCard schedule={schedules[0]} />
           </>
         )}
       </Loaded>
     </Page>
+  )
+}
+
+function isAboutToChange({ lastMs, schedules }: BackupStatus): boolean {
+  const isFailing = schedules.some(({ failure }) => failure !== undefined)
+  return schedules.some(({ isRequested }) => isRequested) || (lastMs === undefined && !isFailing)
+}
+
+function SetupCard() {
+  return (
+    <Card title="No backups are scheduled">
+      <p>
+        Run this on the server, with a directory on another disk or with{' '}
+        <code>s3://bucket/prefix</code>:
+      </p>
+      <CodeBlock text={SETUP_COMMAND} label="the setup command" />
+      <p>
+        The command creates the directory and a key, and starts daily backups without a restart.{' '}
+        {backupKeyReminder('file')}
+      </p>
+      <p class="faint small">
+        If the node is not the systemd service, omit <code>sudo</code> and run the command in the
+        node's working directory.
+      </p>
+    </Card>
+  )
+}
+
+function CommandsCard({ schedule }: { readonly schedule: Schedule | undefined }) {
+  const { publicUrl } = useSession()
+  const { directory = '/mnt/backup', keyFile } = schedule ?? {}
+  const keyFlag = keyFile === undefined ? [] : ['--key', keyFile]
+  const quotedTarget = [directory, ...keyFlag].map(shellWord).join(' ')
+  const commands = [
+    `aether backup create ${quotedTarget} --server ${shellWord(publicUrl)}`,
+    `aether backup verify ${quotedTarget}`,
+    `aether backup restore ${quotedTarget} --server <empty node>`,
+  ]
+  return (
+    <Card title="Back up and restore from the command line">
+      <p>
+        These commands write and read the backup on the machine where you run them. A restore needs
+        an empty node or cluster, and the backup key.
+      </p>
+      <CodeBlock label="the commands" text={commands.join('\n')} />
+    </Card>
   )
 }
 
@@ -96,7 +119,7 @@ function Health({ status: { lastMs, schedules } }: { readonly status: BackupStat
 type ScheduleProps = { readonly schedule: Schedule; readonly onStarted: () => void }
 
 function ScheduleCard({ schedule, onStarted }: ScheduleProps) {
-  const { node, directory, everyMs, keep, backups, failure, isRequested } = schedule
+  const { node, directory, keyFile, everyMs, keep, backups, failure, isRequested } = schedule
   const start = () =>
     call<typeof startBackup>('POST', '/backup', { body: { node } }).then(onStarted)
   const startButton = (
@@ -121,6 +144,11 @@ function ScheduleCard({ schedule, onStarted }: ScheduleProps) {
       {failure !== undefined && (
         <Notice tone="bad">
           <strong>The latest backup failed:</strong> {failure}
+        </Notice>
+      )}
+      {keyFile !== undefined && (
+        <Notice>
+          <p class="breakable">{backupKeyReminder(keyFile)}</p>
         </Notice>
       )}
       <Facts

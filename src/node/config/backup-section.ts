@@ -1,7 +1,9 @@
 import { resolve } from 'node:path'
 import * as z from 'zod'
-import { durationWithUnit, integer } from '../../slice/index.ts'
+import { ok, type Result } from '../../base/result.ts'
+import { durationWithUnit, integer, isSameName, readSettings } from '../../slice/index.ts'
 import { isS3Url } from '../../storage/s3-client/index.ts'
+import { type ConfigRefusal, GivenSettings, refuse } from './given.ts'
 
 const Path = z
   .string()
@@ -10,7 +12,7 @@ const Path = z
 
 const Interval = durationWithUnit('must be a duration such as "6h" or "1d"', 1_000)
 
-/** Backups that this node takes by itself. */
+/** Backups that this node takes by itself. A change takes effect within ten seconds. */
 export const BackupSection = z.strictObject({
   /** Required. A path, preferably on another disk or a share, or `s3://bucket/prefix`. */
   directory: z
@@ -28,3 +30,28 @@ export const BackupSection = z.strictObject({
 })
 
 export type BackupSchedule = z.output<typeof BackupSection>
+
+const OnlyBackup = z.object({ backup: BackupSection.optional() })
+
+/** Reads `[backup]` alone from a settings file. `cwd` is the working directory of its node. */
+export function readBackupSection(
+  config: string,
+  cwd = '.',
+): Result<BackupSchedule | undefined, ConfigRefusal> {
+  const given = GivenSettings.read({ config }, {})
+  if (!given.ok) return given
+  const [section] = Object.values(given.value.pick(['backup']))
+  const read = readSettings(OnlyBackup, { backup: withPathsFrom(cwd, section) })
+  if (read.issues === undefined) return ok(read.value.backup)
+  return refuse(...read.issues.map((issue) => given.value.explain(issue, 'aether', [])))
+}
+
+function withPathsFrom(cwd: string, section: unknown): unknown {
+  if (typeof section !== 'object' || section === null || Array.isArray(section)) return section
+  const entries = Object.entries(section).map(([key, value]) => {
+    const isPathKey = isSameName(key, 'directory') || isSameName(key, 'key_file')
+    const isPath = isPathKey && typeof value === 'string' && value !== '' && !isS3Url(value)
+    return [key, isPath ? resolve(cwd, value) : value]
+  })
+  return Object.fromEntries(entries)
+}

@@ -229,7 +229,7 @@ function isAmong(names: readonly string[], key: string): boolean {
 }
 
 /** Keeps the file's mode and owner, and a symbolic link to it. */
-function replaceContent(path: string, content: string | Buffer): void {
+export function replaceContent(path: string, content: string | Buffer): void {
   const file = statSync(path)
   writeDurablySync(realpathSync(path), content, { mode: file.mode, owner: ifRoot(file) })
 }

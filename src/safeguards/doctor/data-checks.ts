@@ -34,6 +34,10 @@ const FREE_SHARE_MIN = 0.15
 /** A quarter of them are for connections: 4,096, enough for some hundred builds at once. */
 const OPEN_FILES_MIN = 16_384
 
+const SET_UP_BACKUPS = 'aether backup setup <directory on another disk, or s3://bucket>'
+
+export const NO_BACKUP = problem('no backup has been created', SET_UP_BACKUPS)
+
 export function checkBackup(facts: Facts): Finding[] {
   const create = 'aether backup create <directory on another machine>'
   return given(facts.backup, ({ lastMs, schedules, silent }) => {
@@ -45,16 +49,11 @@ export function checkBackup(facts: Facts): Finding[] {
     const diagnosed = facts.diagnostics.ok ? facts.diagnostics.value.nodes : []
     for (const { node, backup } of diagnosed) {
       if (!backup?.isOnDataDisk) continue
-      const next = `point the directory setting in [backup] to another disk or to s3://<bucket>, ${THEN_RESTART}`
+      const next = `on ${node}: ${SET_UP_BACKUPS}`
       findings.push(warning(`${node}: ${backup.directory} is on the same disk as the data`, next))
     }
     findings.push(...unanswered(silent))
-    if (lastMs === undefined) {
-      return [
-        problem('no backup has been created', `${create}, or schedule backups in [backup]`),
-        ...findings,
-      ]
-    }
+    if (lastMs === undefined) return [NO_BACKUP, ...findings]
     const ageMs = facts.nowMs - lastMs
     const summary = `the last backup started ${roughDuration(ageMs)} ago`
     const intervals = schedules.map(({ everyMs }) => everyMs)
@@ -70,7 +69,8 @@ export function checkBackupKey(facts: Facts): Finding[] {
     const { directory, keyFile, keyId, isKeyInData } = backup
     const verify = `aether backup verify ${shellWord(directory)} --key ${shellWord(keyFile)}`
     if (isKeyInData) {
-      const next = `move the key file out of the data directory, set key_file in [backup] to the new path, ${THEN_RESTART}`
+      const next =
+        'move the key file out of the data directory, and set key_file in [backup] to the new path'
       return problem(`${keyFile} is inside the data directory, and would be lost with it`, next)
     }
     const wanted = schedules.find((schedule) => schedule.node === node)?.keyId

@@ -4,8 +4,10 @@ import { numberFlag } from '../../input/number-flag.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import type { CreateFlags } from './create.ts'
 import type { RestoreFlags } from './restore.ts'
+import type { SetupFlags } from './setup.ts'
 
-const KEY = 'encryption key file for secrets (default: ~/.config/aether/backup.key)'
+const KEY =
+  'encryption key file for secrets (default: key_file in [backup] for the configured directory, otherwise ~/.config/aether/backup.key)'
 
 /** Adds `aether backup …`. `run` executes a command and prints its result. */
 export function defineBackup(
@@ -15,6 +17,22 @@ export function defineBackup(
   const backup = program
     .command('backup')
     .description('back up and restore a running node or cluster (administrators only)')
+  backup
+    .command('setup <destination>')
+    .description(
+      'schedule daily backups to a directory or to s3://bucket/prefix, without a restart; run it on the server',
+    )
+    .option(
+      '--config <file>',
+      "the node's settings file (default: aether.toml, or that of the systemd service)",
+    )
+    .option(
+      '--key <file>',
+      'encryption key file for secrets (default: the configured key, or backup.key beside the settings file); created if missing',
+    )
+    .action((destination: string, flags: SetupFlags) =>
+      run(async (session) => (await import('./setup.ts')).setup(destination, flags, session)),
+    )
   backup
     .command('create <directory>')
     .description('create an incremental backup in a directory or at s3://bucket/prefix')

@@ -8,6 +8,7 @@ import { badUsage, refused } from '../../../client/failure.ts'
 import { requireOutsideStore } from '../../../node/backup/outside-store.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { sourceOf } from './client.ts'
+import { enterUnitFor } from './configured.ts'
 import { excludedLines, keyFileOf, runBackupCommand, unreadableLines } from './run.ts'
 
 export type CreateFlags = { readonly key?: string; readonly keep?: number }
@@ -16,17 +17,18 @@ export type CreateFlags = { readonly key?: string; readonly keep?: number }
 const CONCURRENCY = 4
 
 /** `aether backup create`: fails if the backup lacks files that are damaged on the server. */
-export async function create(given: string, flags: CreateFlags, session: Session): Outcome {
-  const keyFile = keyFileOf(flags.key, session)
-  if (keyFile === undefined) {
-    return err(
-      badUsage(
-        'cannot store the key: the current user has no home directory',
-        'Specify a file with --key <file>.',
-      ),
-    )
-  }
+export function create(given: string, flags: CreateFlags, session: Session): Outcome {
   return runBackupCommand(given, session, async (backups, onProgress) => {
+    const keyFile = keyFileOf(flags.key, backups, session)
+    if (keyFile === undefined) {
+      return err(
+        badUsage(
+          'cannot store the key: the current user has no home directory',
+          'Specify a file with --key <file>.',
+        ),
+      )
+    }
+    enterUnitFor(backups, session.environment)
     const directory = backups.path
     const created = await createBackup({
       source: sourceOf(session.server),

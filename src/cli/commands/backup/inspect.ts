@@ -60,7 +60,7 @@ export function verify(
 ): Outcome {
   return runBackupCommand(given, session, async (directory, onProgress) => {
     const ids = await chooseBackups(directory, id)
-    const keyFile = keyFileOf(keyFlag, session)
+    const keyFile = keyFileOf(keyFlag, directory, session)
     const key = keyFile === undefined ? undefined : await BackupKey.read(keyFile)
     const verifier = new BackupVerifier(directory, key, onProgress)
     const backups: Verified[] = []

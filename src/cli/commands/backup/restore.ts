@@ -44,7 +44,9 @@ export async function restore(
   return runBackupCommand(given, session, async (directory, onProgress) => {
     const backup = await chooseBackup(directory, wanted)
     const { id, createdMs, sizeBytes, unreadableBlobs, unreadableRecords, excluded } = backup
-    const control = flags.withoutKey ? [] : await decrypt(backup, keyFileOf(flags.key, session))
+    const control = flags.withoutKey
+      ? []
+      : await decrypt(backup, keyFileOf(flags.key, directory, session))
     const { damage, end } = await new BackupRestore({
       directory,
       backup,

@@ -18,6 +18,7 @@ import { Progress } from '../../output/progress.ts'
 import { userFile } from '../../session/kept-tokens.ts'
 import type { Outcome, Session } from '../../session/session.ts'
 import { RequestFailed } from './client.ts'
+import { configuredKey } from './configured.ts'
 
 /** More lines would push the advice off the screen; `--json` has all. */
 const LINES_MAX = 20
@@ -48,9 +49,14 @@ export async function runBackupCommand(
   }
 }
 
-/** The absolute path of the key: `--key`, or the file among the user's settings. */
-export function keyFileOf(flag: string | undefined, { environment }: Session): string | undefined {
-  const file = flag ?? userFile('backup.key', environment.env)
+/** Returns the key's absolute path: `--key`, that of `[backup]`, or the user's own key. */
+export function keyFileOf(
+  flag: string | undefined,
+  directory: BackupDirectory,
+  { environment }: Session,
+): string | undefined {
+  const file =
+    flag ?? configuredKey(directory, environment) ?? userFile('backup.key', environment.env)
   return file === undefined ? undefined : resolve(environment.cwd, file)
 }
 

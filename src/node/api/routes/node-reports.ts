@@ -55,7 +55,7 @@ export function nodeReportRoutes(platform: Platform, control: ControlStore): Rou
         return err(unanswered({ kind: 'unavailable', reason }, 'See aether cluster status'))
       }
       if (started.value) return ok({ node })
-      const next = `Add [backup] to aether.toml on ${node}, or back up manually: aether backup create <directory>`
+      const next = `To schedule backups, run on ${node}: aether backup setup <directory>`
       return err(conflict('no-schedule', `${node} has no configured backup.`, next))
     }),
 

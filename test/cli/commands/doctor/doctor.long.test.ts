@@ -23,7 +23,7 @@ test('a node as it first starts has problems, each with its command', async () =
   const node = await startNode()
   const { exitCode, stdout } = await node.run('doctor')
   expect(exitCode).toBe(1)
-  expect(stdout).toMatch(/^PROBLEM +backup +no backup has been created\n +→ aether backup create/m)
+  expect(stdout).toMatch(/^PROBLEM +backup +no backup has been created\n +→ aether backup setup/m)
   expect(await findingsOf(node)).toEqual(
     expect.arrayContaining([
       'encryption: problem',

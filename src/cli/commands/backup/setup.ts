@@ -1,0 +1,107 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import {
+  type BackupStatus,
+  getBackupStatus,
+  startBackup,
+} from '../../../api-types/backup-status.ts'
+import { roughDuration } from '../../../base/duration.ts'
+import { err, ok, type Result } from '../../../base/result.ts'
+import { showCount } from '../../../base/text.ts'
+import { callApi } from '../../../client/api.ts'
+import { type Failure, refused } from '../../../client/failure.ts'
+import { plain } from '../../../client/plain.ts'
+import type { Server } from '../../../client/server.ts'
+import { type BackupSetup, setUpBackups } from '../../../node/backup-setup.ts'
+import { backupKeyReminder } from '../../../safeguards/backup-key.ts'
+import type { Immutable } from '../../../slice/index.ts'
+import { warn } from '../../output/warn.ts'
+import type { Outcome, Session } from '../../session/session.ts'
+import { localFailure } from '../cluster/local-failure.ts'
+
+export type SetupFlags = { readonly config?: string; readonly key?: string }
+
+type Schedule = Immutable<BackupStatus['schedules'][number]>
+
+/** A node that cannot use the destination fails within this time. A large backup takes hours. */
+const WATCH_MS = 10_000
+const POLL_MS = 250
+
+/** `aether backup setup`: fails if the running node cannot back up to the destination. */
+export async function setup(destination: string, flags: SetupFlags, session: Session): Outcome {
+  const { key: keyFile, ...nodeFlags } = flags
+  const { env, cwd } = session.environment
+  const done = await setUpBackups({ destination, keyFile }, { flags: nodeFlags, env, cwd }).then(
+    (value) => ok(value),
+    (error: unknown) => err(localFailure(error)),
+  )
+  if (!done.ok) return done
+  const { config, schedule, key, isOnDataDisk } = done.value
+  const { directory, every: everyMs, keep } = schedule
+  if (isOnDataDisk) {
+    warn(session, `${directory} is on the same disk as the data, and would be lost with that disk`)
+  }
+  const watched = await watchFirstBackup(session.server, done.value)
+  const reported = watched.ok ? watched.value : undefined
+  const data = {
+    config,
+    directory,
+    everyMs,
+    keep,
+    key: { id: key.id, file: schedule.keyFile, isNew: key.isNew },
+    node: reported?.node,
+    backup: reported && isFinished(reported) ? reported.backups[0]?.id : undefined,
+  }
+  const written = `Wrote [backup] to ${config}: a backup to ${directory} every ${roughDuration(everyMs)}, keeping ${showCount(keep, 'backup')}.`
+  const reminder = backupKeyReminder(schedule.keyFile)
+  if (reported?.failure !== undefined) {
+    const failure = refused(
+      `${reported.node} cannot back up to ${directory}: ${plain(reported.failure)}`,
+      "The node's log has the details. Fix the cause and run this command again, or specify another destination.",
+    )
+    return err({ ...failure, lines: [written, reminder], data })
+  }
+  return ok({ data, text: [written, describeStart(watched, config), reminder].join('\n') })
+}
+
+/** Resolves with the server's view of the schedule. The service has its own limits and variables. */
+async function watchFirstBackup(
+  server: Server,
+  { schedule: { directory }, hadBackups }: BackupSetup,
+): Promise<Result<Schedule, Failure>> {
+  let found = await findSchedule(server, directory)
+  if (found.ok && (hadBackups || found.value.failure !== undefined)) {
+    // An earlier backup or failure says nothing about the new settings.
+    const started = await callApi(server, startBackup, { body: { node: found.value.node } })
+    found = started.ok ? await findSchedule(server, directory) : started
+  }
+  const deadlineMs = performance.now() + WATCH_MS
+  while (found.ok && !isFinished(found.value) && performance.now() < deadlineMs) {
+    await sleep(POLL_MS)
+    found = await findSchedule(server, directory)
+  }
+  // While a requested backup runs, the failure is still that of the previous attempt.
+  return found.ok && found.value.isRequested ? ok({ ...found.value, failure: undefined }) : found
+}
+
+/** The request also makes the nodes read their `[backup]`. */
+async function findSchedule(server: Server, directory: string): Promise<Result<Schedule, Failure>> {
+  const status = await callApi(server, getBackupStatus)
+  if (!status.ok) return status
+  const schedule = status.value.schedules.find((each) => each.directory === directory)
+  if (schedule !== undefined) return ok(schedule)
+  return err(refused(`${server.url} uses another settings file, or still runs an older version`))
+}
+
+function isFinished({ isRequested, failure, backups }: Schedule): boolean {
+  return !isRequested && (failure !== undefined || backups.length > 0)
+}
+
+function describeStart(watched: Result<Schedule, Failure>, config: string): string {
+  if (!watched.ok) {
+    return `No node has confirmed the schedule: ${watched.error.message}\nBackups begin within ten seconds once a node runs with ${config}.`
+  }
+  const { node, backups } = watched.value
+  return isFinished(watched.value)
+    ? `${node} has completed the backup ${backups[0]?.id}.`
+    : `${node} is taking a backup. The console's Backups page shows the result.`
+}

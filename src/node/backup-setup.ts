@@ -1,0 +1,172 @@
+/** `aether backup setup` on the node's machine: the destination, the key and `[backup]`. */
+import { randomUUID } from 'node:crypto'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import type { BackupDirectory } from '../backup/directory.driver.ts'
+import { backupFailure } from '../backup/index.ts'
+import { BackupKey, isInside } from '../backup/key.disk.ts'
+import { openBackups } from '../backup/open.driver.ts'
+import { PARTIAL } from '../backup/storage.disk.ts'
+import { writeDurablySync } from '../base/durable-file.disk.ts'
+import { AetherError } from '../base/fault.ts'
+import { formatToml, TomlFile } from '../base/toml.ts'
+import { isSameName } from '../slice/index.ts'
+import { isS3Url } from '../storage/s3-client/index.ts'
+import { type BackupSchedule, readBackupSection } from './config/backup-section.ts'
+import { containsData } from './config/data-directory.ts'
+import { asOwner, makeOwnedDirectory, type Owner, ownerOf, ownUser } from './config/file-owner.ts'
+import { dataDirectoryOf, type LocalNode, settingsPathOf } from './config/systemd-unit.ts'
+import { enterUnit } from './config/unit-user.ts'
+import { isDenial, writeProblem } from './file-access.ts'
+import { replaceContent } from './joining/settings-file.ts'
+
+export type BackupTarget = {
+  /** A path, or `s3://bucket/prefix`. */
+  readonly destination: string
+  /** The default is the configured key, or else a new key beside the settings file. */
+  readonly keyFile: string | undefined
+}
+
+export type BackupSetup = {
+  /** The settings file. */
+  readonly config: string
+  readonly schedule: BackupSchedule
+  readonly key: { readonly id: string; readonly isNew: boolean }
+  readonly hadBackups: boolean
+  readonly isOnDataDisk: boolean
+}
+
+/**
+ * Writes `[backup]` once the node's user has written to the destination and read the key. Under
+ * the systemd unit, this process becomes that user. Rejects with an AetherError or a system error.
+ */
+export async function setUpBackups(target: BackupTarget, given: LocalNode): Promise<BackupSetup> {
+  const { destination } = target
+  const directory = isS3Url(destination) ? destination : resolve(given.cwd, destination)
+  const node = enterUnit(given, { prepare: (user) => handOverIfUnused(directory, user) })
+  const config = settingsPathOf(node)
+  const data = dataDirectoryOf(node)
+  requireNode(node, config, data)
+  const configuredKey = existsSync(config) ? scheduleIn(config, node.cwd)?.keyFile : undefined
+  const namedKey = target.keyFile && resolve(given.cwd, target.keyFile)
+  const keyFile = namedKey || configuredKey || join(dirname(config), 'backup.key')
+  await requireSeparate(directory, keyFile, data)
+
+  // Root may also set up a node that another user runs by hand.
+  const owner = node.unitUser ?? ownerOf(data, dirname(config))
+  if (owner !== undefined) handOverIfUnused(directory, owner)
+  const { key, hadBackups } = await asOwner(owner, async () => {
+    using backups = await openBackups(directory, node.cwd)
+    await testWriting(backups)
+    return { key: await keyFor(backups, keyFile), hadBackups: (await backups.ids()).length > 0 }
+  })
+  writeSection(config, { directory, key_file: keyFile }, owner)
+  const schedule = scheduleIn(config, node.cwd)
+  if (schedule === undefined) throw new Error(`${config} has no [backup] after it was written`)
+  const isOnDataDisk =
+    !isS3Url(directory) && existsSync(data) && statSync(directory).dev === statSync(data).dev
+  return { config, schedule, key, hadBackups, isOnDataDisk }
+}
+
+/** Gives a new or empty directory to the node's user. One with content keeps its owner. */
+function handOverIfUnused(directory: string, owner: Owner): void {
+  if (isS3Url(directory) || process.getuid?.() !== 0) return
+  try {
+    const names = existsSync(directory) ? readdirSync(directory) : []
+    if (names.every((name) => name === 'lost+found')) makeOwnedDirectory(directory, owner)
+  } catch {
+    // A share may deny root, and still admit the node's user. The write test decides.
+  }
+}
+
+/** A new settings file in any other directory would never be read. */
+function requireNode({ flags, env, cwd, unitUser }: LocalNode, config: string, data: string): void {
+  const isNamed = flags.config || env['AETHER_CONFIG'] || unitUser !== undefined
+  if (isNamed || existsSync(config) || containsData(data)) return
+  throw new AetherError(
+    'settings-refused',
+    `${cwd} contains neither the settings nor the data of a node`,
+    "Run this on the server: with sudo for the systemd service, and otherwise in the node's working directory. Or specify the node's settings file with --config <file>.",
+  )
+}
+
+function scheduleIn(config: string, cwd: string): BackupSchedule | undefined {
+  const read = readBackupSection(config, cwd)
+  if (read.ok) return read.value
+  throw new AetherError('settings-refused', read.error.detail, '')
+}
+
+async function requireSeparate(directory: string, keyFile: string, data: string): Promise<void> {
+  const isOnDisk = !isS3Url(directory)
+  if (isOnDisk && (await isInside(join(directory, PARTIAL), data))) {
+    throw backupFailure(
+      `${directory} is inside the data directory, and would be lost with it`,
+      'Specify a directory on another disk, or s3://bucket/prefix.',
+    )
+  }
+  for (const other of isOnDisk ? [directory, data] : [data]) {
+    if (!(await isInside(keyFile, other))) continue
+    throw backupFailure(
+      `the key file ${keyFile} must not be inside ${other}`,
+      'Specify another directory, or another key file with --key <file>.',
+    )
+  }
+}
+
+async function testWriting(backups: BackupDirectory): Promise<void> {
+  const probe = `${PARTIAL}/${randomUUID()}`
+  try {
+    await backups.prepare()
+    await backups.storage.touch(probe, 'aether backup setup', false)
+    await backups.storage.remove(probe)
+  } catch (cause) {
+    if (!isDenial(cause)) throw cause
+    const folder = [backups.path, join(backups.path, PARTIAL)].map(writeProblem).find(Boolean)
+    throw backupFailure(
+      folder ?? `${ownUser()} cannot write to ${backups.path}`,
+      'The settings were not changed. A directory that already has backups must belong to that user with all its files.',
+    )
+  }
+}
+
+/** Reads or creates the key. All backups in a directory must have the same key. */
+async function keyFor(backups: BackupDirectory, keyFile: string): Promise<BackupSetup['key']> {
+  const found = await BackupKey.read(keyFile)
+  const newestId = (await backups.ids()).at(-1)
+  const newest = newestId === undefined ? undefined : await backups.readBackup(newestId)
+  if (newest?.ok && newest.value.keyId !== found?.id) {
+    const has = found === undefined ? 'does not exist' : `has the key ${found.id}`
+    throw backupFailure(
+      `the backups in ${backups.path} require the key ${newest.value.keyId}, but ${keyFile} ${has}`,
+      'Specify the matching key file with --key <file>, or use a new directory.',
+    )
+  }
+  const { id } = found ?? (await BackupKey.create(keyFile))
+  return { id, isNew: found === undefined }
+}
+
+/** Keeps the rest of the file, and the section's other keys. */
+function writeSection(
+  config: string,
+  paths: Readonly<Record<string, string>>,
+  owner: Owner | undefined,
+): void {
+  const read = existsSync(config) ? TomlFile.read(readFileSync(config)) : undefined
+  if (read?.ok === false) throw new AetherError('settings-refused', read.error.detail, '')
+  const isBackup = (key: string) => isSameName(key, 'backup')
+  const [, before] = Object.entries(read?.value.table ?? {}).find(([key]) => isBackup(key)) ?? []
+  const kept = Object.entries(before ?? {}).filter(
+    ([key]) => !Object.keys(paths).some((name) => isSameName(key, name)),
+  )
+  const section = formatToml({ backup: { ...paths, ...Object.fromEntries(kept) } })
+  const text = `${read?.value.textWithout(isBackup).trim() ?? ''}\n\n${section}\n`.trimStart()
+  try {
+    const isRoot = process.getuid?.() === 0
+    if (read !== undefined) replaceContent(config, text)
+    else writeDurablySync(config, text, { mode: 0o600, owner: isRoot ? owner : undefined })
+  } catch (cause) {
+    if (!isDenial(cause)) throw cause
+    const next = `The destination and the key are ready. Add this to the file yourself:\n${section}`
+    throw backupFailure(`${ownUser()} cannot write to ${config}`, next)
+  }
+}
