@@ -1,5 +1,14 @@
 /** What both clients say about a repository that was just added. */
 import type { Deployed } from '../api-types/repositories.ts'
+import { shellWord } from '../base/shell-word.ts'
+
+/** The usual name of the proxy of Maven Central, whose URL the local Maven knows. */
+export const CENTRAL = 'central'
+
+/** Returns the command that lets every signed-in user read a repository. */
+export function grantReadCommand(repository: string): string {
+  return `aether grant authenticated read --repository ${shellWord(repository)}`
+}
 
 export const CACHE_WRITERS_NOTE =
   "Anyone with write access can inject code into other users' builds. Give CI write access, and everyone else read access"

@@ -13,7 +13,7 @@ type Program = {
   readonly source: string
 }
 
-const pomOf = ({
+export const pomOf = ({
   name,
   dependencies,
 }: Program) => `<project xmlns="http://maven.apache.org/POM/4.0.0">
@@ -37,7 +37,7 @@ function dependencyOf(coordinates: string): string {
   return `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId>${own}</dependency>`
 }
 
-const GREETING = `package com.example;
+export const GREETING = `package com.example;
 
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { splitRemedy } from '../../src/console/components/remedy.ts'
+import { splitCommands, splitRemedy } from '../../src/console/components/remedy.ts'
 
 test.each([
   ['aether access require-tokens', '', { kind: 'require-tokens' }],
@@ -26,4 +26,17 @@ test.each([
   'See your tokens: aether token list --personal',
 ])('keeps "%s" as text', (text) => {
   expect(splitRemedy(text)).toEqual({ text })
+})
+
+test.each([
+  ['edit aether.toml on this node', []],
+  ['chmod 600 /etc/aether/backup.key', ['chmod 600 /etc/aether/backup.key']],
+  [
+    'create a key with (umask 077; openssl rand -hex 32 > a.key). Then: aether doctor. Done.',
+    ['(umask 077; openssl rand -hex 32 > a.key)', 'aether doctor'],
+  ],
+])('finds the commands in "%s"', (message, commands) => {
+  const parts = splitCommands(message)
+  expect(parts.filter((_, at) => at % 2 === 1)).toEqual(commands)
+  expect(parts.join('')).toBe(message)
 })

@@ -6,7 +6,7 @@ import { call } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { DialogButton } from './dialog.tsx'
 import { Badge } from './feedback.tsx'
-import { splitRemedy } from './remedy.ts'
+import { splitCommands, splitRemedy } from './remedy.ts'
 
 type AdviceProps = { readonly text: string; readonly onDone?: (() => void) | undefined }
 
@@ -15,8 +15,13 @@ export function Advice({ text: message, onDone }: AdviceProps) {
   const isAdministrator = useSession().may('administer')
   const { text, remedy } = splitRemedy(message)
   const isForReaders = remedy?.kind === 'page' && remedy.href === '/findings/gaps'
-  if (remedy === undefined || !(isAdministrator || isForReaders))
-    return <div class="advice">{message}</div>
+  if (remedy === undefined || !(isAdministrator || isForReaders)) {
+    return (
+      <div class="advice">
+        <WithCommands text={message} />
+      </div>
+    )
+  }
   return (
     <div class="advice">
       {text && <span>{text}</span>}
@@ -29,6 +34,11 @@ export function Advice({ text: message, onDone }: AdviceProps) {
       {remedy.kind === 'require-tokens' && <RequireSignInButton onDone={onDone} />}
     </div>
   )
+}
+
+function WithCommands({ text }: Pick<AdviceProps, 'text'>) {
+  const parts = splitCommands(text)
+  return <span>{parts.map((part, at) => (at % 2 ? <code key={at}>{part}</code> : part))}</span>
 }
 
 function GrantButton({ grant }: { readonly grant: Grant }) {

@@ -31,6 +31,23 @@ export function splitRemedy(message: string): { readonly text: string; readonly 
   return { text: before === '' || before === 'for each' ? '' : `${before}:`, remedy }
 }
 
+/** Replaces the command that sets a proxy's password, for the page that has its Edit button. */
+export function withEditSettings(advice: string): string {
+  return advice.replace(
+    /aether repo set \S+ --username <name> --password/,
+    'choose Edit settings, and fill in Upstream credentials',
+  )
+}
+
+/** A subshell, or what follows a colon from a program's name to the end of the sentence. */
+const COMMAND =
+  /(\(umask [^)]*\)|(?<=^|: )(?:aether|chmod|systemctl|timedatectl|ulimit) .*?(?=[.,](?: |$)|$))/
+
+/** Splits a message so that every second part is a shell command. */
+export function splitCommands(message: string): readonly string[] {
+  return message.split(COMMAND)
+}
+
 function remedyFor(command: string): Remedy | undefined {
   if (command === 'access require-tokens') return { kind: 'require-tokens' }
   const [, subject, repository] =

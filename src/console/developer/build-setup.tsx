@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { Link } from 'wouter-preact'
 import type { listPublicProxies } from '../../api-types/repositories.ts'
 import type { signInMethod } from '../../api-types/users.ts'
 import { PARALLEL_REQUIREMENT } from '../../base/build-settings/maven-parallel.ts'
@@ -11,6 +12,7 @@ import {
 } from '../../base/build-settings/snippet.ts'
 import { setupSnippets } from '../../base/build-setup.ts'
 import { shellWord } from '../../base/shell-word.ts'
+import { NO_CENTRAL } from '../../safeguards/bypass.ts'
 import { problemOf } from '../api/api-error.ts'
 import { call, callRepository } from '../api/client.ts'
 import { loadSession, useSession } from '../api/session.ts'
@@ -19,6 +21,7 @@ import { Loaded } from '../components/feedback.tsx'
 import { Checkbox } from '../components/form.tsx'
 import { SetupFiles } from '../components/setup-files.tsx'
 import { Tabs } from '../components/tabs.tsx'
+import { WarningList } from '../components/warning-list.tsx'
 
 /**
  * What to paste into the files of a build. It has credentials where builds need them, and `token`
@@ -61,6 +64,7 @@ const CHOICE_KEY = 'aether-tab:Build tool'
 function BuildFiles({ access }: { readonly access: BuildAccess }) {
   const [chosen, setChosen] = useState(() => localStorage.getItem(CHOICE_KEY))
   const tool = BUILD_TOOLS.find((each) => NAMES[each] === chosen) ?? 'maven'
+  const isUser = useSession().me.loginToken !== undefined
   const [wantsParallel, setWantsParallel] = useState(false)
   const isParallel = wantsParallel && tool === 'maven'
   const command = `aether setup ${shellWord(tool)} --write --server ${shellWord(access.baseUrl)}`
@@ -70,6 +74,7 @@ function BuildFiles({ access }: { readonly access: BuildAccess }) {
   }
   return (
     <Tabs label="Build tool" tabs={Object.values(NAMES)} selected={NAMES[tool]} onSelect={choose}>
+      {!access.proxies.hasCentral && <WarningList warnings={[NO_CENTRAL]} />}
       {tool === 'maven' && (
         <Checkbox
           name="parallel"
@@ -83,6 +88,7 @@ function BuildFiles({ access }: { readonly access: BuildAccess }) {
         {!access.mayDeploy && access.token === undefined && (
           <>
             These settings read your token from the environment variable <code>AETHER_TOKEN</code>.{' '}
+            {isUser && <Link href="/tokens">Create a token.</Link>}{' '}
           </>
         )}
         To update your settings files automatically, run:{' '}

@@ -1,11 +1,12 @@
 import { useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
 import type { findArtifacts } from '../../api-types/catalog.ts'
+import { problemOf } from '../api/api-error.ts'
 import { callRepository } from '../api/client.ts'
 import { useSession } from '../api/session.ts'
 import { useLoad } from '../api/use-load.ts'
 import { CopyButton } from '../components/code.tsx'
-import { Empty, Loaded, Notice } from '../components/feedback.tsx'
+import { Empty, Loaded, Notice, ProblemNotice, Spinner } from '../components/feedback.tsx'
 import { Card, Page } from '../components/page.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { BuildSetup } from './build-setup.tsx'
@@ -20,11 +21,18 @@ export function Home() {
   const { may, isAnonymous } = useSession()
   // Reloads the build settings, which need credentials once sign-in is required.
   const [changeCount, setChangeCount] = useState(0)
+  const isAdministrator = may('administer')
+  const admin = useLoad(
+    async (signal) => (isAdministrator ? loadAdminParts(signal) : null),
+    [isAdministrator, changeCount],
+    { keepsPrevious: true },
+  )
+  const onChange = () => setChangeCount((count) => count + 1)
+  const { pages, overview } = admin.value ?? {}
   return (
     <Page title="Home">
-      {may('administer') && (
-        <AdministratorCards onChange={() => setChangeCount((count) => count + 1)} />
-      )}
+      <ProblemNotice problem={admin.problem} onRetry={admin.reload} />
+      {pages && overview && <pages.FirstSteps steps={overview.steps} onChange={onChange} />}
       {isAnonymous && may('delete') && (
         <Notice>
           This server is open to everyone who can reach it. To set it up for a team,{' '}
@@ -35,6 +43,10 @@ export function Home() {
       <div class="split">
         <div class="stack">
           <Recent />
+          {isAdministrator && admin.value === undefined && !admin.problem && <Spinner />}
+          {pages && overview && (
+            <pages.HealthChecks facts={overview.facts} steps={overview.steps} onChange={onChange} />
+          )}
           <Card title="Use this server in your builds">
             <BuildSetup key={changeCount} />
           </Card>
@@ -45,9 +57,9 @@ export function Home() {
   )
 }
 
-function AdministratorCards({ onChange }: { readonly onChange: () => void }) {
-  const pages = useLoad(() => import('../admin/pages.ts'), [])
-  return <Loaded from={pages}>{({ NextSteps }) => <NextSteps onChange={onChange} />}</Loaded>
+async function loadAdminParts(signal: AbortSignal) {
+  const pages = await import('../admin/pages.ts')
+  return { pages, overview: await pages.loadOverview(signal) }
 }
 
 function CopyUrl({ name }: { readonly name: string }) {
@@ -59,14 +71,20 @@ function CopyUrl({ name }: { readonly name: string }) {
   )
 }
 
+/** Finds the team's own artifacts that were updated last. */
+function findDeployed(signal: AbortSignal) {
+  const find = (hostedOnly?: true) =>
+    callRepository<typeof findArtifacts>('find', { q: '', limit: RECENT_COUNT, hostedOnly }, signal)
+  return find(true).catch((cause) => {
+    // An older artifact-repo does not know this filter.
+    if (problemOf(cause).status === 400) return find()
+    throw cause
+  })
+}
+
 function Recent() {
   const mayDeploy = useSession().maySomewhere('deploy')
-  const recent = useLoad(
-    (signal) =>
-      callRepository<typeof findArtifacts>('find', { q: '', limit: RECENT_COUNT }, signal),
-    [],
-    { refreshMs: REFRESH_MS },
-  )
+  const recent = useLoad(findDeployed, [], { refreshMs: REFRESH_MS })
   const none = mayDeploy ? (
     <Empty title="No artifacts yet">
       Set up a build as shown below and run <code>mvn deploy</code>, or{' '}
@@ -74,13 +92,13 @@ function Recent() {
     </Empty>
   ) : (
     <Empty title="No artifacts yet">
-      Artifacts appear here when they are deployed or fetched for a build.
+      Your team's artifacts appear here when they are deployed.
     </Empty>
   )
   return (
     <Card
-      title="Recently updated"
-      actions={recent.value?.hasMore && <Link href="/search">More</Link>}
+      title="Recently deployed"
+      actions={recent.value?.hasMore && <Link href="/browse">Browse all</Link>}
     >
       <Loaded from={recent}>
         {({ hits }) => (hits.length === 0 ? none : <HitList hits={hits} />)}

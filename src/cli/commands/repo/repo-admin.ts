@@ -23,6 +23,8 @@ import { plain } from '../../../client/plain.ts'
 import { publicUrlOf } from '../../../client/public-url.ts'
 import {
   CACHE_WRITERS_NOTE,
+  CENTRAL,
+  grantReadCommand,
   JOINS_PUBLIC_NOTE,
   textOfDeployed,
 } from '../../../safeguards/new-repository.ts'
@@ -196,7 +198,7 @@ async function addressOf(
   { server, environment }: Session,
 ): Promise<Result<{ readonly url?: string }, Failure>> {
   if (url !== undefined || type !== 'proxy') return ok({})
-  if (name !== 'central') {
+  if (name !== CENTRAL) {
     const next = `aether repo add ${shellWord(name)} --url <address of the Maven repository>, or --type hosted for your own artifacts`
     return err(badUsage(`the URL of ${name} is missing`, next))
   }
@@ -218,7 +220,8 @@ function textOfAdded(
     const setup = `To stop builds from contacting the upstream directly, use the build settings shown at ${server}/`
     return [
       text,
-      ...(name === 'central' ? [setup] : []),
+      `To let every signed-in user read it, run: ${grantReadCommand(name)}`,
+      ...(name === CENTRAL ? [setup] : []),
       ...(deployed === undefined ? [] : textOfDeployed(name, deployed).map(plain)),
     ].join('\n')
   }
@@ -230,7 +233,7 @@ function textOfCache(name: string, url: string): string {
   const rights = [
     `${CACHE_WRITERS_NOTE}:`,
     `  aether token create cache-ci --role deploy --repository ${shellWord(name)}`,
-    `  aether grant authenticated read --repository ${shellWord(name)}`,
+    `  ${grantReadCommand(name)}`,
     'A server that listens on loopback also accepts writes without a token, until you run: aether access require-tokens',
   ]
   return [`Added the build cache ${name}.`, ...snippets, rights.join('\n')].join('\n\n')

@@ -16,6 +16,7 @@ import { callApi, callRepository } from '../../../client/api.ts'
 import { badUsage, type Failure } from '../../../client/failure.ts'
 import { publicUrlOf } from '../../../client/public-url.ts'
 import { Server } from '../../../client/server.ts'
+import { NO_CENTRAL } from '../../../safeguards/bypass.ts'
 import { PermissionIndex } from '../../../slice/index.ts'
 import type { CliEnvironment } from '../../session/session.ts'
 import { gradleChanges, gradlePropertiesPath } from './gradle-files.ts'
@@ -127,9 +128,6 @@ function undoCommand(tool: BuildTool, id: string): string {
   const command = `aether setup ${shellWord(tool)} --undo`
   return id === DEFAULT_ID ? command : `${command} --id ${shellWord(id)}`
 }
-
-const NO_CENTRAL =
-  'This server has no proxy named central that you can read. Builds may therefore download public libraries directly from other servers. Aether cannot block those downloads.'
 
 /** It is not the token of the sign-in: builds run other people's code, which should at most deploy. */
 async function newBuildToken(server: Server): Promise<Result<BuildToken, Failure>> {

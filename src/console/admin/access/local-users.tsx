@@ -16,10 +16,16 @@ import { WarningList } from '../../components/warning-list.tsx'
 import { showDateTime } from '../../format.ts'
 import { NODE_URL } from '../../location.ts'
 import { SecretDialog } from '../components/secret-dialog.tsx'
+import { subjectWithoutGrant } from './first-grant.tsx'
 import { readAccessLists, useLockoutReview } from './lockout.ts'
 import { EndAccessButton } from './user-actions.tsx'
 
-export type Change = { readonly invitation?: Invitation; readonly warning?: string | undefined }
+export type Change = {
+  readonly invitation?: Invitation
+  readonly warning?: string | undefined
+  /** Whom to offer a first grant, after the invitation. */
+  readonly ungranted?: string | undefined
+}
 
 type Props = { readonly onChange: (change: Change) => void }
 
@@ -27,7 +33,9 @@ export function AddUser({ onChange }: Props) {
   const add = async (values: FormValues) => {
     const body = { name: values.text('name'), groups: splitList(values.text('groups')) }
     const invitation = await call<typeof addUser>('POST', '/users', { body })
-    onChange({ invitation, warning: invitation.warning })
+    // The link is shown only once, so nothing may fail before it.
+    const ungranted = await subjectWithoutGrant(invitation.user).catch(() => undefined)
+    onChange({ invitation, warning: invitation.warning, ungranted })
   }
   return (
     <DialogButton
@@ -39,7 +47,7 @@ export function AddUser({ onChange }: Props) {
       onSubmit={add}
     >
       <Field name="name" label="Name" required hint="Letters, digits and . _ @ + -" />
-      <GroupsField groups={[]} />
+      <GroupsField />
     </DialogButton>
   )
 }
@@ -94,13 +102,18 @@ export function LocalUserActions({ user, onChange }: Props & { readonly user: Us
   )
 }
 
-function GroupsField({ groups }: Pick<User, 'groups'>) {
-  const [text, setText] = useState(groups.join(', '))
+const USUAL_GROUP = 'developers'
+
+/** Without `groups`, the user is new, and starts in the usual group unless the team has others. */
+function GroupsField({ groups }: Partial<Pick<User, 'groups'>>) {
+  const [entered, setText] = useState(groups?.join(', '))
   const { value: lists } = useLoad(readAccessLists, [])
   const known = new Set([
     ...(lists?.users ?? []).flatMap((user) => user.groups),
     ...(lists?.grants ?? []).flatMap(({ subject }) => /^group:(.*)/.exec(subject)?.[1] ?? []),
   ])
+  const isUsual = lists !== undefined && [...known].every((group) => group === USUAL_GROUP)
+  const text = entered ?? (isUsual ? USUAL_GROUP : '')
   const others = [...known].filter((group) => !splitList(text).includes(group)).sort()
   return (
     <>
@@ -109,8 +122,7 @@ function GroupsField({ groups }: Pick<User, 'groups'>) {
         label="Member of"
         value={text}
         onInput={({ currentTarget }) => setText(currentTarget.value)}
-        placeholder="developers"
-        hint="Comma-separated user groups. A group that does not exist yet is created. Give groups their permissions under Grants."
+        hint="Comma-separated user groups. A group that does not exist yet is created."
       />
       {others.length > 0 && (
         <Select

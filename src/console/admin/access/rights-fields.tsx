@@ -8,16 +8,29 @@ import { Field, type FormValues, Select } from '../../components/form.tsx'
 import { RepositoryPicker, useRepositoryList } from '../components/repository-picker.tsx'
 import { SubjectField } from './subject-field.tsx'
 
-/** A grant names no group repository, but a check may. */
-export function GrantFields({ withGroups = false }: { readonly withGroups?: boolean }) {
+type GrantProps = {
+  /** A grant names no group repository, but a check may. */
+  readonly withGroups?: boolean
+  /** Replaces the choice of a subject. */
+  readonly subject?: string
+  /** The action that is chosen at first. */
+  readonly action?: Action
+}
+
+export function GrantFields({ withGroups = false, subject, action }: GrantProps) {
   const repositories = useRepositoryList().filter(({ type }) => withGroups || type !== 'group')
   return (
     <div class="fields">
-      <SubjectField />
+      {subject === undefined ? (
+        <SubjectField />
+      ) : (
+        <input type="hidden" name="subject" value={subject} />
+      )}
       <Select
         name="action"
         label="Action"
         options={ACTIONS}
+        value={action}
         hint="Each action includes the actions listed above it."
       />
       <Select

@@ -8,6 +8,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
 import { WarningList } from '../../components/warning-list.tsx'
 import { REGULARLY } from '../refresh.ts'
+import { FirstGrantDialog } from './first-grant.tsx'
 import { AddUser, type Change, LinkDialog, LocalUserActions } from './local-users.tsx'
 import { UserActions, UserTokens } from './user-actions.tsx'
 
@@ -17,7 +18,7 @@ export function Users() {
     [],
     REGULARLY,
   )
-  const [{ invitation, warning }, setChange] = useState<Change>({})
+  const [{ invitation, warning, ungranted }, setChange] = useState<Change>({})
   const onChange = (change: Change) => {
     setChange(change)
     listed.reload()
@@ -40,7 +41,16 @@ export function Users() {
     <Card title="Users" actions={<AddUser onChange={onChange} />}>
       <WarningList warnings={[listed.value?.warning]} />
       <WarningList warnings={[warning]} />
-      {invitation && <LinkDialog invitation={invitation} onClose={() => setChange({ warning })} />}
+      {invitation && (
+        <LinkDialog invitation={invitation} onClose={() => setChange({ warning, ungranted })} />
+      )}
+      {!invitation && ungranted && (
+        <FirstGrantDialog
+          subject={ungranted}
+          onGranted={(warning) => setChange({ warning })}
+          onClose={() => setChange({ warning })}
+        />
+      )}
       <Loaded from={listed}>
         {({ users }) => (
           <Table

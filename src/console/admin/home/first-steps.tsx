@@ -1,74 +1,77 @@
+import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { Link } from 'wouter-preact'
-import type { getUsage } from '../../../api-types/lifecycle.ts'
-import type { signInMethod } from '../../../api-types/users.ts'
-import type { Facts } from '../../../safeguards/doctor/facts.ts'
-import { call, callRepository } from '../../api/client.ts'
-import { useLoad } from '../../api/use-load.ts'
 import { RequireSignInButton } from '../../components/advice.tsx'
 import { Button } from '../../components/button.tsx'
 import { Dialog } from '../../components/dialog.tsx'
 import { Badge } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
 import { BuildSetup } from '../../developer/build-setup.tsx'
-import { CONSOLE_PATH } from '../../location.ts'
 import { AddRepositoryButton } from '../repositories/repository-forms.tsx'
+import { SnapshotPresetButton } from './snapshot-preset.tsx'
+import { hideSteps, SNAPSHOTS, type Step, type Steps } from './steps.ts'
 
-type StepsProps = { readonly facts: Facts; readonly onChange: () => void }
+type StepView = {
+  readonly step: Step
+  readonly title: string
+  readonly purpose: string
+  readonly action: (onChange: () => void) => ComponentChildren
+}
 
-/** Not every server needs every step. */
-const HIDDEN_KEY = `aether-first-steps-hidden:${CONSOLE_PATH}`
+const VIEWS: readonly StepView[] = [
+  {
+    step: 'proxy',
+    title: 'Add a proxy',
+    purpose: 'Builds get Maven Central and other repositories through this server.',
+    action: () => <AddRepositoryButton text="Add proxy" kind="plain" isFirstProxy />,
+  },
+  {
+    step: 'users',
+    title: 'Add users',
+    purpose: 'Invite your team, and grant their groups the permissions they need.',
+    action: () => <PageButton href="/access/users" text="Add users" />,
+  },
+  {
+    step: 'grants',
+    title: 'Grant permissions',
+    purpose: "No grant lets your users read or deploy the team's artifacts yet.",
+    action: () => <PageButton href="/access/grants" text="Open Grants" />,
+  },
+  {
+    step: 'sign-in',
+    title: 'Require sign-in',
+    purpose: 'Until sign-in is required, anyone who reaches this server can deploy and delete.',
+    action: (onChange) => <RequireSignInButton onDone={onChange} />,
+  },
+  {
+    step: 'build',
+    title: 'Connect a build',
+    purpose: 'Point Maven, Gradle or sbt at this server, and run one build.',
+    action: () => <BuildSettingsButton />,
+  },
+  {
+    step: 'cleanup',
+    title: 'Clean up old SNAPSHOTs',
+    purpose: 'Without cleanup rules, every SNAPSHOT build is kept until the disk is full.',
+    action: (onChange) => <SnapshotPresetButton repository={SNAPSHOTS} onDone={onChange} />,
+  },
+  {
+    step: 'backups',
+    title: 'Set up backups',
+    purpose: 'There is no backup yet. One command schedules backups to another disk or a bucket.',
+    action: () => <PageButton href="/backups" text="Set up backups" />,
+  },
+]
 
-/** The setup of a new server. The card disappears when all steps are done. */
-export function FirstSteps({ facts, onChange }: StepsProps) {
-  const [isHidden, setHidden] = useState(() => localStorage.getItem(HIDDEN_KEY) !== null)
-  const { value: use } = useLoad(loadUse, [facts.nowMs], { keepsPrevious: true })
-  const { upstreams, diagnostics, backup } = facts
-  if (isHidden || use === undefined || !upstreams.ok || !diagnostics.ok || !backup.ok) return null
-  const steps = [
-    {
-      title: 'Add a proxy',
-      purpose: 'Builds get Maven Central and other repositories through this server.',
-      isDone: upstreams.value.remotes.length > 0,
-      action: <AddRepositoryButton text="Add proxy" kind="plain" />,
-    },
-    {
-      title: 'Connect a build',
-      purpose: 'Point Maven, Gradle or sbt at this server, and run one build.',
-      isDone: use.hasDownloads || upstreams.value.remotes.some(({ stored }) => stored.files > 0),
-      action: <BuildSettingsButton />,
-    },
-    {
-      title: 'Add users',
-      purpose: 'Invite your team, and grant their groups the permissions they need.',
-      isDone: use.hasUsers,
-      action: (
-        <Link class="button" href="/access/users">
-          Add users
-        </Link>
-      ),
-    },
-    {
-      title: 'Require sign-in',
-      purpose: 'Until sign-in is required, anyone who reaches this server can deploy and delete.',
-      isDone: diagnostics.value.nodes.every(({ anonymous }) => anonymous !== 'all'),
-      action: <RequireSignInButton onDone={onChange} />,
-    },
-    {
-      title: 'Set up backups',
-      purpose: 'Back up your data to another disk or a bucket.',
-      isDone: backup.value.lastMs !== undefined,
-      action: (
-        <Link class="button" href="/backups">
-          Set up backups
-        </Link>
-      ),
-    },
-  ]
-  if (steps.every(({ isDone }) => isDone)) return null
+type StepsProps = { readonly steps: Steps; readonly onChange: () => void }
+
+/** The setup of a new server. */
+export function FirstSteps({ steps, onChange }: StepsProps) {
+  const views = VIEWS.filter(({ step }) => steps[step] !== undefined)
+  if (views.length === 0) return null
   const hide = () => {
-    localStorage.setItem(HIDDEN_KEY, 'true')
-    setHidden(true)
+    hideSteps()
+    onChange()
   }
   return (
     <Card
@@ -80,12 +83,13 @@ export function FirstSteps({ facts, onChange }: StepsProps) {
       }
     >
       <ol class="tasks" aria-label="First steps">
-        {steps.map(({ title, purpose, isDone, action }) => (
-          <li key={title}>
+        {views.map(({ step, title, purpose, action }) => (
+          <li key={step}>
             <div>
-              <strong>{title}.</strong> <span class="faint">{purpose}</span>
+              <strong>{title}.</strong>{' '}
+              {steps[step] === 'open' && <span class="faint">{purpose}</span>}
             </div>
-            {isDone ? <Badge tone="good">done</Badge> : action}
+            {steps[step] === 'done' ? <Badge tone="good">done</Badge> : action(onChange)}
           </li>
         ))}
       </ol>
@@ -93,15 +97,12 @@ export function FirstSteps({ facts, onChange }: StepsProps) {
   )
 }
 
-async function loadUse(signal: AbortSignal) {
-  const [signIn, usage] = await Promise.all([
-    call<typeof signInMethod>('GET', '/sign-in', { signal }),
-    callRepository<typeof getUsage>('usage', {}, signal),
-  ])
-  return {
-    hasUsers: signIn.method !== 'none' || signIn.hasLocalUsers === true,
-    hasDownloads: usage.entries.some(({ repository }) => repository !== 'infra'),
-  }
+function PageButton({ href, text }: { readonly href: string; readonly text: string }) {
+  return (
+    <Link class="button" href={href}>
+      {text}
+    </Link>
+  )
 }
 
 function BuildSettingsButton() {

@@ -26,7 +26,7 @@ export function RepositoriesPage() {
     <Page
       title="Repositories"
       description="Builds deploy to hosted repositories, and resolve from a group that combines hosted repositories and upstreams."
-      actions={<AddRepositoryButton />}
+      actions={<AddRepositoryButton isFirstProxy={listed.value?.upstreams.length === 0} />}
     >
       <WarningList warnings={warnings} />
       <Loaded from={listed}>
@@ -130,7 +130,10 @@ const CACHES: readonly Column<Repository>[] = [
 ]
 
 const NO_UPSTREAM = (
-  <Empty title="No upstreams yet" action={<AddRepositoryButton text="Add proxy" kind="plain" />}>
+  <Empty
+    title="No upstreams yet"
+    action={<AddRepositoryButton text="Add proxy" kind="plain" isFirstProxy />}
+  >
     Add a proxy for Maven Central so that builds need only this server. This command adds the proxy,
     and takes its URL from your Maven installation: <code>aether repo add central</code>
   </Empty>

@@ -1,5 +1,7 @@
 import { useState } from 'preact/hooks'
 import { useLocation } from 'wouter-preact'
+import type { addGrant } from '../../../api-types/grants.ts'
+import type { getMavenCentral } from '../../../api-types/node.ts'
 import type {
   addRepository,
   changeRepository,
@@ -8,17 +10,21 @@ import type {
 import { REPOSITORY_TYPES } from '../../../api-types/repository-settings.ts'
 import {
   CACHE_WRITERS_NOTE,
+  CENTRAL,
+  grantReadCommand,
   JOINS_PUBLIC_NOTE,
   textOfDeployed,
 } from '../../../safeguards/new-repository.ts'
-import { callRepository } from '../../api/client.ts'
+import { attempt } from '../../api/api-error.ts'
+import { call, callRepository } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
 import type { ButtonProps } from '../../components/button.tsx'
 import { DialogButton } from '../../components/dialog.tsx'
 import { Checkbox, Field, type FormValues, Select } from '../../components/form.tsx'
 import { toast } from '../../components/toast.tsx'
 import { href } from '../../location.ts'
 import { refusalWarning, withMemberWarnings } from './change-warnings.ts'
-import { SettingFields } from './setting-fields.tsx'
+import { SettingFields, type Suggestion } from './setting-fields.tsx'
 import { changesOf, formSettings } from './settings.ts'
 
 const TYPES = Object.entries(REPOSITORY_TYPES).map(([value, purpose]) => ({
@@ -26,17 +32,21 @@ const TYPES = Object.entries(REPOSITORY_TYPES).map(([value, purpose]) => ({
   label: `${value}: ${purpose}`,
 }))
 
-type AddProps = Pick<ButtonProps, 'kind'> & { readonly text?: string }
+type AddProps = Pick<ButtonProps, 'kind'> & {
+  readonly text?: string
+  /** Prefills the form for Maven Central. */
+  readonly isFirstProxy?: boolean
+}
 
-export function AddRepositoryButton({ text = 'Add repository', kind = 'primary' }: AddProps) {
+export function AddRepositoryButton(props: AddProps) {
+  const { text = 'Add repository', kind = 'primary', isFirstProxy = false } = props
   const [type, setType] = useState<Repository['type']>('proxy')
   const [, navigate] = useLocation()
   const settings = formSettings(type, 'add')
-  const canJoinPublic = type === 'hosted' || type === 'proxy'
   const add = async (values: FormValues) => {
     const name = values.text('name')
     const password = values.exact('password') || undefined
-    const joinsPublic = canJoinPublic && !values.isChecked('joinsPublic') ? false : undefined
+    const joinsPublic = canJoinPublic(type) && !values.isChecked('joinsPublic') ? false : undefined
     const input = {
       name,
       type,
@@ -44,9 +54,11 @@ export function AddRepositoryButton({ text = 'Add repository', kind = 'primary' 
       joinsPublic,
       ...changesOf(settings, undefined, values.text),
     }
-    const { changed, warnings } = await withMemberWarnings('public', () =>
-      callRepository<typeof addRepository>('add-repository', input),
-    )
+    const { changed, warnings } = await withMemberWarnings('public', async () => {
+      const added = await callRepository<typeof addRepository>('add-repository', input)
+      const failures = values.isChecked('grantsRead') ? await grantRead(name) : []
+      return { ...added, warnings: [...(added.warnings ?? []), ...failures] }
+    })
     const [heading, ...claimed] = changed.deployed ? textOfDeployed(name, changed.deployed) : []
     if (heading !== undefined) warnings.push(heading + claimed.join(','))
     if (type === 'hosted' && joinsPublic !== false) warnings.push(JOINS_PUBLIC_NOTE)
@@ -63,16 +75,58 @@ export function AddRepositoryButton({ text = 'Add repository', kind = 'primary' 
       submit="Add"
       onSubmit={add}
     >
-      <Field name="name" label="Name" required hint="Lowercase letters, digits, - and _." />
+      <NewRepositoryFields type={type} onType={setType} isFirstProxy={isFirstProxy} />
+    </DialogButton>
+  )
+}
+
+function canJoinPublic(type: Repository['type']): boolean {
+  return type === 'hosted' || type === 'proxy'
+}
+
+/** Resolves with a warning if the grant fails, since the repository exists by then. */
+async function grantRead(repository: string): Promise<string[]> {
+  const body = { subject: 'authenticated', action: 'read', repository } as const
+  const granted = await attempt(call<typeof addGrant>('POST', '/grants', { body }))
+  if (granted.ok) return []
+  const failure = `Read access was not granted. ${granted.error.message}`
+  return [`${failure} To try again: ${grantReadCommand(repository)}`]
+}
+
+type FieldsProps = {
+  readonly type: Repository['type']
+  readonly onType: (type: Repository['type']) => void
+  readonly isFirstProxy: boolean
+}
+
+function NewRepositoryFields({ type, onType, isFirstProxy }: FieldsProps) {
+  const [typedName, setName] = useState<string>()
+  const [chosenGrant, setGrant] = useState<boolean>()
+  const name = typedName ?? (isFirstProxy && type === 'proxy' ? CENTRAL : '')
+  const isCentral = type === 'proxy' && name.trim() === CENTRAL
+  const { value: url } = useLoad(
+    async (signal) => (isCentral ? suggestCentral(signal) : undefined),
+    [isCentral],
+  )
+  return (
+    <>
+      <Field
+        name="name"
+        label="Name"
+        required
+        value={name}
+        onInput={({ currentTarget }) => setName(currentTarget.value)}
+        hint={isCentral ? CENTRAL_NAME_HINT : 'Lowercase letters, digits, - and _.'}
+      />
       <Select
         name="type"
         label="Type"
         options={TYPES}
         value={type}
-        onChange={(chosen) => setType(chosen as Repository['type'])}
+        onChange={(chosen) => onType(chosen as Repository['type'])}
       />
-      <SettingFields key={type} settings={settings}>
-        {canJoinPublic && (
+      <SettingFields key={type} settings={formSettings(type, 'add')} suggestions={url && { url }}>
+        {canJoinPublic(type) && (
           <div class="field">
             <Checkbox name="joinsPublic" label="Add it to the group public" defaultChecked />
             <small>
@@ -82,9 +136,40 @@ export function AddRepositoryButton({ text = 'Add repository', kind = 'primary' 
             </small>
           </div>
         )}
+        {type === 'proxy' && (
+          <div class="field">
+            <Checkbox
+              name="grantsRead"
+              label="Let every signed-in user read it"
+              checked={chosenGrant ?? isCentral}
+              onChange={({ currentTarget }) => setGrant(currentTarget.checked)}
+            />
+            <small>
+              Adds a read grant for “authenticated”. Without it, users and tokens that are limited
+              to your own groupIds cannot download its libraries.
+            </small>
+          </div>
+        )}
       </SettingFields>
-    </DialogButton>
+    </>
   )
+}
+
+const CENTRAL_NAME_HINT = 'With this name, build settings use the proxy in place of Maven Central.'
+
+async function suggestCentral(signal: AbortSignal): Promise<Suggestion> {
+  const found = await attempt(call<typeof getMavenCentral>('GET', '/maven-central', { signal }))
+  const url = found.ok ? found.value.url : undefined
+  if (url !== undefined) {
+    return { text: url, hint: "The URL that Maven on the server's machine uses for Maven Central." }
+  }
+  const hint = (
+    <>
+      Copy the URL of Maven Central from the output of <code>mvn help:effective-pom</code> in any
+      project. Or run <code>aether repo add central</code> on a machine that has Maven.
+    </>
+  )
+  return { text: '', hint }
 }
 
 type EditProps = { readonly repository: Repository; readonly onChange: () => void }

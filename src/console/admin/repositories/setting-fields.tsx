@@ -9,7 +9,11 @@ type FieldsProps = {
   readonly settings: readonly FormSetting[]
   /** Absent for a new one. */
   readonly repository?: Repository | undefined
+  /** What the fields of a new repository start with, by setting name. */
+  readonly suggestions?: Readonly<Record<string, Suggestion>> | undefined
 }
+
+export type Suggestion = { readonly text: string; readonly hint: ComponentChildren }
 
 const SECTIONS = {
   login: 'Upstream credentials',
@@ -21,6 +25,7 @@ const SECTIONS = {
 export function SettingFields({
   settings,
   repository,
+  suggestions,
   children,
 }: FieldsProps & { readonly children?: ComponentChildren }) {
   const inSection = (name?: string) => settings.filter(({ field }) => field.section === name)
@@ -28,7 +33,7 @@ export function SettingFields({
   const sections = Object.entries(SECTIONS).filter(([name]) => inSection(name).length > 0)
   return (
     <>
-      <FieldGroup settings={inSection()} repository={repository} />
+      <FieldGroup settings={inSection()} repository={repository} suggestions={suggestions} />
       {children}
       {sections.map(([name, title]) => (
         <details key={name} class="fold" open={inUse.includes(name)}>
@@ -43,14 +48,19 @@ export function SettingFields({
 }
 
 /** Fields side by side where there is room, and the switches below. */
-function FieldGroup({ settings, repository }: FieldsProps) {
+function FieldGroup({ settings, repository, suggestions }: FieldsProps) {
   const switches = settings.filter(({ type }) => type === 'switch')
   const fields = settings.filter(({ type }) => type !== 'switch')
   return (
     <>
       <div class="fields">
         {fields.map((setting) => (
-          <SettingField key={setting.name} setting={setting} repository={repository} />
+          <SettingField
+            key={setting.name}
+            setting={setting}
+            repository={repository}
+            suggestion={suggestions?.[setting.name]}
+          />
         ))}
         {settings.some(({ name }) => name === 'username') && (
           <Field
@@ -76,17 +86,22 @@ function FieldGroup({ settings, repository }: FieldsProps) {
   )
 }
 
-type FieldProps = Pick<FieldsProps, 'repository'> & { readonly setting: FormSetting }
+type FieldProps = Pick<FieldsProps, 'repository'> & {
+  readonly setting: FormSetting
+  readonly suggestion: Suggestion | undefined
+}
 
-function SettingField({ setting, repository }: FieldProps) {
+function SettingField({ setting, repository, suggestion }: FieldProps) {
   const { name, requiredOf, help, field } = setting
   const { label, hint = `${help.charAt(0).toUpperCase()}${help.slice(1)}.` } = field
-  const labelled = { name, label, hint }
-  const text = textOf(setting, repository)
+  const labelled = { name, label, hint: suggestion?.hint ?? hint }
+  const text = suggestion?.text ?? textOf(setting, repository)
   if (name === 'members') {
     return (
       <RepositoryPicker
-        {...labelled}
+        name={name}
+        label={label}
+        hint={hint}
         initial={repository?.members}
         group={{ name: repository?.name }}
       />

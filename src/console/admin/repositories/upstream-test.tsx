@@ -6,6 +6,7 @@ import { useAction } from '../../api/use-action.ts'
 import { Button } from '../../components/button.tsx'
 import { Notice, ProblemNotice } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
+import { withEditSettings } from '../../components/remedy.ts'
 import { toast } from '../../components/toast.tsx'
 
 type Props = { readonly name: string; readonly onReset: () => void }
@@ -45,7 +46,7 @@ export function UpstreamTestCard({ name, onReset }: Props) {
       {outcome && (
         <Notice tone={TONES[outcome.result]}>
           <p class="breakable">{outcome.message}</p>
-          {outcome.advice && <p>{outcome.advice}</p>}
+          {outcome.advice && <p>{withEditSettings(outcome.advice)}</p>}
         </Notice>
       )}
       <p class="faint small">

@@ -1,46 +1,28 @@
 import { showCount } from '../../../base/text.ts'
 import { type NamedFinding, runChecklist } from '../../../safeguards/doctor/checklist.ts'
-import type { Facts } from '../../../safeguards/doctor/facts.ts'
+import { NO_BACKUP } from '../../../safeguards/doctor/data-checks.ts'
 import { supportBundle } from '../../../safeguards/doctor/support-bundle.ts'
-import { useLoad } from '../../api/use-load.ts'
 import { Advice } from '../../components/advice.tsx'
 import { Button } from '../../components/button.tsx'
 import { saveFile } from '../../components/download-link.tsx'
-import { Badge, Loaded } from '../../components/feedback.tsx'
+import { Badge } from '../../components/feedback.tsx'
 import { Card } from '../../components/page.tsx'
+import { splitRemedy } from '../../components/remedy.ts'
 import { toast } from '../../components/toast.tsx'
-import { loadFacts } from './facts.ts'
-import { FirstSteps } from './first-steps.tsx'
+import type { Overview, Steps } from './steps.ts'
 
 type ChangeProps = { readonly onChange: () => void }
 
-/** What Home shows to administrators: the first steps, and the findings of `aether doctor`. */
-export function NextSteps({ onChange }: ChangeProps) {
-  const loading = useLoad(loadFacts, [])
-  const reload = () => {
-    loading.reload()
-    onChange()
-  }
-  return (
-    <Loaded from={loading}>
-      {(facts) => (
-        <>
-          <FirstSteps facts={facts} onChange={reload} />
-          <HealthChecks facts={facts} onChange={reload} />
-        </>
-      )}
-    </Loaded>
-  )
-}
-
-function HealthChecks({ facts, onChange }: ChangeProps & { readonly facts: Facts }) {
+/** The findings of `aether doctor`, except those that an open first step already shows. */
+export function HealthChecks({ facts, steps, onChange }: ChangeProps & Overview) {
   const findings = runChecklist(facts)
+  const shown = findings.filter((finding) => !isOpenStep(finding, steps))
   const {
     problem = [],
     warning = [],
     ok: passed = [],
     'not-checked': unchecked = [],
-  } = Object.groupBy(findings, ({ status }) => status)
+  } = Object.groupBy(shown, ({ status }) => status)
   const save = () => {
     const { name, text } = supportBundle(facts, findings)
     saveFile(new Blob([text]), name)
@@ -59,7 +41,7 @@ function HealthChecks({ facts, onChange }: ChangeProps & { readonly facts: Facts
       }
     >
       {problem.length === 0 ? (
-        <p>No problems found.</p>
+        <p>No problems found{shown.length < findings.length && ' besides the open first steps'}.</p>
       ) : (
         <FindingList findings={problem} onChange={onChange} />
       )}
@@ -72,6 +54,11 @@ function HealthChecks({ facts, onChange }: ChangeProps & { readonly facts: Facts
       </details>
     </Card>
   )
+}
+
+function isOpenStep({ summary, next = '' }: NamedFinding, steps: Steps): boolean {
+  if (summary === NO_BACKUP.summary) return steps.backups === 'open'
+  return splitRemedy(next).remedy?.kind === 'require-tokens' && steps['sign-in'] === 'open'
 }
 
 const TONES = { problem: 'bad', warning: 'warning', 'not-checked': 'neutral', ok: 'good' } as const

@@ -1,0 +1,43 @@
+import type { addGrant, listGrants } from '../../../api-types/grants.ts'
+import type { User } from '../../../api-types/users.ts'
+import { describePermission } from '../../../slice/principal.ts'
+import { call } from '../../api/client.ts'
+import { Dialog } from '../../components/dialog.tsx'
+import { Form, type FormValues } from '../../components/form.tsx'
+import { toast } from '../../components/toast.tsx'
+import { GrantFields, grantOf } from './rights-fields.tsx'
+
+/** Returns the new user's first group that has no grant, or the user if she has no group. */
+export async function subjectWithoutGrant({
+  name,
+  groups,
+}: Pick<User, 'name' | 'groups'>): Promise<string | undefined> {
+  if (groups.length === 0) return `user:${name}`
+  const { grants, artifactGrants = [] } = await call<typeof listGrants>('GET', '/grants')
+  const granted = new Set([...grants, ...artifactGrants].map(({ subject }) => subject))
+  return groups.map((group) => `group:${group}`).find((subject) => !granted.has(subject))
+}
+
+type Props = {
+  readonly subject: string
+  readonly onGranted: (warning: string | undefined) => void
+  readonly onClose: () => void
+}
+
+/** The step after adding a user who has no permissions yet. */
+export function FirstGrantDialog({ subject, onGranted, onClose }: Props) {
+  const add = async (values: FormValues) => {
+    const body = grantOf(values)
+    const { grant, warning } = await call<typeof addGrant>('POST', '/grants', { body })
+    toast(`${grant.subject} may now ${describePermission(grant)}.`)
+    onGranted(warning)
+  }
+  return (
+    <Dialog title={`Grant permissions to ${subject}`} onClose={onClose}>
+      <Form submit="Grant" onSubmit={add} onCancel={onClose}>
+        <p>{subject} has no grant yet. Developers usually need deploy, which includes read.</p>
+        <GrantFields subject={subject} action="deploy" />
+      </Form>
+    </Dialog>
+  )
+}

@@ -1,0 +1,78 @@
+import { useState } from 'preact/hooks'
+import { Link } from 'wouter-preact'
+import type { cleanUp } from '../../../api-types/lifecycle.ts'
+import type { changeRepository } from '../../../api-types/repositories.ts'
+import { callRepository } from '../../api/client.ts'
+import { useLoad } from '../../api/use-load.ts'
+import { Button } from '../../components/button.tsx'
+import { Dialog } from '../../components/dialog.tsx'
+import { Loaded } from '../../components/feedback.tsx'
+import { Form } from '../../components/form.tsx'
+import { toast } from '../../components/toast.tsx'
+import { href } from '../../location.ts'
+import { CleanupPreview } from '../repositories/cleanup-card.tsx'
+
+/** A branch may rest for some weeks, but rarely for more than a quarter. */
+const UNUSED_DAYS = 90
+
+/** Builds resolve the newest build. The others let a team go back a few days. */
+const BUILDS_MAX = 10
+
+const PRESET = {
+  keepUsed: `${UNUSED_DAYS}d`,
+  dropReleasedSnapshots: true,
+  snapshotBuildsMax: BUILDS_MAX,
+}
+
+type PresetProps = { readonly repository: string; readonly onDone: () => void }
+
+/** Offers cleanup rules that suit most repositories of SNAPSHOTs. */
+export function SnapshotPresetButton({ repository, onDone }: PresetProps) {
+  const [isOpen, setOpen] = useState(false)
+  return (
+    <>
+      <Button onClick={() => setOpen(true)}>Preview rules</Button>
+      {isOpen && (
+        <PresetDialog repository={repository} onDone={onDone} onClose={() => setOpen(false)} />
+      )}
+    </>
+  )
+}
+
+function PresetDialog(props: PresetProps & { readonly onClose: () => void }) {
+  const { repository, onDone, onClose } = props
+  const preview = useLoad(
+    () =>
+      callRepository<typeof cleanUp>('clean-up', { repository, dryRun: true, settings: PRESET }),
+    [repository],
+  )
+  const save = async () => {
+    const input = { name: repository, settings: PRESET }
+    await callRepository<typeof changeRepository>('change-repository', input)
+    toast(`Saved the cleanup rules of ${repository}.`)
+    onClose()
+    onDone()
+  }
+  return (
+    <Dialog title="Clean up old SNAPSHOTs" isWide onClose={onClose}>
+      <Form
+        submit="Save rules"
+        isDisabled={preview.value === undefined}
+        isDangerous={(preview.value?.versions ?? 0) > 0}
+        onSubmit={save}
+        onCancel={onClose}
+      >
+        <ul>
+          <li>Remove a SNAPSHOT that nobody has deployed or downloaded for {UNUSED_DAYS} days.</li>
+          <li>Remove a SNAPSHOT once its release exists.</li>
+          <li>Keep the newest {BUILDS_MAX} builds of a SNAPSHOT when it is deployed.</li>
+        </ul>
+        <Loaded from={preview}>{(report) => <CleanupPreview report={report} />}</Loaded>
+        <p class="faint small">
+          Cleanup runs once a day, for the first time within ten minutes. You can change the rules
+          on the page of <Link href={href`/repositories/${repository}`}>{repository}</Link>.
+        </p>
+      </Form>
+    </Dialog>
+  )
+}
