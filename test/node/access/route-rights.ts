@@ -101,6 +101,7 @@ export const ROUTES = {
   'DELETE /maps/{map}/{key}': INSTANCE,
   'GET /maps/{map}/{key}': INSTANCE,
   'PUT /maps/{map}/{key}': INSTANCE,
+  'GET /maven-central': ADMIN,
   'GET /me': ANYONE,
   'POST /me/password': SIGNED_IN,
   'GET /me/tokens': SIGNED_IN,
