@@ -1,6 +1,6 @@
 /** Bundles the web console for browsers. `src/node/ui/console.ts` serves the result. */
 import { basename } from 'node:path'
-import { gzipSync } from 'node:zlib'
+import { brotliCompressSync, gzipSync } from 'node:zlib'
 import { build, type Metafile } from 'esbuild'
 import type { ConsoleManifest } from '../src/node/ui/console.ts'
 
@@ -27,10 +27,11 @@ export async function buildConsole(root: string) {
     jsx: 'automatic',
     jsxImportSource: 'preact',
   })
-  const assets = outputFiles.map(({ path, contents }) => ({
-    name: `${basename(path)}.gz`,
-    contents: gzipSync(contents, { level: 9 }),
-  }))
+  const assets = outputFiles.flatMap(({ path, contents }) => [
+    { name: `${basename(path)}.br`, contents: brotliCompressSync(contents) },
+    // Browsers accept Brotli only over HTTPS and from localhost.
+    { name: `${basename(path)}.gz`, contents: gzipSync(contents, { level: 9 }) },
+  ])
   const contents = Buffer.from(JSON.stringify(manifestOf(metafile)))
   return {
     files: [...assets, { name: 'manifest.json', contents }],

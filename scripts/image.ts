@@ -169,9 +169,12 @@ function placeProgram(to: string): void {
   const files = [
     'package.json',
     'LICENSE',
-    ...globSync(['dist/*/{*.js,*.gz,manifest.json,LICENSES}', 'lib/infra/*.jar', 'lib/maven/*'], {
-      cwd: ROOT,
-    }),
+    ...globSync(
+      ['dist/*/{*.js,*.br,*.gz,manifest.json,LICENSES}', 'lib/infra/*.jar', 'lib/maven/*'],
+      {
+        cwd: ROOT,
+      },
+    ),
   ]
   for (const path of files) place(join(ROOT, path), join(home, path))
   const launcher = readFileSync(join(ROOT, 'bin/aether.mjs'), 'utf8')

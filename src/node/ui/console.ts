@@ -5,7 +5,7 @@ import type { Exchange, HttpHandler, Problem } from '../../slice/index.ts'
 import { type PublicAddress, shownPrefix } from './shown-url.ts'
 
 export type ConsoleParts = Pick<PublicAddress, 'pathPrefix'> & {
-  /** What the build has made of `src/console`: `manifest.json`, and each asset in gzip. */
+  /** What the build has made of `src/console`: `manifest.json`, and each asset compressed. */
   readonly directory: URL
 }
 
@@ -63,10 +63,12 @@ function redirect(
 
 async function sendAsset(exchange: Exchange, path: string, { directory }: ConsoleParts) {
   const [, name, extension = ''] = ASSET.exec(path) ?? []
-  const packed = name && (await readIfPresent(new URL(`${name}.gz`, directory)))
+  const encoding = accepts(exchange, 'br') ? 'br' : 'gzip'
+  const file = `${name}.${encoding === 'br' ? 'br' : 'gz'}`
+  const packed = name && (await readIfPresent(new URL(file, directory)))
   if (!packed) return exchange.refuse(NO_ASSET, { 'Cache-Control': 'no-store' })
   // The name has a digest of the content.
-  await sendCompressed(exchange, packed, extension, {
+  await sendCompressed(exchange, { packed, encoding }, extension, {
     'Cache-Control': 'public, max-age=31536000, immutable',
   })
 }
@@ -77,21 +79,29 @@ async function sendManual(exchange: Exchange, path: string, { directory }: Conso
     MANUAL_FILE.exec(path.slice(MANUAL.length)) ?? []
   const packed = match && (await readIfPresent(new URL(`../manual/${name}.gz`, directory)))
   if (!packed) return exchange.refuse(NO_MANUAL_PAGE)
-  await sendCompressed(exchange, packed, extension, DOCUMENT_HEADERS)
+  await sendCompressed(exchange, { packed, encoding: 'gzip' }, extension, DOCUMENT_HEADERS)
 }
 
+type Encoding = 'br' | 'gzip'
+
+function accepts({ request }: Exchange, encoding: Encoding): boolean {
+  const unlessRefused = String.raw`(?!;\s*q=0(?:\.0*)?\s*(?:,|$))`
+  return new RegExp(`\\b${encoding}\\b${unlessRefused}`).test(
+    `${request.headers['accept-encoding']}`,
+  )
+}
+
+/** Unpacks gzip for a client that does not accept it. */
 async function sendCompressed(
   exchange: Exchange,
-  packed: Buffer,
+  { packed, encoding }: { readonly packed: Buffer; readonly encoding: Encoding },
   extension: string,
   headers: Readonly<Record<string, string>>,
 ) {
-  const takesGzip = /\bgzip\b(?!;\s*q=0(?:\.0*)?\s*(?:,|$))/.test(
-    `${exchange.request.headers['accept-encoding']}`,
-  )
-  send(exchange, takesGzip ? packed : await promisify(gunzip)(packed), {
+  const isAccepted = accepts(exchange, encoding)
+  send(exchange, isAccepted ? packed : await promisify(gunzip)(packed), {
     'Content-Type': MEDIA_TYPES[extension] ?? 'application/octet-stream',
-    ...(takesGzip && { 'Content-Encoding': 'gzip' }),
+    ...(isAccepted && { 'Content-Encoding': encoding }),
     Vary: 'Accept-Encoding',
     ...headers,
   })

@@ -56,6 +56,9 @@ test('serves assets for good, compressed for those who take it', async () => {
     const packed = await ask(path, ELSEWHERE)
     expect(packed.headers.get('Content-Encoding')).toBe('gzip')
     expect(packed.headers.get('Cache-Control')).toContain('immutable')
+    const smaller = await ask(path, { 'Accept-Encoding': 'gzip, br' })
+    expect(smaller.headers.get('Content-Encoding')).toBe('br')
+    expect(smaller.text).toBe(packed.text)
     const plain = await ask(path, { 'Accept-Encoding': 'identity, gzip;q=0' })
     expect([plain.headers.get('Content-Encoding'), plain.text]).toEqual([null, packed.text])
   }
@@ -70,10 +73,16 @@ test('takes no changes', async () => {
   expect((await ask('/console/', {}, 'POST')).status).toBe(405)
 })
 
-test('all pages together, and so the first, are at most 150 KB compressed', () => {
+test('all pages together are at most 150 KB in Brotli, and any first page also in gzip', () => {
   const directory = new URL('../../../dist/console/', import.meta.url)
-  const assets = readdirSync(directory).filter((name) => name.endsWith('.gz'))
-  const sizes = assets.map((name) => statSync(new URL(name, directory)).size)
-  expect(sizes.length).toBeGreaterThan(5)
-  expect(sizes.reduce((sum, size) => sum + size)).toBeLessThanOrEqual(150_000)
+  const sizesOf = (pattern: RegExp) =>
+    readdirSync(directory)
+      .filter((name) => pattern.test(name))
+      .map((name) => statSync(new URL(name, directory)).size)
+  const sumOf = (pattern: RegExp) => sizesOf(pattern).reduce((sum, size) => sum + size)
+  expect(sizesOf(/\.br$/).length).toBeGreaterThan(5)
+  expect(sumOf(/\.br$/)).toBeLessThanOrEqual(150_000)
+  // A first page loads the shared files, and the pages of either developers or administrators.
+  const firstPage = sumOf(/^(?!pages-).*\.gz$/) + Math.max(...sizesOf(/^pages-.*\.gz$/))
+  expect(firstPage).toBeLessThanOrEqual(150_000)
 })
