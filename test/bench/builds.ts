@@ -4,7 +4,7 @@
  *
  * `--only <part>` selects parts, and can be repeated. The first two run by default:
  * - `near`: Maven with nginx and with a warm node, plain and with `setup maven --parallel`.
- * - `far`: Maven with that node at a distance, directly and through a new, empty proxy.
+ * - `far`: Maven with that node at a distance, directly and through a new node with five proxies.
  * - `gradle`: Gradle with nginx and with the warm node.
  *
  * `--nexus` adds a warm Nexus to `near` and `gradle`. `--maven <version>` selects another Maven.
@@ -39,6 +39,9 @@ const ROUNDS = flags.quick ? 1 : 3
 
 /** Typical of a VPN or a public upstream. */
 const ROUND_TRIP_MS = 40
+
+/** The proxies after Central. Their upstreams are as far away, and have none of the files. */
+const VENDORS = ['a', 'b', 'c', 'd']
 
 /** Node compiles its hot code within seconds, whereas the JVM needs minutes. */
 const NODE_WARM_UP_MS = 5_000
@@ -124,9 +127,10 @@ async function measure(scratch: string, running: Running): Promise<Outcome> {
   return { passed: true, text, report: { parts, notes } }
 }
 
-function startProxy(scratch: string, upstreamOrigin: string): Promise<Contender> {
+function startProxy(scratch: string, upstreamOrigin: string, vendors = []): Promise<Contender> {
   const directory = mkdtempSync(join(scratch, 'aether-'))
-  const settings = writeProxySettings(directory, `${upstreamOrigin}/repository/public`)
+  const vendorUrls = vendors.map((name) => `${upstreamOrigin}/repository/releases/${name}`)
+  const settings = writeProxySettings(directory, `${upstreamOrigin}/repository/public`, vendorUrls)
   const nodeFlags = flags['node-flag']
   return startAether({ directory, core: 'any', flags: ['--config', settings], nodeFlags })
 }
@@ -144,9 +148,9 @@ function far({ project, aether, farOrigin }: Site, tool: Tool): Case {
 
 function throughEmptyProxy({ scratch, project, farOrigin }: Site, tool: Tool): Case {
   return {
-    title: `${tool}, empty proxy, upstream at ${ROUND_TRIP_MS} ms`,
+    title: `${tool}, five empty proxies, upstreams at ${ROUND_TRIP_MS} ms`,
     async build() {
-      const proxy = await startProxy(scratch, farOrigin)
+      const proxy = await startProxy(scratch, farOrigin, VENDORS)
       return timeBuild(project, tool, proxy).finally(() => proxy.stop())
     },
   }

@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { stringify } from 'smol-toml'
 import { freePort } from '../fixture/port.ts'
 import { startAether } from './aether.ts'
 import { LOAD_CORE, PinnedProcess, SERVER_CORE } from './process.ts'
@@ -42,18 +43,19 @@ export async function startProxy(
   return { url, process: server.process, close: () => server.stop() }
 }
 
-/** Returns the path of the file. */
-export function writeProxySettings(directory: string, upstreamUrl: string): string {
+/** Returns the path of the file. The proxies of `vendorUrls` follow Central in the group. */
+export function writeProxySettings(
+  directory: string,
+  centralUrl: string,
+  vendorUrls: readonly string[] = [],
+): string {
   const path = join(directory, 'aether.toml')
-  writeFileSync(
-    path,
-    `[repositories.central]
-type = "proxy"
-url = "${upstreamUrl}"
-[repositories.public]
-type = "group"
-members = ["releases", "snapshots", "central"]`,
-  )
+  const proxies = Object.fromEntries([
+    ['central', { type: 'proxy', url: centralUrl }],
+    ...vendorUrls.map((url, index) => [`vendor-${index}`, { type: 'proxy', url }]),
+  ])
+  const group = { type: 'group', members: ['releases', 'snapshots', ...Object.keys(proxies)] }
+  writeFileSync(path, stringify({ repositories: { ...proxies, public: group } }))
   return path
 }
 
