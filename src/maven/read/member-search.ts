@@ -17,7 +17,8 @@ type Searched = Result<FoundFile | undefined, Refusal>
 
 /**
  * Finds the first member of a repository that has a file. A member that cannot answer ends the
- * search, since a later one may have other bytes.
+ * search, since a later one may have other bytes. A copy that a later member has fetched as a
+ * substitute keeps its place, even if the skipped member gets the file through another URL.
  */
 export class MemberSearch {
   readonly #parts: MemberSearchParts
@@ -35,7 +36,14 @@ export class MemberSearch {
     const { locations } = this.#parts
     const located = locations.known(layout.artifactDirectory)
     const first = repository.members.find(({ name }) => locations.mayHave(name, located))
-    return first && this.#knownIn(first, layout)
+    const found = first && this.#knownIn(first, layout)
+    if (found === undefined || located?.length === 1) return found
+    for (const member of proxiesAfter(found, repository.members)) {
+      if (!locations.mayHave(member.name, located)) continue
+      const copy = this.#knownIn(member, layout)
+      if (isSubstituteFor(found, copy)) return copy
+    }
+    return found
   }
 
   /** Undefined when a majority has confirmed for each member that it lacks the file. */
@@ -45,11 +53,25 @@ export class MemberSearch {
     const members = membersOf(repository)
     const likely = await this.#likely(members, layout)
     if (!likely.ok) return likely
-    for (const member of likely.value) {
+    const first = await this.#first(members, likely.value, layout)
+    if (!first.ok || first.value === undefined || !isRelease(layout)) return first
+    for (const member of proxiesAfter(first.value, likely.value)) {
+      const copy = await this.#fileOf(member, layout)
+      if (!copy.ok || isSubstituteFor(first.value, copy.value)) return copy
+    }
+    return first
+  }
+
+  async #first(
+    members: readonly Member[],
+    likely: readonly Member[],
+    layout: FilePath,
+  ): Promise<Searched> {
+    for (const member of likely) {
       const found = await this.#fileOf(member, layout)
       if (endsSearch(found)) return found
     }
-    const others = members.filter((member) => !likely.value.includes(member))
+    const others = members.filter((member) => !likely.includes(member))
     const confirmed = await Promise.all(others.map((member) => this.#fileOf(member, layout)))
     return confirmed.find(endsSearch) ?? ok(undefined)
   }
@@ -120,4 +142,15 @@ export class MemberSearch {
 
 function endsSearch(searched: Searched): boolean {
   return !searched.ok || searched.value !== undefined
+}
+
+function isSubstituteFor({ repository }: FoundFile, copy: FoundFile | undefined): boolean {
+  return copy?.stored.record.origin?.standsInFor?.includes(repository) === true
+}
+
+/** Returns the members that may have substituted for the proxy that has this file. */
+function proxiesAfter({ repository }: FoundFile, members: readonly Member[]): readonly Member[] {
+  const at = members.findIndex(({ name }) => name === repository)
+  if (members[at]?.type !== 'proxy') return []
+  return members.slice(at + 1).filter(({ type }) => type === 'proxy')
 }

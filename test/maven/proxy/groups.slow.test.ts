@@ -161,6 +161,21 @@ describe('a failing member', () => {
     expect(group.requestsTo('second')).toEqual([])
   })
 
+  test("does not replace the substitute's copy after a download through its own URL", async () => {
+    const group = await openFailingGroup(FAILURES['a 500'])
+    expect(await group.get(pathOf('1'))).toBe('second')
+    group.publish('first', '1', '2')
+    group.pass(120)
+    for (const version of ['1', '2'])
+      expect(await group.get(pathOf(version), 'first')).toBe('first')
+    expect(await group.get(pathOf('2'), 'second')).toBe('second')
+    const download = async () => [await group.get(pathOf('1')), await group.get(pathOf('2'))]
+    expect(await download()).toEqual(['second', 'first'])
+    group.pass(120)
+    group.change({})
+    expect(await download()).toEqual(['second', 'first'])
+  })
+
   test('delays no request while it is paused and a later member has the file', async () => {
     const group = await openFailingGroup({ status: 429, headers: { 'Retry-After': '15' } })
     await group.get(pathOf('1'))
