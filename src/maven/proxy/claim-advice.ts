@@ -3,9 +3,10 @@
  * dependency confusion, so `claim share` is suggested only with signs of a third-party library.
  */
 import { shareCommand } from '../../api-types/claims-text.ts'
+import { text } from '../../base/bytes.ts'
 import { ok, type Result } from '../../base/result.ts'
 import { shellWord } from '../../base/shell-word.ts'
-import { isMainFile } from '../model/file-fact.ts'
+import { type FileFact, isMainFile } from '../model/file-fact.ts'
 import type { ArtifactPath, OtherPath } from '../model/layout.ts'
 import type { Refusal } from '../model/refusal.ts'
 import { isSnapshot } from '../model/version.ts'
@@ -13,7 +14,9 @@ import { type EvidenceParts, hasCopies } from '../policy/claims/claim-evidence.t
 import { type ClaimTarget, targetAt, withGroup } from '../policy/claims/claim-target.ts'
 import type { Claims, FoundClaim } from '../policy/claims/claims.ts'
 import type { ProxyRepository } from '../repositories/repository.ts'
+import { bytesOf } from '../store/content.ts'
 import type { FactSource } from '../store/facts.ts'
+import { type ArtifactKey, partitionKeyOf } from '../store/partition-key.ts'
 
 export type ClaimAdviceParts = EvidenceParts & {
   readonly facts: FactSource
@@ -34,6 +37,11 @@ export type Spared = {
 /** A team's own groupId soon has more artifacts or versions than anybody uploads by hand. */
 const UPLOADED_ARTIFACTS_MAX = 10
 const UPLOADED_VERSIONS_MAX = 3
+
+/** The POM that a tool generates for an uploaded jar has little more than its coordinates. */
+const GENERATED_POM_BYTES_MAX = 1_024
+const SIGN_OF_A_BUILD =
+  /<(?:parent|dependencies|build|properties|distributionManagement|scm|name)>|gradle-metadata/
 
 /** A public version with a suffix that is no usual qualifier, such as `1.0-acme`. */
 const PATCHED_VERSION = /^[\d.]+[-.](?!(?:alpha|beta|m|rc|final|release|snapshot)(?![a-z]))[a-z]/i
@@ -135,13 +143,34 @@ async function findUploadedJar(
     if (versions.value.length > UPLOADED_VERSIONS_MAX || versions.value.some(isSnapshot)) {
       return ok(undefined)
     }
-    if (upload !== undefined) continue
     const known = await facts.of(entry.repository, directory)
     if (!known.ok) return known
+    const key = { repository: entry.repository, artifactDirectory: directory }
+    const isBuilt = await hasPomOfBuild(parts, key, known.value.files)
+    if (!isBuilt.ok) return isBuilt
+    if (isBuilt.value) return ok(undefined)
     const jar = known.value.files.find(isMainFile)
-    upload = jar && `${target.name}:${name}:${jar.baseVersion}`
+    upload ??= jar && `${target.name}:${name}:${jar.baseVersion}`
   }
   return ok(upload)
+}
+
+/** Checks whether an artifact's POM comes from a project, and was not generated for an upload. */
+async function hasPomOfBuild(
+  { store }: ClaimAdviceParts,
+  { repository, artifactDirectory }: ArtifactKey,
+  files: readonly FileFact[],
+): Promise<Result<boolean, Refusal>> {
+  const pom = files.find(({ extension }) => extension === 'pom')
+  if (pom === undefined) return ok(false)
+  const place = { partitionKey: partitionKeyOf(repository, artifactDirectory), path: pom.path }
+  const stored = await store.file(place)
+  if (!stored.ok) return stored
+  if (stored.value === undefined) return ok(false)
+  if (stored.value.record.sizeBytes > GENERATED_POM_BYTES_MAX) return ok(true)
+  const source = await store.sourceOf(place, stored.value)
+  const bytes = source.ok ? await bytesOf(store.blobs, source.value) : source
+  return bytes.ok ? ok(SIGN_OF_A_BUILD.test(text(bytes.value))) : bytes
 }
 
 async function deployedVersions(

@@ -73,6 +73,23 @@ test("no 404 suggests sharing the team's own groupId or library", async () => {
   }
 })
 
+test.each([
+  ['com.maven', '<distributionManagement></distributionManagement>'],
+  ['com.gradle', '<!-- do_not_remove: published-with-gradle-metadata -->'],
+  ['com.large', `<description>${'long '.repeat(300)}</description>`],
+])(
+  'no 404 suggests sharing after the first release that a build of %s deploys',
+  async (id, xml) => {
+    await deploy(`${id}:aaa-tool:1.0`)
+    const stem = `releases/${stemOf(`${id}:app:1.0`)}`
+    await node.client.put(`${stem}.jar`, 'jar')
+    await node.client.put(`${stem}.pom`, pomOf(id, 'app', '1.0').replace('</project>', `${xml}$&`))
+    const advice = await errorFor(`${id}:unreleased:1.0`)
+    expect(advice).toContain('is claimed as your own')
+    expect(advice).not.toContain('claim share')
+  },
+)
+
 test('the 404 of a sibling names the uploaded jar, and opens only that sibling', async () => {
   await deploy('com.db:sqljdbc4:4.0')
   const [wanted, other] = ['jdbc', 'other'].map((it) => central.artifact(`com.db:${it}:12`).jar)
