@@ -76,7 +76,7 @@ const HIDING =
   'These artifacts are both hosted and available through a proxy, as with a patched library. In Aether, builds cannot get upstream versions of a hosted artifact. Each command below allows the upstream versions of one library. After the migration, run the commands for third-party libraries:'
 
 const CLAIMED =
-  'These groupIds and artifacts were found only in hosted repositories, so Aether never requests them from upstreams. If one of their artifacts belongs to a third party, allow a proxy to fetch its upstream versions: aether claim share <groupId:artifactId> --with <proxy repository>'
+  'These groupIds and artifacts were found only in hosted repositories, so Aether never requests them from upstreams. That protects your own names. If one belongs to a third party, see "A patched library" on the manual page "Proxy repositories".'
 
 function groupAt(directory: string): string {
   return artifactAt(directory).replace(/:.*/, '')

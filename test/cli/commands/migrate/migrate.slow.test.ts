@@ -104,6 +104,7 @@ describe('the plan', () => {
 
     const plan = await migrate('--dry-run')
     expect(plan).toMatch(/4 names that begin with net.secret\n +org.lib:other\n/)
+    expect(plan.match(/claim share \S+/g)).toEqual(['claim share org.lib:lib'])
     expect(plan).toMatch(/Requests to the upstream of partner fail .* public would return 503/)
     const commands = plan.match(
       /(?<=aether )(claim share org\S+ --with \w+|repo set \w+ --offline)/g,
