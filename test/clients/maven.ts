@@ -1,5 +1,5 @@
 import { spawn, spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { withLock } from '../fixture/port.ts'
@@ -70,6 +70,20 @@ const SITE_WAGON = `<build><extensions><extension>
 /** A JVM that lives for seconds is faster without the optimising compiler. */
 const MAVEN_OPTS = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m'
 
+/**
+ * Maven 3.10 and 4 contact every repository that any POM names. This extends Maven's own blocker of
+ * HTTP repositories to all but Central and loopback. A user's mirrors still take precedence.
+ */
+function blockOtherRepositories(settings: string): void {
+  const blocked = '<mirrorOf>external:*,!central</mirrorOf>'
+  const xml = readFileSync(settings, 'utf8').replace(
+    '<mirrorOf>external:http:*</mirrorOf>',
+    blocked,
+  )
+  if (!xml.includes(blocked)) throw new Error(`${settings} has no mirror that blocks repositories`)
+  writeFileSync(settings, xml)
+}
+
 /** Projects and local repositories below one directory, and the server that they deploy to. */
 export class Maven {
   readonly #directory: string
@@ -95,8 +109,9 @@ export class Maven {
     const unpack = `${DEPENDENCY_PLUGIN}:unpack`
     const { code, output } = await this.#mvn(this.#directory, [unpack, ...flags], PLUGIN_CACHE)
     if (code !== 0) throw new Error(`Maven ${version} cannot be fetched:\n${output}`)
-    const program = join(directory, `apache-maven-${version}`, 'bin', 'mvn')
-    return new Maven(directory, this.#url, program)
+    const home = join(directory, `apache-maven-${version}`)
+    blockOtherRepositories(join(home, 'conf', 'settings.xml'))
+    return new Maven(directory, this.#url, join(home, 'bin', 'mvn'))
   }
 
   /** Fetches these `group:artifact:version` with all that they need; resolves with their class path. */
