@@ -135,12 +135,16 @@ export class Ownership {
     const sources = await this.#sourcesOf(proxies, layout, () => true)
     if (!sources.ok) return sources
     const asked = proxies.filter((it) => sources.value.includes(it) || trusted.includes(it))
-    const groupIds =
-      keeper.allow.length > 0 ? keeper.allow : [idsOf(layout.artifactDirectory).groupId]
+    // A command with only this groupId would leave the partner's other groupIds unprotected.
+    const { groupId } = idsOf(layout.artifactDirectory)
+    const proposal =
+      keeper.allow.length > 0
+        ? proposeExclusive(keeper.name, keeper.allow)
+        : `run aether doctor for a proposal, which may include ${groupId}, and ${proposeExclusive(keeper.name, [])}`
     return ok(
       verdictOf(proxies, asked, {
         reason: `this artifact comes from '${keeper.name}', which has credentials and no exclusive setting`,
-        remedy: `To replace this rule, ${proposeExclusive(keeper.name, groupIds)}`,
+        remedy: `To replace this rule, ${proposal}`,
       }),
     )
   }

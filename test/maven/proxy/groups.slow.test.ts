@@ -99,7 +99,9 @@ describe('exclusive', () => {
     expect(await group.get(pathOf('1.0'))).toBe('second')
     group.publish('first', '1.99')
     expect(await group.versions()).toEqual(['1.0'])
-    expect(await group.why(pathOf('1.99'))).toMatch(/aether repo set second --exclusive org\.lib$/)
+    expect(await group.why(pathOf('1.99'))).toMatch(
+      /org\.lib.*repo set second --exclusive <groupIds>$/,
+    )
     group.change({ second: { exclusive: [] } })
     expect(await group.versions()).toEqual(['1.0', '1.99'])
     expect(await group.get(pathOf('1.99'))).toBe('first')
