@@ -1,5 +1,5 @@
 /** Reads what a build requested from its error message, from a URL or from coordinates. */
-import { artifactPath, baseVersionOf, parseCoordinates, parseLayout } from '../maven/model/index.ts'
+import { artifactPath, baseVersionOf, parseCoordinates, readLayout } from '../maven/model/index.ts'
 
 export type FailedRequest = {
   readonly groupId: string
@@ -63,7 +63,7 @@ function decodePath(path: string): string {
 
 /** Reads the path of a file, or of a version's directory. */
 export function subjectOfPath(path: string): Subject | undefined {
-  const parsed = parseLayout(path)
+  const parsed = readLayout(path)
   const layout = parsed.kind === 'checksum' ? parsed.target : parsed
   if (layout.kind === 'artifact') {
     const { groupId, artifactId } = layout.coordinates

@@ -1,6 +1,6 @@
 /** The Maven rules that also run in a browser. */
 export { artifactPath, formatGav, type Gav, parseCoordinates } from './coordinates.ts'
-export { METADATA_FILE, parseLayout } from './layout.ts'
+export { METADATA_FILE, readLayout } from './layout.ts'
 export { parseMetadataHint } from './metadata/metadata-hint.ts'
 export { POM_BYTES_MAX, parsePom } from './pom.ts'
 export { baseVersionOf, isSnapshot } from './version.ts'

@@ -29,7 +29,8 @@ export function isRelease(layout: LayoutPath): layout is ArtifactPath & { snapsh
  */
 export const parseLayout = /* @__PURE__ */ memoize(2_048, readLayout)
 
-function readLayout(path: string): LayoutPath {
+/** As `parseLayout`, without the cache, whose library would enlarge the console. */
+export function readLayout(path: string): LayoutPath {
   const checksum = checksumExtension(path)
   if (checksum === undefined) return parseFile(path)
   // Some publishers upload checksums of checksums. They mean nothing, and are kept as they are.
