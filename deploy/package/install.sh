@@ -85,7 +85,8 @@ start_node() {
 
 upgrade_node() {
   has_systemd && systemctl --quiet is-active aether || return 0
-  if ! identity=$(cd / && env -i PATH="$PATH" /usr/bin/aether start --check --json); then
+  # In a directory with a data folder or settings, the command would check that node instead.
+  if ! identity=$(cd /usr/lib/aether && env -i PATH="$PATH" /usr/bin/aether start --check --json); then
     echo 'Aether still runs the previous version, because the new version would not start.'
     echo 'Fix the error above, then run: sudo aether cluster rolling-restart'
   elif echo "$identity" | grep -q '"id":'; then

@@ -1,10 +1,11 @@
 /** Decides whether a command is meant for the node of the systemd unit, and adopts its settings. */
-import { existsSync, mkdirSync } from 'node:fs'
+import { existsSync, lstatSync, mkdirSync } from 'node:fs'
 import { devNull } from 'node:os'
 import { resolve } from 'node:path'
 import { AetherError } from '../../base/fault.ts'
+import { shellWord } from '../../base/shell-word.ts'
 import { containsData, DEFAULT_DATA, isSameDirectory } from './data-directory.ts'
-import type { Owner } from './file-owner.ts'
+import { type Owner, ownerOf } from './file-owner.ts'
 import { CONFIG_FILE, type Flags, GivenSettings, type Variables } from './given.ts'
 import { accountOf, installedUnit, type Unit } from './unit-file.ts'
 
@@ -40,8 +41,8 @@ export function usesSettingsOf(unit: Unit, given: LocalNode): boolean {
   const path = settingsPathOf(given)
   if (path === settingsPathOf(nodeOf(unit))) return true
   if (given.flags.config || given.env['AETHER_CONFIG'] || existsSync(path)) return false
-  if (namedData(given) !== undefined) return usesDataOf(unit, given)
-  return !containsData(dataDirectoryOf(given))
+  if (usesDataOf(unit, given)) return true
+  return namedData(given) === undefined && !containsData(dataDirectoryOf(given))
 }
 
 export function usesDataOf(unit: Unit, given: LocalNode): boolean {
@@ -77,8 +78,29 @@ export function adoptUnit(given: LocalNode): LocalNode {
     throw new AetherError('settings-refused', message, `Omit --data, or set data in ${config}.`)
   }
   const unitUser = accountOf(unit)
+  checkDataOwner(unit, unitUser)
   const node = withSettingsOf(unit, given)
   return { ...node, flags: { ...node.flags, config }, unitUser }
+}
+
+/**
+ * Root gives the data directory to the unit's user. If that user can write the settings, it could
+ * name any directory there, so the directory has to belong to it already.
+ */
+function checkDataOwner(unit: Unit, user: Owner): void {
+  const config = settingsPathOf(nodeOf(unit))
+  const author = lstatSync(config, { throwIfNoEntry: false })?.uid ?? 0
+  if (author === 0 || user.uid === 0) return
+  const given = GivenSettings.read({ config }, {})
+  const [setting] = given.ok ? Object.values(given.value.pick(['data'])) : []
+  if (typeof setting !== 'string') return
+  const data = resolve(unit.cwd, setting)
+  if (data === unit.env['AETHER_DATA'] || ownerOf(data)?.uid === user.uid) return
+  throw new AetherError(
+    'settings-refused',
+    `${config} has data = ${JSON.stringify(setting)}, but the user ${unit.user} owns no such directory`,
+    `If that is the intended data directory, run: install -d -m 700 -o ${shellWord(unit.user)} ${shellWord(data)}`,
+  )
 }
 
 function namedData({ flags, env, cwd }: LocalNode): string | undefined {
