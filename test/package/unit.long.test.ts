@@ -75,6 +75,23 @@ describe('starting the service', { ...SUITE, tags: ['ci'] }, () => {
     expect(await machine().run('aether versions a:a')).toContain('1')
   })
 
+  test("root's commands use the unit's settings beside its data directory too", async () => {
+    await machine().run('ln -s aether /srv/data')
+    const check = (cwd) => machine().run(`cd ${cwd}; aether start --check --json`)
+    expect(await check('/srv')).toBe(await check('/root'))
+  })
+
+  test("root gives away no directory that the service's user has named", async () => {
+    const settings = readSettings(machine())
+    await machine().run(`mkdir /srv/of-root; chown aether ${SETTINGS}`)
+    configure('data = "/srv/of-root"')
+    const { code, output } = await machine().try('aether cluster init --advertise 127.0.0.1')
+    machine().write(SETTINGS, settings)
+    expect(await machine().run('stat -c %U /srv/of-root')).toBe('root')
+    expect(code).toBe(2)
+    expect(output).toContain('install -d -m 700 -o aether /srv/of-root')
+  })
+
   test("root's salvage makes a copy that belongs to the service", async () => {
     await machine().run('systemctl stop aether; cd /srv; aether salvage copy')
     expect(existsSync(machine().path('/srv/copy/engine'))).toBe(true)
@@ -93,6 +110,21 @@ describe('starting the service', { ...SUITE, tags: ['ci'] }, () => {
     await machine().run('systemctl start aether')
     expect(await show('ActiveState')).toBe('active')
     expect(await show('StatusText')).toMatch(/^Not ready: /)
+  })
+
+  test("an upgrade restarts no member, even if /data holds another node's data", async () => {
+    const pid = await machine().nodePid()
+    const output = await machine().run(`mkdir -p /data/engine
+      /var/lib/dpkg/info/aether.postinst configure`)
+    expect(output).toContain('This node is a cluster member')
+    expect(await machine().nodePid()).toBe(pid)
+  })
+
+  test('a member that is stopped before it is ready stays stopped', async () => {
+    await machine().run('systemctl stop aether; systemctl start --no-block aether')
+    await machine().until(`pid=$(systemctl show --value --property MainPID aether)
+      grep ":$pid," /var/lib/aether/node-process.json && kill -INT $pid`)
+    await machine().until('systemctl is-active aether | grep -x -e failed -e inactive')
   })
 })
 
