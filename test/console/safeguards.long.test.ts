@@ -284,7 +284,9 @@ test('Home has the findings of doctor, and closes an open server with one button
   await checkPage(page, 'home-first-steps')
   await page.getByText(/not checked, \d+ passed/).click()
   const { findings } = JSON.parse((await new Actor(url, token).run('doctor --json')).stdout)
-  for (const { check, summary } of findings) if (check !== 'disks') await see(page, summary)
+  // The open first steps stand for the findings on sign-in and backups.
+  const skipped = ['disks', 'anonymous-access', 'backup']
+  for (const { check, summary } of findings) if (!skipped.includes(check)) await see(page, summary)
   await checkPage(page, 'home-checks')
 
   await press(page.getByRole('list', { name: 'First steps' }), 'Require sign-in')

@@ -107,7 +107,7 @@ test.skipIf(isSkipped)(
     await confirm(lead, 'Add')
     const link = await shownSecret(lead)
     await confirm(lead, 'Done')
-    await see(lead, 'Grant permissions to group:developers')
+    await see(lead, 'group:developers has no grant yet')
     await checkPage(lead, 'team-grant')
     await confirm(lead, 'Grant')
     await see(lead, 'group:developers may now deploy')

@@ -33,7 +33,7 @@ export function FirstGrantDialog({ subject, onGranted, onClose }: Props) {
     onGranted(warning)
   }
   return (
-    <Dialog title={`Grant permissions to ${subject}`} onClose={onClose}>
+    <Dialog title="Grant permissions" onClose={onClose}>
       <Form submit="Grant" onSubmit={add} onCancel={onClose}>
         <p>{subject} has no grant yet. Developers usually need deploy, which includes read.</p>
         <GrantFields subject={subject} action="deploy" />
