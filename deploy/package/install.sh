@@ -47,11 +47,12 @@ create_secret() {
   echo "$2$random" >"$1"
 }
 
+# The settings appear last and whole. After a full disk, the next attempt is a first installation.
 create_settings() {
   create_secret $SETTINGS/encryption.key ''
   create_secret $SETTINGS/admin.token aether_
-  install -m 640 -g aether /dev/null $SETTINGS/aether.toml
-  cat >$SETTINGS/aether.toml <<END
+  install -m 640 -g aether /dev/null $SETTINGS/aether.toml.new
+  cat >$SETTINGS/aether.toml.new <<END
 # All settings: /usr/lib/aether/docs/reference/settings.md
 # After a change, run: sudo aether start --check && sudo systemctl restart aether
 require_tokens = true
@@ -64,7 +65,9 @@ encryption_key_file = "$SETTINGS/encryption.key"
 # tls_certificate = "$SETTINGS/fullchain.pem"
 # tls_key = "$SETTINGS/privkey.pem"
 END
-  sync $SETTINGS/encryption.key $SETTINGS/admin.token $SETTINGS/aether.toml $SETTINGS
+  sync $SETTINGS/encryption.key $SETTINGS/admin.token $SETTINGS/aether.toml.new
+  mv $SETTINGS/aether.toml.new $SETTINGS/aether.toml
+  sync $SETTINGS
 }
 
 # run_unit start|try-restart
