@@ -124,6 +124,7 @@ test('partitions without a complete copy answer 503 until their loss is accepted
   // A new node under an old name does not stand in for what is lost.
   await addEmpty(cluster, admin, 'n1')
   await untilStatus(admin, 'n1 receives ')
+  await untilStatus(admin, 'waiting until you accept the loss: aether cluster accept-loss')
   await cluster.node('n1').ready(SLOW.timeout)
   for (const name of partial) expect(await at('n1').digest(jarPath(name))).toBe(503)
 

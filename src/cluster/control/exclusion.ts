@@ -9,12 +9,19 @@ import { shellWord } from '../../base/shell-word.ts'
 const SALVAGE =
   'Writes made since the restore may exist only on this disk. To read them, run `aether salvage <new directory>`.'
 
+/** Comes before `replacement`, since `cluster remove` is rejected without a quorum. */
+const AFTER_SNAPSHOTS = [
+  'If no node has a quorum, follow "Restore all machines from snapshots" in the manual\'s High availability page:',
+  'stop the node that is still running, run `aether cluster recover` on its machine, and start it again.',
+  'Then skip the next line, which needs a quorum.',
+].join('\n')
+
 /** The disk lacks promises that other nodes remember. */
 export function rolledBack(self: NodeId): AetherError {
   return new AetherError(
     'membership-lost',
     "this node's disk is missing state that other nodes have seen: the data directory was restored from an older copy",
-    `${SALVAGE}\n${replacement(self)}`,
+    `${SALVAGE}\n${AFTER_SNAPSHOTS}\n${replacement(self)}`,
   )
 }
 

@@ -39,8 +39,11 @@ function describeRemains({ id, replicas, remaining = [] }: Member): string {
   return `draining ${id}: ${state}`
 }
 
-function describePace({ members }: ClusterStatus, moves: Moves): string {
+function describePace({ members, partitions }: ClusterStatus, moves: Moves): string {
   const { bytesLeft, bytesPerSecond, secondsLeft } = moves
+  if (partitions?.lost !== undefined && bytesPerSecond === 0) {
+    return `${showBytes(bytesLeft)} to copy, waiting until you accept the loss: aether cluster accept-loss`
+  }
   const bytes = `${showBytes(bytesLeft)} to copy at ${showBytes(bytesPerSecond)}/s`
   if (secondsLeft !== undefined) return `${bytes}, about ${roughDuration(secondsLeft * 1_000)} left`
   const down = members.filter(({ state }) => state === 'down').map(({ id }) => id)

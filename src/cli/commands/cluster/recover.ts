@@ -56,4 +56,4 @@ function describe(plan: RecoveryPlan): string[] {
 }
 
 const RECOVERED =
-  'Recovered. Start the node as before. Then add nodes with empty data directories: aether cluster invite'
+  'Recovered. Start the node as before. Then move the data directories of the other nodes aside, and add these nodes again: aether cluster invite'

@@ -71,6 +71,8 @@ type WaitingNode = ClusterStatus['waiting'][number]
 
 /** Without a quorum nobody counts as down, since that takes the word of a majority. */
 function adviseOnAbsent({ members, waiting, hasQuorum }: ClusterStatus): string[] {
+  // Nodes that have stopped after a rollback stop again, and cannot be drained.
+  if (!hasQuorum && members.some(({ conflict }) => conflict !== undefined)) return []
   const absent = members
     .filter((member) => mayBeOff(member) && (member.state === 'down' || !hasQuorum))
     .filter(({ id, isDiskStalled }) => !isDiskStalled && waiting.every((node) => node.id !== id))
@@ -87,19 +89,27 @@ function adviseOnAbsent({ members, waiting, hasQuorum }: ClusterStatus): string[
   ]
 }
 
+const AFTER_SNAPSHOTS =
+  'After restoring all machines from snapshots, keep the node that did not stop. See "Restore all machines from snapshots" in the manual.'
+
 function adviseOnConflicts({ members, hasQuorum }: ClusterStatus): string[] {
   const member = members.find(({ conflict }) => conflict !== undefined)
   if (member === undefined) return []
   return [
     '',
-    "Conflicting data is not merged: each node keeps its own copy. To extract a node's data, run this on its machine: aether salvage",
+    "Conflicting data is not merged: each node keeps its own copy. To extract a node's data, run this on its machine: aether salvage <new directory>",
     hasQuorum
       ? `Then remove ${member.id}, and move its data directory aside so that it can rejoin: aether cluster remove ${shellWord(member.id)}`
       : 'If none of the nodes reports a quorum, stop all nodes, and run this on the node that you want to keep: aether cluster recover',
+    ...(hasQuorum ? [] : [AFTER_SNAPSHOTS]),
   ]
 }
 
-function adviseOnWaiting({ id, address }: WaitingNode, { members }: ClusterStatus): string[] {
+function adviseOnWaiting(
+  { id, address }: WaitingNode,
+  { members, hasQuorum }: ClusterStatus,
+): string[] {
+  if (!hasQuorum) return ['', `${id} at ${address} is waiting to join, which needs a quorum.`]
   if (members.every((member) => member.id !== id)) {
     return ['', `${id} at ${address} is waiting to be added: aether cluster add ${shellWord(id)}`]
   }

@@ -142,7 +142,11 @@ test('status says what to do about nodes that wait and voters that are missing',
   expect(stdout).toContain(
     'NO QUORUM: 1 of 2 voters reachable, so the cluster cannot agree on changes. Start n2. As a last resort, if',
   )
-  expect(stdout).toContain('n4 at 10.0.0.4:8090 is waiting to be added: aether cluster add n4\n')
+  expect(stdout).toContain('n4 at 10.0.0.4:8090 is waiting to join, which needs a quorum.\n')
+  const whole = await answering(200, { ...STATUS, waiting: [{ id: 'n4', address: 'd:8090' }] })
+  expect((await whole.run(['status'])).stdout).toContain(
+    'n4 at d:8090 is waiting to be added: aether cluster add n4\n',
+  )
 })
 
 test('status gives the cause for a member that runs and is not reached, and no advice to start it', async () => {
@@ -230,6 +234,15 @@ draining n1: it still has 1024 partitions, 2 instances of shop
 `)
   expect(await statusWith({ ...MOVES, bytesPerSecond: 0, secondsLeft: undefined })).toContain(
     'at 0 B/s, waiting for node-3 to be started or removed\n',
+  )
+})
+
+test('status says that moves wait until a loss is accepted', async () => {
+  const moves = { ...MOVES, bytesPerSecond: 0, secondsLeft: undefined }
+  const partitions = { ...STATUS.partitions, lost: 400, moves }
+  const { run } = await answering(200, { ...STATUS, partitions })
+  expect((await run(['status'])).stdout).toContain(
+    '3.1 GB to copy, waiting until you accept the loss: aether cluster accept-loss\n',
   )
 })
 
