@@ -78,6 +78,13 @@ export class TestBed {
 
   /** Resolves when every node says `strength: full`, with all services running. */
   async start(): Promise<void> {
+    await this.startRepository()
+    await this.#applyBlueprint()
+    await this.untilFullStrength()
+  }
+
+  /** Starts the nodes and HAProxy, without services and applications. */
+  async startRepository(): Promise<void> {
     const [first, ...others] = NODES as [string, ...string[]]
     await this.#aetherOn(first, ['cluster', 'init', ...this.#identityOf(first)])
     this.token = JSON.parse(await this.#startNode(first)).token
@@ -90,8 +97,6 @@ export class TestBed {
     }
     await this.untilFullStrength()
     await this.startBalancer()
-    await this.#applyBlueprint()
-    await this.untilFullStrength()
   }
 
   /** A command of the administrator on the client, through the balancer. Resolves with its output. */
