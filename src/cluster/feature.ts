@@ -146,6 +146,8 @@ export const FEATURES = {
   'exclusive-groups': 9,
   /** Updates of an export that name deleted entries, and so backups of format 2. */
   'export-deletions': 9,
+  /** The field `onDisk` of data directories. Written at once: older nodes keep and ignore it. */
+  'missing-directories': 9,
 } as const
 
 export type Feature = keyof typeof FEATURES
