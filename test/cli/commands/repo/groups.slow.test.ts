@@ -48,7 +48,8 @@ test('repo add, doctor and the 404 propose exclusive until it is set, even to em
   await expect.poll(async () => (await node.run(['repo', 'list'])).stderr).toContain(command)
   expect((await node.run(['doctor'])).stdout).toContain(command)
   const [sdk, tool] = ['sdk', 'tool'].map((it) => central.artifact(`com.partner:${it}:99`).jar)
-  await follow(await errorFor('com.partner:sdk:99'))
+  expect(await errorFor('com.partner:sdk:99')).toMatch(/aether doctor.*com\.partner.*--exclusive/)
+  await follow(command)
   expect([await node.get(sdk), await node.get(tool)]).toEqual([404, 404])
   expect((await node.run(['why', 'com.partner:tool:99'])).stdout).toContain('exclusive to')
 
