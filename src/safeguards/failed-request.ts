@@ -21,8 +21,26 @@ type Subject = Pick<FailedRequest, 'groupId' | 'artifactId' | 'version' | 'path'
  * What Maven, Gradle and sbt print before the coordinates that failed. A message also names the
  * project and the plugin, and a log the downloads that succeeded.
  */
-const FAILURE =
-  /(?:Could not (?:find|transfer|resolve)(?: artifact| metadata)?|Failure to (?:find|transfer)|could not be resolved:|No versions available for|Error downloading|The POM for) ([\w.-]+:[^\s:]\S*)/
+const BEFORE_COORDINATES = [
+  'Could not (?:find|transfer|resolve)(?: artifact| metadata)?',
+  'Could not find any (?:matches for|version that matches)',
+  'Failure to (?:find|transfer)',
+  'could not be resolved:',
+  'could not resolve plugin artifact',
+  'No versions available for',
+  'Error downloading',
+  'Error resolving version for plugin',
+  'The POM for',
+].join('|')
+
+/** Maven repeats a cached failure with the coordinates first. */
+const CACHED_FAILURE = /(?<!\S)(?=\S+ was not found in )/
+
+const COORDINATES = /([\w.-]+:[^\s:][^\s']*)/
+
+const FAILURE = new RegExp(
+  `(?:(?:${BEFORE_COORDINATES}) '?|${CACHED_FAILURE.source})${COORDINATES.source}`,
+)
 
 const FAILED_URL = /Could not (?:GET|HEAD|PUT|get resource) '/
 const ANY_URL = /https?:\/\/[^\s'"()<>]+/

@@ -23,6 +23,24 @@ test.each([
     { version: '1.0', repository: 'public' },
   ],
   [
+    `${GOAL}: com.acme:app:jar:1.0 was not found in ${PUBLIC} during a previous attempt.`,
+    { version: '1.0', repository: 'public', path: 'com/acme/app/1.0/app-1.0.jar' },
+  ],
+  [
+    `${GOAL}: Failed to collect dependencies at com.acme:lib:jar:3: Failed to read artifact descriptor for com.acme:lib:jar:3: com.acme:app:pom:1.0 was not found in ${PUBLIC} during a previous attempt.`,
+    { version: '1.0', path: 'com/acme/app/1.0/app-1.0.pom' },
+  ],
+  [
+    `[ERROR] Error resolving version for plugin 'com.acme:app' from the repositories [local (/home/me/.m2/repository), aether (${PUBLIC})]: Plugin not found in any plugin repository -> [Help 1]`,
+    { version: undefined, repository: 'public' },
+  ],
+  [
+    '> Could not find any matches for com.acme:app:1.+ as no versions of com.acme:app are available.',
+    { version: undefined },
+  ],
+  ['> Could not find any version that matches com.acme:app:[1,2).', { version: undefined }],
+  ["- Plugin Repositories (could not resolve plugin artifact 'com.acme:app:1')", { version: '1' }],
+  [
     `${GOAL}: No versions available for com.acme:app:jar:[1,2) within specified range`,
     { version: undefined },
   ],
