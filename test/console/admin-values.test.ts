@@ -43,6 +43,15 @@ test('a form distinguishes an empty exclusive list from one that is not set', ()
   expect(changes(['com.partner'], '')).toEqual({ exclusive: [] })
 })
 
+test('a saved rule is no change, although its field keeps the spelling that was typed', () => {
+  const rules = formSettings('hosted', 'cleanup')
+  const list = rules.find(({ type }) => type === 'list').name
+  const entered = { keepAge: '30 days', [list]: 'com.acme,org.lib' }
+  const changes = (repository) => changesOf(rules, repository, (name) => entered[name] ?? '')
+  expect(changes({})).toEqual({ keepAge: '30 days', [list]: ['com.acme', 'org.lib'] })
+  expect(changes({ keepAge: '30d', [list]: ['com.acme', 'org.lib'] })).toEqual({})
+})
+
 test('an action takes its input from the row, and a lone field keeps its type', () => {
   const input = { id: '{id}', name: '{owner.name}/{name}', force: true }
   const row = { id: 7, name: '{id}', owner: { name: 'shop' } }

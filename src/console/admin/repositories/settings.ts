@@ -1,7 +1,7 @@
 /** The settings of repositories as the fields of a form. The node checks their values. */
 import type { Repository } from '../../../api-types/repositories.ts'
 import { type Setting, settingsOfType } from '../../../api-types/repository-settings.ts'
-import { showBytes } from '../../../base/quantity.ts'
+import { abbreviateDuration, showBytes } from '../../../base/quantity.ts'
 
 export type FormSetting = Setting & { readonly field: NonNullable<Setting['field']> }
 
@@ -19,6 +19,8 @@ export const CLEANUP_RULES = formSettings('hosted', 'cleanup')
 
 /** Distinguishes an empty list from a list that is not set. */
 const EMPTY_LIST = 'none'
+
+const LIST_ITEM = /[^\s,]+/g
 
 /** What a setting's field shows: empty for its default, `on` for a switch that is set. */
 export function textOf(
@@ -41,13 +43,19 @@ export function changesOf(
   repository: Repository | undefined,
   entered: (name: string) => string,
 ): Record<string, unknown> {
-  const changed = settings.filter((it) => entered(it.name) !== textOf(it, repository))
+  const changed = settings.filter((it) => asStored(it, entered(it.name)) !== textOf(it, repository))
   return Object.fromEntries(changed.map((it) => [it.name, valueFrom(it, entered(it.name))]))
+}
+
+/** Spells a field like `textOf`: it still shows "30 days" after that was saved as `30d`. */
+function asStored({ type }: Setting, text: string): string {
+  if (type === 'duration') return abbreviateDuration(text)
+  return type === 'list' ? (text.match(LIST_ITEM)?.join(', ') ?? text) : text
 }
 
 function valueFrom({ type, keepsEmpty }: Setting, text: string): unknown {
   if (type === 'switch') return text !== ''
   if (keepsEmpty && (text === '' || text === EMPTY_LIST)) return []
   if (text === '') return null
-  return type === 'list' ? text.match(/[^\s,]+/g) : text
+  return type === 'list' ? text.match(LIST_ITEM) : text
 }
