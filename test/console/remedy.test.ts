@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest'
-import { splitCommands, splitRemedy } from '../../src/console/components/remedy.ts'
+import { exclusiveWarning } from '../../src/api-types/exclusive-text.ts'
+import {
+  splitCommands,
+  splitRemedy,
+  withEditSettings,
+} from '../../src/console/components/remedy.ts'
 
 test.each([
   ['aether access require-tokens', '', { kind: 'require-tokens' }],
@@ -40,3 +45,12 @@ test.each([
   expect(parts.filter((_, at) => at % 2 === 1)).toEqual(commands)
   expect(parts.join('')).toBe(message)
 })
+
+test.each([[[]], [['com.partner', 'io.partner']]])(
+  "a proxy's page points to its own form for the exclusive groups %j",
+  (groupIds) => {
+    const text = withEditSettings(exclusiveWarning('partner', groupIds))
+    expect(text).toMatch(/choose Edit settings, and fill in Exclusive groups\.$/)
+    expect(splitRemedy(text)).toEqual({ text })
+  },
+)

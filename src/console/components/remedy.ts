@@ -31,12 +31,17 @@ export function splitRemedy(message: string): { readonly text: string; readonly 
   return { text: before === '' || before === 'for each' ? '' : `${before}:`, remedy }
 }
 
-/** Replaces the command that sets a proxy's password, for the page that has its Edit button. */
+/** Replaces the commands that set a proxy's password or `exclusive`, on the page with its form. */
 export function withEditSettings(advice: string): string {
-  return advice.replace(
-    /aether repo set \S+ --username <name> --password/,
-    'choose Edit settings, and fill in Upstream credentials',
-  )
+  return advice
+    .replace(
+      /aether repo set \S+ --username <name> --password/,
+      'choose Edit settings, and fill in Upstream credentials',
+    )
+    .replace(
+      /\(or '' for none\): aether repo set \S+ --exclusive \S+$/,
+      '(or “none”): choose Edit settings, and fill in Exclusive groups.',
+    )
 }
 
 /** A subshell, or what follows a colon from a program's name to the end of the sentence. */

@@ -13,6 +13,7 @@ import { useSession } from '../../api/session.ts'
 import { CopyButton } from '../../components/code.tsx'
 import { Badge, Empty, Loaded, Notice } from '../../components/feedback.tsx'
 import { Card, Facts, Page } from '../../components/page.tsx'
+import { withEditSettings } from '../../components/remedy.ts'
 import { toast } from '../../components/toast.tsx'
 import { WarningList } from '../../components/warning-list.tsx'
 import { href } from '../../location.ts'
@@ -34,7 +35,7 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
   const listed = useRepositories()
   const repository = listed.value?.repositories.find((it) => it.name === name)
   const upstream = listed.value?.upstreams.find((it) => it.name === name)
-  const warnings = new Set([...(repository?.warnings ?? []), ...useWarningsOfChange()])
+  const warnings = [...new Set([...(repository?.warnings ?? []), ...useWarningsOfChange()])]
   const actions = repository && !repository.isDeclared && (
     <>
       {repository.isAdded && (
@@ -73,7 +74,9 @@ export function RepositoryPage({ params: { name } }: PageProps<'name'>) {
                   This repository is defined in the nodes’ aether.toml. Edit that file to change it.
                 </Notice>
               )}
-              <WarningList warnings={[...warnings]} />
+              <WarningList
+                warnings={repository.isDeclared ? warnings : warnings.map(withEditSettings)}
+              />
               {repository.type === 'proxy' && (
                 <UpstreamTestCard key={name} name={name} onReset={listed.reload} />
               )}
