@@ -8,15 +8,18 @@ import { namesOf } from './help.ts'
 
 const SHOWING = ['show', 'status', 'list']
 const CHANGING = ['set', 'apply', 'upgrade']
+const EMPTYING = ['clear', 'purge']
 
 /** For words that are no aliases, since the command does not do quite what they promise. */
 const MEANINGS: Readonly<Record<string, readonly string[]>> = {
   create: ['init', 'set', 'apply'],
   add: ['set', 'apply'],
   new: ['create'],
-  rm: ['clear'],
-  remove: ['clear'],
-  delete: ['clear'],
+  rm: EMPTYING,
+  remove: EMPTYING,
+  delete: EMPTYING,
+  empty: EMPTYING,
+  clear: EMPTYING,
   ls: ['status'],
   list: ['status'],
   show: SHOWING,

@@ -29,6 +29,9 @@ test.each([
   ['repo lsit', 'repo list'],
   ['secret create', 'secret set'],
   ['cache rm', 'cache clear'],
+  ['trash rm', 'trash purge'],
+  ['trash rm com.acme:app:1', 'trash purge'],
+  ['trash empty --all', 'trash purge'],
 ])('%s suggests %s', async (guess, meant) => {
   expect(await suggestionFor(guess)).toBe(meant)
 })

@@ -78,6 +78,7 @@ function defineTrash(program: Command, run: Run): void {
       run(async (session) => (await commands()).remove(target, flags, session)),
     )
   const trash = program.command('trash').description('list, restore or purge deleted artifacts')
+  trash.hook('preSubcommand', rejectDeletingVerb)
   const subcommand = (name: 'list' | 'restore' | 'purge', description: string) =>
     trash
       .command(`${name} [target]`, { isDefault: name === 'list' })
@@ -94,4 +95,15 @@ function defineTrash(program: Command, run: Run): void {
   )
   subcommand('restore', 'undo the latest deletion of g:a:v, g:a, a group or a path')
   subcommand('purge', 'delete permanently').option('--all', 'everything in the trash')
+}
+
+/** Not aliases of `purge`, which cannot be undone: they may also mean "move to the trash". */
+const DELETING_VERBS: ReadonlySet<string> = new Set(['rm', 'remove', 'delete', 'empty', 'clear'])
+
+/** Keeps the default subcommand, `list`, from taking a guessed verb for its target. */
+function rejectDeletingVerb(trash: Command): void {
+  const [word = ''] = trash.args
+  if (DELETING_VERBS.has(word)) {
+    trash.error(`unknown command '${word}'`, { code: 'commander.unknownCommand' })
+  }
 }
