@@ -49,7 +49,7 @@ test('repo add, doctor and the 404 propose exclusive until it is set, even to em
   expect((await node.run(['doctor'])).stdout).toContain(command)
   const [sdk, tool] = ['sdk', 'tool'].map((it) => central.artifact(`com.partner:${it}:99`).jar)
   expect(await errorFor('com.partner:sdk:99')).toMatch(/aether doctor.*com\.partner.*--exclusive/)
-  await follow(command)
+  await node.json(...command.split(' ').slice(1))
   expect([await node.get(sdk), await node.get(tool)]).toEqual([404, 404])
   expect((await node.run(['why', 'com.partner:tool:99'])).stdout).toContain('exclusive to')
 
