@@ -1,6 +1,6 @@
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { trimMalloc } from './malloc.process.ts'
+import { trimMalloc } from './malloc-trim.process.ts'
 
 /** No multiple of a second, so that the checks fall between periodic jobs sooner or later. */
 const CHECK_MS = 2_300

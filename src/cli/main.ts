@@ -1,6 +1,5 @@
 /** The process `aether`: runs the command line with its own streams and settings. */
 import { EXIT_RESTART } from '../base/exit-code.ts'
-import { limitMallocArenas } from '../base/malloc.process.ts'
 import { runCli } from './program.ts'
 import { successor } from './successor.ts'
 
@@ -37,7 +36,6 @@ const exitCode = await runCli(process.argv.slice(2), {
   // Loaded on demand, since client commands need no node.
   startNode: async (options) => {
     isNode = true
-    limitMallocArenas()
     return (await import('../node/index.ts')).startNode({ ...options, successor })
   },
 })

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 
-const MODULE = new URL('../../src/base/malloc.process.ts', import.meta.url).href
+const MODULE = new URL('../../src/base/malloc-trim.process.ts', import.meta.url).href
 
 /** Frees 64 MB below a buffer that stays, and prints how many bytes the trim gives back. */
 const PROGRAM = `
