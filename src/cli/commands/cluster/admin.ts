@@ -56,7 +56,7 @@ export async function clusterAdd(id: string, session: Session): Outcome {
 }
 
 /**
- * `aether cluster remove n4`: for good; the node may come back only with a new data directory.
+ * `aether cluster remove n4`: permanent. The node can return only with a new data directory.
  */
 export async function clusterRemove(id: string, { force }: RemoveFlags, session: Session): Outcome {
   const invalid = checkNodeId(id)
