@@ -17,6 +17,15 @@ async function deploy(node: Admin, first: number, last: number): Promise<void> {
   for (let at = first; at <= last; at++) await node.deploy(pathOf(at), jarOf(at))
 }
 
+/** Waits until the audit log has the deploys' events, which the next backup would otherwise add. */
+async function deployAndSettle(node: Admin, first: number, last: number): Promise<void> {
+  await deploy(node, first, last)
+  const deployedMs = Date.now()
+  const metric = /^aether_job_last_success_timestamp_seconds\{.*"audit-outbox".*\} (\S+)/m
+  const drainedMs = async () => 1_000 * Number(metric.exec(await node.text('/metrics'))?.[1])
+  await expect.poll(drainedMs).toBeGreaterThan(deployedMs)
+}
+
 function formatOf(node: Admin, id: string): number {
   return JSON.parse(readFileSync(join(node.home, 'out/backups', `${id}.json`), 'utf8')).format
 }
@@ -35,15 +44,15 @@ test('a backup adds about what was deployed, after few writes or many', {
   tags: ['ci'],
 }, async () => {
   const node = await startNode()
-  await deploy(node, 1, 100)
+  await deployAndSettle(node, 1, 100)
   await node.json('backup', 'create', 'out')
 
-  await deploy(node, 101, 101)
+  await deployAndSettle(node, 101, 101)
   const second = await node.json('backup', 'create', 'out')
   expect(second.addedBytes).toBeLessThan(2 * JAR_BYTES)
 
   // More writes than a partition remembers, so it is read whole.
-  await deploy(node, 102, 251)
+  await deployAndSettle(node, 102, 251)
   const third = await node.json('backup', 'create', 'out')
   expect(third.addedBytes).toBeLessThan(1.2 * 150 * JAR_BYTES)
 

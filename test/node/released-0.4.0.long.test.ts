@@ -46,7 +46,8 @@ test('a new server takes the configuration and the bundle of 0.4.0', IN_CI, asyn
   const admin = await start(`[mirror]\ntrusted_keys = ["${key}"]`)
   const env = { ...admin.env, VENDOR_PASSWORD: 'upstream-password' }
   const applied = await aether(['config', 'apply', released040.configuration], { env })
-  expect(applied).toMatchObject({ exitCode: 0, stderr: '' })
+  const onlyProposal = /^aether: warning: vendor: exclusive is not set.*\n$/
+  expect(applied).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(onlyProposal) })
   for (const part of readdirSync(bundle).filter((name) => name.endsWith('.zip'))) {
     await admin.ok(`mirror import ${join(bundle, part)}`)
   }
