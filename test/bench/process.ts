@@ -1,6 +1,7 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, readlinkSync, writeFileSync } from 'node:fs'
+import { cleanEnvironment } from '../fixture/environment.ts'
 
 /** The core that the measured server has to itself. */
 export const SERVER_CORE = 0
@@ -35,7 +36,7 @@ export class PinnedProcess {
     const [program = '', ...args] = pinned
     this.child = spawn(program, args, {
       stdio: ['ignore', options.stdout ?? 'ignore', options.stderr ?? 'ignore'],
-      env: { ...process.env, ...options.env },
+      env: { ...cleanEnvironment(), ...options.env },
     })
     if (this.child.pid === undefined) throw new Error(`${command[0]} cannot be started`)
     this.pid = this.child.pid
